@@ -15,6 +15,7 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from itertools import pairwise
 from ssl import SSLContext
 from typing import Self
 
@@ -44,7 +45,17 @@ class Person:
     """(channel, sequence, text) of each message for this person, in the order of arrival."""
     read: set[tuple[str, int, str]] = field(default_factory=set)
     """(channel, sequence, text) of the messages that the person read after a reconnect."""
-    reconnects: int = 0
+    session_ends: list[int] = field(default_factory=list)
+    """For each lost connection: the number of messages in `heard` at that time."""
+
+    @property
+    def reconnects(self) -> int:
+        return len(self.session_ends)
+
+    def heard_by_session(self) -> list[list[tuple[str, int, str]]]:
+        """Return the messages of `heard` in one list for each session."""
+        bounds = [0, *self.session_ends, len(self.heard)]
+        return [self.heard[start:end] for start, end in pairwise(bounds)]
 
 
 class ChattingPeople:
@@ -149,7 +160,7 @@ class ChattingPeople:
             if client.is_online:
                 await asyncio.sleep(LOOK_SECONDS)
                 continue
-            person.reconnects += 1
+            person.session_ends.append(len(person.heard))
             while not client.is_online:
                 await asyncio.sleep(LOOK_SECONDS)
             for channel, kind in ((person.partner, 1), (GROUP, GROUP_TYPE)):
@@ -190,9 +201,12 @@ class ChattingPeople:
         stored = asyncio.run(self._histories())
         for person in self.people:
             assert len(person.heard) == len(set(person.heard)), f"{person.uid} heard twice"
-            for channel in {said[0] for said in person.heard}:
-                order = [sequence for name, sequence, _ in person.heard if name == channel]
-                assert order == sorted(order), f"{person.uid} heard {channel} out of order"
+            # P4 promises the order within a session. After a restart of a leader and a router, a
+            # new session can get a message that the person missed before the previous session.
+            for heard in person.heard_by_session():
+                for channel in {said[0] for said in heard}:
+                    order = [sequence for name, sequence, _ in heard if name == channel]
+                    assert order == sorted(order), f"{person.uid} heard {channel} as {order}"
             for channel, sequence, text in (*person.acknowledged, *person.heard):
                 assert stored[channel].get(sequence) == text, (channel, sequence, text)
         for channel, rows in stored.items():
