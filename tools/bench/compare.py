@@ -37,40 +37,32 @@ import os
 import re
 import secrets
 import signal
-import subprocess
 import sys
 import urllib.request
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
-from time import monotonic, sleep
 from typing import Any, NamedTuple
 
 from docopt import docopt
 from msgspec.structs import replace
 
 import zmqim
-from tools.ports import free_port, free_ports, is_free
+from tools.bench.servers import address_of, on_free_ports, start_cluster, started, wait_until
+from tools.ports import free_ports, is_free
 from zmqim.bench.plan import Plan, Shape
 from zmqim.bench.run import measure, run_plan
 from zmqim.bench.sampling import pids_of
 from zmqim.errors import EXIT_FAILED, EXIT_OK, EXIT_USAGE, ZmqimError
-from zmqim.node.cluster import running_cluster
-from zmqim.topology import shipped
 from zmqim.version import version_text
 
 ROOT = Path(__file__).parents[2]
-START_SECONDS_MAX = 90.0
-STOP_SECONDS_MAX = 60.0
-PAUSE_SECONDS = 0.1
 EXIT_INTERRUPTED = 130
 SKELETON_PORT = 6001
 SKELETON_PORTS = (SKELETON_PORT, 6101, 6300, 6301, 6302)
-LOG_LINES = 15
-"""Number of lines that the error message shows of the log of a failed server."""
 
 Run = Callable[[Plan], dict[str, Any]]
 """Puts a load on a running server, and returns the report."""
@@ -204,17 +196,9 @@ def measured(
 
 def start_zmqim(topology: str, path: str, stack: ExitStack, folder: Path) -> Run:
     """Start a shipped topology on free ports. `path` is the PYTHONPATH with the build."""
-    text = shipped(f"{topology}.toml").read_text()
-    text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda _: str(free_port(1)), text)
-    text = re.sub(r"(?<=bus_port = )\d+", str(free_port(20)), text)
-    file, data = folder / f"{topology}.toml", folder / "data"
-    file.write_text(text)
-    words = [sys.executable, "-P", "-m", "zmqim.cli", "up", str(file), "--data", str(data)]
-    up = stack.enter_context(started(words, folder, "zmqim", {"PYTHONPATH": path}))
-    wait_until(lambda: "Serving" in log_of(folder, "zmqim"), folder, {"zmqim": up})
-    cluster = running_cluster(data)
+    cluster = start_cluster(on_free_ports(topology), path, stack, folder)
     targets = [address_of(gateway["tcp"]) for gateway in cluster.gateways]
-    return partial(loaded, targets, cluster.gateways[0]["http"], cluster.api_key(), data)
+    return partial(loaded, targets, cluster.gateways[0]["http"], cluster.api_key(), folder / "data")
 
 
 def start_wukongim(program: Path, nodes: int, stack: ExitStack, folder: Path) -> Run:
@@ -284,57 +268,6 @@ def loaded(
     return asyncio.run(measure(plan, targets, api, key, data, 1, no_syncs, quiet))
 
 
-@contextmanager
-def started(
-    words: list[str], folder: Path, name: str, environment: dict[str, str] | None = None
-) -> Iterator[subprocess.Popen[bytes]]:
-    """Start a process, and end it at the end of the context. Its log and its pid are in
-    `folder`."""
-    with (folder / f"{name}.log").open("wb") as log:
-        process = subprocess.Popen(
-            words,
-            stdout=log,
-            stderr=log,
-            cwd=folder,
-            env=os.environ | (environment or {}),
-            start_new_session=True,  # Ctrl-C reaches only this tool, which then ends the process.
-        )
-    try:
-        (folder / "run").mkdir(exist_ok=True)
-        (folder / "run" / f"{name}.pid").write_text(str(process.pid))
-        yield process
-    finally:
-        process.terminate()
-        try:
-            process.wait(STOP_SECONDS_MAX)
-        except subprocess.TimeoutExpired:
-            for pid in {process.pid, *pids_of(folder / "data").values()}:
-                with suppress(ProcessLookupError):
-                    os.kill(pid, signal.SIGKILL)
-            process.wait()
-
-
-def wait_until(
-    holds: Callable[[], bool], folder: Path, running: dict[str, subprocess.Popen[bytes]]
-) -> None:
-    """Wait until a server serves. Raise ZmqimError if one of its processes ends, or after
-    `START_SECONDS_MAX`."""
-    deadline = monotonic() + START_SECONDS_MAX
-    while not holds():
-        ended = [name for name, process in running.items() if process.poll() is not None]
-        if ended or monotonic() > deadline:
-            name = (ended or list(running))[0]
-            problem = "ended" if ended else f"did not serve within {START_SECONDS_MAX:g} s"
-            lines = log_of(folder, name).splitlines()[-LOG_LINES:]
-            raise ZmqimError("\n    ".join([f"{name} {problem}. The end of its log:", *lines]))
-        sleep(PAUSE_SECONDS)
-
-
-def log_of(folder: Path, name: str) -> str:
-    """Return the output of a process so far."""
-    return (folder / f"{name}.log").read_text(errors="replace")
-
-
 def is_ready(api: str) -> bool:
     """Return True if a node of WuKongIM can write, and knows the HTTP address of each node. It
     forwards HTTP calls to these addresses."""
@@ -352,12 +285,6 @@ def is_ready(api: str) -> bool:
     except OSError:
         return False
     return all(node.get("api_server_addr") for node in nodes)
-
-
-def address_of(text: str) -> tuple[str, int]:
-    """Return host and port of ``host:port``."""
-    host, _, port = text.rpartition(":")
-    return host, int(port)
 
 
 def no_syncs() -> tuple[int, int]:

@@ -1,0 +1,101 @@
+"""Start and stop the servers of a benchmark, each in a folder of its own."""
+
+from __future__ import annotations
+
+import os
+import re
+import signal
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+from time import monotonic, sleep
+
+from tools.ports import free_port
+from zmqim.bench.sampling import pids_of
+from zmqim.errors import ZmqimError
+from zmqim.node.cluster import Running, running_cluster
+from zmqim.topology import shipped
+
+ZMQIM = (sys.executable, "-P", "-m", "zmqim.cli")
+START_SECONDS_MAX = 90.0
+STOP_SECONDS_MAX = 60.0
+PAUSE_SECONDS = 0.1
+LOG_LINES = 15
+"""Number of lines that the error message shows of the log of a failed server."""
+
+
+def on_free_ports(topology: str) -> str:
+    """Return the text of a shipped topology, with ports that no process uses."""
+    text = shipped(f"{topology}.toml").read_text()
+    text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda _: str(free_port(1)), text)
+    return re.sub(r"(?<=bus_port = )\d+", str(free_port(20)), text)
+
+
+def start_cluster(text: str, path: str, stack: ExitStack, folder: Path) -> Running:
+    """Start zmqim with the topology `text`. `path` is the PYTHONPATH with the build. `folder` gets
+    `topology.toml` and `data`."""
+    file, data = folder / "topology.toml", folder / "data"
+    file.write_text(text)
+    words = [*ZMQIM, "up", str(file), "--data", str(data)]
+    up = stack.enter_context(started(words, folder, "zmqim", {"PYTHONPATH": path}))
+    wait_until(lambda: "Serving" in log_of(folder, "zmqim"), folder, {"zmqim": up})
+    return running_cluster(data)
+
+
+@contextmanager
+def started(
+    words: list[str], folder: Path, name: str, environment: dict[str, str] | None = None
+) -> Iterator[subprocess.Popen[bytes]]:
+    """Start a process, and end it at the end of the context. Its log and its pid are in
+    `folder`."""
+    with (folder / f"{name}.log").open("wb") as log:
+        process = subprocess.Popen(
+            words,
+            stdout=log,
+            stderr=log,
+            cwd=folder,
+            env=os.environ | (environment or {}),
+            start_new_session=True,  # Ctrl-C reaches only this tool, which then ends the process.
+        )
+    try:
+        (folder / "run").mkdir(exist_ok=True)
+        (folder / "run" / f"{name}.pid").write_text(str(process.pid))
+        yield process
+    finally:
+        process.terminate()
+        try:
+            process.wait(STOP_SECONDS_MAX)
+        except subprocess.TimeoutExpired:
+            for pid in {process.pid, *pids_of(folder / "data").values()}:
+                with suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+            process.wait()
+
+
+def wait_until(
+    holds: Callable[[], bool], folder: Path, running: dict[str, subprocess.Popen[bytes]]
+) -> None:
+    """Wait until a server serves. Raise ZmqimError if one of its processes ends, or after
+    `START_SECONDS_MAX`."""
+    deadline = monotonic() + START_SECONDS_MAX
+    while not holds():
+        ended = [name for name, process in running.items() if process.poll() is not None]
+        if ended or monotonic() > deadline:
+            name = (ended or list(running))[0]
+            problem = "ended" if ended else f"did not serve within {START_SECONDS_MAX:g} s"
+            lines = log_of(folder, name).splitlines()[-LOG_LINES:]
+            raise ZmqimError("\n    ".join([f"{name} {problem}. The end of its log:", *lines]))
+        sleep(PAUSE_SECONDS)
+
+
+def log_of(folder: Path, name: str) -> str:
+    """Return the output of a process so far."""
+    return (folder / f"{name}.log").read_text(errors="replace")
+
+
+def address_of(text: str) -> tuple[str, int]:
+    """Return host and port of ``host:port``."""
+    host, _, port = text.rpartition(":")
+    return host, int(port)
