@@ -98,6 +98,13 @@ connection is closed without a CONNACK."""
 SEND_DEADLINE_MS = 15_000
 """Maximum time for which a gateway retries an unanswered SEND. When reached: the session is closed
 without an answer."""
+WAVES_MAX = 2
+"""Maximum number of unanswered waves of SENDs per gateway. When reached: new SENDs gather for the
+next wave."""
+WAVE_SENDS_MIN = 8
+"""Number of unanswered SENDs from which a gateway counts its waves."""
+WAVE_MS_MAX = 20
+"""Maximum time for which an unanswered wave counts. When reached: the next wave leaves."""
 REQUEST_RETRY_MS = 1_000
 """Pause before the first retry of an unanswered request."""
 REQUEST_RETRY_MS_MAX = 4_000

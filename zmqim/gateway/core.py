@@ -466,8 +466,10 @@ class GatewayCore:
         self._wheel.run(now)
 
     def next_wake(self) -> Milliseconds | None:
-        """Return the time at which the next callback is due, or None if no callback waits."""
-        due = self._wheel.next_due()
+        """Return the time at which the next callback or wave is due, or None if none waits."""
+        due, wave = self._wheel.next_due(), self._sender.held_until
+        if wave is not None and (due is None or wave < due):
+            due = wave
         return None if due is None else Milliseconds(due)
 
     def turn(self, now: Milliseconds) -> list[Effect]:

@@ -42,6 +42,7 @@ from zmqim.chat.results import Rejected, Sent, Strangers, decode_result
 from zmqim.errors import WireError
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.inbound.lanes import Lane, Waiting, batch_of
+from zmqim.gateway.inbound.waves import Waves
 from zmqim.gateway.plugin import CloseReason, TransientSent
 from zmqim.gateway.requests.requests import (
     BAD_REQUEST,
@@ -114,6 +115,9 @@ class Sender:
         self._origin = gateway_origin
         self._waiting: dict[int, Waiting] = {}
         self._ready: list[Lane] = []
+        self._waves = Waves(self._waiting)
+        self.held_until: int | None = None
+        """Latest time for the next `launch_ready` while SENDs gather for a wave."""
         self.turn = 0
         self.durations = Durations()
         """Time from each accepted SEND until its SENDACK."""
@@ -228,8 +232,13 @@ class Sender:
     # ---- batches and retries -----------------------------------------------------------------
 
     def launch_ready(self, now: int) -> None:
-        """Send the next batch of every lane that waits for no answers."""
+        """Send the next batch of every lane that waits for no answers, if a wave may leave."""
         self.turn += 1
+        if not self._ready:
+            return
+        self.held_until = self._waves.held_until(now)
+        if self.held_until is not None:
+            return
         ready, self._ready = self._ready, []
         for lane in ready:
             lane.ready = False
@@ -240,6 +249,7 @@ class Sender:
                 lane.timeout_ms = limits.REQUEST_RETRY_MS
                 lane.tries = 0
                 self._launch(now, lane)
+        self._waves.add(now, [lane.flight[-1].item.request for lane in ready if lane.flight])
         for number in dict.fromkeys([lane.session for lane in ready]):
             session = self._sessions.by_number.get(number)
             if session is not None:
