@@ -196,6 +196,9 @@ When reached: the process ends with exit code 5."""
 LEAVE_LINGER_MS = 200
 """Maximum time for writing the Goodbyes of a process that stops. When reached: its sockets are
 closed."""
+ACK_DELAY_MS_MAX = 25
+"""Maximum time for which the acknowledgement of a push or a notice waits for another message to the
+same process. When reached: the acknowledgement gets a frame of its own."""
 FLUSH_RETRY_MS = 2
 """Pause before a process gives ZeroMQ a refused frame again."""
 JOIN_GRACE_MS = 1_000

@@ -37,6 +37,7 @@ from zmqim.bus.links import Links, are_linked, dials
 from zmqim.bus.messages import (
     CommandAnswer,
     CommandQuery,
+    DeliverAck,
     Description,
     DescriptionQuery,
     Heartbeat,
@@ -46,6 +47,7 @@ from zmqim.bus.messages import (
     Member,
     MemberState,
     Message,
+    NoticeAcks,
     PushPull,
     Role,
 )
@@ -77,6 +79,7 @@ from zmqim.gossip.membership import Expected, Membership
 from zmqim.ids import HLC_COUNTER_BITS, ClusterId, Milliseconds, NodeName, WallMilliseconds
 from zmqim.layout import LAYOUT_LEVEL
 from zmqim.limits import (
+    ACK_DELAY_MS_MAX,
     DESCRIPTION_REPEAT_MS,
     FLUSH_RETRY_MS,
     HEAR_ALL_MAX,
@@ -92,6 +95,9 @@ LAGS_KEPT: Final = 10
 """Number of seconds whose lags decide whether the process is overloaded."""
 _OWN_MESSAGES: Final = frozenset((PushPull, DescriptionQuery, Description))
 """Messages for the endpoint itself. All others are for the core."""
+_DELAYED_MESSAGES: Final = frozenset((DeliverAck, NoticeAcks))
+"""Acknowledgements that no client waits for. They travel in the frame of the next other message,
+which saves their receiver a turn."""
 _ANSWERED_CODES: Final = (MESSAGE_CODES[Hello], MESSAGE_CODES[CommandQuery])
 """Messages to which a stranger gets an answer."""
 TOPICS: Final = {Role.GATEWAY: TOPIC + b"g", Role.ROUTER: TOPIC + b"r", Role.STORAGE: TOPIC + b"s"}
@@ -209,6 +215,8 @@ class Endpoint:
         """The send queue of each link that is up."""
         self._waiting: dict[NodeName, Outbox] = {}
         """The queues that have messages. The queue that has waited longest comes first."""
+        self._delayed: dict[NodeName, int] = {}
+        """The queues with delayed acknowledgements, and when each is due, earliest first."""
         self._dropped: Counter[str] = Counter()
         """Counts of dropped frames by kind, and of refused messages."""
         self._bad_description = ""
@@ -406,6 +414,7 @@ class Endpoint:
 
     def _drop_outbox(self, name: NodeName) -> None:
         self._waiting.pop(name, None)
+        self._delayed.pop(name, None)
         outbox = self._outboxes.pop(name, None)
         if outbox is not None:
             self._dropped["messages_dropped_with_link"] += outbox.messages
@@ -455,15 +464,23 @@ class Endpoint:
         if outbox is None or refusal:
             self._dropped[refusal] += 1
             return False
-        self._waiting[to] = outbox
+        if type(message) not in _DELAYED_MESSAGES:
+            self._waiting[to] = outbox
+        elif to not in self._delayed:
+            self._delayed[to] = now + ACK_DELAY_MS_MAX
         return True
 
     def flush(self, now: Milliseconds) -> None:
         """Give the waiting frames of each process to ZeroMQ, without blocking. If ZeroMQ refuses a
         frame, the later frames for that process wait too."""
+        for name, due in self._delayed.items():
+            if due > now:
+                break
+            self._waiting[name] = self._outboxes[name]
         if not self._waiting:
             return
         for name, outbox in list(self._waiting.items()):
+            self._delayed.pop(name, None)
             sent = self._empty(name, outbox)
             if sent is Sent.TAKEN:
                 del self._waiting[name]
@@ -509,6 +526,8 @@ class Endpoint:
         wake = min(self._links.next_wake(), self._membership.next_wake())
         if self._waiting:
             wake = min(wake, now + FLUSH_RETRY_MS)
+        if self._delayed:
+            wake = min(wake, next(iter(self._delayed.values())))
         return Milliseconds(wake)
 
     # ---- questions ---------------------------------------------------------------------------

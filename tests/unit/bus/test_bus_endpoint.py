@@ -25,6 +25,7 @@ from zmqim.bus.messages import (
     Description,
     Goodbye,
     Hello,
+    LeaderMoved,
     Load,
     Message,
     Propose,
@@ -35,7 +36,7 @@ from zmqim.bus.messages import (
 from zmqim.bus.sockets import FromDialed, Sent
 from zmqim.errors import EXIT_REFUSED, NotAdmitted, PortInUse
 from zmqim.ids import ClusterId, Incarnation, Milliseconds, NodeName, NodeUuid, WallMilliseconds
-from zmqim.limits import LINK_SILENCE_MS_MAX, PEER_QUEUE_MESSAGES_MAX
+from zmqim.limits import ACK_DELAY_MS_MAX, LINK_SILENCE_MS_MAX, PEER_QUEUE_MESSAGES_MAX
 from zmqim.topology import parse
 
 EVERYONE = ("storage-1", "router-1", "gateway-1")
@@ -346,7 +347,7 @@ def test_all_messages_of_a_turn_for_a_peer_travel_in_one_frame(world: BusWorld) 
     world.until(lambda: len(router.members()) == 3)
     world.turn()
     before = router.counters()["frames_sent"]
-    said = [DeliverAck(number) for number in range(20)]
+    said = [LeaderMoved([number]) for number in range(20)]
     for message in said:
         assert router.send(now_ms(), name, message)
     assert router.counters()["frames_sent"] == before
@@ -354,6 +355,28 @@ def test_all_messages_of_a_turn_for_a_peer_travel_in_one_frame(world: BusWorld) 
     assert router.counters()["frames_sent"] == before + 1
     world.until(lambda: len(world.received("storage-1")) == 20)
     assert world.received("storage-1") == said
+
+
+def test_an_acknowledgement_leaves_with_the_next_message_or_after_a_delay(world: BusWorld) -> None:
+    started(world, topology_text(free_port()))
+    gateway, name = world.endpoints["gateway-1"], NodeName("router-1")
+    world.turn()
+    now, before = now_ms(), gateway.counters()["frames_sent"]
+
+    def frames_after(delay: int, *messages: Message) -> int:
+        for message in messages:
+            assert gateway.send(Milliseconds(now + delay), name, message)
+        gateway.flush(Milliseconds(now + delay))
+        return gateway.counters()["frames_sent"] - before
+
+    assert frames_after(0, DeliverAck(1)) == 0
+    assert frames_after(1, LeaderMoved([1])) == 1
+    assert frames_after(2, DeliverAck(2)) == 1
+    assert frames_after(1 + ACK_DELAY_MS_MAX, DeliverAck(3)) == 1
+    assert gateway.next_wake(now) <= now + 2 + ACK_DELAY_MS_MAX
+    assert frames_after(2 + ACK_DELAY_MS_MAX) == 2
+    said = [DeliverAck(1), LeaderMoved([1]), DeliverAck(2), DeliverAck(3)]
+    world.until(lambda: world.received("router-1") == said)
 
 
 def test_the_log_names_a_bad_description_only_once(world: BusWorld) -> None:
@@ -445,7 +468,7 @@ def test_wait_ends_when_a_message_arrives_or_events_are_left(world: BusWorld) ->
     started(world, topology_text(free_port()))
     storage = world.endpoints["storage-1"]
     world.turn()
-    assert world.send("router-1", "storage-1", DeliverAck(1))
+    assert world.send("router-1", "storage-1", LeaderMoved([1]))
     begin = time.monotonic()
     while not world.received("storage-1"):
         storage.wait(max(0, storage.next_wake(now_ms()) - now_ms()))
