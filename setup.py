@@ -47,6 +47,8 @@ compiled protocols do not allow. In `spelling.py` mypyc treats a `Raw` as bytes.
 OPTIMIZATION = "1"
 """Optimization level of the C compiler. With a higher level the compiler takes twice as long, and
 zmqim is not measurably faster."""
+DIRECT_CALLS = ("-fvisibility=hidden", "-fno-plt")
+"""Options of the C compiler. Without them each call goes through a table of the dynamic linker."""
 
 
 def compiled() -> list[Extension]:
@@ -62,12 +64,15 @@ def compiled() -> list[Extension]:
         for name, packages in GROUPS.items()
     }
     paths = [path for paths in groups.values() for path in paths]
-    return mypycify(
+    extensions: list[Extension] = mypycify(
         ["--config-file=setup.cfg", *paths],
         separate=[(paths, f"zmqim_{name}") for name, paths in groups.items()],
         opt_level=OPTIMIZATION,
         debug_level="0",
     )
+    for extension in extensions:
+        extension.extra_compile_args = [*extension.extra_compile_args, *DIRECT_CALLS]
+    return extensions
 
 
 def modules_of(package: str) -> list[Path]:

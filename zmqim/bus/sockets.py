@@ -612,11 +612,13 @@ class Sockets:
             for socket in sockets:
                 if self._frames_left <= 0 or self._bytes_left <= 0:
                     return
-                with suppress(zmq.Again):
+                try:
                     if socket is self._router or socket in self._names:
                         self._read(socket, arrivals, hellos)
                     else:
                         self._read_published(socket, arrivals)
+                except zmq.Again:
+                    continue
             # One poll of all sockets costs less than a `zmq.Again` from each.
             sockets = self._holding_frames(sockets)
 
@@ -633,7 +635,7 @@ class Sockets:
         if payload.more:
             self._skip(socket)
             return
-        frame = payload.buffer
+        frame = payload.bytes
         self._frames_left -= 1
         self._bytes_left -= len(frame)
         if name is not None:

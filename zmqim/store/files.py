@@ -26,10 +26,16 @@ def disk_errors(path: Path) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        hint = "Look at the disk (room, permissions, the kernel's log), then start again."
-        if error.errno in (errno.ENOSPC, errno.EDQUOT):
-            hint = "The disk is full: make room."
-        raise DiskError(f"{path}: {error.strerror or error}", hint=hint) from error
+        raise disk_error(path, error) from error
+
+
+def disk_error(path: Path, error: OSError) -> DiskError:
+    """Return the `DiskError` for an `OSError`. Code that runs in each turn calls this function,
+    because `disk_errors` costs as much as a small write."""
+    hint = "Look at the disk (room, permissions, the kernel's log), then start again."
+    if error.errno in (errno.ENOSPC, errno.EDQUOT):
+        hint = "The disk is full: make room."
+    return DiskError(f"{path}: {error.strerror or error}", hint=hint)
 
 
 def sync_folder(folder: Path) -> None:

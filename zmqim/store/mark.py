@@ -24,7 +24,7 @@ from zlib_ng.zlib_ng import crc32
 
 from zmqim.errors import DamagedData
 from zmqim.store.damage import damaged
-from zmqim.store.files import disk_errors, write_file
+from zmqim.store.files import disk_error, disk_errors, write_file
 from zmqim.store.interface import End
 
 SECTOR_BYTES: Final = 512
@@ -137,8 +137,10 @@ class DurableMark:
             slots[partition].put(content, term, index)
         begin = min(ends) // SLOTS_PER_SECTOR * SECTOR_BYTES
         stop = (max(ends) // SLOTS_PER_SECTOR + 1) * SECTOR_BYTES
-        with disk_errors(self._path):
-            os.pwrite(self._descriptor, memoryview(content)[begin:stop], begin)
+        try:
+            os.pwrite(self._descriptor, content[begin:stop], begin)
+        except OSError as error:
+            raise disk_error(self._path, error) from error
         self._is_synced = False
 
     def _read(self, partitions: int) -> list[_Slot]:

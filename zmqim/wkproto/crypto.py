@@ -5,11 +5,11 @@ text. A msgKey is the MD5 of the encrypted fields. This protection is weak by to
 existing clients know no other.
 
 Each message starts again from the session's IV. Creating a cipher context costs far more than
-encrypting a short message, so a `SessionCipher` keeps one context for each direction. An extra
-block before each message has the same effect as a new context, and is cut off from the result:
+encrypting a short message, so a `SessionCipher` keeps one context for each direction. Extra
+blocks before each message have the same effect as a new context, and are cut off from the result:
 
-    encrypting, the extra block is D(IV) ⊕ last:  E(D(IV) ⊕ last ⊕ last) = IV, then E(P₁ ⊕ IV)
-    decrypting, the extra block is IV:            D(IV) ⊕ last is cut off, then D(C₁) ⊕ IV
+    encrypting, the extra blocks are `last` and D(IV) ⊕ E(0):  E(0), IV, then E(P₁ ⊕ IV)
+    decrypting, the extra block is IV:                         D(IV) ⊕ last, then D(C₁) ⊕ IV
 
 Here `last` is the last ciphertext block of the message before, E encrypts one
 block, and D decrypts one block.
@@ -118,30 +118,29 @@ def _cipher(key: bytes, initial_vector: bytes) -> Cipher[CBC]:
 class SessionCipher:
     """Encrypts, decrypts and signs for one connection."""
 
-    __slots__ = ("_before", "_decrypt_more", "_decrypted_iv", "_encrypt_more", "_iv", "_key")
+    __slots__ = ("_decrypt_more", "_encrypt_more", "_iv", "_key", "_last", "_to_iv")
 
     def __init__(self, key: bytes, initial_vector: bytes) -> None:
         self._key = key
         self._iv = initial_vector
         self._encrypt_more: Callable[[bytes], bytes] | None = None
         self._decrypt_more: Callable[[bytes], bytes] | None = None
-        self._decrypted_iv = 0
-        self._before = b""
-        """The extra block that goes before the next message to encrypt."""
+        self._last = b""
+        self._to_iv = b""
+        """`_last` and `_to_iv` are the extra blocks before the next message to encrypt."""
 
     def encrypt_padded(self, plain: bytes) -> bytes:
         """Return `plain`, which already has its padding, encrypted and in base64."""
         more = self._encrypt_more or self._start_encrypting()
-        ciphertext = more(self._before + plain)
-        last = int.from_bytes(ciphertext[-16:], "big")
-        self._before = (last ^ self._decrypted_iv).to_bytes(16, "big")
-        return _to_base64(ciphertext[16:], newline=False)
+        ciphertext = more(self._last + self._to_iv + plain)
+        self._last = ciphertext[-16:]
+        return _to_base64(ciphertext[32:], newline=False)
 
     def _start_encrypting(self) -> Callable[[bytes], bytes]:
         cipher = _cipher(self._key, bytes(BLOCK_BYTES))
-        self._before = cipher.decryptor().update(self._iv)
-        self._decrypted_iv = int.from_bytes(self._before, "big")
         self._encrypt_more = cipher.encryptor().update
+        self._last = self._encrypt_more(bytes(BLOCK_BYTES))
+        self._to_iv = cipher.decryptor().update(self._last + self._iv)[BLOCK_BYTES:]
         return self._encrypt_more
 
     def encrypt(self, plain: bytes) -> bytes:
