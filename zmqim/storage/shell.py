@@ -265,6 +265,7 @@ class _Shell:
                 case _:
                     assert_never(effect)
         endpoint.flush(now)
+        stores.write_back(now)
         adopt_published(core, endpoint, now)
         for fault in core.take_damages():
             self._auditor.report(fault)

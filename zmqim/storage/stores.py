@@ -28,6 +28,8 @@ from zmqim.topology_values import Topology
 
 META_LOGS: Final = 1
 """The meta group has one log. Its number follows that of the last partition."""
+TABLE_LOOK_MS: Final = 20
+"""Minimum time between two looks for a new table of LevelDB."""
 SYNCS_KEPT: Final = 1_000
 """Maximum number of sync durations kept for `sync_us`. When reached: the oldest is dropped."""
 SYNC_AGE_NS_MAX: Final = 20_000_000_000
@@ -58,6 +60,8 @@ class Stores:
         self._last_syncs: deque[tuple[int, int]] = deque(maxlen=SYNCS_KEPT)
         """When each of the last syncs ended (ns), and how long it took (µs)."""
         self._is_shrinking = False
+        self._write_back_at = 0
+        self._table_grew_at = 0
 
     def check(self, ends: dict[int, End], applied: dict[int, End]) -> None:
         """Raise `DamagedData` if a log ends before the last entry that was synced or applied."""
@@ -82,6 +86,15 @@ class Stores:
     def write_rows(self, rows: Rows) -> None:
         self.rows.write(rows)
         self.written += sum([len(body) for _, body in rows if body is not None])
+
+    def write_back(self, now: int) -> None:
+        """Pass the tables that LevelDB is writing on to the disk. Call this after each turn."""
+        if now < self._write_back_at:
+            return
+        if self.journal.write_back() + self.rows.write_back():
+            self._table_grew_at = now
+        is_growing = now - self._table_grew_at < TABLE_LOOK_MS
+        self._write_back_at = now + (1 if is_growing else TABLE_LOOK_MS)
 
     def disk_state(self, now: int) -> DiskState:
         written, self.written = self.written, 0

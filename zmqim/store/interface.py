@@ -109,6 +109,10 @@ class RowStore(RowReader, Protocol):
         `stop`. New rows may be missing."""
         ...
 
+    def write_back(self) -> int:
+        """Begin to write the new pieces of a growing table to the disk. Return their size."""
+        ...
+
     def renew_log(self) -> None:
         """Write the newest rows to the disk a second time, because LevelDB's write-ahead log with
         these rows is damaged there."""
@@ -184,6 +188,10 @@ class Journal(JournalReader, Protocol):
 
     def write(self, batch: JournalBatch) -> None:
         """Write all of `batch` or nothing, durably."""
+        ...
+
+    def write_back(self) -> int:
+        """Begin to write the new pieces of a growing table to the disk. Return their size."""
         ...
 
     def shrink(self) -> bool:

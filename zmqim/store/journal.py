@@ -202,6 +202,9 @@ class LevelJournal:
         if self._dead and remove_some(self._dead[0]):
             del self._dead[0]
 
+    def write_back(self) -> int:
+        return self._generations[-1].folder.write_back()
+
     def shrink(self) -> bool:
         if self._shrinking_to is None:
             self._shrinking_to = self._generations[-1].number + 1

@@ -43,6 +43,7 @@ from zmqim.store.interface import Rows
 from zmqim.store.logs import check_logs
 from zmqim.store.tables import damaged_table
 from zmqim.store.unreadable import check_readable
+from zmqim.store.write_back import WriteBack
 
 CLEAN_NAME: Final = "CLEAN"
 """A file that marks a folder whose creation is finished and durable."""
@@ -180,6 +181,7 @@ class LevelFolder:
         except ZmqimError:
             self._lock.release()
             raise
+        self._write_back = WriteBack(path)
         self._get = self._database.get
         self._snapshots: list[LevelSnapshot] = []
         self._compaction: Thread | None = None
@@ -281,6 +283,9 @@ class LevelFolder:
 
     def size_of(self, start: bytes, stop: bytes) -> int:
         return int(self._database.approximate_size(start, stop))
+
+    def write_back(self) -> int:
+        return self._write_back.advance()
 
     def renew_log(self) -> None:
         """Write the rows of the newest write-ahead log into a table. LevelDB then removes this

@@ -78,6 +78,9 @@ class MemoryRowStore:
     def size_of(self, start: bytes, stop: bytes) -> int:
         return sum([len(key) + len(body) for key, body in self.scan(start, stop)])
 
+    def write_back(self) -> int:
+        return 0
+
     def renew_log(self) -> None:
         """Do nothing: there is no write-ahead log."""
 
@@ -258,6 +261,9 @@ class MemoryJournal:
             bodies.append(body)
             room -= len(body)
         return bodies
+
+    def write_back(self) -> int:
+        return 0
 
     def shrink(self) -> bool:
         return True

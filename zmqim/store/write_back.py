@@ -1,0 +1,66 @@
+"""Send the table that LevelDB is writing to the disk piece by piece.
+
+LevelDB writes a whole table of up to 64 MB into the page cache, and then syncs the table. The disk
+is busy with this for 100 ms or more, and each sync of the journal waits. So the storage lets the
+kernel write each new piece at once. RocksDB has the option `bytes_per_sync` for the same reason.
+
+Durability does not depend on this module. LevelDB still syncs each table, and gets each error.
+"""
+
+from __future__ import annotations
+
+import os
+from contextlib import suppress
+from pathlib import Path
+from time import time
+from typing import Final
+
+PIECE_BYTES: Final = 256 * 1024
+"""The kernel gets whole pieces only, because LevelDB still writes into the last one."""
+FINISHED_SECONDS: Final = 0.2
+"""Age of the last write from which a table counts as finished, and stays in the page cache."""
+_SUFFIX: Final = ".ldb"
+
+
+class WriteBack:
+    """Follows the newest table of one LevelDB folder."""
+
+    def __init__(self, folder: Path) -> None:
+        self._folder = str(folder)
+        self._changed_ns = 0
+        self._table = ""
+        self._sent = 0
+        """Number of bytes of the table that the kernel was told to write."""
+
+    def advance(self) -> int:
+        """Tell the kernel to write the new pieces, without waiting. Return their size."""
+        # LevelDB may remove the table at any time.
+        with suppress(OSError):
+            self._find_table()
+            if self._table and hasattr(os, "posix_fadvise"):
+                return self._send_pieces()
+        return 0
+
+    def _find_table(self) -> None:
+        changed_ns = os.stat(self._folder).st_mtime_ns
+        if changed_ns == self._changed_ns:
+            return
+        self._changed_ns = changed_ns
+        tables = [(len(name), name) for name in os.listdir(self._folder) if name.endswith(_SUFFIX)]
+        table = os.path.join(self._folder, max(tables)[1]) if tables else ""
+        if table != self._table:
+            self._table, self._sent = table, 0
+
+    def _send_pieces(self) -> int:
+        status = os.stat(self._table)
+        size = status.st_size // PIECE_BYTES * PIECE_BYTES - self._sent
+        if size <= 0 or time() - status.st_mtime > FINISHED_SECONDS:
+            return 0
+        descriptor = os.open(self._table, os.O_RDONLY)
+        try:
+            # With this advice Linux begins to write changed pages, and drops unchanged pages.
+            os.posix_fadvise(descriptor, self._sent, size, os.POSIX_FADV_DONTNEED)
+        finally:
+            os.close(descriptor)
+        self._sent += size
+        return size
