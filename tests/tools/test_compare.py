@@ -39,10 +39,12 @@ def test_processor_time_counts_all_servers_but_not_the_load_generator() -> None:
 
 @pytest.mark.slow
 def test_both_topologies_are_measured() -> None:
-    done = subprocess.run([*COMMAND, "--seconds=1"], capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        [*COMMAND, "--seconds=1", "--encrypted-bus"], capture_output=True, text=True, check=False
+    )
     assert done.returncode == 0, done.stderr
     results = json.loads(done.stdout)["results"]
-    assert set(results) == {"quickstart", "three-storages"}
+    assert set(results) == {"quickstart", "three-storages", "three-storages, encrypted bus"}
     for result in results.values():
         assert result["acknowledged_per_s"] > 0
         assert set(result["processor_us_by_process"]) >= {"gateway", "router", "storage"}

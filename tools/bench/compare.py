@@ -9,6 +9,7 @@ Options:
                      possible on this machine.
   --before FOLDER    Another build of zmqim, for example from before a change.
   --plain            Measure zmqim's plain source too.
+  --encrypted-bus    Measure three-storages also with an encrypted bus.
   --half             Measure three-storages also at half of its highest rate.
   --groups           Measure three-storages also with 1,000 groups of 10 members, 4,096 people
                      online, and 1,000 messages per second.
@@ -146,10 +147,18 @@ def servers_of(arguments: dict[str, Any]) -> list[Server]:
     if arguments["--plain"]:
         builds[", plain"] = str(ROOT)
     servers = [
-        Server(f"{topology}{suffix}", replicas, partial(start_zmqim, topology, path), replicas == 3)
+        Server(
+            f"{topology}{suffix}",
+            replicas,
+            partial(start_zmqim, topology, path),
+            replicas == 3 and suffix != ", plain",
+        )
         for suffix, path in builds.items()
         for topology, replicas in (("quickstart", 1), ("three-storages", 3))
     ]
+    if arguments["--encrypted-bus"]:
+        start = partial(start_zmqim, "three-storages", here, keys="encrypt_bus = true\n")
+        servers.append(Server("three-storages, encrypted bus", 3, start))
     if arguments["--wukongim"]:
         program = Path(arguments["--wukongim"]).resolve()
         servers.append(Server("WuKongIM, one node", 1, partial(start_wukongim, program, 1)))
@@ -194,9 +203,10 @@ def measured(
 # ---- servers ------------------------------------------------------------------------------------
 
 
-def start_zmqim(topology: str, path: str, stack: ExitStack, folder: Path) -> Run:
-    """Start a shipped topology on free ports. `path` is the PYTHONPATH with the build."""
-    cluster = start_cluster(on_free_ports(topology), path, stack, folder)
+def start_zmqim(topology: str, path: str, stack: ExitStack, folder: Path, keys: str = "") -> Run:
+    """Start a shipped topology on free ports. `path` is the PYTHONPATH with the build, and `keys`
+    has further lines for the topology."""
+    cluster = start_cluster(keys + on_free_ports(topology), path, stack, folder)
     targets = [address_of(gateway["tcp"]) for gateway in cluster.gateways]
     return partial(loaded, targets, cluster.gateways[0]["http"], cluster.api_key(), folder / "data")
 
