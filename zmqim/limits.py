@@ -411,7 +411,7 @@ FAR_BEHIND_ENTRIES = 256
 """Number of missing entries from which a replica counts as far behind. The leader then sends it
 entries slowly, so that the replica has time for other work. A learner that is far behind does not
 become a voter."""
-CATCH_UP_BYTES = 32 * KB
+CATCH_UP_BYTES = 16 * KB
 """Size of the entries that a replica far behind gets per NODE_HEARTBEAT_MS. The size doubles each
 time that the replica has not come nearer."""
 APPEND_RETRY_MS = 1_000
@@ -437,15 +437,17 @@ ELECTION_FALLBACK_MS = 10_000
 FOLLOWER_APPLY_MS = 250
 """Time for which a follower collects the committed entries of a partition before it applies them,
 because many entries together cost less. A new leader first applies the entries that are left."""
-FOLLOWER_APPLY_BYTES = 16 * KB
+FOLLOWER_APPLY_BYTES = 4 * KB
 """Size of the entries after which a follower applies no more in a turn, so that other work does not
 wait long."""
+FOLLOWER_GROWTH_MS = 32
+"""A follower applies FOLLOWER_APPLY_BYTES more in a turn for each such time that it is late."""
 STATE_WRITE_MS = 100
 """Time for which applied rows are collected in memory before one synced write. After a crash the
 storage computes them again from the journal."""
 STATE_ROWS_MAX = 2_048
 """Maximum number of applied rows in memory. When reached: they are written at once."""
-LEARNER_ROWS_MAX = 512
+LEARNER_ROWS_MAX = 128
 """The same limit while a new replica gets its entries. The storage then writes many rows, and other
 work should not wait long for any of these writes."""
 DIGEST_ENTRIES = 1_024
@@ -528,7 +530,7 @@ When reached: the log is cut as usual."""
 GARBAGE_ROWS_MAX = 64
 """Maximum number of rows of a replaced or removed replica that one turn deletes. When reached: the
 others follow after GARBAGE_PAUSE_MS."""
-GARBAGE_PAUSE_MS = 10
+GARBAGE_PAUSE_MS = 25
 """Pause between two turns that delete garbage rows."""
 
 # ---- segments ---------------------------------------------------------------------------------

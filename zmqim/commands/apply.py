@@ -262,14 +262,15 @@ class _Progress:
 
     def _left(self) -> str:
         """Return what is left to do; empty if everything is done."""
-        topology = self._running.topology()
-        supervisor = self._running.supervisor()
-        names = [process.name for process in topology.processes(self._running.host)]
-        conditions = {name: child["condition"] for name, child in supervisor["processes"].items()}
         moves, waits = self._moves()
         if moves:
             why = f" ({waits})" if waits else ""
             return f"{moves} replica{'' if moves == 1 else 's'} left to move{why}"
+        # Reading the topology takes processor time from the cluster, so it waits for the moves.
+        topology = self._running.topology()
+        supervisor = self._running.supervisor()
+        names = [process.name for process in topology.processes(self._running.host)]
+        conditions = {name: child["condition"] for name, child in supervisor["processes"].items()}
         if topology.layout is not None and topology.layout.leaving:
             return f"{', '.join(one.name for one in topology.layout.leaving)} leaves"
         pending = [

@@ -52,7 +52,7 @@ from zmqim.bus.replication import (
 from zmqim.chat.machine.sealed import NO_SEGMENTS, SegmentSource
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import NodeName
-from zmqim.limits import FOLLOWER_APPLY_BYTES, FOLLOWER_APPLY_MS
+from zmqim.limits import FOLLOWER_APPLY_BYTES, FOLLOWER_APPLY_MS, FOLLOWER_GROWTH_MS
 from zmqim.meta.birth import BirthCore
 from zmqim.meta.boot import Boot
 from zmqim.raft.groups import MultiRaft
@@ -620,7 +620,7 @@ class StorageCore:
         if lagging:
             # The part grows while a partition waits, so that a storage with long turns keeps up.
             late = now - next(iter(lagging.values()))[1]
-            room += room * max(late, 0) // FOLLOWER_APPLY_MS
+            room += room * max(late, 0) // FOLLOWER_GROWTH_MS
         while lagging and room > 0:
             partition, (replica, due) = next(iter(lagging.items()))
             if due > now:
