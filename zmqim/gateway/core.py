@@ -276,6 +276,7 @@ class GatewayCore:
                 self._pusher.acknowledged(now, found, packet.message_id)
             else:
                 self._rare(found, packet)
+        self._sessions.balance_reading(found)
 
     def _before_open(self, now: Milliseconds, session: Session, packet: FromClient) -> None:
         # The first packet must be a CONNECT, and the client must send nothing more until the

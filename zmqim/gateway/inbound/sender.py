@@ -250,10 +250,6 @@ class Sender:
                 lane.tries = 0
                 self._launch(now, lane)
         self._waves.add(now, [lane.flight[-1].item.request for lane in ready if lane.flight])
-        for number in dict.fromkeys([lane.session for lane in ready]):
-            session = self._sessions.by_number.get(number)
-            if session is not None:
-                self._sessions.balance_reading(session)
 
     def _launch(self, now: int, lane: Lane, router: NodeName | None = None) -> None:
         router = router or self._routers.router_for(lane.partition, lane.tries)

@@ -560,6 +560,17 @@ class TestBackpressure:
         rig.sent(items[2], 3)
         assert SetReading(1, True) in rig.turn()
 
+    @pytest.mark.promise("P9")
+    def test_reading_also_pauses_while_a_batch_waits_for_its_answer(
+        self, rig: Rig, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
+        monkeypatch.setattr(limits, "SESSION_SENDS_PENDING_MAX", 4)
+        rig.send(1, "bob")
+        rig.turn()
+        for seq in range(2, 6):
+            rig.send(1, "bob", seq=seq)
+        assert rig.turn() == [SetReading(1, False)]
+
     def test_bytes_count_as_well(self, rig: Rig, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(limits, "SESSION_SEND_BYTES_PENDING_MAX", 1_000)
         rig.send(1, "bob", b"x" * 1_000)
