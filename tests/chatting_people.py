@@ -13,7 +13,7 @@ import threading
 import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from itertools import pairwise
 from ssl import SSLContext
@@ -21,6 +21,7 @@ from typing import Self
 
 from zmqim.client import Client, Message
 from zmqim.client.http import call
+from zmqim.errors import ZmqimError
 
 GROUP = "everybody"
 GROUP_TYPE = 2
@@ -28,6 +29,8 @@ GROUP_SHARE = 10
 """Every tenth message of a person goes to the group."""
 DELIVERY_SECONDS_MAX = 30.0
 PAGE = 1_000
+ANNOUNCE_SECONDS = 0.5
+"""Time in which all routers learn of a new session. A CONNACK waits for one router only."""
 LOOK_SECONDS = 0.02
 """Interval at which a person looks whether the connection was lost. A client never reconnects as
 quickly."""
@@ -78,6 +81,7 @@ class ChattingPeople:
         names = [f"person{number}" for number in range(count)]
         self.people = [Person(name, names[number ^ 1]) for number, name in enumerate(names)]
         self._is_over = False
+        self._is_leaving = False
         self._began = threading.Event()
         self._executor = ThreadPoolExecutor(1)
         self._chatting: Future[None] | None = None
@@ -123,8 +127,9 @@ class ChattingPeople:
             for client, person in zip(clients, self.people, strict=True)
         ]
         syncing = [
-            asyncio.create_task(self._sync(client, person))
+            asyncio.create_task(work(client, person))
             for client, person in zip(clients, self.people, strict=True)
+            for work in (self._watch, self._sync)
         ]
         self._began.set()
         both = zip(clients, self.people, strict=True)
@@ -132,9 +137,8 @@ class ChattingPeople:
         deadline = time.monotonic() + DELIVERY_SECONDS_MAX
         while self._missing() and time.monotonic() < deadline:
             await asyncio.sleep(0.1)
-        for task in syncing:
-            task.cancel()
-        await asyncio.wait(syncing)
+        self._is_leaving = True
+        await asyncio.gather(*syncing)
         for client in clients:
             await client.close()
         await asyncio.gather(*hearing)
@@ -154,19 +158,31 @@ class ChattingPeople:
         async for message in client:
             person.heard.append(_heard(person.uid, message))
 
+    async def _watch(self, client: Client, person: Person) -> None:
+        """Note the end of each session, also while the person reads the history."""
+        was_online = True
+        while not self._is_leaving:
+            if was_online and not client.is_online:
+                person.session_ends.append(len(person.heard))
+            was_online = client.is_online
+            await asyncio.sleep(LOOK_SECONDS)
+
     async def _sync(self, client: Client, person: Person) -> None:
         """Read the history after each reconnect. Later messages must arrive by themselves."""
-        while True:
-            if client.is_online:
-                await asyncio.sleep(LOOK_SECONDS)
+        synced = 0
+        while not self._is_leaving:
+            await asyncio.sleep(LOOK_SECONDS)
+            reconnects = person.reconnects
+            if reconnects == synced or not client.is_online:
                 continue
-            person.session_ends.append(len(person.heard))
-            while not client.is_online:
-                await asyncio.sleep(LOOK_SECONDS)
-            for channel, kind in ((person.partner, 1), (GROUP, GROUP_TYPE)):
-                name = _name(person.uid, channel, kind)
-                rows = await self._history(person.uid, channel, kind)
-                person.read |= {(name, sequence, text) for sequence, text in rows.items()}
+            await asyncio.sleep(ANNOUNCE_SECONDS)
+            # The gateway that answers may be the next one to restart. Then the person reads again.
+            with suppress(ZmqimError):
+                for channel, kind in ((person.partner, 1), (GROUP, GROUP_TYPE)):
+                    name = _name(person.uid, channel, kind)
+                    rows = await self._history(person.uid, channel, kind)
+                    person.read |= {(name, sequence, text) for sequence, text in rows.items()}
+                synced = reconnects
 
     def _expected(self) -> dict[str, set[tuple[str, int, str]]]:
         """Return the messages that each person must hear."""
