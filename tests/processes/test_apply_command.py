@@ -90,6 +90,13 @@ def test_one_replica_becomes_three_and_one_again(new_cluster: ClusterMaker) -> N
     chatting.check()
 
 
+@pytest.mark.timeout(200)
+def test_the_command_follows_the_meta_group_to_a_new_storage(new_cluster: ClusterMaker) -> None:
+    cluster = new_cluster().up()
+    apply(cluster, without(cluster.topology.read_text() + storage(2), "storage-1"))
+    assert voters(cluster) == {"storage-2": 33}
+
+
 def test_a_plan_can_be_shown_without_a_change(cluster: RunningCluster) -> None:
     text = cluster.topology.read_text()
     plan = json.loads(apply(cluster, text + storage(2), "--dry-run", "--json"))

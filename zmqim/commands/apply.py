@@ -27,7 +27,8 @@ from __future__ import annotations
 import json
 import sys
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -87,7 +88,7 @@ def run(arguments: Mapping[str, Any]) -> int:
         if new:
             _show_next_step(new, is_quiet=is_json)
         elif not (arguments["--no-wait"] or arguments["--pause"]):
-            _Progress(running, bus, is_quiet=is_json).watch()
+            _Progress(running, bus, wanted.version, is_quiet=is_json).watch()
     return EXIT_OK
 
 
@@ -233,12 +234,29 @@ def _propose(running: Running, bus: BusClient, wanted: Topology) -> None:
         )
 
 
+def moves_in(answers: Iterable[Mapping[str, Any]], version: int) -> tuple[int | None, str]:
+    """Return the number of replicas that must still move, and what the first one waits for.
+
+    The number is None if no answer comes from a replica of the meta group that has applied the
+    description with this `version`.
+    """
+    moves, waits = [], ""
+    for changes in answers:
+        # Earlier versions of zmqim send no `moves_version`.
+        known = changes.get("moves_version", changes.get("version", 0))
+        if changes.get("moves_left") is not None and known >= version:
+            moves.append(int(changes["moves_left"]))
+        waits = waits or next(iter(changes.get("waits", {}).values()), "")
+    return min(moves, default=None), waits
+
+
 class _Progress:
     """Shows the progress of a change until it is done."""
 
-    def __init__(self, running: Running, bus: BusClient, *, is_quiet: bool) -> None:
+    def __init__(self, running: Running, bus: BusClient, version: int, *, is_quiet: bool) -> None:
         self._running = running
         self._bus = bus
+        self._version = version
         self._is_quiet = is_quiet
         self._is_terminal = sys.stderr.isatty()
         self._said = ""
@@ -278,16 +296,18 @@ class _Progress:
             *[name for name in conditions if name not in names],
             *supervisor.get("renewals", ()),
         ]
+        if moves is None and not pending:
+            return "waits for an answer of the meta group; `zmqim status` shows the storages"
         return f"waits for {', '.join(dict.fromkeys(pending))}" if pending else ""
 
-    def _moves(self) -> tuple[int, str]:
-        """Return the number of replicas that must still move, and what the first one waits for."""
-        moves, waits = [], ""
-        for changes in self._bus.ask("changes").values():
-            if changes.get("moves_left") is not None:
-                moves.append(int(changes["moves_left"]))
-            waits = waits or next(iter(changes.get("waits", {}).values()), "")
-        return min(moves, default=0), waits
+    def _moves(self) -> tuple[int | None, str]:
+        """Ask the cluster, and return the same as `moves_in`."""
+        moves, waits = moves_in(self._bus.ask("changes").values(), self._version)
+        if moves is None:
+            # The meta group may have moved to storages that came with this change.
+            with suppress(NotRunning), self._running.bus() as bus:
+                return moves_in(bus.ask("changes").values(), self._version)
+        return moves, waits
 
     def _say(self, text: str) -> None:
         if self._is_quiet or text == self._said:

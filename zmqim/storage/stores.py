@@ -88,7 +88,7 @@ class Stores:
         self.written += sum([len(body) for _, body in rows if body is not None])
 
     def write_back(self, now: int) -> None:
-        """Pass the tables that LevelDB is writing on to the disk. Call this after each turn."""
+        """Pass the tables that LevelDB is writing on to the disk. Call this in each busy turn."""
         if now < self._write_back_at:
             return
         if self.journal.write_back() + self.rows.write_back():

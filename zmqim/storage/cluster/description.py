@@ -77,9 +77,11 @@ def _moves(core: StorageCore, group: MetaGroup) -> list[str]:
 def progress(core: StorageCore, endpoint: Endpoint) -> dict[str, object]:
     """Return what `zmqim apply` and `zmqim status` show about changes that are under way."""
     registry = core.registry
+    published = registry.published
     return {
         "version": endpoint.topology.version,
         "refusal": registry.refusal,
         "moves_left": None if registry.group is None else registry.group.state.moves_left,
+        "moves_version": 0 if published is None else published.layout.version,
         "waits": {str(number): why for number, why in sorted(registry.waits.items())},
     }

@@ -1,0 +1,23 @@
+"""`zmqim apply` believes only replicas of the meta group that know the change."""
+
+from __future__ import annotations
+
+from zmqim.commands.apply import moves_in
+
+ROUTER = {"error": "unknown question"}
+OUTSIDER = {"version": 2, "moves_version": 0, "moves_left": None, "waits": {}}
+BEHIND = {"version": 2, "moves_version": 1, "moves_left": 0, "waits": {}}
+LEADER = {"version": 2, "moves_version": 2, "moves_left": 24, "waits": {"3": "waits for its turn"}}
+
+
+def test_silence_of_the_meta_group_does_not_end_the_change() -> None:
+    assert moves_in([], 2) == moves_in([ROUTER, OUTSIDER], 2) == (None, "")
+
+
+def test_a_replica_that_has_not_applied_the_change_does_not_count() -> None:
+    assert moves_in([BEHIND], 2) == (None, "")
+    assert moves_in([BEHIND, LEADER], 2) == (24, "waits for its turn")
+
+
+def test_a_storage_of_an_earlier_version_counts_once_it_knows_the_change() -> None:
+    assert moves_in([{"version": 1, "moves_left": 0}, {"version": 2, "moves_left": 5}], 2)[0] == 5
