@@ -573,6 +573,9 @@ def is_whole(storages: Sequence[StorageNode]) -> bool:
                 return False
             if core.serving:
                 led.add(number)
+                # Until a promotion is committed, the group may have one voter less.
+                if core.conf_id > core.commit:
+                    return False
                 config = core.config
                 wanted = node.core.registry.wanted_of(number)
                 if config.learners or len(config.voters) != wanted:
