@@ -121,7 +121,7 @@ def test_hosts_join_with_a_token_and_bad_tokens_are_refused(
     running_already = zmqim("join", token, "--data", str(second.data))
     assert running_already.returncode == 4
     assert "A cluster runs on" in running_already.stderr
-    other = tmp_path / "other"
+    other = tmp_path / "other" / "data"
     (other / "run").mkdir(parents=True)
     (other / "run" / "topology.toml").write_text(text.replace('"test"', '"shop"'))
     assert "belongs to the cluster 'shop', not to 'test'" in refused(other, token)[1]
