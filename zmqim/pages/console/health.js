@@ -8,7 +8,7 @@ import { duration, number, regularly, section, table } from "./tools.js";
 
 const STATUS_MS = 5_000;
 const LOAD_MS = 2_000;
-const GIGABYTE = 2 ** 30;
+const GIGABYTE = 1e9;
 const GOOD = ["alive"];
 const LOOKS = { alive: "good", starting: "warn", suspect: "warn", down: "bad", failed: "bad", left: "bad" };
 
