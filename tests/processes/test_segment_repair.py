@@ -185,3 +185,35 @@ def test_without_a_good_copy_the_readable_messages_are_saved(
     made = zmqim("backup", "create", str(tmp_path / "backups"), "--data", str(cluster.data))
     assert made.returncode == EXIT_DATA_DAMAGED
     assert f"{path} is missing" in made.stderr
+
+
+@pytest.mark.timeout(200)
+def test_channels_that_lie_wholly_in_a_damaged_block_are_named(new_cluster: Any) -> None:
+    cluster = new_cluster(topology_text(extra=LIMITS)).up()
+    api = Api(cluster.http, cluster.api_key)
+    groups = [f"g{number}" for number in range(5)]
+
+    def send(count: int) -> None:
+        for group in groups * count:
+            api.send("ann", group, "hello", channel_type=2)
+
+    for group in groups:
+        api.done("/channel", channel_id=group, channel_type=2, subscribers=["ann"])
+    for _ in range(2):
+        send(2)
+        segment(cluster, "seal")
+    send(2)
+    newest = {one["partition"]: one["path"] for one in segment(cluster, "list")}
+    for path in newest.values():
+        flip_byte(Path(path), 40)
+
+    def named() -> list[tuple[str, int, int]]:
+        damages = segment(cluster, "verify", code=EXIT_DATA_DAMAGED)["damages"]
+        runs = [run for damage in damages for run in damage["messages"]]
+        return sorted((run["channel_id"], run["first"], run["last"]) for run in runs)
+
+    # The files have the messages 3 and 4. Message 4 was the newest one, so it has kept its row.
+    for group, run in zip(groups, named(), strict=True):
+        assert run in ((group, 3, 3), (group, 3, 4))
+    cluster.down()
+    assert named() == [(group, 3, 3) for group in groups]

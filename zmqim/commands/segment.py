@@ -204,6 +204,8 @@ def _verify(places: list[Place], *, for_machines: bool) -> int:
         return EXIT_DATA_DAMAGED if damages else EXIT_OK
     if running:
         print(f"Only segments were checked of {', '.join(running)}: rows need a stopped storage.")
+    if any(damage.path.suffix == ".segment" for damage in damages):
+        print("`zmqim segment repair` heals damaged segments, or saves their readable messages.")
     count = len({damage.path for damage in damages})
     files = "1 file is" if count == 1 else f"{count} files are"
     print(f"{files} damaged." if damages else f"Everything is whole: {line.done / 1e6:,.1f} MB.")
@@ -241,7 +243,8 @@ def _print_damage(damage: Damage) -> None:
     where = "" if damage.partition is None else f", partition {damage.partition}"
     print(f"Damaged: {damage.place}{where}: {damage.what}")
     if damage.unread:
-        print(f"  {damage.unread:,} messages cannot be read from this file:")
+        ending = ", among them:" if damage.messages else "."
+        print(f"  {damage.unread:,} messages cannot be read from this file{ending}")
     for run in damage.messages[:RUNS_SHOWN]:
         print(f"  {run}")
     if len(damage.messages) > RUNS_SHOWN:

@@ -32,6 +32,7 @@ from zmqim.repair.records import (
     name_of,
 )
 from zmqim.repair.rows import StoredRows, opened_rows
+from zmqim.repair.sealed_ends import sealed_ends_at
 from zmqim.repair.segment_file import opened
 
 _key: attrgetter[bytes] = attrgetter("key")
@@ -120,6 +121,9 @@ class Messages:
         names = [self._channel_name(partition, chan16) for chan16 in (first, last)]
         heads: dict[ChannelName, int] = {}
         if partition is not None:
+            for place in self._places:
+                if place.name in self.running:
+                    heads |= sealed_ends_at(place, partition, first, last)
             for rows in self.rows.values():
                 heads |= rows.heads(partition, first, last)
         del self.gaps[gaps:]

@@ -10,6 +10,9 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Final
 
+import msgspec
+
+from zmqim.chat.machine.rows.row_structs import HeadRow
 from zmqim.errors import SegmentDamaged
 from zmqim.process import Control
 from zmqim.segments.segment import Segment
@@ -19,6 +22,9 @@ from zmqim.storage.stores import Stores
 HELD_QUESTION = "segments"
 CHECK_QUESTION = "check-segment"
 DELETIONS_QUESTION = "deletions"
+SEALED_ENDS_QUESTION = "sealed-ends"
+_CHANNELS_PAGE: Final = 256
+"""Maximum number of channels in an answer. `zmqim segment` then asks for the next ones."""
 _DELETIONS_PAGE: Final = 10_000
 """Maximum number of deletions in an answer. `zmqim segment` then asks for the next ones."""
 
@@ -47,6 +53,7 @@ class RequestedCheck:
         control.add(HELD_QUESTION, self._held)
         control.add_about(CHECK_QUESTION, self._check)
         control.add_about(DELETIONS_QUESTION, self._deletions)
+        control.add_about(SEALED_ENDS_QUESTION, self._sealed_ends)
 
     def finish(self) -> None:
         """Repair the damage that a check has found. Call this after the answer was sent.
@@ -77,6 +84,27 @@ class RequestedCheck:
             start = bytes.fromhex(after) + b"\0"
         rows = replica.state.view.scan(start, stop, limit=_DELETIONS_PAGE)
         return {"rows": [(key.hex(), body.hex()) for key, body in rows]}
+
+    def _sealed_ends(self, what: str) -> Mapping[str, object]:
+        """Return the next channels, each with the sequence before its first message in rows.
+
+        `what` has a partition, a space, and a range of chan16 in hex, such as ``17 0a3f-b2c4``.
+        """
+        number, _, bounds = what.partition(" ")
+        replica = self._core.partitions.get(int(number))
+        if replica is None or not replica.raft.has_rows:
+            return {}
+        keys, view = replica.state.keys, replica.state.view
+        first, last = [keys.head_tag + bytes.fromhex(one) for one in bounds.split("-")]
+        channels = []
+        for key, body in view.scan(first, last + b"\0", limit=_CHANNELS_PAGE):
+            chan16 = key[len(keys.head_tag) :]
+            head = msgspec.msgpack.decode(body, type=HeadRow)
+            start, stop = keys.messages(chan16, 1, head.last_sequence)
+            rows = view.scan(start, stop, limit=1)
+            end = int.from_bytes(rows[0][0][-8:], "big") - 1 if rows else head.last_sequence
+            channels.append((chan16.hex(), head.channel_type, head.channel_id, head.command, end))
+        return {"channels": channels}
 
     def _check(self, what: str) -> Mapping[str, object]:
         """Check one block, the description and the number index of a segment.
