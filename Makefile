@@ -36,7 +36,7 @@ $(ALL): $(TESTS) tests/clients/package.json
 
 setup: $(ALL)  ## install what any target needs; the targets below install what they need themselves
 
-.compiled/.installed: .venv/.compiler setup.py setup.cfg $(wildcard topology/*.toml) $(shell find zmqim -name '*.py' -o -path 'zmqim/pages/*' -type f)
+.compiled/.installed: .venv/.compiler setup.py setup.cfg $(wildcard topology/*.toml) $(shell find zmqim -name '*.py' -o -name '*.c' -o -path 'zmqim/pages/*' -type f)
 	@echo "Compiling what runs for each message into .compiled; this takes two or three minutes ..."
 	@rm -rf .compiled.new build/lib* build/bdist*
 	@PYTHONPATH= ZMQIM_COMPILE=1 $(BIN)/python -m pip install --quiet --disable-pip-version-check \

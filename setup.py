@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import ast
 import os
+import platform
 from pathlib import Path
 
 from setuptools import Extension, setup
@@ -72,7 +73,16 @@ def compiled() -> list[Extension]:
     )
     for extension in extensions:
         extension.extra_compile_args = [*extension.extra_compile_args, *DIRECT_CALLS]
-    return extensions
+    return extensions + written_in_c()
+
+
+def written_in_c() -> list[Extension]:
+    """Return the modules in C that this machine can compile. zmqim also works without them."""
+    if platform.machine() != "x86_64":
+        return []
+    name = "zmqim.wkproto.native_cipher"
+    source = name.replace(".", "/") + ".c"
+    return [Extension(name, [source], libraries=["m"], extra_compile_args=["-O3"])]
 
 
 def modules_of(package: str) -> list[Path]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import platform
 import runpy
 from collections.abc import Iterator
 from importlib import import_module
@@ -103,7 +104,8 @@ def test_exactly_what_can_be_compiled_is(compilable: set[str]) -> None:
     extensions = {
         str(path.relative_to(PACKAGE)).partition(".")[0] + ".py" for path in PACKAGE.rglob("*.so")
     }
-    assert extensions == (compilable if is_compiled() else set())
+    in_c = {"wkproto/native_cipher.py"} if platform.machine() == "x86_64" else set()
+    assert extensions == (compilable | in_c if is_compiled() else set())
 
 
 def _is_exception(module: ModuleType, name: str) -> bool:

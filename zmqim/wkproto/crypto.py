@@ -14,6 +14,9 @@ blocks before each message have the same effect as a new context, and are cut of
 Here `last` is the last ciphertext block of the message before, E encrypts one
 block, and D decrypts one block.
 
+Compiled packages do the same work in `native_cipher.c`, if the processor can run that module. The
+Python code then only reads the payloads that `native_cipher.c` does not accept.
+
 The library cryptography takes 6 MB of memory. So a gateway imports it with the first client.
 """
 
@@ -33,6 +36,13 @@ try:
     from _md5 import md5  # type: ignore[import-not-found]
 except ImportError:
     from hashlib import md5
+
+try:
+    from zmqim.wkproto import native_cipher
+except ImportError:
+    has_native_cipher = False
+else:
+    has_native_cipher = True
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.ciphers import Cipher
@@ -62,11 +72,6 @@ class UndecryptablePayload(ValueError):
 def salt_from(entropy: bytes) -> str:
     """Return a session's IV of 16 letters and digits, made from 16 random bytes."""
     return "".join(_SALT_ALPHABET[octet % len(_SALT_ALPHABET)] for octet in entropy)
-
-
-def padding_of(size: int) -> bytes:
-    """Return the PKCS#7 padding for `size` bytes."""
-    return _PADDINGS[size % BLOCK_BYTES]
 
 
 def _from_other_base64(wire: bytes) -> bytes:
@@ -118,11 +123,12 @@ def _cipher(key: bytes, initial_vector: bytes) -> Cipher[CBC]:
 class SessionCipher:
     """Encrypts, decrypts and signs for one connection."""
 
-    __slots__ = ("_decrypt_more", "_encrypt_more", "_iv", "_key", "_last", "_to_iv")
+    __slots__ = ("_decrypt_more", "_encrypt_more", "_iv", "_key", "_last", "_native", "_to_iv")
 
     def __init__(self, key: bytes, initial_vector: bytes) -> None:
         self._key = key
         self._iv = initial_vector
+        self._native = native_cipher.keys_of(key, initial_vector) if has_native_cipher else None
         self._encrypt_more: Callable[[bytes], bytes] | None = None
         self._decrypt_more: Callable[[bytes], bytes] | None = None
         self._last = b""
@@ -144,11 +150,18 @@ class SessionCipher:
         return self._encrypt_more
 
     def encrypt(self, plain: bytes) -> bytes:
+        """Return `plain` encrypted and in base64."""
+        if self._native is not None:
+            return native_cipher.encrypt(self._native, plain)
         return self.encrypt_padded(plain + _PADDINGS[len(plain) % 16])
 
     def decrypt(self, wire: bytes) -> bytes:
         """Return the plain payload of a ciphertext in base64. Raise
         `UndecryptablePayload` if that fails."""
+        if self._native is not None:
+            found = native_cipher.decrypt(self._native, wire)
+            if found is not None:
+                return found
         try:
             ciphertext = _from_base64(wire, strict_mode=True)
         except Base64Error:
@@ -168,11 +181,10 @@ class SessionCipher:
 
     def msg_key(self, signed: bytes) -> bytes:
         """Return the msgKey of the concatenated fields `signed`."""
-        return self.msg_key_padded(signed + _PADDINGS[len(signed) % 16])
-
-    def msg_key_padded(self, signed: bytes) -> bytes:
-        """Return the msgKey of fields that already have their padding."""
-        digits: str = _md5(self.encrypt_padded(signed), usedforsecurity=False).hexdigest()
+        if self._native is not None:
+            return native_cipher.msg_key(self._native, signed)
+        wire = self.encrypt_padded(signed + _PADDINGS[len(signed) % 16])
+        digits: str = _md5(wire, usedforsecurity=False).hexdigest()
         return digits.encode()
 
     def verifies(self, msg_key: bytes, signed: bytes) -> bool:

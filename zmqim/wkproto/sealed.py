@@ -12,13 +12,7 @@ from typing import Final
 from zmqim.errors import WireError
 from zmqim.limits import PAYLOAD_BYTES_MAX
 from zmqim.wkproto.bodies import has_wide_sequence
-from zmqim.wkproto.crypto import (
-    BLOCK_BYTES,
-    MSG_KEY_BYTES,
-    SessionCipher,
-    UndecryptablePayload,
-    padding_of,
-)
+from zmqim.wkproto.crypto import BLOCK_BYTES, MSG_KEY_BYTES, SessionCipher, UndecryptablePayload
 from zmqim.wkproto.framing import frame_head, octets_field, read_octets, read_text, text_field
 from zmqim.wkproto.packets import BadSend, PacketType, Recv, Send, Setting
 
@@ -181,27 +175,21 @@ def _layout_of_recv(packet: Recv, version: int, wire_size: int) -> tuple[bytes, 
 class SharedRecv:
     """One message for many sessions, whose common parts are encoded once."""
 
-    __slots__ = ("_layouts", "_packet", "_padded", "_padding", "_to_sign", "_wire_size")
+    __slots__ = ("_layouts", "_packet", "_to_sign")
 
     def __init__(self, packet: Recv) -> None:
-        payload = packet.payload
         self._packet = packet
-        self._padded = payload + padding_of(len(payload))
-        self._wire_size = (len(self._padded) + 2) // 3 * 4
         self._to_sign = _signed_of_recv(packet)
-        self._padding = padding_of(len(self._to_sign) + self._wire_size)
         self._layouts: dict[int, tuple[bytes, bytes]] = {}
 
     def sealed(self, version: int, cipher: SessionCipher) -> bytes:
         """Return the frame for a session with this version and cipher."""
+        payload = cipher.encrypt(self._packet.payload)
         layout = self._layouts.get(version)
         if layout is None:
-            layout = _layout_of_recv(self._packet, version, self._wire_size)
-            self._layouts[version] = layout
+            layout = self._layouts[version] = _layout_of_recv(self._packet, version, len(payload))
         head, middle = layout
-        payload = cipher.encrypt_padded(self._padded)
-        msg_key = cipher.msg_key_padded(self._to_sign + payload + self._padding)
-        return b"".join((head, msg_key, middle, payload))
+        return b"".join((head, cipher.msg_key(self._to_sign + payload), middle, payload))
 
 
 def read_recv(flags: int, body: bytes, version: int, cipher: SessionCipher) -> Recv:

@@ -17,7 +17,7 @@ from zmqim.limits import (
     STRING_BYTES_MAX,
 )
 from zmqim.wkproto.codec import ENTROPY_BYTES, LATEST_VERSION, ClientCodec, ServerCodec
-from zmqim.wkproto.crypto import UndecryptablePayload, padding_of, salt_from
+from zmqim.wkproto.crypto import UndecryptablePayload, salt_from
 from zmqim.wkproto.framing import frame_head, text_field
 from zmqim.wkproto.packets import (
     BadSend,
@@ -432,13 +432,6 @@ def test_a_salt_is_16_letters_and_digits(entropy: bytes) -> None:
     assert len(salt) == 16
     assert salt.isascii()
     assert salt.isalnum()
-
-
-@given(st.integers(0, 1000))
-def test_padding_fills_the_last_block(size: int) -> None:
-    padding = padding_of(size)
-    assert (size + len(padding)) % 16 == 0
-    assert set(padding) == {len(padding)}
 
 
 # ---- hostile bytes -------------------------------------------------------------------------------

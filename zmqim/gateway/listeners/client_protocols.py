@@ -32,9 +32,9 @@ class Sharing:
     makes these parts only once a turn.
 
     Within one turn, the core gives the same `Recv` object to all receivers of a group message, but
-    not to the sender's own devices. For WKProto, a `SharedRecv` holds the layout and the padding of
-    the frame. For JSON-RPC, these receivers get the same text. A message in a person channel mostly
-    has one receiver, so its frames share nothing.
+    not to the sender's own devices. For WKProto, a `SharedRecv` holds the layout of the frame. For
+    JSON-RPC, these receivers get the same text. A message in a person channel mostly has one
+    receiver, so its frames share nothing.
     """
 
     __slots__ = ("_shared", "_texts")
