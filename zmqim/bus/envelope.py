@@ -57,6 +57,8 @@ _CHECKSUM_BYTES: Final = CHECKSUM.size
 _unpack_header: Final = HEADER.unpack_from
 _unpack_prefix: Final = PREFIX.unpack_from
 _unpack_checksum: Final = CHECKSUM.unpack_from
+_new_tuple: Final = tuple.__new__
+"""Makes a named tuple without its constructor, which is never compiled."""
 
 
 class Header(NamedTuple):
@@ -155,7 +157,7 @@ class Codec:
         messages = memoryview(frame)[:end]
         if crc32(messages) != _unpack_checksum(frame, end)[0]:
             raise BadChecksum("the checksum does not match")
-        header = Header(node, life, to_node, to_life, link)
+        header: Header = _new_tuple(Header, (node, life, to_node, to_life, link))
         if cluster != self._cluster or version != self._version:
             raise self._stranger(version, cluster, header, messages)
         return header, _messages(messages)

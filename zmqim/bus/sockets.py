@@ -32,6 +32,7 @@ from struct import Struct
 from typing import ClassVar, Final, NamedTuple
 
 import zmq
+import zmq.backend
 from zmq.utils import z85
 
 from zmqim.bus.codes import MESSAGE_CODES
@@ -87,6 +88,8 @@ _POLLIN: Final = int(zmq.POLLIN)
 _NOBLOCK: Final = int(zmq.NOBLOCK)
 _NOBLOCK_MORE: Final = int(zmq.NOBLOCK | zmq.SNDMORE)
 """Plain numbers, because combining pyzmq's flags costs more than sending a frame."""
+_send: Final = zmq.backend.Socket.send
+"""`zmq.Socket.send` without its wrapper in Python, which only adds options that we do not use."""
 
 Buffer = bytes | bytearray | memoryview
 
@@ -444,7 +447,7 @@ class Sockets:
         socket = self._dealers[name]
         self._unsure[socket] = None
         try:
-            socket.send(frame, _NOBLOCK)
+            _send(socket, frame, _NOBLOCK)
         except zmq.Again:
             self.counters["sends_again"] += 1
             return Sent.AGAIN
@@ -458,8 +461,8 @@ class Sockets:
         assert socket is not None
         self._unsure[socket] = None
         try:
-            socket.send(route, _NOBLOCK_MORE)
-            socket.send(frame, _NOBLOCK)
+            _send(socket, route, _NOBLOCK_MORE)
+            _send(socket, frame, _NOBLOCK)
         except zmq.Again:
             self.counters["sends_again"] += 1
             return Sent.AGAIN

@@ -24,8 +24,8 @@ from zmqim.raft.core import RaftCore
 from zmqim.raft.pulses import HeldPulses, ToldPulses
 from zmqim.raft.state import GROUP_BYTES
 
-NEVER: Final = 1 << 63
-"""Later than any time and any round."""
+NEVER: Final = 1 << 61
+"""Later than any time and any round. Compiled code needs slow big integers from 2^62 on."""
 
 
 class Peer:

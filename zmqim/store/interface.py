@@ -11,7 +11,7 @@ used again before the next start.
 from __future__ import annotations
 
 from collections.abc import Collection
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Protocol
 
 from zmqim.chat.machine.sealed import SegmentSource
@@ -28,27 +28,46 @@ their bytes are still on disk."""
 End = tuple[int, int]
 """(term, index) of the last entry of a log; (0, 0) if there is none."""
 
+_BATCH_FIELDS = ("entries", "extents", "hard_states", "replica_metas", "peers", "ends", "lowered")
 
-@dataclass(slots=True)
+
 class JournalBatch:
     """The changes of one turn to the journal, written and synced together.
 
     Each partition in `entries` is also in `extents`, and its new entries are the last ones of that
     extent. Entries outside of the extent are dead for good, even if the log grows past them again.
+
+    This is a plain class because each turn makes one (ADR 0008).
     """
 
-    entries: dict[int, list[bytes]] = field(default_factory=dict)
-    """Bodies of the new entries, in order, by partition."""
-    extents: dict[int, Extent] = field(default_factory=dict)
-    hard_states: dict[int, bytes] = field(default_factory=dict)
-    replica_metas: dict[int, bytes] = field(default_factory=dict)
-    peers: dict[bytes, int] = field(default_factory=dict)
-    """Highest incarnation that this storage has seen of each node uuid."""
-    ends: dict[int, End] = field(default_factory=dict)
-    """The last entry of each log in `extents`, for the durable mark."""
-    lowered: dict[int, End] = field(default_factory=dict)
-    """New ends of logs that may become shorter. The durable mark is lowered before the batch is
-    written."""
+    __slots__ = _BATCH_FIELDS
+
+    def __init__(
+        self,
+        entries: dict[int, list[bytes]] | None = None,
+        extents: dict[int, Extent] | None = None,
+        hard_states: dict[int, bytes] | None = None,
+        replica_metas: dict[int, bytes] | None = None,
+        peers: dict[bytes, int] | None = None,
+        ends: dict[int, End] | None = None,
+        lowered: dict[int, End] | None = None,
+    ) -> None:
+        self.entries = entries or {}
+        """Bodies of the new entries, in order, by partition."""
+        self.extents = extents or {}
+        self.hard_states = hard_states or {}
+        self.replica_metas = replica_metas or {}
+        self.peers = peers or {}
+        """Highest incarnation that this storage has seen of each node uuid."""
+        self.ends = ends or {}
+        """The last entry of each log in `extents`, for the durable mark."""
+        self.lowered = lowered or {}
+        """New ends of logs that may become shorter. The durable mark is lowered before the batch is
+        written."""
+
+    def __repr__(self) -> str:
+        fields = [f"{name}={getattr(self, name)!r}" for name in _BATCH_FIELDS]
+        return f"JournalBatch({', '.join(fields)})"
 
 
 @dataclass(frozen=True, slots=True)
