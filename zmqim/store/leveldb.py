@@ -317,6 +317,7 @@ class LevelFolder:
             self._compaction.join()
         self._broken = self._broken or "it was closed"
         self._database.close()
+        self._write_back.close()
         self._lock.release()
 
     def _given_up(self) -> DiskError:

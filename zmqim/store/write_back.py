@@ -15,6 +15,8 @@ from pathlib import Path
 from time import time
 from typing import Final
 
+from zmqim.store.old_logs import OldLogs
+
 PIECE_BYTES: Final = 256 * 1024
 """The kernel gets whole pieces only, because LevelDB still writes into the last one."""
 FINISHED_SECONDS: Final = 0.2
@@ -23,10 +25,11 @@ _SUFFIX: Final = ".ldb"
 
 
 class WriteBack:
-    """Follows the newest table of one LevelDB folder."""
+    """Follows the newest table of one LevelDB folder, and the log that the table replaces."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = str(folder)
+        self._old_logs = OldLogs(self._folder)
         self._changed_ns = 0
         self._table = ""
         self._sent = 0
@@ -36,17 +39,23 @@ class WriteBack:
         """Tell the kernel to write the new pieces, without waiting. Return their size."""
         # LevelDB may remove the table at any time.
         with suppress(OSError):
+            self._old_logs.close_removed()
             self._find_table()
             if self._table and hasattr(os, "posix_fadvise"):
                 return self._send_pieces()
         return 0
+
+    def close(self) -> None:
+        self._old_logs.close()
 
     def _find_table(self) -> None:
         changed_ns = os.stat(self._folder).st_mtime_ns
         if changed_ns == self._changed_ns:
             return
         self._changed_ns = changed_ns
-        tables = [(len(name), name) for name in os.listdir(self._folder) if name.endswith(_SUFFIX)]
+        names = os.listdir(self._folder)
+        self._old_logs.keep_open(names)
+        tables = [(len(name), name) for name in names if name.endswith(_SUFFIX)]
         table = os.path.join(self._folder, max(tables)[1]) if tables else ""
         if table != self._table:
             self._table, self._sent = table, 0
