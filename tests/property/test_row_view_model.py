@@ -55,3 +55,18 @@ def test_scans_see_every_change_in_order(steps: list[tuple[str, object]]) -> Non
             found = view.scan(start, stop, reverse=is_reverse, limit=limit)
             assert found == wanted[:limit]
     assert view.scan(b"", b"\xff") == sorted(model.items())
+
+
+def test_an_unused_prefix_is_searched_in_the_store_only_once_it_has_rows() -> None:
+    rows = MemoryRowStore()
+    view = RowView(rows)
+    view.note_unused(b"a")
+    rows.write([(b"a0", b"shows a search of the store"), (b"b0", b"other")])
+    view.put(b"c0", b"other")
+    view.forget()
+    view.put(b"a1", b"new")
+    assert view.scan(b"a0", b"a9") == [(b"a1", b"new")]
+    assert [key for key, _ in view.scan(b"a1", b"b9")] == [b"a1", b"b0"]
+    rows.write(list(view.changes.items()))
+    view.forget()
+    assert [key for key, _ in view.scan(b"a0", b"a9")] == [b"a0", b"a1"]

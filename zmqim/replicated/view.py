@@ -39,6 +39,19 @@ class RowView:
         self.changes: dict[bytes, bytes | None] = {}
         self._keys: list[bytes] = []
         """Sorted keys of the older changes. `scan` adds the keys of newer changes."""
+        self._unused: set[bytes] = set()
+
+    def note_unused(self, prefix: bytes) -> None:
+        """Note that no stored key begins with `prefix`, and that only this view adds such keys.
+
+        Then `scan` does not search the store for these keys. LevelDB would step over all deleted
+        rows that follow, which takes 10 ms for 20,000 rows.
+        """
+        self._unused.add(prefix)
+
+    def forget_unused(self, prefix: bytes) -> None:
+        """Take `note_unused` back, because nobody needs this prefix any more."""
+        self._unused.discard(prefix)
 
     def get(self, key: bytes) -> bytes | None:
         if key in self.changes:
@@ -57,13 +70,11 @@ class RowView:
         keys = self._sorted_keys()
         first, behind = bisect_left(keys, start), bisect_left(keys, stop)
         if first >= behind:
-            return self._stored.scan(start, stop, reverse=reverse, limit=limit)
+            return self._scan_stored(start, stop, reverse, limit)
         changes = self.changes
         changed = {key: changes[key] for key in keys[first:behind]}
         wanted = None if limit is None else limit + len(changed)
-        merged: dict[bytes, bytes | None] = dict(
-            self._stored.scan(start, stop, reverse=reverse, limit=wanted)
-        )
+        merged: dict[bytes, bytes | None] = dict(self._scan_stored(start, stop, reverse, wanted))
         merged.update(changed)
         rows = [
             (key, body) for key, body in sorted(merged.items(), reverse=reverse) if body is not None
@@ -72,8 +83,19 @@ class RowView:
 
     def forget(self) -> None:
         """Drop the changes, because they are stored now."""
+        for prefix in list(self._unused):
+            if any(key.startswith(prefix) for key in self.changes):
+                self._unused.remove(prefix)
         self.changes.clear()
         self._keys.clear()
+
+    def _scan_stored(
+        self, start: bytes, stop: bytes, reverse: bool, limit: int | None
+    ) -> list[Row]:
+        for prefix in self._unused:
+            if start.startswith(prefix) and stop.startswith(prefix):
+                return []
+        return self._stored.scan(start, stop, reverse=reverse, limit=limit)
 
     def _sorted_keys(self) -> list[bytes]:
         keys = self._keys

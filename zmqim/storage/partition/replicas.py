@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 import msgspec
 
 from zmqim.bus.replication import Append, GroupBody, SnapshotOffer
+from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.machine.sealed import NO_SEGMENTS, SegmentSource
 from zmqim.chat.machine.state import ChatState
 from zmqim.errors import RowsDamaged
@@ -203,6 +204,7 @@ class HeldReplicas:
             ReplicaStatus.LEARNER,
         )
         self._metas[number] = meta.encode()
+        self._view.note_unused(Keys(number, meta.install).prefix)
         self._open(now, number, LoadedPartition(None, meta.encode(), None))
         self._multi_raft.cores[number].begin_anew()
 

@@ -53,7 +53,9 @@ class Garbage:
 
     def add(self, partition: int, install: int) -> None:
         """Delete the rows under an install number that is no longer used."""
-        self._dead.append(Keys(partition, install))
+        dead = Keys(partition, install)
+        self._view.forget_unused(dead.prefix)
+        self._dead.append(dead)
 
     def next_wake(self) -> int:
         return self._sweep_at if self._dead else NEVER
