@@ -51,6 +51,7 @@ from typing import Any
 from docopt import DocoptExit, docopt
 
 from zmqim.errors import EXIT_OK, UsageError, ZmqimError
+from zmqim.limits import BACKGROUND_NICENESS
 from zmqim.toml_tables import did_you_mean
 from zmqim.version import version_text
 
@@ -83,6 +84,8 @@ _OPTION = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
 def main(argv: Sequence[str] | None = None) -> int:
     """Run one command, print its error as a sentence, and return the exit code."""
     words = list(sys.argv[1:] if argv is None else argv)
+    if argv is None and words[:1] == ["apply"]:
+        os.nice(BACKGROUND_NICENESS)  # The imports take much time, so this comes first.
     try:
         code = _dispatch(words)
     except ZmqimError as error:

@@ -325,6 +325,12 @@ RESERVE_FILE_BYTES = 160 * MB
 """Size of a file that a storage deletes when it has to open its data on a full disk."""
 DURABLE_MARK_MS = 1_000
 """Interval at which a storage syncs the file that notes how far its logs are."""
+TIME_SLICE_US = 400
+"""Time slice for which the processes of a cluster ask. It must be shorter than the usual slice of
+Linux, which is 700 µs or more."""
+BACKGROUND_NICENESS = 5
+"""Added to the niceness of work that no client waits for: the background thread of LevelDB, and
+`zmqim apply`. On a busy machine such work gets a third of the time that a process gets."""
 WRITE_BUFFER_BYTES = 64 * MB
 """Size of LevelDB's write buffer per store."""
 TEST_WRITE_BUFFER_BYTES = 64 * KB
@@ -437,17 +443,23 @@ ELECTION_FALLBACK_MS = 10_000
 FOLLOWER_APPLY_MS = 250
 """Time for which a follower collects the committed entries of a partition before it applies them,
 because many entries together cost less. A new leader first applies the entries that are left."""
-FOLLOWER_APPLY_BYTES = 4 * KB
+FOLLOWER_APPLY_BYTES = 2 * KB
 """Size of the entries after which a follower applies no more in a turn, so that other work does not
 wait long."""
-FOLLOWER_GROWTH_MS = 32
-"""A follower applies FOLLOWER_APPLY_BYTES more in a turn for each such time that it is late."""
+FOLLOWER_PAUSE_MS = 4
+"""Pause between two turns in which a follower applies entries."""
+FOLLOWER_LATE_MS = 60
+"""Time for which due entries also wait for a turn without new entries. When reached: the follower
+applies the entries in any turn."""
+FOLLOWER_GROWTH_MS = 12
+"""A follower applies FOLLOWER_APPLY_BYTES more in a turn for each such time after
+FOLLOWER_LATE_MS."""
 STATE_WRITE_MS = 100
 """Time for which applied rows are collected in memory before one synced write. After a crash the
 storage computes them again from the journal."""
 STATE_ROWS_MAX = 2_048
 """Maximum number of applied rows in memory. When reached: they are written at once."""
-LEARNER_ROWS_MAX = 128
+LEARNER_ROWS_MAX = 64
 """The same limit while a new replica gets its entries. The storage then writes many rows, and other
 work should not wait long for any of these writes."""
 DIGEST_ENTRIES = 1_024

@@ -42,6 +42,7 @@ from zmqim.node.joining import secrets_of
 from zmqim.node.reports import ReportWriter
 from zmqim.node.stopping import StopRequest
 from zmqim.process import ProcessContext
+from zmqim.scheduling import go_first
 from zmqim.telemetry.logs import file_logger
 from zmqim.telemetry.metrics import Metrics
 from zmqim.topology import Process, Topology, load
@@ -95,6 +96,7 @@ def _run(
     *,
     reads_files: bool,
 ) -> None:
+    gc.set_threshold(*GC_THRESHOLDS)
     run = _shell_of(me.role)
     folder = data.path / me.name
     folder.mkdir(mode=0o700, exist_ok=True)
@@ -138,7 +140,7 @@ def _run(
     logger.info("starting", incarnation=identity.incarnation, pid=os.getpid())
     gc.collect()
     gc.freeze()
-    gc.set_threshold(*GC_THRESHOLDS)
+    go_first()  # Only now, so that the imports did not hold up the other processes.
     try:
         run(context)
     finally:

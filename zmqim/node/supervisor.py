@@ -381,7 +381,10 @@ class Supervisor:
             return
         path = self._data.learned(name)
         try:
-            topology = read(path.read_text(encoding="utf-8"), path, key_needed=False)
+            text = path.read_text(encoding="utf-8")
+            if text == before.text:  # Each process of this host reports the same description.
+                return
+            topology = read(text, path, key_needed=False)
             if topology.version <= before.version:
                 return
             write_whole(self._data.topology, topology.text.encode())

@@ -52,7 +52,6 @@ from zmqim.bus.replication import (
 from zmqim.chat.machine.sealed import NO_SEGMENTS, SegmentSource
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import NodeName
-from zmqim.limits import FOLLOWER_APPLY_BYTES, FOLLOWER_APPLY_MS, FOLLOWER_GROWTH_MS
 from zmqim.meta.birth import BirthCore
 from zmqim.meta.boot import Boot
 from zmqim.raft.groups import MultiRaft
@@ -63,6 +62,7 @@ from zmqim.segments.segment import Segment
 from zmqim.storage.cluster.meta_group import MetaGroup, Registry, boot_request
 from zmqim.storage.cluster.status import GroupStatus, status_of
 from zmqim.storage.effects import Effect, WriteJournal, WriteState
+from zmqim.storage.follower_backlog import FollowerBacklog
 from zmqim.storage.outbound.dispatcher import Dispatcher
 from zmqim.storage.outbound.leader_hints import LeaderHints
 from zmqim.storage.partition.items import frames_of
@@ -106,7 +106,16 @@ Replicated = (
 class _Turn:
     """One turn: its time, the replicas that it changes, and its effects so far."""
 
-    __slots__ = ("effects", "looks_at_all", "meta", "now", "partitions", "replicas", "wall_ms")
+    __slots__ = (
+        "effects",
+        "looks_at_all",
+        "meta",
+        "now",
+        "partitions",
+        "replicas",
+        "wall_ms",
+        "writes_journal",
+    )
 
     def __init__(self, now: int, wall_ms: int, looks_at_all: bool) -> None:
         self.now = now
@@ -114,6 +123,7 @@ class _Turn:
         self.looks_at_all = looks_at_all
         """True if this turn looks at all partitions with messages for routers, and not only at the
         partitions that it changes."""
+        self.writes_journal = False
         self.effects: list[Effect] = []
         self.partitions: dict[int, Partition] = {}
         self.meta: dict[int, MetaGroup] = {}
@@ -184,12 +194,7 @@ class StorageCore:
         self._inbox: list[tuple[NodeName, Replicated]] = []
         self._incoming: list[tuple[NodeName, list[RoutedItem]]] = []
         self._touched: dict[int, Partition] = {}
-        self._lagging: dict[int, tuple[Partition, int]] = {}
-        """Partitions that this storage follows, with committed entries to apply, and the time at
-        which each is due. They wait up to FOLLOWER_APPLY_MS, because it costs less to apply many
-        entries together. The first partition is due first."""
-        self._follower_wait_ms = FOLLOWER_APPLY_MS
-        self._follower_bytes = FOLLOWER_APPLY_BYTES
+        self._backlog = FollowerBacklog()
         self._row_buffer = RowBuffer(self._view, sizes.rows_wait_ms)
         self._log_trimmer = LogTrimmer(
             self.partitions, self.multi_raft, journal, sizes.entries_kept
@@ -391,7 +396,7 @@ class StorageCore:
             self.sealer.next_wake(),
             self.mender.next_wake(),
             self.backup.next_wake(),
-            next(iter(self._lagging.values()))[1] if self._lagging else NEVER,
+            self._backlog.next_wake(),
             self._row_buffer.write_at,
         )
         return None if wake == NEVER else wake
@@ -444,7 +449,9 @@ class StorageCore:
 
     def _persist(self, turn: _Turn) -> None:
         effects = turn.effects
+        before = len(effects)
         self._write_journal(turn.replicas, turn.partitions, effects)
+        turn.writes_journal = len(effects) > before
         effects += [Send(to, message) for to, message in self.multi_raft.late(turn.replicas)]
         effects += [Send(to, echo) for to, echo in self.multi_raft.take_echoes()]
 
@@ -454,7 +461,7 @@ class StorageCore:
             if replica.raft.commit > replica.raft.applied:
                 replica.apply()
                 self.registry.applied(now, wall_ms)
-        self._apply_partitions(now, wall_ms, turn.partitions)
+        self._apply_partitions(turn)
         turn.replicas.update(turn.partitions)
         self.comparison.look(turn.replicas)
         turn.effects += self.mender.take(now)
@@ -498,7 +505,7 @@ class StorageCore:
         self._look_for_notices()
         for number in self.held_replicas.drop_removed(turn.replicas):
             self._log_trimmer.bytes_kept -= turn.replicas[number].size.bytes_kept
-            self._lagging.pop(number, None)
+            self._backlog.remove(number)
             dispatcher.busy.pop(number, None)
             self._leader_hints.forget(number)
 
@@ -607,33 +614,24 @@ class StorageCore:
             self._counters["journal_entries"] += count
             self._counters["journal_syncs"] += 1
 
-    def _apply_partitions(self, now: int, wall_ms: int, touched: dict[int, Partition]) -> None:
-        lagging = self._lagging
-        for partition, replica in touched.items():
+    def _apply_partitions(self, turn: _Turn) -> None:
+        now, wall_ms, backlog = turn.now, turn.wall_ms, self._backlog
+        for replica in turn.partitions.values():
             raft = replica.raft
             if raft.lead is None and raft.commit > raft.applied:
-                if partition not in lagging:
-                    lagging[partition] = replica, now + self._follower_wait_ms
-                continue
-            self._apply_partition(now, wall_ms, replica)
-        room = self._follower_bytes
-        if lagging:
-            # The part grows while a partition waits, so that a storage with long turns keeps up.
-            late = now - next(iter(lagging.values()))[1]
-            room += room * max(late, 0) // FOLLOWER_GROWTH_MS
-        while lagging and room > 0:
-            partition, (replica, due) = next(iter(lagging.items()))
-            if due > now:
-                break
-            room -= self._apply_partition(now, wall_ms, replica, room)
-            touched[partition] = replica
-            if replica.is_stuck or replica.raft.commit <= replica.raft.applied:
-                del lagging[partition]
+                backlog.add(now, replica)
+            else:
+                self._apply_partition(now, wall_ms, replica)
+        room = backlog.take_room(now, is_busy=turn.writes_journal)
+        while room > 0 and (due := backlog.due(now)) is not None:
+            room -= self._apply_partition(now, wall_ms, due, room)
+            turn.partitions[due.partition] = due
+            if due.is_stuck or due.raft.commit <= due.raft.applied:
+                backlog.remove(due.partition)
 
     def settle(self) -> None:
         """Make the next turn apply and write everything, because the process is about to stop."""
-        self._follower_wait_ms, self._follower_bytes = 0, sys.maxsize
-        self._lagging = {number: (replica, 0) for number, (replica, _) in self._lagging.items()}
+        self._backlog.settle()
         self._row_buffer.settle()
 
     def _apply_partition(

@@ -14,6 +14,7 @@ from typing import Final
 from zmqim.ids import NodeUuid
 from zmqim.meta.record import BirthRecord
 from zmqim.storage.cluster.genesis import first_batch
+from zmqim.store.background_thread import lower_priority
 from zmqim.store.disk import DiskRoom, DiskState, ReserveFile
 from zmqim.store.identity import write_birth
 from zmqim.store.interface import End, Journal, JournalBatch, Rows, RowStore
@@ -92,6 +93,8 @@ class Stores:
         if now < self._write_back_at:
             return
         if self.journal.write_back() + self.rows.write_back():
+            if not self._table_grew_at:
+                lower_priority()
             self._table_grew_at = now
         is_growing = now - self._table_grew_at < TABLE_LOOK_MS
         self._write_back_at = now + (1 if is_growing else TABLE_LOOK_MS)

@@ -414,7 +414,7 @@ def test_a_follower_applies_a_limited_part_of_its_entries_in_a_turn() -> None:
     trio.add("g", "alice")
     trio.run(2 * FOLLOWER_APPLY_MS)
     core = trio[TWO].core
-    core._follower_bytes = 1  # So one entry is enough for a turn.
+    core._backlog.part_bytes = 1  # So one entry is enough for a turn.
     for n in range(10):
         trio.write(message("alice", "g", str(n)))
     applied = [sum(one.raft.applied for one in core.partitions.values())]
@@ -432,7 +432,7 @@ def test_a_follower_with_long_turns_still_applies_everything() -> None:
     trio.add("g", "alice")
     trio.run(2 * FOLLOWER_APPLY_MS)
     follower = trio[TWO]
-    follower.core._follower_bytes = 500
+    follower.core._backlog.part_bytes = 500
     waiting = []
     for n in range(2_000):
         follower.is_stopped = n % 100 != 0

@@ -32,6 +32,7 @@ class RowBuffer:
         self._wait_ms = wait_ms
         self._replicas: dict[int, Replica] = {}
         """Replicas that may have rows that are not stored."""
+        self._rows_max = STATE_ROWS_MAX
         self._is_written = False
         """True if the effects of this turn write all rows."""
 
@@ -44,22 +45,19 @@ class RowBuffer:
 
     def take(self, now: int, changed: Mapping[int, Replica], *, at_once: bool) -> Rows:
         """Return all rows if it is time to write them, and no rows otherwise."""
-        self._replicas.update(changed)
+        for number, replica in changed.items():
+            self._replicas[number] = replica
+            if not replica.raft.is_voter:
+                self._rows_max = LEARNER_ROWS_MAX
         changes = self._view.changes
         if not changes:
             return []
         self.write_at = min(self.write_at, now + self._wait_ms)
-        if not (at_once or now >= self.write_at or self._is_full(len(changes))):
+        if not (at_once or now >= self.write_at or len(changes) >= self._rows_max):
             return []
         self._is_written = True
         self.write_at = NEVER
         return list(changes.items())
-
-    def _is_full(self, count: int) -> bool:
-        if count < LEARNER_ROWS_MAX:
-            return False
-        has_learner = any(not replica.raft.is_voter for replica in self._replicas.values())
-        return has_learner or count >= STATE_ROWS_MAX
 
     def written(self) -> list[Replica]:
         """Return the replicas whose rows this turn writes. Call this at the end of the turn."""
@@ -67,6 +65,7 @@ class RowBuffer:
             return []
         written = list(self._replicas.values())
         self._replicas.clear()
+        self._rows_max = STATE_ROWS_MAX
         for replica in written:
             replica.durable = replica.raft.applied
         return written

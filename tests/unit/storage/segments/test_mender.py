@@ -93,7 +93,8 @@ def test_followers_that_need_a_damaged_part_wait_for_it_and_find_the_repeat(trio
     assert isinstance(again, Rejected)
     trio.until(trio.applied_alike)
     assert trio[ONE].segments.files == trio[TWO].segments.files == trio[THREE].segments.files
-    assert len(trio.digests()) == 1
+    # The rows may differ: a replica keeps the row of the last message that it knew while sealing.
+    assert len({trio.group(name).state.applied.digest for name in NAMES}) == 1
     assert all(trio.group(name).raft.has_rows for name in NAMES)
 
 
