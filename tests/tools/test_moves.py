@@ -21,6 +21,8 @@ def test_forty_people_chat_while_a_storage_joins_and_another_leaves() -> None:
     assert joins["after"] == leaves["before"]
     for times in (joins["meanwhile"], leaves["meanwhile"]):
         assert 0 < times["p50_ms"] <= times["p99_ms"] <= times["max_ms"]
+        assert 0 <= times["stolen_percent"] <= 100
+    assert joins["ratio"] == round(joins["meanwhile"]["p99_ms"] / joins["before"]["p99_ms"], 2)
 
 
 def test_an_unknown_change_is_named() -> None:

@@ -6,8 +6,8 @@ Usage:
 Options:
   --messages N  Number of messages to store before the first change [default: 150000].
   --people N    Number of people, who chat in pairs [default: 40].
-  --rate N      Messages per second of all people together [default: 200].
-  --seconds S   Measured time before and after each change [default: 20].
+  --rate N      Messages per second of all people together [default: 80].
+  --seconds S   Measured time before and after each change [default: 25].
   --data DIR    The data folder is made in this folder, and removed again [default: /tmp].
   -h --help     Show this.
 
@@ -17,14 +17,19 @@ storages  A fourth storage joins three-storages. Then the first storage leaves f
 replicas  Three-storages begins with one replica, and gets three.
 
 The tool prints one line of JSON for each change, with the time from SEND to SENDACK before the
-change, while `zmqim apply` runs, and afterwards. The exit code is 1 if a message was refused,
-unanswered, undelivered or delivered twice, or if a person lost the connection.
+change, while `zmqim apply` runs, and afterwards. `ratio` is the p99 meanwhile, divided by the p99
+before. `stolen_percent` is the processor time that the host of a virtual machine took away. From
+about 1 % on, the times say more about that host than about zmqim.
+
+The exit code is 1 if a message was refused, unanswered, undelivered or delivered twice, or if a
+person lost the connection.
 """
 
 from __future__ import annotations
 
 import asyncio
 import json
+import os
 import re
 import secrets
 import sys
@@ -57,6 +62,8 @@ SETTLE_SECONDS = 5
 """Time after the last stored message in which nothing is measured."""
 STEP_SECONDS_MAX = 1_800
 """Maximum time to store the messages, and for one change. When reached: the tool fails."""
+STOLEN_PLACE = 8
+"""Place of the stolen time among the words of /proc/stat."""
 FOURTH_STORAGE = '\n[[storage]]\nname = "storage-4"\nzone = "zone-4"\n'
 
 
@@ -121,8 +128,9 @@ async def measure(
     for name, text in changes.items():
         meanwhile = await times_during(load, apply(folder, text))
         after = await times_during(load, asyncio.sleep(seconds))
-        found = {"change": name, "before": before, "meanwhile": meanwhile, "after": after}
-        print(json.dumps(found), flush=True)
+        ratio = round(meanwhile["p99_ms"] / before["p99_ms"], 2) if before["p99_ms"] else None
+        times = {"before": before, "meanwhile": meanwhile, "after": after}
+        print(json.dumps({"change": name, "ratio": ratio, **times}), flush=True)
         before = after
     chatting.cancel()
     await log_out(load, people)
@@ -176,14 +184,22 @@ async def times_during(load: Load, work: Awaitable[None]) -> dict[str, float]:
     """Return the times of the sends that are answered during `work`."""
     times = load.latencies = Histogram()
     load.measuring = True
-    began = perf_counter()
+    began, stolen = perf_counter(), stolen_seconds()
     await work
+    seconds, stolen = perf_counter() - began, stolen_seconds() - stolen
     return {
-        "seconds": round(perf_counter() - began, 1),
+        "seconds": round(seconds, 1),
         "p50_ms": times.percentile_ms(50),
         "p99_ms": times.percentile_ms(99),
         "max_ms": times.percentile_ms(100),
+        "stolen_percent": round(100 * stolen / seconds, 1),
     }
+
+
+def stolen_seconds() -> float:
+    """Return how long the host has kept a core of this virtual machine waiting, on average."""
+    ticks = int(Path("/proc/stat").read_text().split()[STOLEN_PLACE])
+    return ticks / os.sysconf("SC_CLK_TCK") / (os.cpu_count() or 1)
 
 
 async def apply(folder: Path, text: str) -> None:
