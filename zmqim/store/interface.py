@@ -129,7 +129,8 @@ class RowStore(RowReader, Protocol):
         ...
 
     def write_back(self) -> int:
-        """Begin to write the new pieces of a growing table to the disk. Return their size."""
+        """Begin to write the new pieces of a growing table to the disk. Return their size. Also
+        free the space of the write-ahead log that a finished table replaces."""
         ...
 
     def renew_log(self) -> None:
@@ -210,7 +211,8 @@ class Journal(JournalReader, Protocol):
         ...
 
     def write_back(self) -> int:
-        """Begin to write the new pieces of a growing table to the disk. Return their size."""
+        """Begin to write the new pieces of a growing table to the disk. Return their size. Also
+        free the space of the write-ahead log that a finished table replaces."""
         ...
 
     def shrink(self) -> bool:

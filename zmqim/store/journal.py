@@ -203,7 +203,8 @@ class LevelJournal:
             del self._dead[0]
 
     def write_back(self) -> int:
-        return self._generations[-1].folder.write_back()
+        # An older generation may still finish its last table.
+        return sum([generation.folder.write_back() for generation in self._generations])
 
     def shrink(self) -> bool:
         if self._shrinking_to is None:

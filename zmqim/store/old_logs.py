@@ -40,7 +40,10 @@ class OldLogs:
         for name, descriptor in list(self._descriptors.items()):
             if not os.fstat(descriptor).st_nlink:
                 del self._descriptors[name]
-                Thread(target=os.close, args=(descriptor,), name="old log").start()
+                try:
+                    Thread(target=os.close, args=(descriptor,), name="old log").start()
+                except RuntimeError:  # The system allows no further thread.
+                    os.close(descriptor)
 
     def close(self) -> None:
         while self._descriptors:

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import os
 import threading
-from contextlib import suppress
+from contextlib import closing, suppress
 from pathlib import Path
 
 import pytest
 
+from zmqim.store.interface import Extent, JournalBatch
+from zmqim.store.journal import open_journal
 from zmqim.store.old_logs import LOG_BYTES_MIN
 from zmqim.store.write_back import WriteBack
 
@@ -50,3 +52,17 @@ def test_a_closed_folder_has_no_open_log(folder: Path) -> None:
     write_back.advance()
     write_back.close()
     assert open_in(folder) == []
+
+
+def test_the_journal_also_closes_the_old_log_of_an_older_generation(tmp_path: Path) -> None:
+    with closing(open_journal(tmp_path, create=True, generation_bytes=1)) as journal:
+        journal.write(JournalBatch(entries={0: [b"entry"]}, extents={0: Extent(1, 1)}))
+        older = max(one for one in tmp_path.glob("g??????") if one.is_dir())
+        old_log = older / "000000.log"
+        old_log.write_bytes(bytes(LOG_BYTES_MIN))
+        journal.write_back()
+        journal.write(JournalBatch(entries={0: [b"entry"]}, extents={0: Extent(1, 2)}))
+        assert old_log.name in open_in(older)
+        old_log.unlink()
+        journal.write_back()
+        assert f"{old_log.name} (deleted)" not in open_in(older)
