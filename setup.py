@@ -77,12 +77,13 @@ def compiled() -> list[Extension]:
 
 
 def written_in_c() -> list[Extension]:
-    """Return the modules in C that this machine can compile. zmqim also works without them."""
+    """Return the modules in C for this processor. If the compiler fails, the build goes on without
+    them."""
     if platform.machine() != "x86_64":
         return []
     name = "zmqim.wkproto.native_cipher"
     source = name.replace(".", "/") + ".c"
-    return [Extension(name, [source], libraries=["m"], extra_compile_args=["-O3"])]
+    return [Extension(name, [source], libraries=["m"], extra_compile_args=["-O3"], optional=True)]
 
 
 def modules_of(package: str) -> list[Path]:

@@ -26,7 +26,7 @@ def build_text() -> str:
     have installed another one."""
     package = Path(__file__).parent
     digest = blake2b(digest_size=4)
-    for file in sorted(package.rglob("*.py")):
+    for file in sorted([*package.rglob("*.py"), *package.rglob("*.c")]):
         digest.update(str(file.relative_to(package)).encode())
         digest.update(file.read_bytes())
     return f"{__version__}+{digest.hexdigest()}"

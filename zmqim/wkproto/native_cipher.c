@@ -39,8 +39,6 @@ static const char ALPHABET[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuv
 static uint8_t value_of_letter[256];
 static uint32_t md5_sines[64];
 
-/* ---- AES-128-CBC ---------------------------------------------------------------------------- */
-
 static inline __m128i load(const uint8_t *bytes) { return _mm_loadu_si128((const __m128i *)bytes); }
 
 static inline void store(uint8_t *bytes, __m128i block) {
@@ -92,8 +90,6 @@ USES_AES static Py_ssize_t decrypt_blocks(const Keys *keys, uint8_t *bytes, Py_s
     return size - padding;
 }
 
-/* ---- base64 --------------------------------------------------------------------------------- */
-
 static inline void write_letters(char *text, uint32_t bits) {
     text[0] = ALPHABET[bits >> 18];
     text[1] = ALPHABET[bits >> 12 & 63];
@@ -132,8 +128,7 @@ static int from_base64(uint8_t *bytes, Py_ssize_t size, const uint8_t *text) {
     return !(seen & NOT_BASE64);
 }
 
-/* ---- plain bytes to ciphertext in base64, piece by piece ------------------------------------ */
-
+/* An encryption from plain bytes to base64, which goes on piece by piece. */
 typedef struct {
     const Keys *keys;
     __m128i previous;
@@ -166,8 +161,6 @@ USES_AES static size_t encrypt_piece(Encryption *work, char *text) {
     }
     return to_base64(text, piece, size);
 }
-
-/* ---- MD5 ------------------------------------------------------------------------------------ */
 
 static void md5_block(uint32_t state[4], const char *block) {
     static const int SHIFTS[4][4] = {
@@ -205,8 +198,6 @@ static size_t pad_for_md5(char *text, size_t size, uint64_t total) {
     memcpy(text + padded - sizeof bits, &bits, sizeof bits);
     return padded;
 }
-
-/* ---- the functions of the module ------------------------------------------------------------ */
 
 /* Return 1 for two `bytes`, of which the first has `size` bytes. Otherwise raise an exception. */
 static int are_valid(PyObject *const *arguments, Py_ssize_t count, Py_ssize_t size) {
