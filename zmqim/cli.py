@@ -85,7 +85,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     """Run one command, print its error as a sentence, and return the exit code."""
     words = list(sys.argv[1:] if argv is None else argv)
     if argv is None and words[:1] == ["apply"]:
-        os.nice(BACKGROUND_NICENESS)  # The imports take much time, so this comes first.
+        os.nice(BACKGROUND_NICENESS)  # Lower the priority before the slow imports.
     try:
         code = _dispatch(words)
     except ZmqimError as error:

@@ -329,8 +329,9 @@ TIME_SLICE_US = 400
 """Time slice for which the processes of a cluster ask. It must be shorter than the usual slice of
 Linux, which is 700 µs or more."""
 BACKGROUND_NICENESS = 5
-"""Added to the niceness of work that no client waits for: the background thread of LevelDB, and
-`zmqim apply`. On a busy machine such work gets a third of the time that a process gets."""
+"""Added to the niceness of LevelDB's background thread and of `zmqim apply`. On a busy core they
+then get a third of the time that other threads get. More would be dangerous: writes wait if
+LevelDB's thread falls a whole write buffer behind."""
 WRITE_BUFFER_BYTES = 64 * MB
 """Size of LevelDB's write buffer per store."""
 TEST_WRITE_BUFFER_BYTES = 64 * KB
@@ -449,11 +450,11 @@ wait long."""
 FOLLOWER_PAUSE_MS = 4
 """Pause between two turns in which a follower applies entries."""
 FOLLOWER_LATE_MS = 60
-"""Time for which due entries also wait for a turn without new entries. When reached: the follower
-applies the entries in any turn."""
+"""Maximum time after FOLLOWER_APPLY_MS for which a follower waits for a turn without new entries.
+When reached: the follower applies the entries in any turn."""
 FOLLOWER_GROWTH_MS = 12
-"""A follower applies FOLLOWER_APPLY_BYTES more in a turn for each such time after
-FOLLOWER_LATE_MS."""
+"""After FOLLOWER_LATE_MS, a follower's part grows by FOLLOWER_APPLY_BYTES in this time. Example:
+84 ms after the entries are due, a turn applies 6 KB."""
 STATE_WRITE_MS = 100
 """Time for which applied rows are collected in memory before one synced write. After a crash the
 storage computes them again from the journal."""

@@ -140,7 +140,7 @@ def _run(
     logger.info("starting", incarnation=identity.incarnation, pid=os.getpid())
     gc.collect()
     gc.freeze()
-    go_first()  # Only now, so that the imports did not hold up the other processes.
+    go_first()  # Ask after the imports, so that they do not delay other processes.
     try:
         run(context)
     finally:

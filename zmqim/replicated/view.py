@@ -50,7 +50,7 @@ class RowView:
         self._unused.add(prefix)
 
     def forget_unused(self, prefix: bytes) -> None:
-        """Take `note_unused` back, because nobody needs this prefix any more."""
+        """Let `scan` search the store for this prefix again."""
         self._unused.discard(prefix)
 
     def get(self, key: bytes) -> bytes | None:

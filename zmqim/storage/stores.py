@@ -89,7 +89,10 @@ class Stores:
         self.written += sum([len(body) for _, body in rows if body is not None])
 
     def write_back(self, now: int) -> None:
-        """Pass the tables that LevelDB is writing on to the disk. Call this in each busy turn."""
+        """Pass the tables that LevelDB is writing on to the disk. Call this in each busy turn.
+
+        The first table shows that LevelDB has started its thread, which then gets a lower priority.
+        """
         if now < self._write_back_at:
             return
         if self.journal.write_back() + self.rows.write_back():

@@ -33,4 +33,8 @@ def lower_priority() -> None:
 
 
 def _name_of(thread: int) -> str:
-    return (_THREADS / str(thread) / "comm").read_text()
+    """Return the name of a thread, or an empty string if the thread has ended."""
+    try:
+        return (_THREADS / str(thread) / "comm").read_text()
+    except OSError:
+        return ""
