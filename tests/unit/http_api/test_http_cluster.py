@@ -106,6 +106,10 @@ def test_a_dead_letter_of_a_removed_webhook_cannot_be_replayed(rig: HttpRig) -> 
     assert "no webhook 'im'" in answer["msg"]
 
 
+def test_a_webhook_name_that_no_folder_can_have_is_not_found(rig: HttpRig) -> None:
+    assert rig.post("/cluster/dead_letters/drop", {**_letter(rig), "webhook": "\0"})[0] == 404
+
+
 def test_a_webhook_name_cannot_leave_the_folder_of_the_dead_letters(rig: HttpRig) -> None:
     place = {**_letter(rig), "webhook": "../dead-letters/im"}
     assert rig.post("/cluster/dead_letters/drop", place)[0] == 404

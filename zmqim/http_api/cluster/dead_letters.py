@@ -13,7 +13,7 @@ import msgspec
 
 from zmqim.errors import ZmqimError
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.gateway.webhooks.letters import DeadLetters, all_letters, letters_of
+from zmqim.gateway.webhooks.letters import DeadLetters, all_letters
 from zmqim.http_api.cluster.gateways import ask_one, ask_others
 from zmqim.http_api.cluster.shapes import (
     DeadLetter,
@@ -122,11 +122,9 @@ def _time(letter: DeadLetter) -> int:
 
 def _folder_of(port: GatewayPort, data: LetterRequest) -> DeadLetters:
     """Return the folder with the dead letter. Raise `Problem` if there is none."""
-    letters = letters_of(port.context.folder, data.webhook)
-    known = {
-        one.folder.name for gateway, one in all_letters(port.context.data) if gateway == port.name
-    }
-    if data.webhook not in known or data.name not in letters.names():
+    here = [one for gateway, one in all_letters(port.context.data) if gateway == port.name]
+    letters = next((one for one in here if one.folder.name == data.webhook), None)
+    if letters is None or data.name not in letters.names():
         raise Problem(
             404,
             "not_found",
