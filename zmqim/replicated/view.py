@@ -45,7 +45,7 @@ class RowView:
         """Note that no stored key begins with `prefix`, and that only this view adds such keys.
 
         Then `scan` does not search the store for these keys. LevelDB would step over all deleted
-        rows that follow, which takes 10 ms for 20,000 rows.
+        rows that follow.
         """
         self._unused.add(prefix)
 

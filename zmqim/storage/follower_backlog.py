@@ -30,9 +30,6 @@ class FollowerBacklog:
         self._paused_until = 0
         self._is_settling = False
 
-    def __len__(self) -> int:
-        return len(self._waiting)
-
     def add(self, now: int, replica: Partition) -> None:
         """Let a partition collect entries, because it costs less to apply many together."""
         if replica.partition not in self._waiting:

@@ -442,7 +442,7 @@ def test_a_replica_that_is_removed_before_it_has_applied_everything_needs_no_mor
 ) -> None:
     core = trio[THREE].core
     trio.put(ONE, message("alice", "g", "2"))
-    trio.until(lambda: bool(core._backlog))
+    trio.until(lambda: bool(core._backlog._waiting))
     leader = meta_leader(trio)
     assert leader is not None
     core.receive(trio.now, leader, RemovedReplicas([(0, replica_of(trio, THREE, 0))]))

@@ -61,6 +61,10 @@ def trio() -> Trio:
     random = Random(1)
     trio = Trio(sizes=SIZES)
     trio.mends = True
+    for name in NAMES:
+        # A replica keeps the row of the last message that it knows while it seals. So all replicas
+        # must know the same messages, to have the same rows.
+        trio[name].core._backlog.part_bytes = 2 * SIZES.segment_bytes
     trio.add("g", "ann")
     for number in range(COUNT):
         trio.write(SendMessage(GROUP, "g", "ann", f"no-{number}", random.randbytes(1_000)))
@@ -93,7 +97,7 @@ def test_followers_that_need_a_damaged_part_wait_for_it_and_find_the_repeat(trio
     assert isinstance(again, Rejected)
     trio.until(trio.applied_alike)
     assert trio[ONE].segments.files == trio[TWO].segments.files == trio[THREE].segments.files
-    # The rows may differ: a replica keeps the row of the last message that it knew while sealing.
+    assert len(trio.digests()) == 1
     assert len({trio.group(name).state.applied.digest for name in NAMES}) == 1
     assert all(trio.group(name).raft.has_rows for name in NAMES)
 
