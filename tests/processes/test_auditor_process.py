@@ -3,6 +3,7 @@ storage gets the data again from the others."""
 
 from __future__ import annotations
 
+import asyncio
 import os
 import sys
 import time
@@ -14,6 +15,8 @@ from threading import Event, Thread
 import pytest
 from conftest import ClusterMaker
 from running_cluster import RunningCluster, topology_text, wait_for
+
+from zmqim.client import Client
 
 sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
 from http_calls import Api
@@ -75,6 +78,23 @@ def is_whole(cluster: RunningCluster) -> bool:
     )
 
 
+def leaders_are_home(cluster: RunningCluster) -> bool:
+    found = cluster.status()
+    return all(one["leader"] for one in found["partitions"]) and not any(
+        one["leads_away"] for one in found["storages"]
+    )
+
+
+async def push_to_group(cluster: RunningCluster, api: Api, text: str) -> None:
+    """Send a message to the group, and wait until its member gets the push."""
+    api.done("/user/token", uid="ann", token="secret")
+    async with Client(cluster.tcp, "ann", "secret") as ann, asyncio.timeout(30):
+        api.sent("ann", "g", text, channel_type=GROUP)
+        async for message in ann:
+            if message.text == text:
+                return
+
+
 @pytest.mark.promise("P8")
 @pytest.mark.timeout(400)
 def test_the_auditor_finds_a_flipped_byte_and_the_storage_heals_while_clients_chat(
@@ -107,6 +127,11 @@ def test_the_auditor_finds_a_flipped_byte_and_the_storage_heals_while_clients_ch
         count = len(texts)
         wait_for(lambda: len(texts) > count + 20, 30, "messages are acknowledged")
     heal("state/*.ldb")
+    # A leader that returns home reads its log for open pushes, and would find the byte before the
+    # auditor. A new push comes only after that read.
+    wait_for(lambda: leaders_are_home(cluster), 60, "all leaders are at home")
+    texts.append("the leader is back")
+    asyncio.run(push_to_group(cluster, api, texts[-1]))
     heal("raft/g*[0-9]/*.ldb")
     assert len(list(folder.glob("quarantine/*/state.aside1"))) == 1
     assert len(history(api)) == len(texts)

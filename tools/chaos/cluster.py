@@ -344,6 +344,9 @@ class Cluster:
                 "FAKETIME_CACHE_DURATION": "1",
                 "FAKETIME_DONT_FAKE_MONOTONIC": "1",
                 "DONT_FAKE_MONOTONIC": "1",
+                # With this workaround of libfaketime, timed waits end at once. Two Python threads
+                # then spin on the interpreter's lock, and get a hundred times slower.
+                "FAKETIME_FORCE_MONOTONIC_FIX": "0",
             }
         inside = self.net.inside(name) if self.net else []
         return Host(name, self.folder / name, inside, environment)
