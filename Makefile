@@ -112,6 +112,7 @@ soak: $(ALL) $(NEEDED)  ## hours: the tests marked soak, EXAMPLES (20) times as 
 	$(BIN)/python $(PYTEST) -m soak
 	ZMQIM_EXAMPLES=$(or $(EXAMPLES),20) $(BIN)/python $(PYTEST) tests/property
 	$(BIN)/python -m zmqim.sim --seeds $(or $(SEEDS),10000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
+	$(BIN)/python -m zmqim.sim --changing --seeds $(or $(SEEDS),10000) --first 20000 --jobs $$(nproc) --held $(or $(HELD),.held)
 	$(BIN)/python -m zmqim.sim.explorer --states $(or $(STATES),100000000) --checkpoint $(or $(EXPLORED),.explored)
 	ZMQIM_HTTP_REQUESTS=$(or $(HTTP),10000) $(BIN)/python -m pytest tests/clients/test_http_document.py
 	ZMQIM_FUZZ_FRAMES=$(or $(FUZZ),50000) $(BIN)/python -m pytest tests/clients/test_fuzz.py

@@ -215,7 +215,7 @@ class MultiRaft:
             place = core.places.get(message.source)
             peer = self.peers.by_name.get(source)
             if place is None:
-                fits = not isinstance(message, VoteRequest)
+                fits = not isinstance(message, VoteRequest) or _is_ahead(message, core)
                 self.peers.speaks(message.partition, message.source, source)
             else:
                 fits = peer is not None and place.node_uuid == peer.node_uuid
@@ -574,3 +574,12 @@ class MultiRaft:
         for core, replica in choose(now, self.led(), self.preference, self.peers):
             core.hand_over(now, replica)
             self.touched.add(core.identity.partition)
+
+
+def _is_ahead(request: VoteRequest, core: RaftCore) -> bool:
+    """Return True if the candidate's log is newer than the log of this replica.
+
+    Such a candidate may have joined the group with an entry that this replica lacks, and may need
+    this replica's vote. Any other unknown candidate was removed from the group.
+    """
+    return (request.last_term, request.last_index) > (core.log.last_term, core.last)

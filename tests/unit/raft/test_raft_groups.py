@@ -132,6 +132,27 @@ def test_a_leader_that_hears_no_majority_steps_down() -> None:
     assert rig[1].groups.counters["step_downs"] == 1
 
 
+@pytest.mark.promise("P6")
+def test_a_voter_that_missed_a_move_votes_for_the_new_voter() -> None:
+    """Replica 4 replaces replica 2 while replica 3 is away. Then the leader is lost."""
+    rig = Rig(4, GroupConfig(places(1, 2, 3)))
+    rig.until(lambda: rig[1].core.serving)
+    rig.run(500)
+    rig.part(3)
+    leader = rig[1].core
+    for kind, replica in ((StepKind.ADD_LEARNER, 4), (StepKind.PROMOTE, 4), (StepKind.REMOVE, 2)):
+        leader.change(Step(kind, leader.conf_id, *places(replica)), {1, 2, 4}, WALL_MS)
+        rig[1].groups.touched.add(PARTITION)
+        rig.run(500)
+    assert rig[4].core.config == GroupConfig(places(1, 3, 4))
+    assert 4 not in rig[3].core.places
+    rig.heal()
+    rig.part(1)
+    rig.part(2)
+    rig.until(lambda: rig[4].core.serving)
+    assert rig[3].core.config == rig[4].core.config
+
+
 def test_a_leader_that_hears_one_of_two_stays() -> None:
     rig = led()
     rig.part(1, 3)
