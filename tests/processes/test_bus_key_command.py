@@ -96,3 +96,24 @@ def test_several_hosts_need_the_same_key_and_say_so(
     right.up(wait=False)
     left.up()
     left.wait_alive()
+
+
+def test_the_old_key_stays_while_another_host_uses_it(
+    new_cluster: ClusterMaker, tmp_path: Path
+) -> None:
+    text = two_hosts(tmp_path, "encrypt_bus = true")
+    left, right = new_cluster(text, "left"), new_cluster(text, "right")
+    files = [running.data / "secrets" / "bus_key" for running in (left, right)]
+    for running in (left, right):
+        assert keys(running, "new").returncode == 0
+    shutil.copy(*files)
+    right.up(wait=False)
+    left.up()
+    for step in ("new", "use"):
+        assert keys(left, step).returncode == 0
+    refused = keys(left, "forget")
+    assert refused.returncode == 2
+    assert "The old bus key is still used on right" in refused.stderr
+    shutil.copy(*files)
+    assert keys(right, "use").returncode == 0
+    assert keys(left, "forget").returncode == 0

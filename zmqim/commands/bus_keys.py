@@ -8,6 +8,7 @@ from typing import Any
 
 from zmqim.bus.keys import NO_KEY
 from zmqim.errors import NotRunning, UsageError
+from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import (
     BUS_KEY_VARIABLE,
     generation_of,
@@ -17,6 +18,7 @@ from zmqim.node.bus_keys import (
     wait_for_processes,
     write_bus_keys,
 )
+from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder
 from zmqim.topology import load
 
@@ -55,10 +57,34 @@ def run(arguments: Mapping[str, Any], data: DataFolder) -> None:
             raise UsageError(
                 "This host still uses the old bus key.", hint="First run `zmqim keys bus use`."
             )
+        _check_other_hosts(data, stored[1])
         done = "Only the new key is valid on this host."
     write_bus_keys(data, keys)
     wait_for_processes(data, keys)
     print(done, file=sys.stderr)
+
+
+def _check_other_hosts(data: DataFolder, old_key: str) -> None:
+    """Raise UsageError if a router or storage of another host still listens with the old key."""
+    if not data.locked():
+        return
+    running = running_cluster(data.path)
+    topology = running.topology()
+    others = [
+        process
+        for process in (*topology.storages, *topology.routers)
+        if running.host and process.host != running.host
+    ]
+    addresses = {process.name: process.address for process in others}
+    with BusClient(topology.cluster_id, addresses, [old_key]) as bus:
+        silent = bus.silent(addresses)
+    hosts = sorted({process.host for process in others if process.name not in silent})
+    if hosts:
+        raise UsageError(
+            f"The old bus key is still used on {', '.join(hosts)}. Without that key this host would"
+            " be cut off.",
+            hint=f"Copy {data.bus_key} there, and run `zmqim keys bus use` there.",
+        )
 
 
 def _with_new_key(data: DataFolder, stored: tuple[str, ...]) -> tuple[list[str], str]:
@@ -71,9 +97,9 @@ def _with_new_key(data: DataFolder, stored: tuple[str, ...]) -> tuple[list[str],
     if not stored and _runs_without_key(data):
         stored = (NO_KEY,)
     keys = [*stored, new_bus_key(max(map(generation_of, stored), default=0) + 1)]
-    copy = f"Copy {data.bus_key} to all other hosts."
     if not stored:
-        return keys, f"The bus has a key. {copy}"
+        return keys, "The bus has a key. Other hosts get it with `zmqim join`."
+    copy = f"Copy {data.bus_key} to all other hosts."
     return keys, f"The new key is valid beside the old one. {copy} Next: zmqim keys bus use"
 
 

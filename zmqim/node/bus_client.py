@@ -88,6 +88,13 @@ class BusClient:
             silent -= found.keys() | self.refusals.keys()
         return answers
 
+    def silent(self, names: Iterable[NodeName]) -> list[NodeName]:
+        """Return those of the processes that do not answer. Give a slow process the full time."""
+        left = list(names)
+        while left and (answers := self.ask("clock", names=left)):
+            left = [name for name in left if name not in answers]
+        return left
+
     def _received(self) -> dict[NodeName, dict[str, Any]]:
         """Return the answers that have arrived, and note what else has happened."""
         answers = {}
