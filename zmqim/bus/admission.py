@@ -77,6 +77,12 @@ def refusal_of(hello: Hello, me: Peer, terms: Terms) -> JoinRefused | None:
     if hello.ring_hash == terms.ring_hash or (not hello.ring_hash and role is None):
         return None
     keys = differing(hello.key_digests, terms.key_digests)
+    if not keys and (hello.version == FIRST_VERSION) != (terms.version == FIRST_VERSION):
+        newcomer = hello.name if hello.version == FIRST_VERSION else me.name
+        return _refusal(
+            f"{newcomer} started from a topology file alone, but `zmqim apply` has changed the "
+            "cluster: let its host join with `zmqim join`"
+        )
     if not keys:
         return _refusal(
             f"{hello.name} and {me.name} compute different rings from the same topology: "

@@ -75,15 +75,15 @@ class End:
         digests: dict[str, str] | None = None,
         role: int | None = None,
         now: int = 0,
+        version: int = 1,
     ) -> None:
         node_uuid = NodeUuid((uuid or name).encode().ljust(16, b".")[:16])
         role = ROLES.get(name, Role.GATEWAY) if role is None else role
         self.me = Peer(NodeName(name), role, node_uuid, Incarnation(incarnation))
         home = PLACES.get(self.me.name) or Place(self.me.name, role, "there", "", "tcp://f")
         others = [place for place in PLACES.values() if place.name != name]
-        terms = Terms(
-            {place.name: place.role for place in PLACES.values()}, ring, b"{}", digests or DIGESTS
-        )
+        roles = {place.name: place.role for place in PLACES.values()}
+        terms = Terms(roles, ring, b"{}", digests or DIGESTS, version)
         self.links = Links(self.me, home, others, terms, Milliseconds(now))
         self.route = routing_id(name, node_uuid, incarnation)
         self.told: list[LinkEvent] = []
@@ -379,6 +379,21 @@ def test_a_late_hello_of_an_earlier_link_is_stale() -> None:
 
 
 # ---- who may join ------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("newcomer", ["gateway-1", "router-1"])
+def test_a_process_that_lacks_the_changes_of_the_cluster_is_told_to_join(newcomer: str) -> None:
+    ends = [
+        End(name, ring=b"of the file") if name == newcomer else End(name, version=2)
+        for name in ("gateway-1", "router-1")
+    ]
+    wire = Wire(*ends)
+    for now in range(0, JOIN_GRACE_MS + 1, 50):
+        wire.run(now)
+    assert wire.dialer.told[0] == Refused(
+        f"{newcomer} started from a topology file alone, but `zmqim apply` has changed the cluster:"
+        " let its host join with `zmqim join`"
+    )
 
 
 def test_a_process_with_another_ring_is_refused_with_the_keys_that_differ() -> None:
