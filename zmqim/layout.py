@@ -11,6 +11,8 @@ reads the topology of a running cluster also finds its layout. Only zmqim writes
 
 from __future__ import annotations
 
+import re
+
 import msgspec
 
 from zmqim.errors import WireError
@@ -32,6 +34,11 @@ _HEAD = f"""
 # zmqim wrote this table, and `zmqim apply` replaces it. Do not change it.
 [{TABLE}]
 """
+_WRITTEN = re.compile(
+    rf"\r?\n(?:# zmqim wrote this table.*\n)?\[{TABLE}\]\s*content *= *'([^'\n]*)'[ \t\r]*$\n?",
+    re.MULTILINE,
+)
+"""The table as zmqim wrote it, also in a copy that somebody has edited around the table."""
 
 
 class LeavingStorage(msgspec.Struct, array_like=True, frozen=True):
@@ -84,10 +91,11 @@ def joined(text: str, layout: Layout | None) -> str:
 def parted(description: str) -> tuple[str, Layout | None]:
     """Return the topology file and the layout of a description. Raise `WireError` if the layout
     cannot be read."""
-    text, head, table = description.partition(_HEAD)
-    if not head:
+    table = _WRITTEN.search(description)
+    if table is None:
         return description, None
-    return text, read_layout(table.strip().removeprefix("content = '").removesuffix("'"))
+    text, rest = description[: table.start()], description[table.end() :]
+    return f"{text}\n{rest}" if rest.strip() else text, read_layout(table[1])
 
 
 def read_layout(value: str) -> Layout:

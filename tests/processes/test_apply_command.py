@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import os
 import re
+import signal
 from pathlib import Path
 
 import pytest
@@ -190,3 +192,58 @@ def test_the_other_gateways_send_clients_to_a_new_gateway(new_cluster: ClusterMa
     backend = BlockingBackend(cluster.http, cluster.api_key)
     uids = [f"user-{number}" for number in range(40)]
     wait_for(lambda: len(backend.call("/route/batch", uids)) == 2, 20, "both gateways are named")
+
+
+@pytest.mark.timeout(200)
+def test_all_routers_are_replaced_at_once_only_if_they_are_lost(new_cluster: ClusterMaker) -> None:
+    cluster = new_cluster(topology_text()).up()
+    router = f'[[router]]\nname = "router-2"\naddress = "127.0.0.1:{free_ports(1)[0]}"\n'
+    swapped = without(cluster.topology.read_text(), "router-1") + router
+    cluster.topology.write_text(swapped)
+    refused = zmqim("apply", str(cluster.topology), "--yes", "--data", str(cluster.data))
+    assert refused.returncode == 2
+    assert "first add the new routers" in refused.stderr
+    os.kill(cluster.pid("router-1"), signal.SIGSTOP)
+    assert "gateway-1 restarts" in apply(cluster, swapped)
+    backend = BlockingBackend(cluster.http, cluster.api_key)
+    assert backend.send("ann", "bob", "hello").message_seq == 1
+
+
+@pytest.mark.timeout(200)
+def test_a_process_that_fails_with_its_new_settings_ends_the_command_and_the_restarts(
+    new_cluster: ClusterMaker, tmp_path: Path
+) -> None:
+    """The gateways look for the key in the folder of `zmqim up`, and the command in its own."""
+    cluster = new_cluster(topology_text(gateways=2)).up()
+    text = cluster.topology.read_text()
+    pids = {name: cluster.pid(name) for name in ("gateway-1", "gateway-2")}
+    (tmp_path / "key-of-the-command").write_text("k" * 40)
+    cluster.topology.write_text(f'api_key_file = "key-of-the-command"\n{text}')
+    for _ in range(2):
+        words = "apply", str(cluster.topology), "--yes", "--data", str(cluster.data)
+        failed = zmqim(*words, cwd=tmp_path, timeout=APPLY_SECONDS_MAX)
+        assert failed.returncode == 1
+        assert "failed: There is no API key in" in failed.stderr
+    killed = cluster.kill("router-1")
+    wait_for(lambda: cluster.pid("router-1") not in (0, killed), 30, "the router runs again")
+    wait_for(lambda: cluster.states()["router-1"] == "alive", 30, "the router is ready")
+    assert sum(cluster.pid(name) == pid for name, pid in pids.items()) == 1
+    apply(cluster, text)
+    cluster.wait_alive()
+
+
+@pytest.mark.timeout(200)
+def test_the_plan_names_a_silent_storage_and_the_same_file_shows_the_rest(
+    new_cluster: ClusterMaker,
+) -> None:
+    cluster = new_cluster(topology_text(storages=3)).up()
+    shrunk = without(cluster.topology.read_text(), "storage-3")
+    pid = cluster.pid("storage-3")
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        plan = apply(cluster, shrunk, "--yes", "--no-wait")
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    assert re.search(r"storage-3 does not answer, and \d+ of its partitions have no majority", plan)
+    assert "Nothing to change" in apply(cluster, shrunk)
+    assert set(voters(cluster)) == {"storage-1", "storage-2"}

@@ -19,7 +19,8 @@ TOPOLOGY is the whole file with your changes: storages, routers and gateways tha
 replicas, weights, zones, listeners, limits, webhooks or days of retention. The command shows what
 these changes mean and asks. Then it shows the progress until all is done. The work is done by the
 cluster: it goes on if you interrupt the command, and after the restart of any process. If a new
-host must join first, the command says how, and ends.
+host must join first, the command says how, and ends. If a process of this host fails, the command
+says why, and ends with exit code 1. With an unchanged file it shows the rest of the last change.
 """
 
 from __future__ import annotations
@@ -32,23 +33,23 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from zmqim.commands.start_checks import check_hook_secrets, hooks_of
+from zmqim.commands.change_checks import (
+    about_silent_storages,
+    check_hosts,
+    check_routers,
+    check_this_host,
+)
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, UsageError, ZmqimError
-from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.meta.next_layout import next_topology, paused
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import read_bus_keys
 from zmqim.node.change_sentences import plan_of
 from zmqim.node.cluster import Running, running_cluster
-from zmqim.node.control import ask
-from zmqim.node.ports import check_ports
 from zmqim.node.supervision import Condition
-from zmqim.node.supervisor import SUPERVISOR, VARIABLE
 from zmqim.ring.document import ring_of
 from zmqim.saved_text import read_saved_text
 from zmqim.store.names import ROWS_NAME, SEGMENTS_NAME
 from zmqim.topology import Topology, find, load
-from zmqim.webhook_settings import HookSettings, WebhookSettings
 
 LOOK_SECONDS = 0.3
 ACCEPT_SECONDS = 20.0
@@ -63,10 +64,12 @@ def run(arguments: Mapping[str, Any]) -> int:
     running = running_cluster(arguments["--data"])
     present = running.topology()
     wanted = _wanted(present, running, arguments)
-    _check_hosts(running, present, wanted)
+    check_hosts(running, present, wanted)
+    check_routers(running, present, wanted)
     if wanted.needs_bus_key and not present.needs_bus_key:
         read_bus_keys(wanted, running.folder)  # Without a key no process could start again.
     plan = plan_of(present, wanted, _replica_bytes(running, present))
+    plan += about_silent_storages(running, present, wanted)
     is_changed = bool(plan) or arguments["--pause"] or arguments["--resume"]
     if is_json:
         print(json.dumps({"version": present.version, "changes": plan}), flush=True)
@@ -75,7 +78,15 @@ def run(arguments: Mapping[str, Any]) -> int:
             print(sentence)
         if not is_changed:
             print("Nothing to change: the cluster fits this topology.")
-    if not is_changed or arguments["--dry-run"]:
+        elif arguments["--dry-run"] and not plan:
+            print(f"The moves of replicas would {'pause' if arguments['--pause'] else 'go on'}.")
+    if arguments["--dry-run"]:
+        return EXIT_OK
+    if not is_changed:
+        if present.layout is not None and not arguments["--no-wait"]:
+            with running.bus() as bus:
+                progress = _Progress(running, bus, present.version, is_quiet=is_json)
+                progress.watch_again(is_paused=present.layout.is_paused)
         return EXIT_OK
     if not (arguments["--yes"] or arguments["--pause"] or arguments["--resume"]):
         _confirm()
@@ -108,47 +119,13 @@ def _wanted(present: Topology, running: Running, arguments: Mapping[str, Any]) -
     if arguments["--undo"]:
         if layout is None or not layout.before:
             raise UsageError("The cluster was never changed, so there is nothing to undo.")
-        return next_topology(present, layout.before)
-    path = find(arguments["TOPOLOGY"])
-    load(path, key_needed=False)  # Lists all faults of the file with their lines.
-    wanted = next_topology(present, read_saved_text(path, "The topology file"))
-    here = wanted.processes(running.host)
-    check_certificates(here)
-    _check_secrets(running, hooks_of(wanted, here))
-    has_new_port = wanted.metrics.rpartition(":")[2] != present.metrics.rpartition(":")[2]
-    metrics = wanted.metrics if has_new_port else ""
-    check_ports(here, present.processes(running.host), metrics)
+        wanted = next_topology(present, layout.before)
+    else:
+        path = find(arguments["TOPOLOGY"])
+        load(path, key_needed=False)  # Lists all faults of the file with their lines.
+        wanted = next_topology(present, read_saved_text(path, "The topology file"))
+    check_this_host(running, present, wanted)
     return wanted
-
-
-def _check_secrets(running: Running, hooks: Sequence[WebhookSettings | HookSettings]) -> None:
-    """Raise UsageError if a gateway of this host could not read the secret of a webhook."""
-    check_hook_secrets([one for one in hooks if not one.secret_env])
-    for one in hooks:
-        if one.secret_env:
-            # The gateways have the environment of `zmqim up`, not the one of this command.
-            found = ask(running.folder.run, SUPERVISOR, f"{VARIABLE} {one.secret_env}")
-            if found.get("characters") == 0:
-                raise UsageError(
-                    f"The secret of {one.title} is in the variable {one.secret_env}, but `zmqim up`"
-                    " was started without this variable.",
-                    hint="Use secret_file. Or run `zmqim down`, set the variable, and run `zmqim"
-                    " up` and this command again.",
-                )
-
-
-def _check_hosts(running: Running, present: Topology, wanted: Topology) -> None:
-    """Raise UsageError if a process could not start again, because the cluster gets more hosts."""
-    if len(wanted.hosts) == 1:
-        return
-    if not running.host:
-        first = present.hosts[0]
-        raise UsageError(
-            "This cluster was started without --host, so no other host can join it.",
-            hint=f"Run `zmqim down`, and `zmqim up` with --host {first.name}. Then run this again."
-            if first in wanted.hosts
-            else "Restore a backup into a topology with several hosts.",
-        )
 
 
 def _show_next_step(hosts: Sequence[str], *, is_quiet: bool) -> None:
@@ -261,8 +238,18 @@ class _Progress:
         self._is_terminal = sys.stderr.isatty()
         self._said = ""
 
+    def watch_again(self, *, is_paused: bool) -> None:
+        """Show the rest of a change that an earlier command began, if there is a rest."""
+        if not self._left():
+            return
+        if not self._is_quiet:
+            paused = " It is paused: `zmqim apply --resume` goes on." if is_paused else ""
+            print(f"The last change is not finished.{paused}", flush=True)
+        if not is_paused:
+            self.watch()
+
     def watch(self) -> None:
-        """Return when nothing is left to do."""
+        """Return when nothing is left to do. Raise ZmqimError if a process here has failed."""
         try:
             while True:
                 left = self._left()
@@ -280,6 +267,7 @@ class _Progress:
 
     def _left(self) -> str:
         """Return what is left to do; empty if everything is done."""
+        self._check_processes()
         moves, waits = self._moves()
         if moves:
             why = f" ({waits})" if waits else ""
@@ -299,6 +287,23 @@ class _Progress:
         if moves is None and not pending:
             return "waits for an answer of the meta group; `zmqim status` shows the storages"
         return f"waits for {', '.join(dict.fromkeys(pending))}" if pending else ""
+
+    def _check_processes(self) -> None:
+        """Raise ZmqimError if a process of this host has failed, and the change still needs it."""
+        supervisor = self._running.supervisor()
+        for name, child in supervisor["processes"].items():
+            if child["condition"] != Condition.FAILED or name in supervisor.get("renewals", ()):
+                continue
+            storages = self._running.topology().storages
+            if any(one.name == name and one.is_leaving for one in storages):
+                continue
+            self._clear()
+            why = child.get("error") or "it ended again and again before it was ready."
+            raise ZmqimError(
+                f"The change cannot finish, because {name} failed: {why}",
+                hint=f"Remove the cause and run `zmqim restart {name}`, apply a corrected file, or"
+                " go back with `zmqim apply --undo`.",
+            )
 
     def _moves(self) -> tuple[int | None, str]:
         """Ask the cluster, and return the same as `moves_in`."""

@@ -32,7 +32,7 @@ def check_ports(
             elif owner != process.name and owner in staying:
                 why = f"{owner} has the port now, so free it with a change before this one"
             else:
-                why = ""
+                why = _why_not(host, 0)  # The port will be free, but the address may be wrong.
             if why:
                 faults.append(f"  {host}:{number} ({process.name}, {what}): {why}")
                 port = port or number

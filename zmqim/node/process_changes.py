@@ -1,6 +1,7 @@
 """The processes that a changed topology starts, stops and restarts on one host.
 
 Most processes take over a change while they run. Only a process whose own settings change restarts.
+Gateways also restart if all routers are replaced, because only routers tell them of a change.
 """
 
 from __future__ import annotations
@@ -35,15 +36,25 @@ def host_changes(before: Topology, after: Topology, host: str) -> HostChanges:
     """Return the changes on `host`, which is empty if there is only one host."""
     old = {process.name: process for process in before.processes(host)}
     new = {process.name: process for process in after.processes(host)}
+    is_router_left = keeps_a_router(before, after)
     return HostChanges(
         started=tuple(process for name, process in new.items() if name not in old),
         stopped=tuple(name for name in old if name not in new),
         restarted=tuple(
             name
-            for name in new
-            if name in old and _settings(before, old[name]) != _settings(after, new[name])
+            for name, process in new.items()
+            if name in old
+            and (
+                _settings(before, old[name]) != _settings(after, process)
+                or (process.role is Role.GATEWAY and not is_router_left)
+            )
         ),
     )
+
+
+def keeps_a_router(before: Topology, after: Topology) -> bool:
+    """Return True if one of the present routers is in the cluster after the change."""
+    return not {one.name for one in before.routers}.isdisjoint(one.name for one in after.routers)
 
 
 def hosts_before(before: Topology, after: Topology, host: str) -> int:

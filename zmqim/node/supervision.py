@@ -15,7 +15,9 @@ performs in order. The rules:
   of each kind. If a storage has failed, gateways may never become ready. Then the cluster serves in
   part.
 - **Changes.** Processes whose settings changed restart one after the other: the next one waits
-  until all others are ready. Hosts wait in turn, so that they do not restart at the same time.
+  until all others are ready. If a process fails with the new settings, the others keep their old
+  settings until that process is ready. Hosts wait in turn, so that they do not restart at the same
+  time.
 - **Stopping.** The order is gateways, routers, storages. Each kind gets SIGTERM when the previous
   one has ended, and SIGKILL after `limits.DRAIN_MS_MAX`.
 """
@@ -158,6 +160,8 @@ class Supervision:
         self._children: dict[NodeName, _Child] = {}
         self._is_replicated = is_replicated
         self._renewals: list[NodeName] = []
+        self._renewed: NodeName | None = None
+        """The process that restarts with new settings, until it is ready."""
         self._renew_at: int | None = None
         """Time at which the first of the renewals may begin, or None if it may begin now."""
         for name, role in processes:
@@ -231,6 +235,8 @@ class Supervision:
         child.condition = Condition.READY
         child.pause = child.pause_min
         child.deaths = 0
+        if name == self._renewed:
+            self._renewed = None
         return [*self._maybe_all_ready(), *self._renew(now)]
 
     def ended(self, now: Milliseconds, name: NodeName, code: int) -> list[Effect]:
@@ -313,9 +319,14 @@ class Supervision:
             return []
         if any(child.condition is not Condition.READY for child in self._going_on()):
             return []
+        if self._renewed in self._children:  # It has failed, and the next process might fail too.
+            if self._renewed not in self._renewals:
+                return []
+            self._renewals.sort(key=lambda name: name != self._renewed)
         while self._renewals:
             name = self._renewals.pop(0)
             if name in self._children:
+                self._renewed = name
                 return self.restart(now, name)
         return []
 

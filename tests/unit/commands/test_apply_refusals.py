@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from zmqim.commands import apply, join
+from zmqim.commands.change_checks import check_hosts
 from zmqim.errors import NotAdmitted, PortInUse, UsageError
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.bus_client import BusClient
@@ -36,9 +37,9 @@ def running(tmp_path: Path, host: str = "", api_key_file: str = "key") -> Runnin
 def test_a_cluster_gets_more_hosts_only_if_its_processes_could_start_again(tmp_path: Path) -> None:
     wanted = read_learned(SEVERAL)
     with pytest.raises(UsageError, match="without --host"):
-        apply._check_hosts(running(tmp_path), BEFORE, wanted)
-    apply._check_hosts(running(tmp_path, "a"), BEFORE, wanted)
-    apply._check_hosts(running(tmp_path), BEFORE, BEFORE)
+        check_hosts(running(tmp_path), BEFORE, wanted)
+    check_hosts(running(tmp_path, "a"), BEFORE, wanted)
+    check_hosts(running(tmp_path), BEFORE, BEFORE)
 
 
 def test_of_two_changes_at_the_same_time_only_the_first_is_done(
@@ -87,3 +88,16 @@ def test_a_used_port_for_the_metrics_is_refused_before_anything_changes(tmp_path
         apply._wanted(wanted, running(tmp_path), asked)
         with pytest.raises(PortInUse, match=r"\(metrics\): the port is in use"):
             join._check_machine(wanted, "", DataFolder(tmp_path / "new"))
+
+
+def test_a_missing_file_for_the_api_key_is_refused_also_by_undo(tmp_path: Path) -> None:
+    path, key = tmp_path / "topology.toml", tmp_path / "other-key"
+    path.write_text(f'api_key_file = "{key}"\n{TEXT}')
+    asked = {"--pause": False, "--resume": False, "--undo": False, "TOPOLOGY": str(path)}
+    with pytest.raises(UsageError, match="There is no API key in"):
+        apply._wanted(BEFORE, running(tmp_path), asked)
+    key.write_text("k" * 40)
+    after = next_topology(apply._wanted(BEFORE, running(tmp_path), asked), TEXT)
+    key.unlink()
+    with pytest.raises(UsageError, match="There is no API key in"):
+        apply._wanted(after, running(tmp_path), {**asked, "--undo": True})

@@ -3,6 +3,8 @@ them."""
 
 from __future__ import annotations
 
+import pytest
+
 from zmqim.ids import NodeName
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.change_sentences import plan_of
@@ -84,7 +86,12 @@ def test_only_the_processes_whose_settings_change_restart() -> None:
 
 def test_routers_and_gateways_come_and_go() -> None:
     text = TEXT.replace(ROUTER.format(1), ROUTER.format(2)) + GATEWAY.format(2)
-    assert plan(text) == ["router-2 joins", "gateway-2 joins", "router-1 leaves"]
+    assert plan(text) == [
+        "router-2 joins",
+        "gateway-2 joins",
+        "router-1 leaves",
+        "gateway-1 restarts with the changed settings",
+    ]
     found = changes(text)
     assert [process.name for process in found.started] == ["router-2", "gateway-2"]
     assert found.stopped == ("router-1",)
@@ -122,3 +129,21 @@ def test_hosts_restart_processes_in_turn() -> None:
     before = parse(text, "hosts.toml")
     after = next_topology(before, f"{text}[retention]\ndays = 90\n")
     assert [hosts_before(before, after, host) for host in ("h1", "h2", "h3", "")] == [0, 1, 1, 0]
+
+
+def test_gateways_restart_only_if_no_router_stays() -> None:
+    assert changes(TEXT + ROUTER.format(2)).restarted == ()
+    assert changes(TEXT.replace(ROUTER.format(1), ROUTER.format(2))).restarted == ("gateway-1",)
+
+
+@pytest.mark.parametrize("has_comment", [True, False])
+@pytest.mark.parametrize("line_end", ["\n", "\r\n"])
+def test_tables_may_follow_the_layout_in_a_copy_of_the_description(
+    has_comment: bool, line_end: str
+) -> None:
+    present = next_topology(BEFORE, TEXT + STORAGE.format(3))
+    lines = (present.text + STORAGE.format(4)).splitlines()
+    edited = "".join(one + line_end for one in lines if has_comment or not one.startswith("#"))
+    after = next_topology(present, edited)
+    assert plan_of(present, after, 0) == ["storage-4 joins: 2 of 8 replicas move to it"]
+    assert after.text.count("[layout]") == 1

@@ -22,10 +22,10 @@ def taken() -> Iterator[list[int]]:
         yield [one.getsockname()[1], other.getsockname()[1]]
 
 
-def gateways(**ports: int) -> list[Process]:
+def gateways(host: str = "127.0.0.1", /, **ports: int) -> list[Process]:
     text = 'cluster = "ports"\n[[router]]\nname = "router-1"\n[[storage]]\nname = "storage-1"\n'
     for name, port in ports.items():
-        text += f'[[gateway]]\nname = "{name}"\nlisteners = ["ws://127.0.0.1:{port}"]\n'
+        text += f'[[gateway]]\nname = "{name}"\nlisteners = ["ws://{host}:{port}"]\n'
     found = parse(text, "ports.toml").processes()
     return [process for process in found if process.name in ports]
 
@@ -42,3 +42,10 @@ def test_only_the_port_of_a_removed_process_can_be_taken(taken: list[int]) -> No
     check_ports(gateways(c=taken[0]), present)
     with pytest.raises(PortInUse, match="b has the port now"):
         check_ports(gateways(a=taken[1], b=taken[0]), present)
+
+
+def test_a_wrong_address_is_refused_although_the_port_stays(taken: list[int]) -> None:
+    present = gateways(a=taken[0])
+    check_ports(gateways("0.0.0.0", a=taken[0]), present)
+    with pytest.raises(PortInUse, match="this machine does not have that address"):
+        check_ports(gateways("192.0.2.1", a=taken[0]), present)

@@ -382,6 +382,21 @@ def test_changed_settings_restart_one_process_after_the_other() -> None:
     assert core.renewals == []
 
 
+def test_the_others_keep_their_old_settings_while_a_restarted_process_has_failed() -> None:
+    core = serving()
+    core.renew(at(2), [G, S])
+    core.ended(at(3), G, 0)
+    assert spawned(core, 2_000) == [G]
+    core.ended(at(2_001), G, EXIT_REFUSED)
+    core.ended(at(2_002), R, -signal.SIGKILL)
+    assert spawned(core, 4_000) == [R]
+    assert core.ready(at(4_001), R) == []
+    assert core.renewals == [S]
+    assert core.renew(at(5_000), [S, G]) == []
+    assert spawned(core, 5_000) == [G], "the failed process tries the corrected settings first"
+    assert core.ready(at(5_001), G) == [Terminate(S)]
+
+
 def test_a_host_waits_for_its_turn_to_restart_processes() -> None:
     core = serving()
     assert core.renew(at(2), [S, G], 30_000) == []

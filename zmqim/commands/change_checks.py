@@ -1,0 +1,103 @@
+"""Checks of a change before `zmqim apply` proposes it. A change that fails one is not made."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from zmqim.commands.start_checks import check_hook_secrets, hooks_of
+from zmqim.errors import UsageError
+from zmqim.gateway.listeners.certificate import check_certificates
+from zmqim.node.cluster import Running
+from zmqim.node.control import ask
+from zmqim.node.folders import read_api_key
+from zmqim.node.ports import check_ports
+from zmqim.node.process_changes import keeps_a_router
+from zmqim.node.supervisor import SUPERVISOR, VARIABLE
+from zmqim.ring.document import ring_of
+from zmqim.topology import Gateway, Topology
+from zmqim.webhook_settings import HookSettings, WebhookSettings
+
+
+def check_this_host(running: Running, present: Topology, wanted: Topology) -> None:
+    """Raise a ZmqimError if a process of this host could not start with the new settings."""
+    here = wanted.processes(running.host)
+    check_certificates(here)
+    _check_secrets(running, hooks_of(wanted, here))
+    if any(isinstance(process, Gateway) for process in here):
+        _check_api_key(running, present, wanted)
+    has_new_port = wanted.metrics.rpartition(":")[2] != present.metrics.rpartition(":")[2]
+    metrics = wanted.metrics if has_new_port else ""
+    check_ports(here, present.processes(running.host), metrics)
+
+
+def _check_api_key(running: Running, present: Topology, wanted: Topology) -> None:
+    """Raise UsageError if the gateways would read their API key from a file without a key."""
+    file = wanted.api_key_file
+    if running.api_key_file and file != present.api_key_file:
+        read_api_key(Path(file).expanduser() if file else running.folder.api_key)
+
+
+def _check_secrets(running: Running, hooks: Sequence[WebhookSettings | HookSettings]) -> None:
+    """Raise UsageError if a gateway of this host could not read the secret of a webhook."""
+    check_hook_secrets([one for one in hooks if not one.secret_env])
+    for one in hooks:
+        if one.secret_env:
+            # The gateways have the environment of `zmqim up`, not the one of this command.
+            found = ask(running.folder.run, SUPERVISOR, f"{VARIABLE} {one.secret_env}")
+            if found.get("characters") == 0:
+                raise UsageError(
+                    f"The secret of {one.title} is in the variable {one.secret_env}, but `zmqim up`"
+                    " was started without this variable.",
+                    hint="Use secret_file. Or run `zmqim down`, set the variable, and run `zmqim"
+                    " up` and this command again.",
+                )
+
+
+def check_hosts(running: Running, present: Topology, wanted: Topology) -> None:
+    """Raise UsageError if a process could not start again, because the cluster gets more hosts."""
+    if len(wanted.hosts) == 1:
+        return
+    if not running.host:
+        first = present.hosts[0]
+        raise UsageError(
+            "This cluster was started without --host, so no other host can join it.",
+            hint=f"Run `zmqim down`, and `zmqim up` with --host {first.name}. Then run this again."
+            if first in wanted.hosts
+            else "Restore a backup into a topology with several hosts.",
+        )
+
+
+def check_routers(running: Running, present: Topology, wanted: Topology) -> None:
+    """Raise UsageError if the change would end all routers that serve the gateways now."""
+    if keeps_a_router(present, wanted):
+        return
+    names = [router.name for router in present.routers]
+    with running.bus() as bus:
+        if bus.silent(names) == names:
+            return  # The routers are lost, so the change interrupts nothing.
+    raise UsageError(
+        "This change removes all routers at once, so the gateways could not serve meanwhile.",
+        hint="Make two changes: first add the new routers, then remove the old ones.",
+    )
+
+
+def about_silent_storages(running: Running, present: Topology, wanted: Topology) -> Iterator[str]:
+    """Yield a sentence for each storage that must leave and does not answer."""
+    staying = {storage.name for storage in wanted.staying}
+    leaving = [storage.name for storage in present.staying if storage.name not in staying]
+    if not leaving:
+        return
+    with running.bus() as bus:
+        silent = bus.silent(leaving)
+    placement = ring_of(present).placement
+    stuck = [one for one in placement if 2 * len(set(one) - set(silent)) <= len(one)]
+    for name in silent:
+        count = sum(name in owners for owners in stuck)
+        if count:
+            yield (
+                f"{name} does not answer, and {count} of its partitions have no majority without"
+                " it: it can leave only when it is back"
+            )
+        else:
+            yield f"{name} does not answer: its replicas are copied from the other storages"
