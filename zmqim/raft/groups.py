@@ -39,7 +39,7 @@ from zmqim.limits import (
     QUORUM_SILENCE_MS,
 )
 from zmqim.raft import homing
-from zmqim.raft.config import Step, StepKind, StepRefused
+from zmqim.raft.config import CONF_UNKNOWN, Step, StepKind, StepRefused
 from zmqim.raft.core import RaftCore
 from zmqim.raft.peers import NEVER, Peer, Peers
 from zmqim.raft.pulses import ToldPulses
@@ -580,6 +580,8 @@ def _is_ahead(request: VoteRequest, core: RaftCore) -> bool:
     """Return True if the candidate's log is newer than the log of this replica.
 
     Such a candidate may have joined the group with an entry that this replica lacks, and may need
-    this replica's vote. Any other unknown candidate was removed from the group.
+    this replica's vote. Any other unknown candidate was removed from the group. Only a replica that
+    does not know its own configuration also needs to answer a candidate with the same log.
     """
-    return (request.last_term, request.last_index) > (core.log.last_term, core.last)
+    theirs, ours = (request.last_term, request.last_index), (core.log.last_term, core.last)
+    return theirs > ours or (theirs == ours and core.conf_id == CONF_UNKNOWN)

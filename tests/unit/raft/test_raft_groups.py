@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from random import Random
 from typing import Any
 
 import pytest
@@ -28,7 +29,8 @@ from zmqim.limits import (
     NODE_HEARTBEAT_MS,
     QUORUM_SILENCE_MS,
 )
-from zmqim.raft.config import GroupConfig, Place, Step, StepKind
+from zmqim.raft.config import CONF_UNKNOWN, GroupConfig, Place, Step, StepKind
+from zmqim.raft.core import RaftCore
 from zmqim.raft.groups import NEVER, MultiRaft
 from zmqim.raft.state import Role
 from zmqim.sim.raft_replica import GROUP, PARTITION, birth_of, places
@@ -356,6 +358,21 @@ def test_messages_that_do_not_fit_the_group_or_its_replicas_are_dropped() -> Non
     ]
     assert [groups.fenced(source, message) for source, message in wrong] == [None] * 6
     assert groups.counters["fenced"] == 6
+
+
+@pytest.mark.parametrize("conf_id", [0, CONF_UNKNOWN])
+def test_an_unknown_candidate_needs_a_newer_log_if_the_configuration_is_known(conf_id: int) -> None:
+    rig = led()
+    old = rig[2].core
+    core = RaftCore(old.identity, old.hard_state, old.log, old.config, conf_id, is_rowless=True)
+    groups = MultiRaft(TWO, Random(0), rig.now)
+    groups.add(rig.now, core, [])
+    older, same, newer = (
+        groups.fenced(name_of(9), asks(9, 2, 7, last=(core.last + more, core.log.last_term)))
+        for more in (-1, 0, 1)
+    )
+    assert (older, newer) == (None, core)
+    assert same is (core if conf_id == CONF_UNKNOWN else None)
 
 
 @pytest.mark.promise("P1")
