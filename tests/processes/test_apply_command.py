@@ -247,3 +247,24 @@ def test_the_plan_names_a_silent_storage_and_the_same_file_shows_the_rest(
     assert re.search(r"storage-3 does not answer, and \d+ of its partitions have no majority", plan)
     assert "Nothing to change" in apply(cluster, shrunk)
     assert set(voters(cluster)) == {"storage-1", "storage-2"}
+
+
+@pytest.mark.timeout(200)
+def test_undo_works_while_a_gateway_still_has_its_old_port(
+    new_cluster: ClusterMaker, tmp_path: Path
+) -> None:
+    """The first gateway fails with its new settings, so the second one does not restart."""
+    cluster = new_cluster(topology_text(gateways=2)).up()
+    ports = iter(free_ports(2))
+    moved = re.sub(
+        r"(wkproto://127.0.0.1:)\d+",
+        lambda old: f"{old[1]}{next(ports)}",
+        cluster.topology.read_text(),
+    )
+    (tmp_path / "key-of-the-command").write_text("k" * 40)
+    cluster.topology.write_text(f'api_key_file = "key-of-the-command"\n{moved}')
+    words = "--yes", "--data", str(cluster.data)
+    assert zmqim("apply", str(cluster.topology), *words, cwd=tmp_path).returncode == 1
+    undone = zmqim("apply", "--undo", *words, timeout=APPLY_SECONDS_MAX)
+    assert undone.returncode == 0, undone.stderr
+    cluster.wait_alive()

@@ -19,8 +19,9 @@ TOPOLOGY is the whole file with your changes: storages, routers and gateways tha
 replicas, weights, zones, listeners, limits, webhooks or days of retention. The command shows what
 these changes mean and asks. Then it shows the progress until all is done. The work is done by the
 cluster: it goes on if you interrupt the command, and after the restart of any process. If a new
-host must join first, the command says how, and ends. If a process of this host fails, the command
-says why, and ends with exit code 1. With an unchanged file it shows the rest of the last change.
+host must join first, the command says how, and ends. If the change makes a process of this host
+fail, the command says why, and ends with exit code 1. With an unchanged file it shows the rest of
+the last change.
 """
 
 from __future__ import annotations
@@ -28,8 +29,7 @@ from __future__ import annotations
 import json
 import sys
 import time
-from collections.abc import Iterable, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -39,19 +39,18 @@ from zmqim.commands.change_checks import (
     check_routers,
     check_this_host,
 )
+from zmqim.commands.change_progress import LOOK_SECONDS, ChangeProgress, topology_before
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, UsageError, ZmqimError
 from zmqim.meta.next_layout import next_topology, paused
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import read_bus_keys
 from zmqim.node.change_sentences import plan_of
 from zmqim.node.cluster import Running, running_cluster
-from zmqim.node.supervision import Condition
 from zmqim.ring.document import ring_of
 from zmqim.saved_text import read_saved_text
 from zmqim.store.names import ROWS_NAME, SEGMENTS_NAME
 from zmqim.topology import Topology, find, load
 
-LOOK_SECONDS = 0.3
 ACCEPT_SECONDS = 20.0
 """Maximum time until the meta group has accepted a change. It may need an election first."""
 
@@ -84,9 +83,7 @@ def run(arguments: Mapping[str, Any]) -> int:
         return EXIT_OK
     if not is_changed:
         if present.layout is not None and not arguments["--no-wait"]:
-            with running.bus() as bus:
-                progress = _Progress(running, bus, present.version, is_quiet=is_json)
-                progress.watch_again(is_paused=present.layout.is_paused)
+            _show_rest(running, present, is_quiet=is_json)
         return EXIT_OK
     if not (arguments["--yes"] or arguments["--pause"] or arguments["--resume"]):
         _confirm()
@@ -94,12 +91,11 @@ def run(arguments: Mapping[str, Any]) -> int:
         _propose(running, bus, wanted)
         if arguments["--pause"] and not is_json:
             print("No further replica moves until `zmqim apply --resume`.")
-        known = {process.host for process in present.processes()}
-        new = sorted({process.host for process in wanted.processes()} - known)
+        new = _new_hosts(present, wanted)
         if new:
             _show_next_step(new, is_quiet=is_json)
         elif not (arguments["--no-wait"] or arguments["--pause"]):
-            _Progress(running, bus, wanted.version, is_quiet=is_json).watch()
+            ChangeProgress(running, bus, wanted.version, is_quiet=is_json).watch()
     return EXIT_OK
 
 
@@ -126,6 +122,31 @@ def _wanted(present: Topology, running: Running, arguments: Mapping[str, Any]) -
         wanted = next_topology(present, read_saved_text(path, "The topology file"))
     check_this_host(running, present, wanted)
     return wanted
+
+
+def _new_hosts(before: Topology, after: Topology) -> list[str]:
+    known = {process.host for process in before.processes()}
+    return sorted({process.host for process in after.processes()} - known)
+
+
+def _show_rest(running: Running, present: Topology, *, is_quiet: bool) -> None:
+    """Show the rest of the change that an earlier command began, if there is a rest."""
+    assert present.layout is not None
+    with running.bus() as bus:
+        progress = ChangeProgress(running, bus, present.version, is_quiet=is_quiet)
+        if not progress.has_rest():
+            return
+        is_paused = present.layout.is_paused
+        if not is_quiet:
+            paused = " It is paused: `zmqim apply --resume` goes on." if is_paused else ""
+            print(f"The last change is not finished.{paused}", flush=True)
+        new = _new_hosts(topology_before(present), present)
+        silent = bus.silent(one.name for one in present.storages if one.host in new)
+        absent = sorted({one.host for one in present.storages if one.name in silent})
+        if absent:
+            _show_next_step(absent, is_quiet=is_quiet)
+        elif not is_paused:
+            progress.watch()
 
 
 def _show_next_step(hosts: Sequence[str], *, is_quiet: bool) -> None:
@@ -209,120 +230,3 @@ def _propose(running: Running, bus: BusClient, wanted: Topology) -> None:
         raise NotAdmitted(
             "Another change came first, so this one was not made.", hint="Run the command again."
         )
-
-
-def moves_in(answers: Iterable[Mapping[str, Any]], version: int) -> tuple[int | None, str]:
-    """Return the number of replicas that must still move, and what the first one waits for.
-
-    The number is None if no answer comes from a replica of the meta group that has applied the
-    description with this `version`.
-    """
-    moves, waits = [], ""
-    for changes in answers:
-        # Earlier versions of zmqim send no `moves_version`.
-        known = changes.get("moves_version", changes.get("version", 0))
-        if changes.get("moves_left") is not None and known >= version:
-            moves.append(int(changes["moves_left"]))
-        waits = waits or next(iter(changes.get("waits", {}).values()), "")
-    return min(moves, default=None), waits
-
-
-class _Progress:
-    """Shows the progress of a change until it is done."""
-
-    def __init__(self, running: Running, bus: BusClient, version: int, *, is_quiet: bool) -> None:
-        self._running = running
-        self._bus = bus
-        self._version = version
-        self._is_quiet = is_quiet
-        self._is_terminal = sys.stderr.isatty()
-        self._said = ""
-
-    def watch_again(self, *, is_paused: bool) -> None:
-        """Show the rest of a change that an earlier command began, if there is a rest."""
-        if not self._left():
-            return
-        if not self._is_quiet:
-            paused = " It is paused: `zmqim apply --resume` goes on." if is_paused else ""
-            print(f"The last change is not finished.{paused}", flush=True)
-        if not is_paused:
-            self.watch()
-
-    def watch(self) -> None:
-        """Return when nothing is left to do. Raise ZmqimError if a process here has failed."""
-        try:
-            while True:
-                left = self._left()
-                if not left:
-                    break
-                self._say(left)
-                time.sleep(LOOK_SECONDS)
-        except KeyboardInterrupt:
-            self._clear()
-            print("The cluster goes on with the change. `zmqim status` shows it.", file=sys.stderr)
-            raise
-        self._clear()
-        if not self._is_quiet:
-            print("Done.")
-
-    def _left(self) -> str:
-        """Return what is left to do; empty if everything is done."""
-        self._check_processes()
-        moves, waits = self._moves()
-        if moves:
-            why = f" ({waits})" if waits else ""
-            return f"{moves} replica{'' if moves == 1 else 's'} left to move{why}"
-        # Reading the topology takes processor time from the cluster, so it waits for the moves.
-        topology = self._running.topology()
-        supervisor = self._running.supervisor()
-        names = [process.name for process in topology.processes(self._running.host)]
-        conditions = {name: child["condition"] for name, child in supervisor["processes"].items()}
-        if topology.layout is not None and topology.layout.leaving:
-            return f"{', '.join(one.name for one in topology.layout.leaving)} leaves"
-        pending = [
-            *[name for name in names if conditions.get(name) != Condition.READY],
-            *[name for name in conditions if name not in names],
-            *supervisor.get("renewals", ()),
-        ]
-        if moves is None and not pending:
-            return "waits for an answer of the meta group; `zmqim status` shows the storages"
-        return f"waits for {', '.join(dict.fromkeys(pending))}" if pending else ""
-
-    def _check_processes(self) -> None:
-        """Raise ZmqimError if a process of this host has failed, and the change still needs it."""
-        supervisor = self._running.supervisor()
-        for name, child in supervisor["processes"].items():
-            if child["condition"] != Condition.FAILED or name in supervisor.get("renewals", ()):
-                continue
-            storages = self._running.topology().storages
-            if any(one.name == name and one.is_leaving for one in storages):
-                continue
-            self._clear()
-            why = child.get("error") or "it ended again and again before it was ready."
-            raise ZmqimError(
-                f"The change cannot finish, because {name} failed: {why}",
-                hint=f"Remove the cause and run `zmqim restart {name}`, apply a corrected file, or"
-                " go back with `zmqim apply --undo`.",
-            )
-
-    def _moves(self) -> tuple[int | None, str]:
-        """Ask the cluster, and return the same as `moves_in`."""
-        moves, waits = moves_in(self._bus.ask("changes").values(), self._version)
-        if moves is None:
-            # The meta group may have moved to storages that came with this change.
-            with suppress(NotRunning), self._running.bus() as bus:
-                return moves_in(bus.ask("changes").values(), self._version)
-        return moves, waits
-
-    def _say(self, text: str) -> None:
-        if self._is_quiet or text == self._said:
-            return
-        self._said = text
-        if self._is_terminal:
-            print(f"\r{text}\x1b[K", end="", file=sys.stderr, flush=True)
-        else:
-            print(text, file=sys.stderr, flush=True)
-
-    def _clear(self) -> None:
-        if self._is_terminal and self._said:
-            print("\r\x1b[K", end="", file=sys.stderr, flush=True)

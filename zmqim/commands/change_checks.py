@@ -12,7 +12,6 @@ from zmqim.node.cluster import Running
 from zmqim.node.control import ask
 from zmqim.node.folders import read_api_key
 from zmqim.node.ports import check_ports
-from zmqim.node.process_changes import keeps_a_router
 from zmqim.node.supervisor import SUPERVISOR, VARIABLE
 from zmqim.ring.document import ring_of
 from zmqim.topology import Gateway, Topology
@@ -28,7 +27,10 @@ def check_this_host(running: Running, present: Topology, wanted: Topology) -> No
         _check_api_key(running, present, wanted)
     has_new_port = wanted.metrics.rpartition(":")[2] != present.metrics.rpartition(":")[2]
     metrics = wanted.metrics if has_new_port else ""
-    check_ports(here, present.processes(running.host), metrics)
+    # A process that waits for its restart still has the ports of an earlier topology.
+    waiting = running.supervisor().get("renewals", ()) if present.layout is not None else ()
+    owners = [*present.processes(running.host), *(one for one in here if one.name in waiting)]
+    check_ports(here, owners, metrics)
 
 
 def _check_api_key(running: Running, present: Topology, wanted: Topology) -> None:
@@ -70,14 +72,16 @@ def check_hosts(running: Running, present: Topology, wanted: Topology) -> None:
 
 def check_routers(running: Running, present: Topology, wanted: Topology) -> None:
     """Raise UsageError if the change would end all routers that serve the gateways now."""
-    if keeps_a_router(present, wanted):
+    names = {router.name for router in present.routers}
+    staying = names & {router.name for router in wanted.routers}
+    if staying == names:
         return
-    names = [router.name for router in present.routers]
     with running.bus() as bus:
-        if bus.silent(names) == names:
-            return  # The routers are lost, so the change interrupts nothing.
+        serving = names.difference(bus.silent(names))
+    if not serving or serving & staying:
+        return  # If all routers are lost, the change interrupts nothing.
     raise UsageError(
-        "This change removes all routers at once, so the gateways could not serve meanwhile.",
+        "This change removes all routers that run, so the gateways could not serve meanwhile.",
         hint="Make two changes: first add the new routers, then remove the old ones.",
     )
 
@@ -89,10 +93,10 @@ def about_silent_storages(running: Running, present: Topology, wanted: Topology)
     if not leaving:
         return
     with running.bus() as bus:
-        silent = bus.silent(leaving)
+        silent = bus.silent(storage.name for storage in present.storages)
     placement = ring_of(present).placement
     stuck = [one for one in placement if 2 * len(set(one) - set(silent)) <= len(one)]
-    for name in silent:
+    for name in [name for name in leaving if name in silent]:
         count = sum(name in owners for owners in stuck)
         if count:
             yield (

@@ -36,7 +36,7 @@ def host_changes(before: Topology, after: Topology, host: str) -> HostChanges:
     """Return the changes on `host`, which is empty if there is only one host."""
     old = {process.name: process for process in before.processes(host)}
     new = {process.name: process for process in after.processes(host)}
-    is_router_left = keeps_a_router(before, after)
+    is_router_left = _keeps_a_router(before, after)
     return HostChanges(
         started=tuple(process for name, process in new.items() if name not in old),
         stopped=tuple(name for name in old if name not in new),
@@ -52,7 +52,7 @@ def host_changes(before: Topology, after: Topology, host: str) -> HostChanges:
     )
 
 
-def keeps_a_router(before: Topology, after: Topology) -> bool:
+def _keeps_a_router(before: Topology, after: Topology) -> bool:
     """Return True if one of the present routers is in the cluster after the change."""
     return not {one.name for one in before.routers}.isdisjoint(one.name for one in after.routers)
 

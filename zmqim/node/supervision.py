@@ -192,6 +192,11 @@ class Supervision:
         return list(self._renewals)
 
     @property
+    def renewed(self) -> NodeName | None:
+        """The process that got new settings last and is not ready with them, or None."""
+        return self._renewed
+
+    @property
     def exit_code(self) -> int:
         """The exit code of `zmqim up`: 0 if somebody asked it to stop."""
         return self._exit_code
@@ -248,7 +253,7 @@ class Supervision:
             child.condition = Condition.GONE
             return self._next_stage(now)
         if child.kill_at is not None:
-            del self._children[name]
+            self._forget(name)
             if child.returns:
                 self._add(name, child.role)
             return [Removed(name), *self._renew(now)]
@@ -259,13 +264,13 @@ class Supervision:
             if not self._over and not self._served and not self._has_all_kinds():
                 self._exit_code = self._refusal
                 effects += self.stop(now)
-            return effects
+            return effects + self._renew(now)
         heals = self._served and code == EXIT_DISK
         if child.condition is Condition.STARTING and code not in FROM_OUTSIDE and not heals:
             child.deaths += 1
         if child.deaths >= limits.CRASH_LOOP_DEATHS:
             child.condition = Condition.FAILED
-            return [GiveUp(name), *self._all_failed_or_ready()]
+            return [GiveUp(name), *self._all_failed_or_ready(), *self._renew(now)]
         child.condition = Condition.WAITING
         child.restart_at = now + child.pause
         child.pause = min(2 * child.pause, limits.RESTART_PAUSE_MS_MAX)
@@ -304,8 +309,13 @@ class Supervision:
         if child.runs:
             child.kill_at = now + limits.DRAIN_MS_MAX
             return [Terminate(name)]
-        del self._children[name]
+        self._forget(name)
         return [Removed(name)]
+
+    def _forget(self, name: NodeName) -> None:
+        del self._children[name]
+        if name == self._renewed:
+            self._renewed = None
 
     def renew(self, now: Milliseconds, names: Sequence[NodeName], wait_ms: int = 0) -> list[Effect]:
         """Restart these processes one after the other, the first one after `wait_ms`."""
@@ -315,20 +325,26 @@ class Supervision:
         return self._renew(now)
 
     def _renew(self, now: Milliseconds) -> list[Effect]:
-        if self._stopping or self._renew_at is not None:
+        if self._stopping or self._over or self._renew_at is not None:
             return []
-        if any(child.condition is not Condition.READY for child in self._going_on()):
+        self._renewals = [name for name in self._renewals if name in self._children]
+        unready = [child for child in self._going_on() if child.condition is not Condition.READY]
+        # A gateway may need the new topology to become ready, so no restart waits for it.
+        if any(one.role is not Role.GATEWAY or one.name not in self._renewals for one in unready):
             return []
-        if self._renewed in self._children:  # It has failed, and the next process might fail too.
+        if self._renewed is not None:
             if self._renewed not in self._renewals:
-                return []
-            self._renewals.sort(key=lambda name: name != self._renewed)
-        while self._renewals:
-            name = self._renewals.pop(0)
-            if name in self._children:
-                self._renewed = name
-                return self.restart(now, name)
-        return []
+                return []  # It has failed, and the next process might fail too.
+            first = [self._renewed]
+        else:
+            first = [child.name for child in unready] or self._renewals
+        if not first:
+            return []
+        name = first[0]
+        self._renewals.remove(name)
+        if self._children[name].condition is not Condition.FAILED:
+            self._renewed = name  # If it had failed before, the new settings are not the cause.
+        return self.restart(now, name)
 
     def go_on(self) -> None:
         """Begin with processes that all serve already."""

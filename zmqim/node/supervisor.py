@@ -508,6 +508,7 @@ class Supervisor:
         return {
             "stopping": self._core.stopping,
             "renewals": self._core.renewals,
+            "renewed": self._core.renewed,
             "version": self._version,
             "processes": {
                 name: {

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from zmqim.commands.apply import moves_in
+from zmqim.commands.change_progress import moves_in
 
 ROUTER = {"error": "unknown question"}
 OUTSIDER = {"version": 2, "moves_version": 0, "moves_left": None, "waits": {}}

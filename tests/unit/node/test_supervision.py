@@ -397,6 +397,22 @@ def test_the_others_keep_their_old_settings_while_a_restarted_process_has_failed
     assert core.ready(at(5_001), G) == [Terminate(S)]
 
 
+def test_a_process_that_had_failed_before_the_change_holds_no_restart_back() -> None:
+    core = serving()
+    core.ended(at(2), S, EXIT_REFUSED)
+    core.renew(at(3), [S, G])
+    assert spawned(core, 3) == [S]
+    assert core.ended(at(4), S, EXIT_REFUSED) == [Refused(S, EXIT_REFUSED), Terminate(G)]
+
+
+def test_a_gateway_that_is_not_ready_gets_its_new_settings_first() -> None:
+    core = serving()
+    core.ended(at(2), G, -signal.SIGKILL)
+    assert spawned(core, 2_000) == [G]
+    assert core.renew(at(2_001), [S, G]) == [Terminate(G)]
+    assert core.renewals == [S]
+
+
 def test_a_host_waits_for_its_turn_to_restart_processes() -> None:
     core = serving()
     assert core.renew(at(2), [S, G], 30_000) == []

@@ -1,0 +1,144 @@
+"""Follow a change that the cluster has accepted, and show what is left. `zmqim apply` uses it."""
+
+from __future__ import annotations
+
+import sys
+import time
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
+from typing import Any
+
+from zmqim.errors import NotRunning, ZmqimError
+from zmqim.node.bus_client import BusClient
+from zmqim.node.cluster import Running
+from zmqim.node.process_changes import host_changes
+from zmqim.node.supervision import Condition
+from zmqim.topology import Storage, Topology, read_learned
+
+LOOK_SECONDS = 0.3
+_SETTLED = (Condition.READY, Condition.FAILED)
+"""Conditions in which a process stays. A process may have failed for another reason."""
+
+
+def topology_before(present: Topology) -> Topology:
+    """Return the topology before the last change, or `present` if there was no change."""
+    layout = present.layout
+    return read_learned(layout.before) if layout is not None and layout.before else present
+
+
+def moves_in(answers: Iterable[Mapping[str, Any]], version: int) -> tuple[int | None, str]:
+    """Return the number of replicas that must still move, and what the first one waits for.
+
+    The number is None if no answer comes from a replica of the meta group that has applied the
+    description with this `version`.
+    """
+    moves, waits = [], ""
+    for changes in answers:
+        # Earlier versions of zmqim send no `moves_version`.
+        known = changes.get("moves_version", changes.get("version", 0))
+        if changes.get("moves_left") is not None and known >= version:
+            moves.append(int(changes["moves_left"]))
+        waits = waits or next(iter(changes.get("waits", {}).values()), "")
+    return min(moves, default=None), waits
+
+
+class ChangeProgress:
+    """Shows the progress of a change until it is done."""
+
+    def __init__(self, running: Running, bus: BusClient, version: int, *, is_quiet: bool) -> None:
+        self._running = running
+        self._bus = bus
+        self._version = version
+        self._is_quiet = is_quiet
+        self._is_terminal = sys.stderr.isatty()
+        self._said = ""
+
+    def has_rest(self) -> bool:
+        """Return True if replicas must still move, or processes must still get new settings. Raise
+        ZmqimError if the change has made a process here fail."""
+        supervisor = self._running.supervisor()
+        self._check_processes(supervisor)
+        if supervisor.get("renewals") or supervisor.get("renewed"):
+            return True
+        is_leaving = any(one.is_leaving for one in self._running.topology().storages)
+        return is_leaving or bool(self._moves()[0])
+
+    def watch(self) -> None:
+        """Return when nothing is left to do. Raise the same error as `has_rest`."""
+        try:
+            while True:
+                left = self._left()
+                if not left:
+                    break
+                self._say(left)
+                time.sleep(LOOK_SECONDS)
+        except KeyboardInterrupt:
+            self._clear()
+            print("The cluster goes on with the change. `zmqim status` shows it.", file=sys.stderr)
+            raise
+        self._clear()
+        if not self._is_quiet:
+            print("Done.")
+
+    def _left(self) -> str:
+        """Return what is left to do; empty if everything is done."""
+        self._check_processes(self._running.supervisor())
+        moves, waits = self._moves()
+        if moves:
+            why = f" ({waits})" if waits else ""
+            return f"{moves} replica{'' if moves == 1 else 's'} left to move{why}"
+        # Reading the topology takes processor time from the cluster, so it waits for the moves.
+        topology = self._running.topology()
+        supervisor = self._running.supervisor()
+        names = [process.name for process in topology.processes(self._running.host)]
+        conditions = {name: child["condition"] for name, child in supervisor["processes"].items()}
+        if topology.layout is not None and topology.layout.leaving:
+            return f"{', '.join(one.name for one in topology.layout.leaving)} leaves"
+        pending = [
+            *[name for name in names if conditions.get(name) not in _SETTLED],
+            *[name for name in conditions if name not in names],
+            *supervisor.get("renewals", ()),
+        ]
+        if moves is None and not pending:
+            return "waits for an answer of the meta group; `zmqim status` shows the storages"
+        return f"waits for {', '.join(dict.fromkeys(pending))}" if pending else ""
+
+    def _check_processes(self, supervisor: Mapping[str, Any]) -> None:
+        """Raise ZmqimError if a process of this host has failed with the settings of a change."""
+        for name, child in supervisor["processes"].items():
+            if child["condition"] != Condition.FAILED or name in supervisor.get("renewals", ()):
+                continue
+            present = self._running.topology()
+            new = host_changes(topology_before(present), present, self._running.host).started
+            staying = [one for one in new if not (isinstance(one, Storage) and one.is_leaving)]
+            if name != supervisor.get("renewed") and name not in [one.name for one in staying]:
+                continue
+            self._clear()
+            why = child.get("error") or "it ended again and again before it was ready."
+            raise ZmqimError(
+                f"The change cannot finish, because {name} failed: {why}",
+                hint=f"Remove the cause and run `zmqim restart {name}`, apply a corrected file, or"
+                " go back with `zmqim apply --undo`.",
+            )
+
+    def _moves(self) -> tuple[int | None, str]:
+        """Ask the cluster, and return the same as `moves_in`."""
+        moves, waits = moves_in(self._bus.ask("changes").values(), self._version)
+        if moves is None:
+            # The meta group may have moved to storages that came with this change.
+            with suppress(NotRunning), self._running.bus() as bus:
+                return moves_in(bus.ask("changes").values(), self._version)
+        return moves, waits
+
+    def _say(self, text: str) -> None:
+        if self._is_quiet or text == self._said:
+            return
+        self._said = text
+        if self._is_terminal:
+            print(f"\r{text}\x1b[K", end="", file=sys.stderr, flush=True)
+        else:
+            print(text, file=sys.stderr, flush=True)
+
+    def _clear(self) -> None:
+        if self._is_terminal and self._said:
+            print("\r\x1b[K", end="", file=sys.stderr, flush=True)
