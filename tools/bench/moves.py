@@ -9,6 +9,7 @@ Options:
   --rate N      Messages per second of all people together [default: 80].
   --seconds S   Measured time before and after each change [default: 25].
   --data DIR    The data folder is made in this folder, and removed again [default: /tmp].
+  --awake       Keep the cores from sleeping. This avoids most stolen time in a virtual machine.
   -h --help     Show this.
 
 CHANGE is one of these words. Without a word the tool measures both.
@@ -45,6 +46,7 @@ import uvloop
 from docopt import docopt
 
 import zmqim
+from tools.bench.awake import cores_awake
 from tools.bench.servers import ZMQIM, address_of, on_free_ports, start_cluster
 from zmqim.bench.connection import Connection
 from zmqim.bench.histogram import Histogram
@@ -82,6 +84,8 @@ def main() -> int:
                 TemporaryDirectory(prefix="zmqim-moves-", dir=arguments["--data"]) as folder,
                 ExitStack() as stack,
             ):
+                if arguments["--awake"]:
+                    stack.enter_context(cores_awake())
                 cluster = start_cluster(first, build, stack, Path(folder))
                 uvloop.run(measure(cluster, Path(folder), changes, arguments))
     except (ZmqimError, OSError) as error:
