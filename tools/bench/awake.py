@@ -1,7 +1,7 @@
 """Keep the cores of a virtual machine from sleeping during a measurement.
 
-A busy host gives a sleeping core to another machine, and may need tens of milliseconds to give it
-back. At a low load each message wakes a core, so the measured times then describe the host. A loop
+A busy host gives a sleeping core to another machine, and may be slow to give it back.
+At a low load each message wakes a core, so the measured times then describe the host. A loop
 with the lowest priority on each core prevents this, as the kernel's option ``idle=poll`` does.
 """
 

@@ -6,6 +6,7 @@ import sys
 import time
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
+from functools import cached_property
 from typing import Any
 
 from zmqim.errors import NotRunning, ZmqimError
@@ -13,7 +14,7 @@ from zmqim.node.bus_client import BusClient
 from zmqim.node.cluster import Running
 from zmqim.node.process_changes import host_changes
 from zmqim.node.supervision import Condition
-from zmqim.topology import Storage, Topology, read_learned
+from zmqim.topology import Topology, read_learned, without_layout
 
 LOOK_SECONDS = 0.3
 _SETTLED = (Condition.READY, Condition.FAILED)
@@ -82,14 +83,14 @@ class ChangeProgress:
 
     def _left(self) -> str:
         """Return what is left to do; empty if everything is done."""
-        self._check_processes(self._running.supervisor())
+        supervisor = self._running.supervisor()
+        self._check_processes(supervisor)
         moves, waits = self._moves()
         if moves:
             why = f" ({waits})" if waits else ""
             return f"{moves} replica{'' if moves == 1 else 's'} left to move{why}"
         # Reading the topology takes processor time from the cluster, so it waits for the moves.
         topology = self._running.topology()
-        supervisor = self._running.supervisor()
         names = [process.name for process in topology.processes(self._running.host)]
         conditions = {name: child["condition"] for name, child in supervisor["processes"].items()}
         if topology.layout is not None and topology.layout.leaving:
@@ -108,10 +109,7 @@ class ChangeProgress:
         for name, child in supervisor["processes"].items():
             if child["condition"] != Condition.FAILED or name in supervisor.get("renewals", ()):
                 continue
-            present = self._running.topology()
-            new = host_changes(topology_before(present), present, self._running.host).started
-            staying = [one for one in new if not (isinstance(one, Storage) and one.is_leaving)]
-            if name != supervisor.get("renewed") and name not in [one.name for one in staying]:
+            if name != supervisor.get("renewed") and name not in self._joining:
                 continue
             self._clear()
             why = child.get("error") or "it ended again and again before it was ready."
@@ -120,6 +118,15 @@ class ChangeProgress:
                 hint=f"Remove the cause and run `zmqim restart {name}`, apply a corrected file, or"
                 " go back with `zmqim apply --undo`.",
             )
+
+    @cached_property
+    def _joining(self) -> set[str]:
+        """The processes that the change adds to this host."""
+        present = self._running.topology()
+        changes = host_changes(
+            topology_before(present), without_layout(present), self._running.host
+        )
+        return {process.name for process in changes.started}
 
     def _moves(self) -> tuple[int | None, str]:
         """Ask the cluster, and return the same as `moves_in`."""
