@@ -15,21 +15,23 @@ from pathlib import Path
 from time import time
 from typing import Final
 
-from zmqim.store.old_logs import OldLogs
+from zmqim.store.removed_files import RemovedFiles, by_age
 
 PIECE_BYTES: Final = 256 * 1024
 """The kernel gets whole pieces only, because LevelDB still writes into the last one."""
 FINISHED_SECONDS: Final = 0.2
 """Age of the last write from which a table counts as finished, and stays in the page cache."""
-_SUFFIX: Final = ".ldb"
+SETTLED_SECONDS: Final = 0.02
+"""Age of the folder's last change from which a later change gets another time stamp. The clock of
+the file system goes in steps of up to 10 ms."""
 
 
 class WriteBack:
-    """Follows the newest table of one LevelDB folder, and the log that the table replaces."""
+    """Follows the newest table of one LevelDB folder, and the files that the table replaces."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = str(folder)
-        self._old_logs = OldLogs(self._folder)
+        self._removed_files = RemovedFiles(self._folder)
         self._changed_ns = 0
         self._table = ""
         self._sent = 0
@@ -39,24 +41,24 @@ class WriteBack:
         """Tell the kernel to write the new pieces, without waiting. Return their size."""
         # LevelDB may remove the table at any time.
         with suppress(OSError):
-            self._old_logs.close_removed()
             self._find_table()
             if self._table and hasattr(os, "posix_fadvise"):
                 return self._send_pieces()
         return 0
 
     def close(self) -> None:
-        self._old_logs.close()
+        self._removed_files.close()
 
     def _find_table(self) -> None:
-        changed_ns = os.stat(self._folder).st_mtime_ns
-        if changed_ns == self._changed_ns:
+        status = os.stat(self._folder)
+        if status.st_mtime_ns == self._changed_ns:
             return
-        self._changed_ns = changed_ns
+        if abs(time() - status.st_mtime) >= SETTLED_SECONDS:
+            self._changed_ns = status.st_mtime_ns
         names = os.listdir(self._folder)
-        self._old_logs.keep_open(names)
-        tables = [(len(name), name) for name in names if name.endswith(_SUFFIX)]
-        table = os.path.join(self._folder, max(tables)[1]) if tables else ""
+        self._removed_files.follow(names)
+        tables = by_age(names, ".ldb")
+        table = os.path.join(self._folder, tables[-1]) if tables else ""
         if table != self._table:
             self._table, self._sent = table, 0
 
