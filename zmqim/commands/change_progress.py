@@ -7,6 +7,7 @@ import time
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from functools import cached_property
+from itertools import count
 from typing import Any
 
 from zmqim.errors import NotRunning, ZmqimError
@@ -17,6 +18,10 @@ from zmqim.node.supervision import Condition
 from zmqim.topology import Topology, read_learned, without_layout
 
 LOOK_SECONDS = 0.3
+SLOW_LOOK_SECONDS = 1.0
+"""Pause between two looks once a change has taken QUICK_LOOKS looks. Each look costs all storages
+some time."""
+QUICK_LOOKS = 15
 _SETTLED = (Condition.READY, Condition.FAILED)
 """Conditions in which a process stays. A process may have failed for another reason."""
 
@@ -67,12 +72,12 @@ class ChangeProgress:
     def watch(self) -> None:
         """Return when nothing is left to do. Raise the same error as `has_rest`."""
         try:
-            while True:
+            for looks in count():
                 left = self._left()
                 if not left:
                     break
                 self._say(left)
-                time.sleep(LOOK_SECONDS)
+                time.sleep(LOOK_SECONDS if looks < QUICK_LOOKS else SLOW_LOOK_SECONDS)
         except KeyboardInterrupt:
             self._clear()
             print("The cluster goes on with the change. `zmqim status` shows it.", file=sys.stderr)

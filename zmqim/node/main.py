@@ -145,6 +145,7 @@ def _run(
         run(context)
     finally:
         control.close()
+        gc.freeze()  # Python's last search for garbage would keep a core busy for 100 ms.
 
 
 def _cluster_status(data: DataFolder) -> Mapping[str, object]:

@@ -31,7 +31,7 @@ PAGE_BYTES: Final = _CHECKED_BYTES + 8
 _PAGE: Final = Struct(f">{PAGE_ENTRIES}I{PAGE_ENTRIES}H")
 _BLOCK_BITS: Final = 16
 _BLOCK_MASK: Final = (1 << _BLOCK_BITS) - 1
-_ENTRIES_TOGETHER: Final = 16 * PAGE_ENTRIES
+_ENTRIES_TOGETHER: Final = 4 * PAGE_ENTRIES
 BLOCKS_MAX: Final = _BLOCK_MASK
 
 ReadAt = Callable[[int, int], bytes]
