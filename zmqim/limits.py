@@ -418,7 +418,7 @@ FAR_BEHIND_ENTRIES = 256
 """Number of missing entries from which a replica counts as far behind. The leader then sends it
 entries slowly, so that the replica has time for other work. A learner that is far behind does not
 become a voter."""
-CATCH_UP_BYTES = 16 * KB
+CATCH_UP_BYTES = 8 * KB
 """Size of the entries that a replica far behind gets per NODE_HEARTBEAT_MS. The size doubles each
 time that the replica has not come nearer."""
 APPEND_RETRY_MS = 1_000
@@ -524,6 +524,12 @@ wait."""
 SNAPSHOT_ROW_BYTES = 2 * KB
 """Minimum size that a row counts for SNAPSHOT_BYTES_PER_SECOND. A small row takes a storage as much
 time as a large one."""
+MOVED_ROW_BYTES = 8 * KB
+"""The same size for a replica that only moves, while its partition lacks no copy. So such a
+snapshot is slower, and clients notice it less."""
+MOVE_SLOWLY_MS = 600_000
+"""Maximum time for which the snapshot of a replica that only moves is slow. When reached: its rows
+count as SNAPSHOT_ROW_BYTES, so that a large snapshot ends before SNAPSHOT_AGE_MS_MAX."""
 SNAPSHOT_CHUNK_BYTES = 64 * KB
 """Maximum size of a SnapshotChunk. A turn sends one chunk, so that other work does not wait
 long."""

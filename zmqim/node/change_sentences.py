@@ -10,19 +10,19 @@ from collections.abc import Iterator, Mapping
 
 from zmqim.ids import NodeName
 from zmqim.limits import (
-    CATCH_UP_BYTES,
     MB,
-    NODE_HEARTBEAT_MS,
+    MOVED_ROW_BYTES,
     SEGMENT_BYTES,
     SNAPSHOT_BYTES_PER_SECOND,
-    SNAPSHOTS_PER_NODE_MAX,
 )
 from zmqim.node.process_changes import host_changes
 from zmqim.ring.document import ring_of
 from zmqim.topology import Gateway, Topology
 
 _GB = 1_000 * 1_000_000
-_NEWEST_BYTES_PER_SECOND = SNAPSHOTS_PER_NODE_MAX * CATCH_UP_BYTES * 1_000 // NODE_HEARTBEAT_MS
+_ROW_BYTES = 170
+"""Size of a row on disk, on average, if the messages have a payload of 100 bytes."""
+_NEWEST_BYTES_PER_SECOND = SNAPSHOT_BYTES_PER_SECOND // MOVED_ROW_BYTES * _ROW_BYTES
 """Rate at which a storage gets the newest messages, which are in no segment yet."""
 
 

@@ -40,8 +40,8 @@ def test_the_same_file_changes_nothing() -> None:
 
 def test_a_new_storage_starts_and_nobody_restarts() -> None:
     text = TEXT + STORAGE.format(3)
-    assert plan(text, GB) == [
-        "storage-3 joins: 2 of 8 replicas move to it, 2.0 GB, about 2 minutes"
+    assert plan(text, 2 * GB) == [
+        "storage-3 joins: 2 of 8 replicas move to it, 4.0 GB, about 2 minutes"
     ]
     found = changes(text)
     assert [process.name for process in found.started] == ["storage-3"]

@@ -1,7 +1,8 @@
 """Sends snapshots to followers whose next log entries are gone, or that lost their rows.
 
 The leader opens a snapshot when the store holds exactly the rows as of the last applied entry. The
-follower pulls the rows chunk by chunk, and each turn sends at most one chunk.
+follower pulls the rows chunk by chunk, and each turn sends at most one chunk. If the replica only
+moves, the chunks come more slowly than if the partition lacks a copy.
 
 The leader repeats its offer. The offer names the same snapshot as long as the snapshot is useful,
 so that the follower can continue where it stopped.
@@ -18,6 +19,8 @@ from zmqim.chat.machine.rows.keys import PREFIX_BYTES, Keys
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import NodeName
 from zmqim.limits import (
+    MOVE_SLOWLY_MS,
+    MOVED_ROW_BYTES,
     SNAPSHOT_AGE_MS_MAX,
     SNAPSHOT_BYTES_PER_SECOND,
     SNAPSHOT_ROW_BYTES,
@@ -248,7 +251,7 @@ class SnapshotSender:
                 # Move this snapshot to the end, so that all followers get chunks in turn.
                 self._feeds[key] = self._feeds.pop(key)
                 try:
-                    return [Send(feed.name, self._chunk(feed, feed.wanted))]
+                    return [Send(feed.name, self._chunk(now, feed, feed.wanted))]
                 except SegmentDamaged as fault:
                     self._cannot_feed(now, key, fault)
         return []
@@ -264,7 +267,22 @@ class SnapshotSender:
         """Offer snapshots of the partition again, because a damaged segment was mended."""
         self._unfit_until.pop(partition, None)
 
-    def _chunk(self, feed: _Feed, after: bytes) -> SnapshotChunk:
+    def _has_time(self, now: int, feed: _Feed) -> bool:
+        """Return True if the snapshot may be slow, because the group is safe without the new copy.
+
+        A group with an even number of voters has lost a voter, or it waits for its next voter.
+        """
+        raft = self._multi_raft.cores[feed.offer.partition]
+        lead, config = raft.lead, raft.config
+        assert lead is not None
+        if config.is_voter(feed.offer.target) or len(config.voters) % 2 == 0:
+            return False
+        others = [voter.replica for voter in config.voters if voter.replica != raft.replica]
+        peers = self._multi_raft.peers
+        are_well = [lead.progress[one].has_rows and peers.is_at(now, raft, one) for one in others]
+        return all(are_well) and now - feed.opened_at < MOVE_SLOWLY_MS
+
+    def _chunk(self, now: int, feed: _Feed, after: bytes) -> SnapshotChunk:
         feed.wanted = None
         sizes, keys, offer = self._sizes, feed.keys, feed.offer
         rows = feed.files.pieces(after, sizes.chunk_bytes) if is_piece(after) else None
@@ -276,7 +294,8 @@ class SnapshotSender:
             )
             rows = [(key[PREFIX_BYTES:], body) for key, body in found]
         size = sum([len(body) for _, body in rows])
-        self._tokens -= sum([max(len(body), SNAPSHOT_ROW_BYTES) for _, body in rows])
+        row_bytes = MOVED_ROW_BYTES if self._has_time(now, feed) else SNAPSHOT_ROW_BYTES
+        self._tokens -= sum([max(len(body), row_bytes) for _, body in rows])
         self.counters["snapshot_bytes_sent"] += size
         return SnapshotChunk(
             offer.partition,
