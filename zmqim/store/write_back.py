@@ -24,6 +24,8 @@ FINISHED_SECONDS: Final = 0.2
 SETTLED_SECONDS: Final = 0.02
 """Age of the folder's last change from which a later change gets another time stamp. The clock of
 the file system goes in steps of up to 10 ms."""
+COARSE_SETTLED_SECONDS: Final = 2.0
+"""The same age on a file system whose time stamps are whole seconds."""
 
 
 class WriteBack:
@@ -53,7 +55,8 @@ class WriteBack:
         status = os.stat(self._folder)
         if status.st_mtime_ns == self._changed_ns:
             return
-        if abs(time() - status.st_mtime) >= SETTLED_SECONDS:
+        settled = COARSE_SETTLED_SECONDS if status.st_mtime.is_integer() else SETTLED_SECONDS
+        if abs(time() - status.st_mtime) >= settled:
             self._changed_ns = status.st_mtime_ns
         names = os.listdir(self._folder)
         self._removed_files.follow(names)

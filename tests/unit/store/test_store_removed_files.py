@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import threading
+import time
 from contextlib import closing, suppress
 from pathlib import Path
 
@@ -68,6 +69,20 @@ def test_a_table_and_an_old_log_stay_open_until_they_are_removed(folder: Path) -
     (folder / "000005.ldb").unlink()
     write_back.advance()
     assert open_in(folder) == []
+
+
+def test_a_removal_is_noticed_if_time_stamps_are_whole_seconds(
+    folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    second = int(time.time())
+    monkeypatch.setattr("zmqim.store.write_back.time", lambda: second + 0.5)
+    with closing(WriteBack(folder)) as write_back:
+        os.utime(folder, (second, second))
+        write_back.advance()
+        (folder / "999999.log").unlink()
+        os.utime(folder, (second, second))
+        write_back.advance()
+        assert open_in(folder) == ["000005.ldb"]
 
 
 def test_a_removed_file_is_freed_in_pieces_once_its_removal_is_durable(
