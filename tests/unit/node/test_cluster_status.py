@@ -16,7 +16,7 @@ from zmqim.errors import NotRunning
 from zmqim.node import cluster
 from zmqim.node.cluster import Running
 from zmqim.node.folders import DataFolder
-from zmqim.node.status.summary import merged
+from zmqim.node.status.summary import HOST_HAS_LEFT, merged
 from zmqim.topology import parse
 
 TOPOLOGY = parse(
@@ -68,6 +68,11 @@ def answer(**states: str) -> dict[str, Any]:
 
 def states(found: dict[str, Any]) -> dict[str, str]:
     return {row["name"]: row["state"] for row in found["processes"]}
+
+
+def test_a_host_that_was_removed_does_not_call_the_others_down() -> None:
+    found = merged(TOPOLOGY, "removed", {"processes": {}}, {}, {})
+    assert found["problems"] == [HOST_HAS_LEFT]
 
 
 def test_when_all_is_well_there_are_no_problems() -> None:

@@ -23,6 +23,10 @@ from zmqim.topology import Topology
 
 SEEN_DIFFERENTLY = "is seen differently"
 """Part of the sentence about a process that other processes see in different states."""
+HOST_HAS_LEFT = (
+    "This host has left the cluster, so it cannot see the other hosts. Run `zmqim down` here, and"
+    " `zmqim status` on another host."
+)
 _STATE_OF_CONDITION = {
     Condition.STARTING: "starting",
     Condition.READY: "alive",
@@ -78,6 +82,8 @@ def merged(
     explained |= {row["name"] for row in rows if row["state"] not in ("alive", "suspect")}
     problems += reach_problems(answers, "unreached", explained)
     problems += _told(everywhere, "problems")
+    if host and not answers and all(row["host"] != host for row in rows):
+        problems = [HOST_HAS_LEFT]
     homes = [owners[0] for owners in ring_of(topology).placement]
     return {
         "cluster": topology.cluster,
