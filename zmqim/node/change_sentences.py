@@ -23,7 +23,7 @@ _GB = 1_000 * 1_000_000
 _ROW_BYTES = 170
 """Size of a row on disk, on average, if the messages have a payload of 100 bytes."""
 _NEWEST_BYTES_PER_SECOND = SNAPSHOT_BYTES_PER_SECOND // MOVED_ROW_BYTES * _ROW_BYTES
-"""Rate at which a storage gets the newest messages, which are in no segment yet."""
+"""Rate at which a storage copies the newest messages, which are in no segment yet."""
 
 
 def plan_of(before: Topology, after: Topology, replica_bytes: int) -> list[str]:
@@ -66,7 +66,8 @@ def _storage_changes(before: Topology, after: Topology, replica_bytes: int) -> I
         if name not in staying:
             count = lost.get(name, 0)
             explained += count
-            work = _work(count, replica_bytes, receivers)
+            # A storage with the only copies must send all of them itself.
+            work = _work(count, replica_bytes, receivers if len(old[0]) > 1 else 1)
             yield f"{name} leaves: first it gives its {count} replicas away{work}"
     copies, next_copies = len(old[0]), len(new[0])
     rest = sum(gained.values())
@@ -87,14 +88,15 @@ def _storage_changes(before: Topology, after: Topology, replica_bytes: int) -> I
         yield f"{more} replicas move between the other storages{work}"
 
 
-def _work(count: int, replica_bytes: int, receivers: int) -> str:
-    """Return how much must be copied to `receivers` storages, and about how long that takes."""
+def _work(count: int, replica_bytes: int, at_once: int) -> str:
+    """Return how much must be copied, and about how long that takes. `at_once` storages share
+    the work."""
     size = count * replica_bytes
     if size < MB:
         return ""
     shown = f"{size / _GB:.1f} GB" if size >= _GB // 10 else f"{size / 1_000_000:.0f} MB"
     newest = count * min(replica_bytes, SEGMENT_BYTES)
-    seconds = size / SNAPSHOT_BYTES_PER_SECOND + newest / _NEWEST_BYTES_PER_SECOND / receivers
+    seconds = size / SNAPSHOT_BYTES_PER_SECOND + newest / _NEWEST_BYTES_PER_SECOND / at_once
     minutes = round(seconds / 60)
     time = f"about {minutes} minutes" if minutes > 1 else "about a minute"
     if seconds < 30:

@@ -54,6 +54,14 @@ def test_a_removed_storage_runs_until_it_has_given_everything_away() -> None:
     assert changes(text) == HostChanges((), (), ())
 
 
+def test_a_storage_with_the_only_copies_is_not_faster_with_more_receivers() -> None:
+    text = TEXT.replace(STORAGE.format(1), "")
+    more = text + STORAGE.format(3) + STORAGE.format(4)
+    leaves = "storage-1 leaves: first it gives its 4 replicas away, 8.0 GB, about 5 minutes"
+    assert leaves in plan(text, 2 * GB)
+    assert leaves in plan(more, 2 * GB)
+
+
 def test_the_copies_of_new_storages_are_named_once() -> None:
     before = parse(TEXT.replace(STORAGE.format(2), ""), "before.toml")
     text = TEXT.replace("replicas = 1", "replicas = 3") + STORAGE.format(3)
