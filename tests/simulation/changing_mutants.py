@@ -13,6 +13,7 @@ from random import Random
 import msgspec
 from raft_mutants import Directed, Mutant, Patch
 
+from zmqim.bus.replication import Append
 from zmqim.layout import joined, parted
 from zmqim.meta import driver
 from zmqim.meta.next_layout import next_topology
@@ -20,8 +21,9 @@ from zmqim.meta.state import MetaState
 from zmqim.meta.steps import Observed, Wait, Wish, _surplus_wish, next_wish
 from zmqim.raft import catch_up, progress
 from zmqim.raft.catch_up import CatchUp
+from zmqim.raft.leader import Lead
 from zmqim.sim import operator
-from zmqim.sim.faults import CALM, draw
+from zmqim.sim.faults import CALM, draw, draw_changing
 from zmqim.sim.nodes import Cores
 from zmqim.sim.operator import Operator
 from zmqim.sim.run import Simulation, text_of
@@ -103,6 +105,13 @@ def a_storage_that_leaves_is_called_back() -> str:
     return _wrong(3, 2, [(2, 3), None], (1, 2, 3))
 
 
+def the_log_overtakes_a_new_replica() -> str:
+    simulation = Simulation(
+        96, Cores(), None, lambda random: replace(draw_changing(random), short_logs=True)
+    )
+    return next(iter(simulation.run().violations), "")
+
+
 def removes_first(
     observed: Observed,
     wanted: Mapping[str, bytes],
@@ -131,7 +140,24 @@ def forgets_the_next_round(one: CatchUp, match: int, last: int, **_: bool) -> No
     """Send a follower that is far behind one Append, and no more."""
 
 
+_appends = Lead.appends
+
+
+def keeps_streaming(lead: Lead, now: int, commit: int, linked: Collection[int]) -> list[Append]:
+    """Go on streaming to a follower whose next entries are gone."""
+    streaming = [one for one in lead.progress.values() if one.sending is progress.STREAMING]
+    found = _appends(lead, now, commit, linked)
+    for one in streaming:
+        one.sending = progress.STREAMING
+    return found
+
+
 MUTANTS: tuple[Mutant, ...] = (
+    Mutant(
+        "a replica that the log has overtaken gets no snapshot",
+        "I-17 all changes are made",
+        Directed(the_log_overtakes_a_new_replica, (Patch(Lead, "appends", keeps_streaming),)),
+    ),
     Mutant(
         "a replica that is far behind never gets the other entries",
         "I-17 all changes are made",

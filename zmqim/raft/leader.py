@@ -143,6 +143,8 @@ class Lead:
                 room := progress.room
             ):
                 if progress.is_damaged or progress.next < log.first:
+                    if progress.sending is STREAMING:
+                        progress.probe(progress.next)  # The log has overtaken the follower.
                     self.wants_snapshot.add(replica)
                     break
                 found.append(self._append_for(now, commit, replica, room))

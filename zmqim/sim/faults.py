@@ -76,6 +76,8 @@ class Plan:
     answers."""
     changes: int = 0
     """Number of times that storages join or leave, or that the number of replicas changes."""
+    short_logs: bool = False
+    """True if each fault also makes the storages drop log entries that followers still lack."""
     idle_gateways: int = 0
     """Number of further gateways without clients. They have an `IdleCore`."""
     elections: int = 0
@@ -112,20 +114,20 @@ def draw(random: Random) -> Plan:
 def draw_changing(random: Random) -> Plan:
     """Return a random plan in which storages join and leave, and the number of replicas changes."""
     plan = replace(draw(random), changes=random.randint(1, 4))
-    if random.randrange(4) == 0:
-        return plan
-    # A small cluster with few messages takes little time, so more seeds can run, with more changes
-    # each.
-    return replace(
-        plan,
-        gateways=1,
-        routers=min(plan.routers, 2),
-        partitions=min(plan.partitions, 4),
-        people=min(plan.people, 3),
-        big_group=False,
-        manners=replace(plan.manners, think_ms=(200, 1_500)),
-        changes=random.randint(3, 8),
-    )
+    if random.randrange(4):
+        # A small cluster with few messages takes little time, so more seeds can run, with more
+        # changes each.
+        plan = replace(
+            plan,
+            gateways=1,
+            routers=min(plan.routers, 2),
+            partitions=min(plan.partitions, 4),
+            people=min(plan.people, 3),
+            big_group=False,
+            manners=replace(plan.manners, think_ms=(200, 1_500)),
+            changes=random.randint(3, 8),
+        )
+    return replace(plan, short_logs=random.randrange(3) == 0)
 
 
 def draw_small(random: Random) -> Plan:
@@ -346,6 +348,9 @@ class Nemesis:
         self.done[fault] = self.done.get(fault, 0) + 1
         self.world.note("fault", fault)
         self._do[fault]()
+        if self._plan.short_logs:
+            for node in self._storages:
+                node.must_cut_logs = True
 
     @property
     def has_lost_disk(self) -> bool:

@@ -379,6 +379,8 @@ class StorageNode(Node[StorageCore]):
         self.sizes = sizes
         self.crash_in = -1
         """Number of effects after which the process dies, or -1 if no crash is planned."""
+        self.must_cut_logs = False
+        """True if the next turn begins with logs that are too large."""
         self._knows_full = False
         """True if the core was told that the disk is full."""
         self._vain_turns = 0
@@ -458,6 +460,8 @@ class StorageNode(Node[StorageCore]):
         if self.disk.is_full != self._knows_full:
             self._knows_full = self.disk.is_full
             self.core.disk_state(now, self._knows_full)
+        if self.must_cut_logs:
+            self._cut_logs()
         due = self.core.next_wake()
         if self._has_events or (due is not None and due <= now):
             effects = self.core.turn(now, self.wall())
@@ -467,6 +471,12 @@ class StorageNode(Node[StorageCore]):
         else:
             self._vain_turns = 0
             self._rest(now, again=False)
+
+    def _cut_logs(self) -> None:
+        """Drop applied entries although followers lack them, as above JOURNAL_BYTES_MAX."""
+        self.must_cut_logs = False
+        for replica in self.core.partitions.values():
+            replica.cut_log(self.disk.journal, replica.raft.applied, 0)
 
     def _perform(self, now: Milliseconds, effects: Sequence[StorageEffect], first: int) -> None:
         """Perform the effects in order. Effects after a write wait for the write."""
