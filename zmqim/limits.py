@@ -525,8 +525,8 @@ SNAPSHOT_ROW_BYTES = 2 * KB
 """Minimum size that a row counts for SNAPSHOT_BYTES_PER_SECOND. A small row takes a storage as much
 time as a large one."""
 MOVED_ROW_BYTES = 8 * KB
-"""The same size for a replica that only moves, while its partition lacks no copy. So such a
-snapshot is slower, and clients notice it less."""
+"""The same size while no snapshot of the storage replaces a lost copy. So replicas move more
+slowly, and clients notice the move less."""
 MOVE_SLOWLY_MS = 600_000
 """Maximum time for which the snapshot of a replica that only moves is slow. When reached: its rows
 count as SNAPSHOT_ROW_BYTES, so that a large snapshot ends before SNAPSHOT_AGE_MS_MAX."""

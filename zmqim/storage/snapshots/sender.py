@@ -1,8 +1,8 @@
 """Sends snapshots to followers whose next log entries are gone, or that lost their rows.
 
 The leader opens a snapshot when the store holds exactly the rows as of the last applied entry. The
-follower pulls the rows chunk by chunk, and each turn sends at most one chunk. If the replica only
-moves, the chunks come more slowly than if the partition lacks a copy.
+follower pulls the rows chunk by chunk, and each turn sends at most one chunk. While no snapshot of
+this storage replaces a lost copy, the chunks come more slowly.
 
 The leader repeats its offer. The offer names the same snapshot as long as the snapshot is useful,
 so that the follower can continue where it stopped.
@@ -45,7 +45,17 @@ UNFIT_MS: Final = 60_000
 
 
 class _Feed:
-    __slots__ = ("files", "keys", "name", "offer", "opened_at", "pulled_at", "rows", "wanted")
+    __slots__ = (
+        "files",
+        "keys",
+        "name",
+        "offer",
+        "opened_at",
+        "pulled_at",
+        "rows",
+        "slow_until",
+        "wanted",
+    )
 
     def __init__(
         self,
@@ -63,6 +73,7 @@ class _Feed:
         self.keys = keys
         self.opened_at = now
         self.pulled_at = now
+        self.slow_until = now + MOVE_SLOWLY_MS
         self.wanted: bytes | None = None
         """The key after which the follower wants rows, or None if the follower waits
         for no rows."""
@@ -169,7 +180,8 @@ class SnapshotSender:
             return
         key = (group.partition, replica)
         feed = self._feeds.get(key)
-        if feed is not None and feed.offer.index + 1 < group.raft.log.first:
+        is_overtaken = feed is not None and feed.offer.index + 1 < group.raft.log.first
+        if is_overtaken:
             self._close(key)
             feed = None
         if feed is None:
@@ -177,6 +189,8 @@ class SnapshotSender:
             if fed >= SNAPSHOTS_PER_NODE_MAX:
                 return
             feed = self._feeds[key] = self._opened(now, name, group, replica)
+            if is_overtaken:
+                feed.slow_until = now  # The log would overtake another slow snapshot too.
         lead.feed_snapshot(now, replica, feed.offer.index)
         found.append(Send(name, feed.offer))
 
@@ -268,19 +282,21 @@ class SnapshotSender:
         self._unfit_until.pop(partition, None)
 
     def _has_time(self, now: int, feed: _Feed) -> bool:
-        """Return True if the snapshot may be slow, because the group is safe without the new copy.
-
-        A group with an even number of voters has lost a voter, or it waits for its next voter.
-        """
-        raft = self._multi_raft.cores[feed.offer.partition]
-        lead, config = raft.lead, raft.config
-        assert lead is not None
-        if config.is_voter(feed.offer.target) or len(config.voters) % 2 == 0:
+        """Return True if the snapshot may be slow, because it replaces no lost copy."""
+        partition = feed.offer.partition
+        raft = self._multi_raft.cores.get(partition)
+        lead = None if raft is None else raft.lead
+        if raft is None or lead is None:
+            return True  # The next turn closes this snapshot.
+        config = raft.config
+        if config.is_voter(feed.offer.target) or now >= feed.slow_until:
+            return False
+        # A single voter has lost no copy: it waits for its first additional copy.
+        if 1 < len(config.voters) < len(self._multi_raft.preference[partition]):
             return False
         others = [voter.replica for voter in config.voters if voter.replica != raft.replica]
         peers = self._multi_raft.peers
-        are_well = [lead.progress[one].has_rows and peers.is_at(now, raft, one) for one in others]
-        return all(are_well) and now - feed.opened_at < MOVE_SLOWLY_MS
+        return all(lead.progress[one].has_rows and peers.is_at(now, raft, one) for one in others)
 
     def _chunk(self, now: int, feed: _Feed, after: bytes) -> SnapshotChunk:
         feed.wanted = None
@@ -294,7 +310,9 @@ class SnapshotSender:
             )
             rows = [(key[PREFIX_BYTES:], body) for key, body in found]
         size = sum([len(body) for _, body in rows])
-        row_bytes = MOVED_ROW_BYTES if self._has_time(now, feed) else SNAPSHOT_ROW_BYTES
+        # All snapshots share the tokens, so a slow snapshot would delay an urgent one.
+        is_slow = all(self._has_time(now, one) for one in self._feeds.values())
+        row_bytes = MOVED_ROW_BYTES if is_slow else SNAPSHOT_ROW_BYTES
         self._tokens -= sum([max(len(body), row_bytes) for _, body in rows])
         self.counters["snapshot_bytes_sent"] += size
         return SnapshotChunk(
