@@ -538,6 +538,9 @@ SNAPSHOT_CHUNK_ROWS_MAX = 128
 SNAPSHOT_SILENCE_MS = 10_000
 """Maximum time for which the sender or the receiver of a snapshot waits for the other. When
 reached: the snapshot is given up."""
+OPEN_NOTICES_MS_MAX = 15_000
+"""Maximum time after a snapshot for which its receiver waits until routers have acknowledged the
+notices of the snapshot's entries. When reached: the receiver may become a voter or the leader."""
 SNAPSHOT_AGE_MS_MAX = 3_600_000
 """Maximum time for which a snapshot stays open. When reached: its receiver starts again."""
 BACKUP_SILENCE_MS = 60_000

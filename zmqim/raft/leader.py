@@ -260,6 +260,8 @@ class Lead:
                 raise StepRefused(f"replica {step.place.replica} is {lag} entries behind")
             if not progress.has_rows:
                 raise StepRefused(f"replica {step.place.replica} has no rows yet")
+            if progress.lacks_notices:
+                raise StepRefused(f"replica {step.place.replica} waits for a router")
         me = self._identity.replica
         living = [
             voter.replica for voter in after.voters if voter.replica in live or voter.replica == me
@@ -276,7 +278,7 @@ class Lead:
         if self.handing_to or replica not in self._voters or progress is None:
             return False
         is_near = progress.sending is STREAMING and not progress.catch_up.is_on
-        return is_near and progress.has_rows
+        return is_near and progress.has_rows and not progress.lacks_notices
 
     def hand_over(self, now: int, replica: int) -> bool:
         """Let a voter lead as soon as it has every entry. Return False if it cannot take over."""

@@ -47,6 +47,7 @@ class Progress:
         "catch_up",
         "is_damaged",
         "is_rowless",
+        "lacks_notices",
         "match",
         "next",
         "retry_at",
@@ -65,6 +66,9 @@ class Progress:
         self.is_rowless = False
         """True if the rows of the follower are lost. The follower gets entries as
         usual, and a snapshot."""
+        self.lacks_notices = False
+        """True while the follower should not lead, because a snapshot has replaced entries that a
+        leader still needs."""
         self.rows_until = 0
         """Time at which a snapshot of lost rows is given up; 0 if no snapshot is on its way."""
         self.retry_at = 0

@@ -447,6 +447,7 @@ def _thaw_lead(core: RaftCore, frozen: Frozen) -> Lead:
     lead.progress = {}
     for replica, *fields in progress:
         one = lead.progress[replica] = Progress.__new__(Progress)
+        one.lacks_notices = False
         one.match, one.next, one.sending, one.is_damaged, one.is_rowless, *fields = fields
         one.rows_until, one.retry_at, sent, one._sent_bytes = fields
         one._sent = deque(sent)

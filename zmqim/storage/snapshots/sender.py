@@ -34,6 +34,7 @@ from zmqim.storage.partition.replica import Replica
 from zmqim.storage.partition.replicas import HeldReplicas
 from zmqim.storage.segments.transfer import FileSender, is_piece
 from zmqim.storage.sizes import Sizes
+from zmqim.storage.snapshots.open_notices import OpenNotices
 from zmqim.store.interface import RowSnapshot, RowStore
 
 if TYPE_CHECKING:
@@ -102,6 +103,7 @@ class SnapshotSender:
         self._is_news = False
         self.damages: list[SegmentDamaged] = []
         self._unfit_until: dict[int, int] = {}
+        self._open_notices = OpenNotices(held_replicas.partitions)
         self._last = 0
         self._tokens = SNAPSHOT_BYTES_PER_SECOND // 8
         self._filled_at = now
@@ -145,6 +147,7 @@ class SnapshotSender:
         `is_stored` says that the store holds exactly the applied rows. Otherwise no
         snapshot can be opened.
         """
+        self._open_notices.look(now)
         for key, feed in list(self._feeds.items()):
             if self._is_over(now, key, feed):
                 self._close(key)
@@ -246,6 +249,8 @@ class SnapshotSender:
         if core.term == pull.term and core.lead.feed_snapshot(now, pull.source, feed.offer.index):
             feed.wanted = pull.after
             feed.pulled_at = now
+            progress = core.lead.progress[pull.source]
+            self._open_notices.note(now, pull.partition, progress, feed.offer.index)
 
     def chunks(self, now: int) -> list[Send]:
         """Return at most one chunk, so that the turn has time for other work."""
