@@ -16,6 +16,7 @@ from zmqim.bus.replication import ChangeGroup
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.results import Sent
 from zmqim.ids import NodeName
+from zmqim.limits import OPEN_NOTICES_MS_MAX
 from zmqim.raft.config import StepKind
 from zmqim.raft.replica_meta import ReplicaMeta
 from zmqim.storage.partition.opening import present_voters
@@ -115,6 +116,8 @@ def test_entries_that_only_a_replica_without_rows_holds_reach_the_one_with_rows(
     assert trio.leader() == THREE, "only storage-3 has rows"
     assert trio.group(TWO).duties is None
     trio.boot(ONE)
+    # No router takes the last notices here, so the new replica waits before it votes.
+    trio.run(OPEN_NOTICES_MS_MAX)
     trio.until(lambda: is_whole(trio))
     assert write(trio) == last + 1
 
