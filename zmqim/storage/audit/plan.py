@@ -76,8 +76,10 @@ class AuditPlan:
 
     def pause_ms(self, now: int, size: int) -> int:
         """Return the pause after reading a part with `size` bytes."""
-        left = max(self._left_bytes, size, 1)
-        self._file_bytes = max(self._file_bytes - size, 0)
+        # A file may have grown since the pass began. The pass has no time for the new bytes.
+        size = min(size, self._file_bytes)
+        left = max(self._left_bytes, 1)
+        self._file_bytes -= size
         if not self._left_bytes:
             return AUDIT_PAUSE_MS
         fair = size * (self._started_at + self._period_ms - now) // left

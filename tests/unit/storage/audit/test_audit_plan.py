@@ -118,3 +118,14 @@ def test_damage_is_remembered_until_a_full_pass_no_longer_finds_it() -> None:
     for number in range(AUDIT_DAMAGES_MAX + 5):
         plan.note(damage(number, end))
     assert len(plan.damages) == AUDIT_DAMAGES_MAX
+
+
+def test_a_file_that_has_grown_does_not_make_the_pass_longer() -> None:
+    period_ms = 7_000
+    plan = AuditPlan(period_ms, AuditRecord())
+    plan.begin(0, {Place(0, 0, 1): 100, Place(0, 0, 2): 100})
+    plan.next_file(0)
+    now = 0
+    for _ in range(8):
+        now += plan.pause_ms(now, 8_192)
+    assert now < period_ms
