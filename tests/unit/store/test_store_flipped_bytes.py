@@ -109,7 +109,8 @@ def test_after_any_flipped_bit_the_rows_are_whole_or_the_damage_is_named(
         random = Random(f"{kind} {seed}")
         path = tmp_path / str(seed)
         shutil.copytree(source, path)
-        files = sorted(path.glob(kind))
+        # The kill can leave a new table without a byte to flip.
+        files = sorted(file for file in path.glob(kind) if file.stat().st_size)
         flip(random.choice(files), random)
         folder = None
         try:
