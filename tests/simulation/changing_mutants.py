@@ -26,8 +26,9 @@ from zmqim.sim import operator
 from zmqim.sim.faults import CALM, draw, draw_changing
 from zmqim.sim.nodes import Cores
 from zmqim.sim.operator import Operator
-from zmqim.sim.run import Simulation, text_of
+from zmqim.sim.run import Simulation, run, text_of
 from zmqim.sim.world import SECOND
+from zmqim.storage.snapshots import open_notices
 from zmqim.topology import read_learned
 from zmqim.topology_values import Topology
 
@@ -112,6 +113,10 @@ def the_log_overtakes_a_new_replica() -> str:
     return next(iter(simulation.run().violations), "")
 
 
+def a_new_replica_may_lead_while_no_router_has_the_notices() -> str:
+    return next(iter(run(26803, changing=True).violations), "")
+
+
 def removes_first(
     observed: Observed,
     wanted: Mapping[str, bytes],
@@ -153,6 +158,14 @@ def keeps_streaming(lead: Lead, now: int, commit: int, linked: Collection[int]) 
 
 
 MUTANTS: tuple[Mutant, ...] = (
+    Mutant(
+        "the receiver of a snapshot leads without the open notices",
+        "I-9",
+        Directed(
+            a_new_replica_may_lead_while_no_router_has_the_notices,
+            (Patch(open_notices, "OPEN_NOTICES_MS_MAX", 0),),
+        ),
+    ),
     Mutant(
         "a replica that the log has overtaken gets no snapshot",
         "I-17 all changes are made",

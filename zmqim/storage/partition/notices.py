@@ -5,7 +5,8 @@ arrives for NOTICE_REPEAT_MS, or if another router takes over, all notices in th
 again.
 
 Notices that do not fit into the queue are read from the log later, beginning at `missing_from`. So
-a crash or a long absence of the routers loses no push (promise P4).
+a crash or a long absence of the routers loses no push (promise P4). The exception is a leader that
+got a snapshot in place of these entries (`zmqim.storage.snapshots.open_notices`).
 """
 
 from __future__ import annotations

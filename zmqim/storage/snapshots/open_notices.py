@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from zmqim.limits import OPEN_NOTICES_MS_MAX
-from zmqim.raft.progress import SNAPSHOT, Progress
+from zmqim.raft.progress import Progress
 from zmqim.storage.partition.partition import Partition
 
 
@@ -25,9 +25,9 @@ class OpenNotices:
 
     def note(self, now: int, partition: int, progress: Progress, index: int) -> None:
         """Note that a follower gets a part of a snapshot as of `index`."""
-        if progress.sending is SNAPSHOT:  # Otherwise the follower has its log, and only lacks rows.
-            progress.lacks_notices = True
-            self._waiting[progress] = partition, index, now + OPEN_NOTICES_MS_MAX
+        # A follower that lacks only its rows also drops its log up to `index`.
+        progress.lacks_notices = True
+        self._waiting[progress] = partition, index, now + OPEN_NOTICES_MS_MAX
 
     def look(self, now: int) -> None:
         """End the waits that are over. Call this when a turn begins."""

@@ -64,6 +64,21 @@ def test_a_voter_gets_no_hand_over_until_a_router_has_taken_the_notices() -> Non
     assert may_inherit(trio)
 
 
+def test_a_voter_that_lost_only_its_rows_waits_too() -> None:
+    trio = Trio(sizes=Sizes(rows_wait_ms=0))
+    trio.add("g", "alice")
+    trio.write(message("alice", "g", "no router has this"))
+    trio.run(1_000)
+    trio[THREE].core.held_replicas.lose_rows(trio.group(THREE))
+    trio.until(lambda: trio[THREE].core.counters["snapshots_installed"] == 1)
+    trio.run(1_000)
+    assert trio.group(THREE).raft.log.first > trio.group(ONE).needed_here() + 1
+    assert not may_inherit(trio)
+    acknowledge(trio)
+    trio.run(200)
+    assert may_inherit(trio)
+
+
 def test_a_voter_counts_for_commits_meanwhile() -> None:
     trio = after_a_snapshot(loses_disk=False)
     trio.crash(TWO)
