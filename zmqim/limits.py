@@ -419,8 +419,10 @@ FAR_BEHIND_ENTRIES = 256
 entries slowly, so that the replica has time for other work. A learner that is far behind does not
 become a voter."""
 CATCH_UP_BYTES = 8 * KB
-"""Size of the entries that a replica far behind gets per NODE_HEARTBEAT_MS. The size doubles each
-time that the replica has not come nearer."""
+"""Size of the entries that a replica far behind gets per NODE_HEARTBEAT_MS, at first."""
+CATCH_UP_ROUNDS_MAX = 256
+"""Maximum number of rounds of heartbeats that such a replica still needs at its present pace. When
+reached: the size doubles."""
 APPEND_RETRY_MS = 1_000
 """Time without an answer after which a leader counts an Append as lost."""
 NODE_HEARTBEAT_MS = 150

@@ -10,10 +10,14 @@ from collections.abc import Iterator, Mapping
 
 from zmqim.ids import NodeName
 from zmqim.limits import (
+    CATCH_UP_BYTES,
+    CATCH_UP_ROUNDS_MAX,
     MB,
     MOVED_ROW_BYTES,
+    NODE_HEARTBEAT_MS,
     SEGMENT_BYTES,
     SNAPSHOT_BYTES_PER_SECOND,
+    SNAPSHOTS_PER_NODE_MAX,
 )
 from zmqim.node.process_changes import host_changes
 from zmqim.ring.document import ring_of
@@ -95,13 +99,22 @@ def _work(count: int, replica_bytes: int, at_once: int) -> str:
     if size < MB:
         return ""
     shown = f"{size / _GB:.1f} GB" if size >= _GB // 10 else f"{size / 1_000_000:.0f} MB"
-    newest = count * min(replica_bytes, SEGMENT_BYTES)
-    seconds = size / SNAPSHOT_BYTES_PER_SECOND + newest / _NEWEST_BYTES_PER_SECOND / at_once
+    seconds = size / SNAPSHOT_BYTES_PER_SECOND + count * _newest_seconds(replica_bytes) / at_once
     minutes = round(seconds / 60)
     time = f"about {minutes} minutes" if minutes > 1 else "about a minute"
     if seconds < 30:
         time = "less than a minute"
     return f", {shown}, {time}"
+
+
+def _newest_seconds(replica_bytes: int) -> float:
+    """Return about how long a storage needs for the newest messages of one replica.
+
+    A large replica gets a snapshot. A small replica gets the log, which is slower.
+    """
+    snapshot = min(replica_bytes, SEGMENT_BYTES) / _NEWEST_BYTES_PER_SECOND
+    rounds = min(replica_bytes / CATCH_UP_BYTES, CATCH_UP_ROUNDS_MAX)
+    return max(snapshot, rounds * NODE_HEARTBEAT_MS / 1_000 / SNAPSHOTS_PER_NODE_MAX)
 
 
 def _other_changes(before: Topology, after: Topology) -> Iterator[str]:

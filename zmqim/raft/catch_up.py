@@ -1,12 +1,12 @@
 """The slow way to send entries to a follower that is far behind.
 
-The follower gets one Append per round of heartbeats, so that it has time for other work. If it does
-not come nearer, each Append is larger than the one before.
+The follower gets one Append per round of heartbeats, so that it has time for other work. If the
+follower would need too many rounds at this pace, each Append is larger than the one before.
 """
 
 from __future__ import annotations
 
-from zmqim.limits import CATCH_UP_BYTES, SEND_WINDOW_BYTES_MAX
+from zmqim.limits import CATCH_UP_BYTES, CATCH_UP_ROUNDS_MAX, SEND_WINDOW_BYTES_MAX
 
 
 class CatchUp:
@@ -53,6 +53,7 @@ class CatchUp:
         if not has_time:
             self.is_on = False
         elif not is_waiting:
-            if lag >= self._lag:
+            gained = self._lag - lag
+            if gained * CATCH_UP_ROUNDS_MAX <= lag:
                 self._size = min(2 * self._size, SEND_WINDOW_BYTES_MAX)
             self._lag, self.room = lag, self._size

@@ -54,6 +54,13 @@ def test_a_removed_storage_runs_until_it_has_given_everything_away() -> None:
     assert changes(text) == HostChanges((), (), ())
 
 
+def test_small_replicas_need_the_time_for_a_copy_of_their_logs() -> None:
+    text = TEXT.replace(STORAGE.format(1), "")
+    assert plan(text, 2_000_000) == [
+        "storage-1 leaves: first it gives its 4 replicas away, 8 MB, about a minute"
+    ]
+
+
 def test_a_storage_with_the_only_copies_is_not_faster_with_more_receivers() -> None:
     text = TEXT.replace(STORAGE.format(1), "")
     more = text + STORAGE.format(3) + STORAGE.format(4)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from zmqim.limits import (
     APPEND_RETRY_MS,
     CATCH_UP_BYTES,
+    CATCH_UP_ROUNDS_MAX,
     FAR_BEHIND_ENTRIES,
     SEND_WINDOW_BYTES_MAX,
     SEND_WINDOW_ENTRIES_MAX,
@@ -181,6 +182,29 @@ def test_the_appends_grow_if_the_follower_comes_no_nearer() -> None:
         last += 50
         progress.next_round(last, has_time=True)
         assert progress.room == min(CATCH_UP_BYTES << power, SEND_WINDOW_BYTES_MAX)
+
+
+def copy_slowly(last: int, entry_bytes: int) -> list[int]:
+    """Send a whole log to a follower that has time. Return the room of each round."""
+    progress = far_behind(last)
+    rooms = []
+    while last - progress.match > FAR_BEHIND_ENTRIES:
+        rooms.append(progress.room)
+        count = max(1, progress.room // entry_bytes)
+        progress.sent(0, count, count * entry_bytes)
+        progress.accepted(0, progress.match + count)
+        progress.next_round(last, has_time=True)
+    return rooms
+
+
+def test_a_log_of_small_entries_is_copied_in_small_appends() -> None:
+    assert set(copy_slowly(8_000, 200)) == {CATCH_UP_BYTES}
+
+
+def test_a_log_of_large_entries_is_not_copied_much_longer() -> None:
+    for entry_bytes in (2_000, 30_000):
+        rounds = len(copy_slowly(8_000, entry_bytes))
+        assert CATCH_UP_ROUNDS_MAX / 4 < rounds < CATCH_UP_ROUNDS_MAX + 10
 
 
 def test_a_follower_gets_all_entries_at_once_if_it_is_near_or_needed() -> None:
