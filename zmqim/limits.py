@@ -681,6 +681,10 @@ HTTP_LIST_MAX = 100_000
 ONLINE_ASKED_MAX = 10_000
 """Maximum number of uids per request to a router for open sessions. When reached: the gateway sends
 several requests."""
+EVENT_CURSORS_MAX = 256
+"""Maximum number of streams per session whose last pushed event a gateway remembers. When reached:
+the gateway forgets the stream that has been silent longest. After a fault, the session may then get
+events of this stream twice."""
 STREAM_SENDERS_MAX = 10_000
 """Maximum number of streams whose sender a gateway remembers, for events without `from_uid`. When
 reached: the oldest is forgotten, and the channel's partition is asked."""

@@ -27,6 +27,7 @@ from zmqim.chat.operations import AcknowledgeCommands, AppendEvent, MoveCursor
 from zmqim.chat.results import EventAppended, EventRefused
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.outbound.command_acks import CommandAcks
+from zmqim.gateway.outbound.stream_events import Events
 from zmqim.sim.nodes import Cores
 from zmqim.storage.core import StorageCore
 
@@ -178,6 +179,21 @@ class StoresNoRecvacks(GatewayCore):
         self._command_acks.__class__ = _DeafAcks
 
 
+class _ForgetfulEvents(Events):
+    def push(self, pushed: PushedEvents, audience: Iterable[int]) -> None:
+        for session in self._sessions.by_number.values():
+            session.outbound.event_cursors.clear()
+        super().push(pushed, audience)
+
+
+class PushesEventsAgain(GatewayCore):
+    """Pushes each event that a router sends, also if the session has the event already."""
+
+    def __init__(self, *arguments: Any, **more: Any) -> None:
+        super().__init__(*arguments, **more)
+        self._fan_out._events.__class__ = _ForgetfulEvents
+
+
 def _seeds(core: type[StorageCore], first: int, count: int = 4) -> Seeds:
     return Seeds(Cores(storage=core), first, count)
 
@@ -185,6 +201,11 @@ def _seeds(core: type[StorageCore], first: int, count: int = 4) -> Seeds:
 READING_MUTANTS: tuple[Mutant, ...] = (
     Mutant("event ids not known again", "I-18 ", _seeds(AppendsAnEventAgain, 92), is_slow=True),
     Mutant("events pushed under another number", "I-18 Heard", _seeds(PushesUnderTheNextNumber, 3)),
+    Mutant(
+        "events pushed again after a fault",
+        "I-18 Heard",
+        Seeds(Cores(gateway=PushesEventsAgain), 61, 4),
+    ),
     Mutant("the last word forgotten", "I-18 ", _seeds(ForgetsTheLastWord, 3)),
     Mutant("read positions go back", "I-15 ", _seeds(MovesPositionsBack, 60), is_slow=True),
     Mutant("marks outlive reading", "I-15 ", _seeds(KeepsMarks, 92), is_slow=True),

@@ -98,7 +98,7 @@ def add_readers(history: History) -> None:
         history.added.append(
             Added(f"e{number}", GROUP, 1, "main", word, began, began + 10, number, number)
         )
-        history.heard.append(Heard(began + 5, BOB, f"e{number}", number, "main", word))
+        history.heard.append(Heard(began + 5, BOB, 101, f"e{number}", number, "main", word))
     history.added.append(Added("e3", GROUP, 1, "main", "lost", 3 * SECOND, 3 * SECOND + 10))
     history.added.append(
         Added("e4", GROUP, 1, "main", "", 4 * SECOND, 4 * SECOND + 10, 3, ends=True)
@@ -266,15 +266,23 @@ def answer_an_event_otherwise(history: History) -> None:
 
 
 def push_an_event_under_another_number(history: History) -> None:
-    history.heard[0] = history.heard[0]._replace(number=2)
+    history.heard[1] = history.heard[1]._replace(number=3)
 
 
 def push_an_event_that_was_refused(history: History) -> None:
-    history.heard.append(Heard(4 * SECOND, BOB, "e3", 3, "main", "lost"))
+    history.heard.append(Heard(4 * SECOND, BOB, 101, "e3", 3, "main", "lost"))
 
 
 def push_an_event_that_nobody_added(history: History) -> None:
-    history.heard.append(Heard(4 * SECOND, BOB, "e9", 4, "main", "more"))
+    history.heard.append(Heard(4 * SECOND, BOB, 101, "e9", 4, "main", "more"))
+
+
+def push_an_event_twice(history: History) -> None:
+    history.heard.append(history.heard[-1])
+
+
+def push_events_in_another_order(history: History) -> None:
+    history.heard.reverse()
 
 
 def forget_how_far_somebody_read(history: History) -> None:
@@ -381,6 +389,8 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-18", push_an_event_under_another_number),
     ("I-18", push_an_event_that_was_refused),
     ("I-18", push_an_event_that_nobody_added),
+    ("I-18", push_an_event_twice),
+    ("I-18", push_events_in_another_order),
     ("I-15", forget_how_far_somebody_read),
     ("I-15", read_positions_go_back),
     ("I-15", count_a_message_without_a_red_dot),

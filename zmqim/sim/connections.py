@@ -150,6 +150,7 @@ class Link:
             Heard(
                 self._world.now,
                 self.key,
+                said["message_id"],
                 event.event_id,
                 said["msg_event_seq"],
                 said["event_key"],

@@ -197,6 +197,7 @@ class Heard(NamedTuple):
 
     at: int
     session: SessionKey
+    message_id: int
     event_id: str
     number: int
     lane: str

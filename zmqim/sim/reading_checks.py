@@ -17,6 +17,7 @@ from zmqim.sim.history import (
     History,
     Place,
     Seen,
+    SessionKey,
     Shown,
     Told,
     Viewed,
@@ -34,7 +35,8 @@ Complaints = Iterator[str]
 
 def streams_are_whole(history: History) -> Complaints:
     """P1, P2: on each replica a stream has each acknowledged word once and in order, and no refused
-    word. Each pushed event was sent by an application or created by the partition itself."""
+    word. Each pushed event was sent by an application or created by the partition itself.
+    A session gets the events of a message in order, and none twice."""
     words: dict[tuple[ChannelKey, int], dict[str, list[Added]]] = defaultdict(dict)
     numbers: dict[tuple[ChannelKey, int], int] = defaultdict(int)
     for added in history.added:
@@ -48,6 +50,7 @@ def streams_are_whole(history: History) -> Complaints:
             yield f"{added} has a number behind {highest}"
         numbers[added.channel, added.sequence] = added.number
     yield from _pushed_faults(history)
+    yield from _order_faults(history)
     for told in history.told:
         lanes = {lane: (is_open, text) for lane, is_open, text in told.lanes}
         for lane, asked in words[told.channel, told.sequence].items():
@@ -64,6 +67,15 @@ def _pushed_faults(history: History) -> Complaints:
             yield f"{heard} was pushed, {added} was asked for"
         elif added.answered and heard.number != added.number:
             yield f"{heard} was pushed, {added} is what was answered"
+
+
+def _order_faults(history: History) -> Complaints:
+    last: dict[tuple[SessionKey, int], int] = defaultdict(int)
+    for heard in history.heard:
+        stream = (heard.session, heard.message_id)
+        if heard.number <= last[stream]:
+            yield f"{heard} was pushed after event {last[stream]}"
+        last[stream] = heard.number
 
 
 def _lane_shown(added: Added) -> str:

@@ -46,7 +46,8 @@ HELP: Final = {
     "gateway_connections_turned_away": "Connections refused because all client connections were "
     "taken.",
     "gateway_connects": "Logins that succeeded.",
-    "gateway_deliver_repeats": "Messages that a router sent again although the session had them.",
+    "gateway_deliver_repeats": "Messages and events of streams that a router sent although the "
+    "session had them, or later ones.",
     "gateway_delivery_seconds": "Time from the time stamp of a message until this gateway pushes "
     "it. The clocks of the hosts must agree.",
     "gateway_events_dropped": "Events of streams that were not pushed, because the client was too "

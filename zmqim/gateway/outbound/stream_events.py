@@ -2,6 +2,9 @@
 
 The gateway never repeats an EVENT. The events of a message are numbered, so a client can read
 missed events with /message/eventsync.
+
+After a fault, routers send some events again, or late. So each session has a cursor for each
+stream, and the gateway drops events at or below the cursor.
 """
 
 from __future__ import annotations
@@ -11,6 +14,7 @@ from typing import Final
 
 import msgspec
 
+from zmqim import limits
 from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import ChannelType, EventType, StreamStatus
 from zmqim.chat.notices import PushedEvent, PushedEvents
@@ -70,11 +74,26 @@ class Events:
             for place, event in enumerate(pushed.events):
                 if event.only not in ("", session.uid):
                     continue
+                if not _advance_cursor(outbound.event_cursors, event):
+                    self._counters.deliver_repeats += 1
+                    continue
                 packet = made.get((place, shown))
                 if packet is None:
                     packet = made[place, shown] = _packet(event, shown, pushed.channel_type)
                 self._counters.count("events_pushed")
                 self._sessions.tell(session, packet)
+
+
+def _advance_cursor(cursors: dict[int, int], event: PushedEvent) -> bool:
+    """Move the cursor of the event's stream to the event. Return False if the cursor is there
+    already, or beyond."""
+    if event.sequence <= cursors.get(event.message_id, 0):
+        return False
+    cursors.pop(event.message_id, None)  # The stream with the newest event comes last.
+    if len(cursors) >= limits.EVENT_CURSORS_MAX:
+        del cursors[next(iter(cursors))]
+    cursors[event.message_id] = event.sequence
+    return True
 
 
 def _packet(event: PushedEvent, channel_id: str, channel_type: int) -> Event:

@@ -42,6 +42,7 @@ class Outbound:
         "behind",
         "behind_count",
         "cursors",
+        "event_cursors",
         "lagging",
         "pulls",
         "push_bytes",
@@ -60,6 +61,8 @@ class Outbound:
         """True while the session gets no pushes, because it cannot keep up."""
         self.cursors: dict[ChannelKey, int] = {}
         """For each channel, the sequence up to which the session needs no push."""
+        self.event_cursors: dict[int, int] = {}
+        """For each streamed message, by its id: the number of the last pushed event."""
         self.window: dict[int, Unacked] = {}
         """The pushes without a RECVACK, by message id."""
         self.pushes = 0

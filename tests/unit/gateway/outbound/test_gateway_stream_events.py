@@ -7,6 +7,7 @@ import json
 import pytest
 from gateway_rig import Rig, delivery, to_client
 
+from zmqim import limits
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import DeliverAck, Delivery, Plan
 from zmqim.chat.channels import person_channel_id
@@ -18,9 +19,11 @@ from zmqim.gateway.outbound.stream_events import STATUS_NAMES, TYPE_NAMES
 from zmqim.wkproto.packets import Event
 
 
-def pushed(number: int, only: str = "", payload: bytes = b'{"delta":"a"}') -> PushedEvent:
+def pushed(
+    number: int, only: str = "", payload: bytes = b'{"delta":"a"}', message_id: int = 77
+) -> PushedEvent:
     return PushedEvent(
-        77, "no", "ada", f"e{number}", EventType.DELTA, "main", number, StreamStatus.OPEN,
+        message_id, "no", "ada", f"e{number}", EventType.DELTA, "main", number, StreamStatus.OPEN,
         "private" if only else "public", 1_000 + number, payload, only,
     )  # fmt: skip
 
@@ -91,6 +94,31 @@ def test_events_and_messages_keep_their_order(rig: Rig) -> None:
     rig.deliver(delivery(1, [2]), of_channel([2], pushed(1), pushed(2)), delivery(2, [2]))
     kinds = [type(one).__name__ for one in to_client(rig.turn(), 2)]
     assert kinds == ["Recv", "Event", "Event", "Recv"]
+
+
+def test_a_session_gets_no_event_twice_and_none_after_a_later_one(rig: Rig) -> None:
+    rig.deliver(of_channel([1], pushed(1), pushed(3)))
+    assert numbers(rig.turn(), 1) == [1, 3]
+    rig.deliver(of_channel([1, 2], pushed(2), pushed(3), pushed(4)))
+    effects = rig.turn()
+    assert (numbers(effects, 1), numbers(effects, 2)) == ([4], [2, 3, 4])
+    assert rig.core.counters.read()["deliver_repeats"] == 2
+
+
+def test_each_stream_has_a_cursor_of_its_own(rig: Rig) -> None:
+    rig.deliver(of_channel([1], pushed(5), pushed(1, message_id=78), pushed(5)))
+    assert numbers(rig.turn(), 1) == [5, 1]
+
+
+def test_a_session_forgets_the_stream_that_has_been_silent_longest(rig: Rig) -> None:
+    streams = range(1, limits.EVENT_CURSORS_MAX + 1)
+    rig.deliver(of_channel([1], *(pushed(1, message_id=one) for one in streams)))
+    rig.deliver(of_channel([1], pushed(2, message_id=1), pushed(1, message_id=streams.stop)))
+    rig.turn()
+    rig.deliver(of_channel([1], pushed(2, message_id=1), pushed(1, message_id=3)))
+    assert numbers(rig.turn(), 1) == []
+    rig.deliver(of_channel([1], pushed(1, message_id=2)))
+    assert numbers(rig.turn(), 1) == [1]
 
 
 def test_a_private_event_is_for_its_sender_alone(rig: Rig) -> None:
