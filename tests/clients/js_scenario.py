@@ -255,8 +255,9 @@ class JsScenario:
         told = len(ben.events)
         text = self.say(ann, self.private)["text"]
         heard = self.hear(ben, self.private, text, told)
-        ben.do("read", channel=ann.uid, type=PERSON)
+        # Without the push, nothing would show when the SDK has sent its last receipt.
         if ben.heard.has(PERSON, ann.uid, text):
+            ben.do("read", channel=ann.uid, type=PERSON)
             ben.until(
                 lambda event: event["event"] == "receipts" and heard["id"] in event["ids"],
                 "receipts",

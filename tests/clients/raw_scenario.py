@@ -39,6 +39,8 @@ PC = 2
 NOT_SUBSCRIBED, KICK, CONFLICT = 3, 12, 28
 SECONDS = 40.0
 TICK_SECONDS = 0.1
+GLANCE_SECONDS = 0.005
+"""Time for a read of the packets that have come already. With 0 the client reads nothing."""
 WORDS = 6
 RED = MessageFlag.RED_DOT
 _Found = TypeVar("_Found")
@@ -345,7 +347,7 @@ class RawScenario:
         answer.begin()
         for number in range(WORDS):
             answer.word(number)
-            self.phone.take(0)
+            self.phone.take(GLANCE_SECONDS)
         answer.added("finish" if self._list_count % 2 else "close", None)
         lane = answer.history(self.phone.uid)["event_meta"]["events"][0]
         assert (lane["status"], lane["snapshot"]["text"]) == ("closed", text_of(WORDS))
@@ -354,7 +356,9 @@ class RawScenario:
             data = [json.loads(event.data) for event in self.phone.events]
             return [one for one in data if one["client_msg_no"] == answer.number]
 
-        if not self.place.kills:
+        if self.place.kills:
+            self.phone.take()
+        else:
             self.phone.until(lambda: len(told()) > WORDS, "all events")
         numbers = [one["msg_event_seq"] for one in told()]
         assert numbers == sorted(set(numbers))
@@ -370,7 +374,7 @@ class RawScenario:
             uid = fresh("master")
             one = Device(self.place, stack, uid, PC, token_for(self.api, uid, PC, level=1))
             two = Device(self.place, stack, uid, PC, one.token)
-            one.until(lambda: one.ended or (two.take(0) and two.ended), "kick")
+            one.until(lambda: one.ended or (two.take(GLANCE_SECONDS) and two.ended), "kick")
             gone, stays = (one, two) if one.ended else (two, one)
             assert gone.ended
             assert gone.ended.reason == KICK
