@@ -104,4 +104,6 @@ def about_silent_storages(running: Running, present: Topology, wanted: Topology)
                 " it: it can leave only when it is back"
             )
         else:
-            yield f"{name} does not answer: its replicas are copied from the other storages"
+            yield (
+                f"{name} does not answer: its replicas are copied from the other storages instead"
+            )
