@@ -32,6 +32,14 @@ from websockets.sync.client import connect
 PROGRAM = "chromium"
 START_SECONDS_MAX = 60.0
 WAIT_SECONDS = 30.0
+# Chromium refuses a command with one of these messages while a tab changes its page.
+_NAVIGATED = (
+    "Inspected target navigated or closed",
+    "Execution context was destroyed.",
+    "Cannot find default execution context",
+    "Cannot find context with specified id",
+    "Not attached to an active page",
+)
 _FIND = """
 (selector => {
   if (!selector.startsWith("text=")) return document.querySelector(selector);
@@ -40,6 +48,10 @@ _FIND = """
   return all.findLast(one => one.textContent.trim() === wanted);
 })
 """
+
+
+class NavigationError(AssertionError):
+    """The tab left its page while a command ran."""
 
 
 def is_here() -> bool:
@@ -143,6 +155,8 @@ class Chromium:
         while True:
             answer = json.loads(self._socket.recv(60))
             if answer.get("id") == number:
+                if answer.get("error", {}).get("message") in _NAVIGATED:
+                    raise NavigationError(f"{method}: {answer['error']}")
                 assert "error" not in answer, f"{method}: {answer['error']}"
                 return answer["result"]
             page = self._pages.get(answer.get("sessionId", ""))
@@ -198,14 +212,23 @@ class Page:
         return answer["result"].get("value")
 
     def wait(self, condition: str, seconds: float = WAIT_SECONDS) -> Any:
-        """Wait until an expression is true, and return its value."""
+        """Wait until an expression is true, and return its value.
+
+        If the tab loads a page meanwhile, the wait goes on in the new page.
+        """
         deadline = time.monotonic() + seconds
-        while not (value := self.run(condition)):
+        while not (value := self._value_of(condition)):
             if time.monotonic() > deadline:
                 text = self.run("document.body.innerText")
                 raise AssertionError(f"not within {seconds} s: {condition}\n{self.errors}\n{text}")
             time.sleep(0.02)
         return value
+
+    def _value_of(self, condition: str) -> Any:
+        try:
+            return self.run(condition)
+        except NavigationError:
+            return None
 
     def wait_text(self, text: str, selector: str = "body") -> None:
         """Wait until an element shows this text."""
