@@ -22,7 +22,8 @@ import shutil
 import signal
 import subprocess
 import time
-from contextlib import ExitStack, suppress
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from types import TracebackType
 from typing import Any
@@ -236,6 +237,12 @@ class Page:
 
     def click(self, selector: str) -> None:
         """Click on the middle of an element, once it is there."""
+        with self.pressing(selector):
+            pass
+
+    @contextmanager
+    def pressing(self, selector: str) -> Iterator[None]:
+        """Click on an element, and keep the mouse button down during the `with` block."""
         self.call("Page.bringToFront")
         found = f"{_FIND}({json.dumps(selector)})"
         self.wait(f"{found}?.checkVisibility() && !{found}.closest(':disabled, [inert]')")
@@ -244,8 +251,10 @@ class Page:
             "const at = one.getBoundingClientRect();"
             "return [at.x + at.width / 2, at.y + at.height / 2]; })()"
         )
-        for kind in ("mousePressed", "mouseReleased"):
-            self.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1)
+        mouse = {"x": x, "y": y, "button": "left", "clickCount": 1}
+        self.call("Input.dispatchMouseEvent", type="mousePressed", **mouse)
+        yield
+        self.call("Input.dispatchMouseEvent", type="mouseReleased", **mouse)
 
     def write(self, selector: str, text: str) -> None:
         """Click on a field, and write into it."""

@@ -23,6 +23,7 @@ TEXTS = "[...document.querySelectorAll('.message .text')].map(one => one.firstCh
 def people(cluster: RunningCluster, chromium: Chromium) -> Iterator[tuple[Page, Page]]:
     """Alice, who has opened the link of `zmqim keys link`, and Bob, whose tab she has opened."""
     alice = chromium.open(zmqim("keys", "link", "--data", str(cluster.data)).stdout.strip())
+    alice.wait("!document.querySelector('.talk').hidden")  # An earlier click skips the greeting.
     alice.click("#second-person")
     bob = chromium.opened_by_page()
     alice.wait_text(me(bob), "#talk-name")
@@ -99,6 +100,23 @@ def test_an_answer_of_the_assistant_arrives_word_by_word(people: tuple[Page, Pag
     first = alice.wait(f"{text}.startsWith('I am no') && {text}")
     alice.wait(f"{text}.startsWith({first!r}) && {text}.length > {len(first)}")
     alice.wait(f"{busy} === 0 && {text}.endsWith('a process dies.')", 60)
+
+
+def test_a_click_opens_a_conversation_that_changes_during_the_click(
+    cluster: RunningCluster, people: tuple[Page, Page]
+) -> None:
+    alice, _ = people
+
+    def send(text: str) -> None:
+        payload = base64.b64encode(json.dumps({"type": 1, "content": text}).encode()).decode()
+        body = {"channel_id": me(alice), "channel_type": 1, "from_uid": "Zoe", "payload": payload}
+        post(cluster, "/message/send", body)
+        alice.wait_text(text, "#conversations")
+
+    send("before the click")
+    with alice.pressing("text=Zoe"):
+        send("during the click")
+    alice.wait_text("Zoe", "#talk-name")
 
 
 def test_a_group_gets_pictures_and_counts_what_is_unread(people: tuple[Page, Page]) -> None:
