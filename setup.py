@@ -17,7 +17,8 @@ from setuptools import Extension, setup
 
 GROUPS = {
     "log": ("raft", "replicated", "segments", "store"),
-    "chat": ("chat", "chat/machine", "chat/machine/rows", "chat/machine/streams", "chat/views"),
+    "chat": ("chat",),
+    "machine": ("chat/machine", "chat/machine/rows", "chat/machine/streams", "chat/views"),
     "storage": (
         "storage",
         "storage/partition",
@@ -40,7 +41,10 @@ GROUPS = {
 }
 """The folders and modules to compile. mypyc translates each group together, because calls within a
 group are fastest. A folder stands for the modules directly in it. The groups are built at the same
-time. The C compiler needs six times as long for a group of three times the size."""
+time. The C compiler needs six times as long for a group of three times the size.
+
+A process loads a group as a whole, with all groups that the group imports. So `chat`, which every
+process needs, stays apart from `machine`, which an idle gateway or router does not need."""
 LEFT_OUT = ("__init__.py", "main.py", "plugin.py", "spelling.py", "frame_errors.py")
 """Modules that are not compiled. A plug-in may inherit from the protocols in `plugin.py`, which
 compiled protocols do not allow. In `spelling.py` mypyc treats a `Raw` as bytes. The docstring of
