@@ -120,9 +120,17 @@ function add({ seq, from, text, clientSeq = "" }) {
 
 const markRead = () => call("POST", `read/${open.type}/${encodeURIComponent(open.id)}`);
 
+let listsAsked = 0;
+let listShown = "";
+
 async function list() {
+  const number = ++listsAsked;
   const rows = await call("GET", "conversations");
+  if (number !== listsAsked) return; // A later call brings a newer list.
   if (!rows.some((row) => row.id === open.id)) rows.unshift({ ...open, unread: 0, last: "" });
+  const content = JSON.stringify([rows, open]);
+  if (content === listShown) return; // New buttons would lose a click that has just begun.
+  listShown = content;
   at("#list").replaceChildren(
     ...rows.map((row) => {
       const name = element("div", element("span", row.id), element("small", row.last));

@@ -6,6 +6,7 @@ import base64
 import json
 import os
 import signal
+import time
 from collections.abc import Iterator
 from typing import Any
 from urllib.request import Request, urlopen
@@ -23,7 +24,8 @@ TEXTS = "[...document.querySelectorAll('.message .text')].map(one => one.firstCh
 def people(cluster: RunningCluster, chromium: Chromium) -> Iterator[tuple[Page, Page]]:
     """Alice, who has opened the link of `zmqim keys link`, and Bob, whose tab she has opened."""
     alice = chromium.open(zmqim("keys", "link", "--data", str(cluster.data)).stdout.strip())
-    alice.wait("!document.querySelector('.talk').hidden")  # An earlier click skips the greeting.
+    # The assistant greets Alice only if she has opened no other conversation first.
+    alice.wait("!document.querySelector('.talk').hidden")
     alice.click("#second-person")
     bob = chromium.opened_by_page()
     alice.wait_text(me(bob), "#talk-name")
@@ -113,6 +115,8 @@ def test_a_click_opens_a_conversation_that_changes_during_the_click(
         post(cluster, "/message/send", body)
         alice.wait_text(text, "#conversations")
 
+    # Messages of the same second sort in any order. Zoe's row must not move during the click.
+    time.sleep(1)
     send("before the click")
     with alice.pressing("text=Zoe"):
         send("during the click")

@@ -8,8 +8,9 @@ from running_cluster import RunningCluster
 
 pytestmark = pytest.mark.needs_chromium
 
-# The promise never ends, so the new page always arrives while the expression runs.
-RELOAD = "new Promise(() => location.reload())"
+# The promise never ends, so the new page always arrives while the expression runs. The window
+# keeps the promise from the garbage collector.
+RELOAD = "(window.kept = new Promise(() => location.reload()))"
 
 
 def test_a_wait_goes_on_in_the_new_page(cluster: RunningCluster, chromium: Chromium) -> None:

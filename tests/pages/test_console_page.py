@@ -123,7 +123,10 @@ def test_an_operator_finds_a_connection_and_ends_it(
     page.call("Page.bringToFront")  # A hidden page asks nothing.
     show(page, "connections")
     page.wait_text(name, ".table")
-    page.click(f"text={name}")
+    count = "document.querySelector('#view [role=status]')"
+    with page.pressing(f"text={name}"):  # The view reads the connections again during the click.
+        page.run(f"{count}.textContent = ''")
+        page.wait(f"{count}.textContent")
     page.wait_text("online", ".badge")
     confirm(page, "Log out")
     page.wait_text("offline", ".badge")

@@ -38,7 +38,8 @@ def test_a_person_changes_language_and_theme(cluster: RunningCluster, chromium: 
 def test_a_page_asks_for_the_key_until_it_is_right(
     cluster: RunningCluster, chromium: Chromium
 ) -> None:
-    page = chromium.open(f"{cluster.http}/chat/")
+    # The reload interrupts the greeting. So use a person whom no other test of this cluster uses.
+    page = chromium.open(f"{cluster.http}/chat/#as=Visitor")
     page.write("#api-key", "a wrong key")
     page.press("Enter")
     page.wait_text("This key is wrong", "dialog")

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
+from urllib.request import Request, urlopen
 
 import pytest
 from chromium import Chromium, Page
@@ -35,6 +36,11 @@ class WebChat:
 
     def page(self, chromium: Chromium, host: str) -> Page:
         return chromium.open(f"http://{host}:{self.port}/")
+
+    def is_online(self, uid: str) -> bool:
+        url, headers = f"{self.cluster.http}/user/onlinestatus", {"token": self.cluster.api_key}
+        with urlopen(Request(url, json.dumps([uid]).encode(), headers), timeout=20) as answer:
+            return bool(json.load(answer))
 
 
 @pytest.fixture
@@ -117,8 +123,10 @@ def test_two_people_chat_in_the_browser(web_chat: WebChat, chromium: Chromium) -
     say(bob, "while the gateway is away")
     for tab in (second, bob):
         wait_messages(tab, "only for you", "I see", "while the gateway is away")
+    assert web_chat.is_online("ada")
     second.close()
     ada.go("about:blank")
+    wait_for(lambda: not web_chat.is_online("ada"), 30, "Ada stays online")
     say(bob, "are you there?")
     wait_for(
         lambda: "ada is away: mail about a message of bob" in web_chat.output.read_text(),

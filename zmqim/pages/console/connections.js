@@ -20,7 +20,8 @@ export function showConnections(place, _words, signal) {
       say("connected", { count: number(found.total) }),
       ...found.silent.map((name) => say("silent", { name })),
     ].join(" ");
-    rows.replaceChildren(tableOf(found.connections));
+    // A new table would lose a click that has just begun.
+    if (!rows.matches(":active")) rows.replaceChildren(tableOf(found.connections));
   }
   regularly(LOOK_MS, signal, look);
 }
