@@ -632,6 +632,9 @@ CONTROL_CLIENTS_MAX = 16
 CONTROL_ANSWER_MS = 2_000
 """Maximum time for which `zmqim status` waits for a process. When reached: the command continues
 with the next process."""
+SEAL_ANSWER_MS = 30_000
+"""Maximum time for which `zmqim segment seal` waits for an answer of a storage. Sealing keeps the
+disk busy, so the storage can stall. When reached: the command ends, and the storage goes on."""
 CONTROL_BYTES_MAX = 4 * MB
 """Maximum size of an answer on a control socket. When reached: the command gives up."""
 CAUGHT_UP_ENTRIES_MAX = 1_000

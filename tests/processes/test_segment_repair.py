@@ -6,14 +6,17 @@ from __future__ import annotations
 import base64
 import json
 import os
+import signal
 import sys
 from pathlib import Path
+from threading import Timer
 from typing import Any
 
 import pytest
 from running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from store_damage import flip_byte
 
+from zmqim import limits
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK
 from zmqim.node.control import ask
 from zmqim.repair.segment_file import opened
@@ -125,6 +128,21 @@ def test_sealing_gives_the_space_back_and_keeps_every_message(new_cluster: Any) 
         "/channel/messagesync", login_uid="ann", channel_id="g", channel_type=2, limit=1
     )
     assert [one["message_seq"] for one in page["messages"]] == [COUNT + 1]
+
+
+def test_sealing_waits_for_a_storage_that_stalls(new_cluster: Any) -> None:
+    cluster = new_cluster(topology_text(extra=LIMITS)).up()
+    Api(cluster.http, cluster.api_key).sent("ann", "bob", "hello")
+    assert segment(cluster, "list") == []
+    storage = cluster.pid("storage-1")
+    os.kill(storage, signal.SIGSTOP)
+    waking = Timer(3 * limits.CONTROL_ANSWER_MS / 1_000, os.kill, (storage, signal.SIGCONT))
+    waking.start()
+    try:
+        segment(cluster, "seal")
+    finally:
+        waking.join()
+    assert [one["messages"] for one in segment(cluster, "list")] == [1]
 
 
 @pytest.mark.slow

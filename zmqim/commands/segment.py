@@ -62,6 +62,7 @@ from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing
 from datetime import UTC, datetime
+from functools import partial
 from itertools import chain
 from pathlib import Path
 from time import monotonic, sleep
@@ -72,6 +73,7 @@ import orjson
 from rich.table import Table
 from rich.text import Text
 
+from zmqim import limits
 from zmqim.commands.progress import ProgressLine
 from zmqim.commands.tables import print_table
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, UsageError
@@ -291,13 +293,14 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
     data = DataFolder(arguments["--data"])
     names = [place.name for place in places]
     before = sum(_stored_bytes(place) for place in places)
+    ask_storage = partial(ask, data.run, wait_ms=limits.SEAL_ANSWER_MS)
     for name in names:
-        ask(data.run, name, "seal")
+        ask_storage(name, "seal")
     left = names
     shown_at = monotonic()
     while left:
         sleep(SEAL_LOOK_SECONDS)
-        states = {name: ask(data.run, name, "sealing") for name in names}
+        states = {name: ask_storage(name, "sealing") for name in names}
         left = [name for name, state in states.items() if not state["is_done"]]
         if left and monotonic() >= shown_at:
             shown_at += SEAL_SHOWN_SECONDS

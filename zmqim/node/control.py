@@ -154,21 +154,22 @@ class _Client:
         return True
 
 
-def ask(folder: Path, name: str, question: str) -> dict[str, object]:
+def ask(
+    folder: Path, name: str, question: str, *, wait_ms: int = limits.CONTROL_ANSWER_MS
+) -> dict[str, object]:
     """Ask the process `name`, whose socket is in `folder`, and return its answer.
 
     Raise NotRunning if the process does not run, and DeadlinePassed if it does not answer in time.
     """
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as connection:
-        connection.settimeout(limits.CONTROL_ANSWER_MS / 1000)
+        connection.settimeout(wait_ms / 1000)
         try:
             with _reachable(folder, name) as address:
                 connection.connect(address)
             connection.sendall(question.encode() + b"\n")
             answer = _all_of(connection)
         except (TimeoutError, BlockingIOError):  # No answer, or the queue of connections is full.
-            seconds = limits.CONTROL_ANSWER_MS // 1000
-            raise DeadlinePassed(f"{name} did not answer within {seconds} s.") from None
+            raise DeadlinePassed(f"{name} did not answer within {wait_ms // 1000} s.") from None
         except OSError:
             raise NotRunning(f"{name} does not run.") from None
     try:

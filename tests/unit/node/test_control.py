@@ -107,13 +107,10 @@ def test_without_a_listener_the_process_does_not_run(tmp_path: Path) -> None:
         ask(tmp_path / "nowhere", "router-1", "status")
 
 
-def test_a_process_that_does_not_answer_is_not_waited_for_for_ever(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(limits, "CONTROL_ANSWER_MS", 100)
+def test_a_process_that_does_not_answer_is_not_waited_for_for_ever(tmp_path: Path) -> None:
     control = ControlServer(tmp_path, "router-1", {}, {})
     with pytest.raises(DeadlinePassed, match="did not answer"):
-        ask(tmp_path, "router-1", "status")
+        ask(tmp_path, "router-1", "status", wait_ms=100)
     control.close()
     assert not (tmp_path / "router-1.sock").exists()
 
