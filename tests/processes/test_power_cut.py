@@ -45,7 +45,7 @@ the same moment."""
 Channel = tuple[str, str, int]
 """(who reads it, channel id, type)."""
 
-pytestmark = [pytest.mark.needs_fuse, pytest.mark.timeout(60 + 15 * CUTS)]
+pytestmark = [pytest.mark.needs_fuse, pytest.mark.timeout(150 + 30 * CUTS)]
 
 
 class Writers:

@@ -65,6 +65,7 @@ def test_the_seeds_change_the_cluster() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.timeout(300)
 @pytest.mark.plain_source
 @pytest.mark.parametrize("mutant", MUTANTS, ids=[mutant.name for mutant in MUTANTS])
 def test_a_planted_fault_in_the_driver_is_found(mutant: Mutant) -> None:

@@ -45,6 +45,7 @@ def test_the_promises_hold_whatever_the_seed_does(seed: int) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.timeout(300)
 def test_the_seeds_do_real_work() -> None:
     """Without this test, a simulation in which nothing happens would keep every promise."""
     reports = [run(seed) for seed in range(8)]

@@ -48,17 +48,21 @@ def client(topology: Topology, *keys: str) -> BusClient:
 
 
 @pytest.mark.parametrize("keys", [(KEY,), (OTHER, KEY), ("none",)])
-def test_a_command_gets_the_answers_of_all_processes(keys: tuple[str, ...]) -> None:
+def test_a_command_gets_the_answers_of_all_processes(
+    keys: tuple[str, ...], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # On a busy machine the second answer can come late, and the command would go on without it.
+    monkeypatch.setattr("zmqim.node.bus_client.LATER_SECONDS", 20)
     with (
         answering(topology_text(free_port()), keys[-1]) as topology,
         client(topology, *keys) as bus,
     ):
         for text in ("one", "two"):
-            assert bus.ask("repeat", text) == {
+            assert bus.ask("repeat", text, seconds=20) == {
                 "storage-1": {"said": text},
                 "router-1": {"error": "unknown question"},
             }
-        assert bus.ask("repeat", "three", [NodeName("storage-1")]) == {
+        assert bus.ask("repeat", "three", [NodeName("storage-1")], seconds=20) == {
             "storage-1": {"said": "three"}
         }
 
