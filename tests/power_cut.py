@@ -136,9 +136,9 @@ class Tree:
         self.steps = 0
         """Number of changes since the last cut."""
         self.is_lying = False
-        self.bad_inode = 0
+        self.bad_inodes: set[int] = set()
+        """The inodes of the files that cannot be read."""
         self.sync_ms = 0
-        """The inode of a file that cannot be read; 0: there is none."""
 
     @property
     def is_off(self) -> bool:
@@ -210,7 +210,7 @@ class Tree:
         self.sync_ms = ms
 
     def spoil(self, inode: int) -> None:
-        self.bad_inode = inode
+        self.bad_inodes.add(inode)
 
     def cut(self, seed: int) -> None:
         """Lose unsynced data, and switch the power on again. The seed decides how much survives;
@@ -326,7 +326,7 @@ class PowerCutFiles:
 
     def read(self, path: str | None, size: int, offset: int, handle: int) -> bytes:
         self._tree.check()
-        if self._file(path, handle).inode == self._tree.bad_inode:
+        if self._file(path, handle).inode in self._tree.bad_inodes:
             raise OSError(errno.EIO, "a bad sector")
         return bytes(self._file(path, handle).content[offset : offset + size])
 

@@ -3,6 +3,8 @@ SIGBUS again and again."""
 
 from __future__ import annotations
 
+import os
+import signal
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -53,8 +55,10 @@ def test_a_storage_whose_tables_cannot_be_read_gets_its_data_from_the_others(
         api.done("/channel", channel_id="g", channel_type=GROUP, subscribers=["ann"])
         send(150)
         wait_for(lambda: is_whole(cluster), 60, "fully replicated")
-        tables = wait_for(lambda: tables_of(cluster), 30, "the rows lie in tables")
-        disk.spoil(max(tables, key=lambda path: path.stat().st_size))
+        wait_for(lambda: tables_of(cluster), 30, "the rows lie in tables")
+        pause(cluster.pid(VICTIM))  # Otherwise a compaction could replace the spoiled tables.
+        for table in tables_of(cluster):
+            disk.spoil(table)
         cluster.kill(VICTIM)
         wait_for(
             lambda: any("reports an I/O error" in one["event"] for one in cluster.log(VICTIM)),
@@ -95,6 +99,17 @@ def test_a_lone_storage_goes_on_when_the_auditor_cannot_read_a_table(
         assert cluster.pid("storage-1") == pid
     finally:
         cluster.close()
+
+
+def pause(pid: int) -> None:
+    """Stop a process, and wait until all its threads have stopped."""
+    os.kill(pid, signal.SIGSTOP)
+    threads = Path(f"/proc/{pid}/task")
+    wait_for(
+        lambda: all("T (stopped)" in one.read_text() for one in threads.glob("*/status")),
+        30,
+        "the storage has stopped",
+    )
 
 
 def tables_of(cluster: RunningCluster) -> list[Path]:
