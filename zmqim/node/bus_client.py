@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import time
 import uuid
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from random import SystemRandom
 from typing import Any, Final, Self
@@ -24,7 +24,7 @@ from zmqim.bus.sockets import Connected, FromDialed, KeyRefused, Lost, Sent, Soc
 from zmqim.ids import ClusterId, Incarnation, NodeName, NodeUuid
 
 LATER_SECONDS: Final = 0.2
-"""Maximum time for which `ask` waits for further answers after the first one."""
+"""Maximum time for which `ask` waits after the first answer, for processes that may be down."""
 LOOK_MS: Final = 50
 """Interval at which `ask` lets the sockets try the next bus key."""
 
@@ -67,33 +67,37 @@ class BusClient:
         names: Iterable[NodeName] = (),
         *,
         seconds: float = limits.CONTROL_ANSWER_MS / 1_000,
+        awaited: Collection[str] = (),
     ) -> dict[NodeName, dict[str, Any]]:
         """Return the answers of the processes `names`, or of all. Processes that do not answer are
-        missing."""
+        missing.
+
+        The processes in `awaited` get the full `seconds`. The others get only LATER_SECONDS after
+        the first answer, so that a dead process does not delay the command.
+        """
         self._number += 1
         frame = self._codec.encode(CommandQuery(question, text), link=self._number)
         unasked = set(names or self._names)
         silent = set(unasked)
         answers: dict[NodeName, dict[str, Any]] = {}
-        until = time.monotonic() + seconds
-        while silent and time.monotonic() < until:
+        deadline = soon = time.monotonic() + seconds
+        while silent and time.monotonic() < (soon if silent.isdisjoint(awaited) else deadline):
             for name in unasked & self._connected:
                 if self._sockets.send_dialed(name, frame) is Sent.TAKEN:
                     unasked.remove(name)
             self._sockets.wait(LOOK_MS)
             found = self._received()
             if found and not answers:
-                until = min(until, time.monotonic() + LATER_SECONDS)
+                soon = min(deadline, time.monotonic() + LATER_SECONDS)
             answers.update(found)
             silent -= found.keys() | self.refusals.keys()
         return answers
 
     def silent(self, names: Iterable[NodeName]) -> list[NodeName]:
         """Return those of the processes that do not answer. Give a slow process the full time."""
-        left = list(names)
-        while left and (answers := self.ask("clock", names=left)):
-            left = [name for name in left if name not in answers]
-        return left
+        asked = list(names)
+        answers = self.ask("clock", names=asked, awaited=asked) if asked else {}
+        return [name for name in asked if name not in answers]
 
     def _received(self) -> dict[NodeName, dict[str, Any]]:
         """Return the answers that have arrived, and note what else has happened."""

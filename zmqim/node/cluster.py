@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass
@@ -16,7 +16,7 @@ from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import QUESTION
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder, is_paused, read_api_key
-from zmqim.node.status.summary import merged
+from zmqim.node.status.summary import merged, seen_alive
 from zmqim.node.supervision import Condition
 from zmqim.node.supervisor import SUPERVISOR
 from zmqim.topology import Topology, load
@@ -99,16 +99,16 @@ class Running:
         answer."""
         return ask(self.folder.run, name, "status")
 
-    def storages_elsewhere(self) -> dict[str, dict[str, Any]]:
+    def storages_elsewhere(self, alive: Collection[str]) -> dict[str, dict[str, Any]]:
         """Return the answer to `status` of each storage on another host. Storages that do not
-        answer are missing."""
+        answer are missing. A storage in `alive` gets the full time for its answer."""
         storages = self.topology().storages if self.host else ()
         names = [one.name for one in storages if one.host != self.host]
         if not names:
             return {}
         try:
             with self.bus() as bus:
-                answers = bus.ask("status", names=names)
+                answers = bus.ask("status", names=names, awaited=alive)
         except NotRunning:
             return {}
         return {name: answer for name, answer in answers.items() if "partitions" in answer}
@@ -160,7 +160,7 @@ def ask_all(cluster: Running, *, is_whole: bool = True) -> dict[str, Any]:
     also the storages of all other hosts."""
     supervisor = cluster.supervisor()
     answers, silent = cluster.answers(supervisor)
-    elsewhere = cluster.storages_elsewhere() if is_whole else {}
+    elsewhere = cluster.storages_elsewhere(seen_alive(answers)) if is_whole else {}
     found = merged(cluster.topology(), cluster.host, supervisor, answers, silent, elsewhere)
     return {**found, "details": answers}
 

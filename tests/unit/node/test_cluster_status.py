@@ -16,7 +16,7 @@ from zmqim.errors import NotRunning
 from zmqim.node import cluster
 from zmqim.node.cluster import Running
 from zmqim.node.folders import DataFolder
-from zmqim.node.status.summary import HOST_HAS_LEFT, merged
+from zmqim.node.status.summary import HOST_HAS_LEFT, merged, seen_alive
 from zmqim.topology import parse
 
 TOPOLOGY = parse(
@@ -68,6 +68,15 @@ def answer(**states: str) -> dict[str, Any]:
 
 def states(found: dict[str, Any]) -> dict[str, str]:
     return {row["name"]: row["state"] for row in found["processes"]}
+
+
+def test_status_waits_only_for_storages_that_most_processes_see_alive() -> None:
+    answers = {
+        "gateway-1": answer(storage_1="alive", storage_2="alive", storage_3="suspect"),
+        "router-1": answer(storage_1="alive", storage_2="down", storage_3="suspect"),
+        "router-2": answer(storage_1="suspect", storage_2="down", storage_3="suspect"),
+    }
+    assert seen_alive(answers) == {"storage-1"}
 
 
 def test_a_host_that_was_removed_does_not_call_the_others_down() -> None:

@@ -101,6 +101,11 @@ def merged(
     }
 
 
+def seen_alive(answers: Mapping[str, Mapping[str, Any]]) -> set[str]:
+    """Return the processes that are alive in the view of most processes in `answers`."""
+    return {name for name, seen in _views(answers).items() if _most_seen(seen) == "alive"}
+
+
 def _processes(
     topology: Topology,
     supervisor: Mapping[str, Any],
