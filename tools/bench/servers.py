@@ -15,7 +15,7 @@ from time import monotonic, sleep
 from tools.ports import free_port
 from zmqim.bench.sampling import pids_of
 from zmqim.errors import ZmqimError
-from zmqim.node.cluster import Running, running_cluster
+from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.topology import shipped
 
 ZMQIM = (sys.executable, "-P", "-m", "zmqim.cli")
@@ -35,13 +35,26 @@ def on_free_ports(topology: str) -> str:
 
 def start_cluster(text: str, path: str, stack: ExitStack, folder: Path) -> Running:
     """Start zmqim with the topology `text`. `path` is the PYTHONPATH with the build. `folder` gets
-    `topology.toml` and `data`."""
+    `topology.toml` and `data`.
+
+    Return when each partition has its home leader. In the first seconds, other storages lead many
+    partitions. Then messages travel in more frames (ADR 0017), and the hand-overs delay them.
+    """
     file, data = folder / "topology.toml", folder / "data"
     file.write_text(text)
     words = [*ZMQIM, "up", str(file), "--data", str(data)]
     up = stack.enter_context(started(words, folder, "zmqim", {"PYTHONPATH": path}))
     wait_until(lambda: "Serving" in log_of(folder, "zmqim"), folder, {"zmqim": up})
-    return running_cluster(data)
+    cluster = running_cluster(data)
+    wait_until(lambda: has_home_leaders(cluster), folder, {"zmqim": up})
+    return cluster
+
+
+def has_home_leaders(cluster: Running) -> bool:
+    """Return True if each partition is led by the storage that should lead it."""
+    shares = ask_all(cluster)["storages"]
+    at_home = sum(share["leads"] - share["leads_away"] for share in shares)
+    return bool(at_home == cluster.topology().partitions)
 
 
 @contextmanager
