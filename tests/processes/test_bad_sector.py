@@ -13,6 +13,8 @@ import pytest
 from power_cut import PowerCutDisk
 from running_cluster import RunningCluster, topology_text, wait_for
 
+from zmqim.node.folders import is_paused
+
 sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
 from http_calls import Api
 
@@ -104,9 +106,8 @@ def test_a_lone_storage_goes_on_when_the_auditor_cannot_read_a_table(
 def pause(pid: int) -> None:
     """Stop a process, and wait until all its threads have stopped."""
     os.kill(pid, signal.SIGSTOP)
-    threads = Path(f"/proc/{pid}/task")
     wait_for(
-        lambda: all("T (stopped)" in one.read_text() for one in threads.glob("*/status")),
+        lambda: all(is_paused(int(thread)) for thread in os.listdir(f"/proc/{pid}/task")),
         30,
         "the storage has stopped",
     )

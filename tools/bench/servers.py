@@ -52,9 +52,9 @@ def start_cluster(text: str, path: str, stack: ExitStack, folder: Path) -> Runni
 
 def has_home_leaders(cluster: Running) -> bool:
     """Return True if each partition is led by the storage that should lead it."""
-    shares = ask_all(cluster)["storages"]
-    at_home = sum(share["leads"] - share["leads_away"] for share in shares)
-    return bool(at_home == cluster.topology().partitions)
+    status = ask_all(cluster)
+    has_leaders = all(partition["leader"] for partition in status["partitions"])
+    return has_leaders and not any(share["leads_away"] for share in status["storages"])
 
 
 @contextmanager
