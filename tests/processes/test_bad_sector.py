@@ -57,9 +57,10 @@ def test_a_storage_whose_tables_cannot_be_read_gets_its_data_from_the_others(
         api.done("/channel", channel_id="g", channel_type=GROUP, subscribers=["ann"])
         send(150)
         wait_for(lambda: is_whole(cluster), 60, "fully replicated")
-        wait_for(lambda: tables_of(cluster), 30, "the rows lie in tables")
+        state = cluster.data / VICTIM / "state"
+        wait_for(lambda: finished_tables(state), 30, "the rows lie in tables")
         pause(cluster.pid(VICTIM))  # Otherwise a compaction could replace the spoiled tables.
-        for table in tables_of(cluster):
+        for table in state.glob("*.ldb"):
             disk.spoil(table)
         cluster.kill(VICTIM)
         wait_for(
@@ -88,7 +89,7 @@ def test_a_lone_storage_goes_on_when_the_auditor_cannot_read_a_table(
         for number in range(60):
             api.sent("ann", "g", f"{number} " + "x" * 3_000, channel_type=GROUP)
         state = cluster.data / "storage-1" / "state"
-        tables = wait_for(lambda: list(state.glob("*.ldb")), 30, "the rows lie in tables")
+        tables = wait_for(lambda: finished_tables(state), 30, "the rows lie in tables")
         pid = cluster.pid("storage-1")
         disk.spoil(tables[0])
         found = f"{tables[0].name} cannot be read: the disk reports an I/O error"
@@ -113,8 +114,15 @@ def pause(pid: int) -> None:
     )
 
 
-def tables_of(cluster: RunningCluster) -> list[Path]:
-    return list((cluster.data / VICTIM / "state").glob("*.ldb"))
+def finished_tables(folder: Path) -> list[Path]:
+    """Return the tables of a LevelDB, or no tables while LevelDB turns a log into a table.
+
+    LevelDB reads a new table once, records the table, and then removes the old log. A table that is
+    spoiled earlier ends the running process, or is ignored at the next start.
+    """
+    files = sorted(folder.iterdir())
+    logs = [file for file in files if file.suffix == ".log"]
+    return [file for file in files if file.suffix == ".ldb"] if len(logs) == 1 else []
 
 
 def is_whole(cluster: RunningCluster) -> bool:
