@@ -21,6 +21,7 @@ import sys
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
+from tempfile import TemporaryFile
 
 REQUEST_BYTES_MAX = 1 << 20
 PYTHONPATH = os.environ.get("PYTHONPATH")
@@ -47,8 +48,8 @@ class ForkedCommands:
         """Run a command to its end. Raise TimeoutExpired if it takes longer than `timeout`."""
         request = json.dumps([words, os.getcwd(), dict(environment)]).encode()
         ours, theirs = socket.socketpair()
-        outputs = [os.memfd_create(name) for name in ("stdout", "stderr")]
-        try:
+        with ours, TemporaryFile() as stdout, TemporaryFile() as stderr:
+            outputs = [stdout.fileno(), stderr.fileno()]
             with theirs:
                 socket.send_fds(self._requests, [request], [theirs.fileno(), *outputs])
             pid = int.from_bytes(_received(ours, 8))
@@ -57,10 +58,6 @@ class ForkedCommands:
                 raise subprocess.TimeoutExpired(["zmqim", *words], timeout)
             code = int.from_bytes(_received(ours, 8), signed=True)
             texts = [os.pread(output, os.fstat(output).st_size, 0).decode() for output in outputs]
-        finally:
-            ours.close()
-            for output in outputs:
-                os.close(output)
         return subprocess.CompletedProcess(["zmqim", *words], code, *texts)
 
 

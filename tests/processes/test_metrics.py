@@ -146,8 +146,9 @@ def test_the_port_answers_only_metrics_and_moves(cluster: RunningCluster) -> Non
     port.listen(first)
     wait_for(lambda: is_open(first), 10, "the port is open")
     assert set(parsed(get(first))) == set(metrics(cluster))
-    with pytest.raises(urllib.error.HTTPError, match="404"):
+    with pytest.raises(urllib.error.HTTPError, match="404") as refused:
         get(first, "/")
+    refused.value.close()
     port.listen(second)
     wait_for(lambda: is_open(second), 10, "the port has moved")
     assert not is_open(first)

@@ -31,12 +31,14 @@ def test_a_client_that_leaves_early_prints_nothing(
             urllib.request.urlopen(url, timeout=10)
         except urllib.error.HTTPError as answer:
             status = answer.code
+            answer.close()
         except OSError:
             continue  # The port opens in a thread.
     with socket.create_connection(("127.0.0.1", port)) as client:
         client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-    with pytest.raises(urllib.error.HTTPError):
+    with pytest.raises(urllib.error.HTTPError) as refused:
         urllib.request.urlopen(url, timeout=10)
+    refused.value.close()
     metrics.listen("")
     assert "Traceback" not in capfd.readouterr().err
 
