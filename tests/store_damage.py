@@ -30,6 +30,12 @@ def tables(folder: Path) -> list[Path]:
     return sorted(folder.glob("*.ldb"))
 
 
+def add_unfinished_table(folder: Path) -> None:
+    """Add the first half of a table, as if LevelDB were writing this table."""
+    whole = tables(folder)[0].read_bytes()
+    (folder / "999999.ldb").write_bytes(whole[: len(whole) // 2])
+
+
 def in_another_process(code: str, *arguments: object) -> str:
     """Run the code in another Python process, and return its output."""
     done = subprocess.run(

@@ -14,6 +14,7 @@ from zmqim.repair.messages import Messages
 from zmqim.repair.records import Gap
 from zmqim.repair.rows import record_gap
 from zmqim.repair.segment_checks import check_segments
+from zmqim.store.manifest import tables_in_use
 from zmqim.store.table_check import check_table
 
 
@@ -53,11 +54,12 @@ def _check_rows(place: Place, messages: Messages, progress: Progress) -> Iterato
 
 def _check_filters(place: Place, named: Collection[Path]) -> Iterator[Damage]:
     # LevelDB can read the rows even if other parts of its tables are damaged.
-    tables = sorted(place.rows.glob("*.ldb")) if place.rows else []
+    tables = tables_in_use(place.rows) if place.rows else []
     if place.journal:
         # A folder of the journal whose name has an ending is not in use.
-        found = sorted(place.journal.glob("*/*.ldb"))
-        tables += [table for table in found if not table.parent.suffix]
+        for folder in sorted(place.journal.iterdir()):
+            if folder.is_dir() and not folder.suffix:
+                tables += tables_in_use(folder)
     for table in tables:
         if table not in named:
             for part in check_table(table, _needs_no_rows):

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Protocol
 
 from zmqim.chat.machine.sealed import SegmentSource
@@ -133,6 +134,10 @@ class RowStore(RowReader, Protocol):
         free the space of the write-ahead log that a finished table replaces."""
         ...
 
+    def tables(self) -> list[Path]:
+        """Return the files of the tables in use, without a table that is still growing."""
+        ...
+
     def renew_log(self) -> None:
         """Write the newest rows to the disk a second time, because LevelDB's write-ahead log with
         these rows is damaged there."""
@@ -213,6 +218,10 @@ class Journal(JournalReader, Protocol):
     def write_back(self) -> int:
         """Begin to write the new pieces of a growing table to the disk. Return their size. Also
         free the space of the write-ahead log that a finished table replaces."""
+        ...
+
+    def tables(self) -> list[Path]:
+        """Return the files of the tables in use, without a table that is still growing."""
         ...
 
     def shrink(self) -> bool:

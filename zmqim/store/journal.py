@@ -206,6 +206,9 @@ class LevelJournal:
         # An older generation may still finish its last table.
         return sum([generation.folder.write_back() for generation in self._generations])
 
+    def tables(self) -> list[Path]:
+        return [table for generation in self._generations for table in generation.folder.tables()]
+
     def shrink(self) -> bool:
         if self._shrinking_to is None:
             self._shrinking_to = self._generations[-1].number + 1

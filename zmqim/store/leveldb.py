@@ -287,6 +287,9 @@ class LevelFolder:
     def write_back(self) -> int:
         return self._write_back.advance()
 
+    def tables(self) -> list[Path]:
+        return self._tables(b"", _ABOVE_KEYS)
+
     def renew_log(self) -> None:
         """Write the rows of the newest write-ahead log into a table. LevelDB then removes this
         log, and begins a new one."""

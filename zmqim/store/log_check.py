@@ -17,7 +17,8 @@ from typing import Final, NamedTuple
 from zmqim.errors import DamagedData, DamagedRange
 from zmqim.store.damage import damaged
 from zmqim.store.files import disk_errors
-from zmqim.store.logs import BATCH, BLOCK_BYTES, FIRST, FULL, HEADER, LAST, MIDDLE
+from zmqim.store.log_records import BLOCK_BYTES, FIRST, FULL, HEADER, LAST, MIDDLE
+from zmqim.store.logs import BATCH
 from zmqim.store.tables import crc32c, is_checksum
 from zmqim.store.unreadable import unreadable_file
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 from bisect import bisect_left, insort
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
+from pathlib import Path
 from random import Random
 from typing import Final
 
@@ -80,6 +81,9 @@ class MemoryRowStore:
 
     def write_back(self) -> int:
         return 0
+
+    def tables(self) -> list[Path]:
+        return []
 
     def renew_log(self) -> None:
         """Do nothing: there is no write-ahead log."""
@@ -264,6 +268,9 @@ class MemoryJournal:
 
     def write_back(self) -> int:
         return 0
+
+    def tables(self) -> list[Path]:
+        return []
 
     def shrink(self) -> bool:
         return True

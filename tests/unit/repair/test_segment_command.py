@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 import pytest
 from msgspec.structs import replace
 from storage_world import key_of, message
-from store_damage import cut, flip_byte, newest_log, tables
+from store_damage import add_unfinished_table, cut, flip_byte, newest_log, tables
 from stored_folder import TOPOLOGY, DiskWorld, fill
 
 from zmqim.chat.channels import person_channel_id
@@ -332,6 +332,23 @@ def test_a_flipped_byte_in_any_part_of_a_table_is_named(data: Path, segment: Com
         damages = segment("verify", "--json").json["damages"]
         assert {one["path"] for one in damages} == {str(path)}, place
         path.write_bytes(whole)
+
+
+def test_a_table_that_leveldb_did_not_finish_is_no_damage(data: Path, segment: Command) -> None:
+    """A storage that stops during a compaction leaves such a table. The next start removes it."""
+    add_unfinished_table(data / "storage-1/state")
+    add_unfinished_table(data / "storage-1/raft/g000001")
+    done = segment("verify", "--json")
+    assert (done.code, done.json["damages"]) == (EXIT_OK, [])
+
+
+@pytest.mark.parametrize("name", ["CURRENT", "MANIFEST-*"])
+def test_without_a_manifest_all_tables_are_checked(data: Path, segment: Command, name: str) -> None:
+    folder = data / "storage-1/state"
+    max(folder.glob(name)).unlink()
+    table = max(tables(folder), key=lambda one: one.stat().st_size)
+    flip_byte(table, -10)
+    assert str(table) in {one["path"] for one in segment("verify", "--json").json["damages"]}
 
 
 def test_a_damaged_journal_and_mark_are_named(data: Path, segment: Command) -> None:

@@ -20,7 +20,8 @@ import pytest
 from zmqim.errors import DamagedData, UsageError
 from zmqim.limits import MB
 from zmqim.store.leveldb import LevelFolder, LevelOptions, create_level_folder
-from zmqim.store.logs import FULL, HEADER, check_logs, span_of
+from zmqim.store.log_records import FULL, HEADER
+from zmqim.store.logs import check_logs, span_of
 
 OPTIONS = LevelOptions(write_buffer_bytes=65_536, bloom_bits=10, cache_bytes=MB, open_files_max=100)
 KEYS = 4_000

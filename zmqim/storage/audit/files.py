@@ -54,14 +54,16 @@ class AuditedFiles:
         self._paths: dict[Place, Path] = {}
 
     def sizes(self) -> dict[Place, int]:
-        """List all files that exist now, with their sizes."""
+        """List all files that exist now, with their sizes. Leave out the tables that LevelDB is
+        still writing, because an unfinished table looks like a damaged one."""
         found: dict[Place, tuple[Path, int]] = {SMALL_FILES: (self._folder, 0)}
+        tables = {*self._stores.journal.tables(), *self._stores.rows.tables()}
         with disk_errors(self._folder):
             for folder in (self._folder / JOURNAL_NAME).iterdir():
                 name = _GENERATION.fullmatch(folder.name)
                 if name:
-                    found |= _files_in(folder, JOURNAL, int(name[1]))
-            found |= _files_in(self._folder / ROWS_NAME, ROWS, 0)
+                    found |= _files_in(folder, JOURNAL, int(name[1]), tables)
+            found |= _files_in(self._folder / ROWS_NAME, ROWS, 0, tables)
         for number, replica in self._partitions.items():
             for segment in replica.state.sealed.held:
                 place = Place(SEGMENTS, number, segment.info.number)
@@ -156,12 +158,15 @@ def _renewed(fault: DamagedData) -> DamagedRange:
     return RenewedFile(fault.what, path=fault.path), b"", b""
 
 
-def _files_in(folder: Path, kind: int, number: int) -> dict[Place, tuple[Path, int]]:
-    """Return the files in a LevelDB folder. A compaction may remove some of them meanwhile."""
+def _files_in(
+    folder: Path, kind: int, number: int, tables: set[Path]
+) -> dict[Place, tuple[Path, int]]:
+    """Return the files in a LevelDB folder, and of its tables only those in `tables`. A compaction
+    may remove some files meanwhile."""
     found = {}
     for path in folder.iterdir():
         name = _FILE.fullmatch(path.name)
-        if name:
+        if name and (path.suffix != ".ldb" or path in tables):
             with suppress(FileNotFoundError):
                 place = Place(kind, number, int(name[1] or name[2] or 0))
                 found[place] = path, path.stat().st_size

@@ -21,7 +21,7 @@ from storage_world import (
     storage_peer,
     uuid_of,
 )
-from store_damage import cut, flip_byte, newest_log, tables
+from store_damage import add_unfinished_table, cut, flip_byte, newest_log, tables
 
 from zmqim.chat.machine.sealed import MERGED_TOGETHER
 from zmqim.chat.results import Sent
@@ -245,6 +245,13 @@ def test_a_log_that_grows_while_it_is_read_is_whole(storage: Storage) -> None:
         pass
     log.write_bytes(whole)
     assert all(isinstance(part, int) for part in parts)
+
+
+def test_a_table_that_leveldb_is_writing_is_no_damage(storage: Storage) -> None:
+    add_unfinished_table(storage.context.folder / ROWS_NAME)
+    add_unfinished_table(storage.context.folder / JOURNAL_NAME / "g000001")
+    storage.read_all()
+    assert storage.auditor.status()["damages"] == []
 
 
 def test_a_storage_with_a_damaged_segment_goes_on_and_so_does_the_pass_after_a_restart(

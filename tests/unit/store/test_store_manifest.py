@@ -1,0 +1,42 @@
+"""A closed folder's manifest lists the same tables as LevelDB does while the folder is open."""
+
+from __future__ import annotations
+
+import time
+from pathlib import Path
+from random import Random
+
+import pytest
+from store_damage import add_unfinished_table, tables
+
+from zmqim.limits import KB, MB
+from zmqim.store.leveldb import LevelFolder, LevelOptions, create_level_folder
+from zmqim.store.manifest import read_manifest, tables_in_use
+
+OPTIONS = LevelOptions(
+    write_buffer_bytes=64 * KB, bloom_bits=10, cache_bytes=MB, open_files_max=100
+)
+
+
+@pytest.mark.parametrize("is_ordered", [True, False])
+def test_the_tables_in_use_are_known_after_compactions(tmp_path: Path, is_ordered: bool) -> None:
+    """LevelDB merges tables whose keys overlap, and replaces them. The keys have any bytes."""
+    path, random = tmp_path / "db", Random(1)
+    create_level_folder(path, OPTIONS)
+    folder = LevelFolder(path, OPTIONS)
+    keys = [random.randbytes(12) for _ in range(4_000)]
+    if is_ordered:
+        keys.sort()
+    for first in range(0, len(keys), 100):
+        folder.write([(key, key * 30) for key in keys[first : first + 100]])
+    folder.begin_compaction()
+    while folder.is_compacting:
+        time.sleep(0.01)
+    listed = sorted(folder.tables())
+    folder.close()
+    assert listed == tables(path) != []
+    add_unfinished_table(path)
+    assert tables_in_use(path) == listed
+    manifest = read_manifest(path)
+    assert manifest is not None
+    assert manifest.tables == {int(table.stem) for table in listed}
