@@ -54,12 +54,19 @@ def files_around(folder: Path, tables: str, low: bytes, high: bytes) -> list[Pat
 
     `tables` is LevelDB's property ``leveldb.sstables``.
     """
-    found = []
-    for line in tables.splitlines():
-        row = _TABLE.match(line)
-        if row and _unescaped(row.group(2)) <= high and _unescaped(row.group(3)) >= low:
-            found.append(folder / f"{int(row.group(1)):06d}.ldb")
-    return found
+    return [
+        path
+        for path, (lowest, highest) in key_ranges(folder, tables).items()
+        if lowest <= high and highest >= low
+    ]
+
+
+def key_ranges(folder: Path, tables: str) -> dict[Path, tuple[bytes, bytes]]:
+    """Return the lowest and the highest key of each table in the property ``leveldb.sstables``."""
+    rows = [row for line in tables.splitlines() if (row := _TABLE.match(line))]
+    return {
+        folder / f"{int(row[1]):06d}.ldb": (_unescaped(row[2]), _unescaped(row[3])) for row in rows
+    }
 
 
 def _unescaped(escaped: str) -> bytes:

@@ -30,7 +30,7 @@ import plyvel
 from zlib_ng.zlib_ng import crc32
 
 from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError, ZmqimError
-from zmqim.store.damage import damaged, file_in, file_of_failed_opening, files_around
+from zmqim.store.damage import damaged, file_in, file_of_failed_opening, files_around, key_ranges
 from zmqim.store.files import (
     FileLock,
     create_folder,
@@ -288,7 +288,7 @@ class LevelFolder:
         return self._write_back.advance()
 
     def tables(self) -> list[Path]:
-        return self._tables(b"", _ABOVE_KEYS)
+        return list(key_ranges(self.path, self._table_list()))
 
     def renew_log(self) -> None:
         """Write the rows of the newest write-ahead log into a table. LevelDB then removes this
@@ -381,8 +381,11 @@ class LevelFolder:
         return damaged(self.path, what)
 
     def _tables(self, low: bytes, high: bytes) -> list[Path]:
-        tables = self._database.get_property(b"leveldb.sstables") or b""
-        return files_around(self.path, tables.decode("latin-1"), low, high)
+        return files_around(self.path, self._table_list(), low, high)
+
+    def _table_list(self) -> str:
+        tables: bytes = self._database.get_property(b"leveldb.sstables") or b""
+        return tables.decode("latin-1")
 
 
 class LevelSnapshot:

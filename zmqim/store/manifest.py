@@ -17,7 +17,7 @@ RECORD_BYTES_MAX: Final = 64 * MB
 """Maximum size of a record of the manifest. One lists all tables, with some 100 bytes for each."""
 _LOG_NUMBER, _LAST_SEQUENCE, _REMOVED_TABLE, _NEW_TABLE = 2, 4, 6, 7
 _FIELDS: Final = {1: (0, 1), 5: (1, 1), _REMOVED_TABLE: (2, 0), _NEW_TABLE: (3, 2)}
-"""Numbers and keys after each tag in a record of the manifest. All other tags have one number.
+"""How many numbers and keys follow each tag in a record. One number follows all other tags.
 For a table, the second number is the number of its file."""
 
 
@@ -34,7 +34,7 @@ class Manifest(NamedTuple):
 
 def read_manifest(folder: Path) -> Manifest | None:
     """Return the manifest that the file CURRENT names, or None if the manifest is missing or its
-    records make no sense. This function checks no checksums, because LevelDB does so."""
+    records make no sense. LevelDB checks the checksums of the records when it opens the folder."""
     current = folder / "CURRENT"
     name = current.read_bytes().strip().decode(errors="replace") if current.exists() else ""
     path = folder / name
@@ -59,7 +59,7 @@ def read_manifest(folder: Path) -> Manifest | None:
 
 
 def tables_in_use(folder: Path) -> list[Path]:
-    """Return the tables that the manifest lists, or all tables if the manifest cannot be read.
+    """Return the tables that the manifest lists, or all tables if there is no valid manifest.
 
     The other tables are unfinished or replaced. LevelDB removes them when it opens the folder.
     """

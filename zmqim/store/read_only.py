@@ -1,8 +1,11 @@
 """Reads the LevelDB folders of a stopped storage without changing them.
 
 LevelDB writes to a folder when it opens it. So the folder is opened at another place, which has
-links to the tables and copies of the other files. LevelDB never changes a table. If it deletes a
-table there, only the link is gone.
+links to the tables and copies of the other files. LevelDB never changes a table in use. If it
+deletes a table there, only the link is gone.
+
+An unfinished table gets no link. LevelDB may give its number to a new table, and would then write
+through the link.
 """
 
 from __future__ import annotations
@@ -16,10 +19,11 @@ from typing import Final
 
 from zmqim.errors import DamagedData
 from zmqim.store.files import disk_errors
+from zmqim.store.manifest import tables_in_use
 from zmqim.store.tables import Block, empty_block
 
-_TABLES: Final = frozenset({".ldb", ".sst"})
 _NOT_COPIED: Final = frozenset({"LOCK", "LOG", "LOG.old"})
+_SUFFIXES_NOT_COPIED: Final = frozenset({".ldb", ".lock"})
 
 
 class Twin:
@@ -71,7 +75,9 @@ def _link(folder: Path, path: Path) -> None:
     for entry in sorted(folder.iterdir()):
         if entry.is_dir():
             _link(entry, path / entry.name)
-        elif entry.suffix in _TABLES:
-            (path / entry.name).symlink_to(entry)
-        elif entry.name not in _NOT_COPIED and entry.suffix != ".lock":
+        elif entry.name not in _NOT_COPIED and entry.suffix not in _SUFFIXES_NOT_COPIED:
             shutil.copyfile(entry, path / entry.name)
+    # The copies come first. So a bad sector in the manifest is an error there, and does not end the
+    # process here, where the manifest is mapped into memory.
+    for table in tables_in_use(folder):
+        (path / table.name).symlink_to(table)

@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from store_damage import newest_log
+
 from zmqim.errors import SegmentDamaged
 from zmqim.store.read_only import twin_of
+from zmqim.store.rows import open_rows
 
 
 def test_an_error_about_a_twin_becomes_the_same_error_about_the_original(tmp_path: Path) -> None:
@@ -19,3 +22,22 @@ def test_an_error_about_a_twin_becomes_the_same_error_about_the_original(tmp_pat
     assert type(found) is SegmentDamaged
     assert (found.what, found.path) == (f"{table} is cut.", str(table))
     assert found.hint == f"Check {table}."
+
+
+def test_a_twin_does_not_write_into_an_unfinished_table_of_the_original(tmp_path: Path) -> None:
+    """At the opening, LevelDB turns the log into a table. This table can get the same number as an
+    unfinished one."""
+    folder = tmp_path / "state"
+    for key in (b"in a table", b"in the log"):
+        rows = open_rows(folder, create=True)
+        rows.write([(key, b"row")])
+        rows.close()
+    log_number = int(newest_log(folder).stem)
+    for number in range(log_number + 1, log_number + 4):
+        (folder / f"{number:06d}.ldb").write_bytes(b"unfinished")
+    before = {path: path.read_bytes() for path in folder.iterdir()}
+    with twin_of(folder) as twin:
+        rows = open_rows(twin.path)
+        assert rows.get(b"in a table") == rows.get(b"in the log") == b"row"
+        rows.close()
+    assert {path: path.read_bytes() for path in folder.iterdir()} == before
