@@ -40,10 +40,12 @@ def read_manifest(folder: Path) -> Manifest | None:
     path = folder / name
     if not name.startswith("MANIFEST-") or not path.is_file():
         return None
+    # Read to the end first: a compiled generator that is left early keeps its file open.
+    records = list(records_of(path, RECORD_BYTES_MAX))
     oldest_log = last_sequence = 0
     tables: set[int] = set()
     try:
-        for record in records_of(path, RECORD_BYTES_MAX):
+        for record in records:
             for tag, numbers in _fields_in(record):
                 if tag == _LOG_NUMBER:
                     oldest_log = numbers[0]
