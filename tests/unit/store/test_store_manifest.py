@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import time
 from pathlib import Path
 from random import Random
 
 import pytest
+from running_cluster import wait_for
 from store_damage import add_unfinished_table, tables
 
 from zmqim.limits import KB, MB
@@ -30,8 +30,7 @@ def test_the_tables_in_use_are_known_after_compactions(tmp_path: Path, is_ordere
     for first in range(0, len(keys), 100):
         folder.write([(key, key * 30) for key in keys[first : first + 100]])
     folder.begin_compaction()
-    while folder.is_compacting:
-        time.sleep(0.01)
+    wait_for(lambda: not folder.is_compacting, 60, "the compaction has ended")
     listed = sorted(folder.tables())
     folder.close()
     assert listed == tables(path) != []
