@@ -10,7 +10,7 @@ from typing import ClassVar
 
 
 class _Frequent:
-    """Compares and prints packets by the fields in `__match_args__`."""
+    """Compares, prints and copies packets by the fields in `__match_args__`."""
 
     __slots__ = ()
     __match_args__: ClassVar[tuple[str, ...]] = ()
@@ -27,6 +27,9 @@ class _Frequent:
 
     def __hash__(self) -> int:
         return hash(tuple(self._values()))
+
+    def __reduce__(self) -> tuple[object, tuple[object, ...]]:
+        return type(self), tuple(self._values())
 
     def __repr__(self) -> str:
         fields = [f"{name}={getattr(self, name)!r}" for name in self.__match_args__]
@@ -56,7 +59,7 @@ class Send(_Frequent):
         client_msg_no: str,
         channel_id: str,
         channel_type: int,
-        payload: bytes,
+        payload: bytes | bytearray | memoryview,
         setting: int = 0,
         flags: int = 0,
         expire: int = 0,
@@ -67,7 +70,7 @@ class Send(_Frequent):
         self.client_msg_no = client_msg_no
         self.channel_id = channel_id
         self.channel_type = channel_type
-        self.payload = payload
+        self.payload = payload if isinstance(payload, bytes) else bytes(payload)
         self.setting = setting
         self.flags = flags
         self.expire = expire
