@@ -98,6 +98,19 @@ def test_no_compiled_exception_has_an_interpreted_base(compilable: set[str]) -> 
     assert wrong == []
 
 
+def test_no_compiled_generator_yields_while_it_handles_an_exception(compilable: set[str]) -> None:
+    """The exception would stay set in the caller, and appear in unrelated tracebacks."""
+    wrong = [
+        f"{name}:{node.lineno}"
+        for name in sorted(compilable)
+        for handler in ast.walk(ast.parse((ROOT / "zmqim" / name).read_text()))
+        if isinstance(handler, ast.ExceptHandler)
+        for node in ast.walk(handler)
+        if isinstance(node, ast.Yield | ast.YieldFrom | ast.Await)
+    ]
+    assert wrong == []
+
+
 def test_exactly_what_can_be_compiled_is(compilable: set[str]) -> None:
     """In the plain source no module is compiled. In the compiled package (`make test-compiled`) all
     possible modules are."""

@@ -207,19 +207,21 @@ class Segment:
         stops = [*self.first_keys[1:], self.info.last_key]
         for number in range(self._table.count):
             place = self._table.place(number)
+            found: int | DamagedRange = place.size
             try:
                 self._packed(number)
             except DamagedData as fault:
-                yield fault, place.first_key, stops[number]
-            else:
-                yield place.size
+                found = fault, place.first_key, stops[number]
+            yield found
         for first in range(0, self._page_count, _PAGES_CHECKED):
             pages = range(first, min(first + _PAGES_CHECKED, self._page_count))
+            damages: list[DamagedRange] = []
             for page in pages:
                 try:
                     self._check_pages(range(page, page + 1))
                 except DamagedData as fault:
-                    yield fault, b"", b""
+                    damages.append((fault, b"", b""))
+            yield from damages
             yield PAGE_BYTES * len(pages)
 
     def check_numbers(self) -> None:

@@ -53,13 +53,15 @@ def check_log(log: Path, *, has_batches: bool) -> Iterator[int | DamagedRange]:
             try:
                 place = yield from _block(file, log, place, has_batches=has_batches)
                 has_failed = False
+                continue
             except DamagedData as fault:
-                if has_failed:
-                    if log.exists():
-                        yield fault, b"", _ABOVE_KEYS
-                    return
-                has_failed = True
-                yield 0
+                damage = fault, b"", _ABOVE_KEYS
+            if has_failed:
+                if log.exists():
+                    yield damage
+                return
+            has_failed = True
+            yield 0
 
 
 def _block(

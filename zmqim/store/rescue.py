@@ -11,7 +11,7 @@ finished copy, in place. So after a crash the storage has either the old rows or
 from __future__ import annotations
 
 import shutil
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from pathlib import Path
 from typing import Final
 
@@ -44,22 +44,14 @@ class RowRescue:
         self._buffer = write_buffer_bytes
         self._path = folder / (ROWS_NAME + NEW_SUFFIX)
         self._new: RowStore = self._begin()
+        self._steps = self._copy_all()
         self.lost: list[int] = []
         """Groups that have no rows in the new store, because their rows could not be copied."""
         self.bytes_copied = 0
 
     def steps(self) -> Iterator[None]:
         """Copy the rows, one step for each `next`."""
-        try:
-            old = open_rows(self._folder / ROWS_NAME, write_buffer_bytes=self._buffer)
-        except DamagedData:
-            self.lost = list(range(self._groups))
-            return
-        try:
-            for group in range(self._groups):
-                yield from self._copy(old, group)
-        finally:
-            old.close()
+        return self._steps
 
     def lose_all(self) -> None:
         """Start over with an empty store, so that every group loses its rows."""
@@ -77,11 +69,25 @@ class RowRescue:
         return finish_rescue(self._folder)
 
     def close(self) -> None:
+        """Close both stores, also if the copy is not finished."""
+        self._steps.close()
         self._new.close()
 
     def _begin(self) -> RowStore:
         _remove(self._path)
         return open_rows(self._path, create=True, write_buffer_bytes=self._buffer)
+
+    def _copy_all(self) -> Generator[None, None, None]:
+        try:
+            old = open_rows(self._folder / ROWS_NAME, write_buffer_bytes=self._buffer)
+        except DamagedData:
+            self.lost = list(range(self._groups))
+            return
+        try:
+            for group in range(self._groups):
+                yield from self._copy(old, group)
+        finally:
+            old.close()
 
     def _copy(self, old: RowStore, group: int) -> Iterator[None]:
         first, stop = group.to_bytes(2), (group + 1).to_bytes(2)
@@ -93,13 +99,14 @@ class RowRescue:
                 self.bytes_copied += sum([len(key) + len(body) for key, body in rows])
                 start = rows[-1][0] + b"\0"
                 yield
+            return
         except DamagedData:
             self.lost.append(group)
-            while rows := self._new.scan(first, stop, limit=10_000):
-                self._new.write([(key, None) for key, _ in rows])
-            yield
         finally:
             snapshot.close()
+        while rows := self._new.scan(first, stop, limit=10_000):
+            self._new.write([(key, None) for key, _ in rows])
+        yield
 
 
 def finish_rescue(folder: Path) -> Path | None:

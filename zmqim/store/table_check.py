@@ -60,16 +60,19 @@ def check_table(table: Path, is_needed: IsNeeded) -> Iterator[int | DamagedRange
 
 
 def _parts(file: FileIO, table: Path, is_needed: IsNeeded) -> Iterator[int | DamagedRange]:
+    damage: DamagedRange | None = None
     try:
         footer = _read(file, table, max(0, _size(file) - FOOTER_BYTES), FOOTER_BYTES)
         numbers = list(varints(footer[: -len(MAGIC)], 0))
         is_whole = len(footer) == FOOTER_BYTES and footer[-len(MAGIC) :] == MAGIC
-        if not is_whole or any(number for number, _ in numbers[4:]):
+        if not is_whole or len(numbers) < 4 or any(number for number, _ in numbers[4:]):
             raise damaged(table, "was cut, or its last bytes are damaged")
         filters = yield from _block(file, table, numbers[0][0], numbers[1][0])
         index = yield from _block(file, table, numbers[2][0], numbers[3][0])
     except DamagedData as fault:
-        yield fault, b"", _ABOVE_KEYS
+        damage = fault, b"", _ABOVE_KEYS
+    if damage is not None:
+        yield damage
         return
     for _, place in entries_of(filters):
         yield from _checked(file, table, place, b"", b"", has_rows=False)
@@ -96,8 +99,10 @@ def _checked(
         block = yield from _block(file, table, offset, size)
         if has_rows:
             _check_rows(table, block)
+        return
     except DamagedData as fault:
-        yield fault, low, high
+        damage = fault, low, high
+    yield damage
 
 
 def _block(file: FileIO, table: Path, offset: int, size: int) -> Generator[int, None, bytes]:

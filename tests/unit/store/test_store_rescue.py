@@ -110,7 +110,6 @@ def test_rows_that_do_not_open_are_lost_for_every_group(folder: Path) -> None:
     assert held(folder) == {}
 
 
-@pytest.mark.plain_source
 def test_a_rescue_that_is_given_up_changes_nothing(folder: Path) -> None:
     rescue = RowRescue(folder, GROUPS, write_buffer_bytes=TEST_WRITE_BUFFER_BYTES)
     next(rescue.steps())

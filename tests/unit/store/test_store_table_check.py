@@ -20,6 +20,7 @@ from zmqim.store.leveldb import (
     create_level_folder,
 )
 from zmqim.store.table_check import STEP_BYTES, check_table
+from zmqim.store.tables import FOOTER_BYTES, MAGIC
 
 OPTIONS = LevelOptions(
     write_buffer_bytes=256 * KB, bloom_bits=10, cache_bytes=MB, open_files_max=100
@@ -87,6 +88,12 @@ def test_a_table_that_was_cut_is_damaged_and_one_that_is_gone_is_not(table: Path
     assert len(damages(table)) == 1
     table.unlink()
     assert damages(table) == []
+
+
+def test_a_footer_without_its_numbers_is_damage(table: Path) -> None:
+    table.write_bytes(table.read_bytes()[:-FOOTER_BYTES] + MAGIC.rjust(FOOTER_BYTES, b"\xff"))
+    ((fault, _, _),) = damages(table)
+    assert "its last bytes are damaged" in fault.what
 
 
 def test_a_row_under_a_wrong_key_is_damage_although_leveldb_finds_none(tmp_path: Path) -> None:
