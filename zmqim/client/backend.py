@@ -208,7 +208,7 @@ class Backend:
         sequence `start` and goes downwards to older messages, or `upwards` to newer ones. It stops
         before sequence `end`. Raise `UsageError` if `end` lies in the other direction.
         """
-        if start and end and start != end and (start < end) != upwards:
+        if has_wrong_direction(start, end, upwards=upwards):
             raise UsageError(
                 f"From {start} to {end} the history goes {'down' if upwards else 'up'}wards: "
                 f"call it with upwards={not upwards}."
@@ -224,6 +224,11 @@ class Backend:
         }
         page = await self.call("/channel/messagesync", body)
         return [message_of_row(row) for row in page["messages"]]
+
+
+def has_wrong_direction(start: int, end: int, *, upwards: bool) -> bool:
+    """Return True if a page of history that begins at `start` goes away from `end`."""
+    return bool(start and end) and start != end and (start < end) != upwards
 
 
 def _blocking(

@@ -19,7 +19,7 @@ from urllib.parse import urlsplit
 
 from zmqim.chat.codes import MessageFlag
 from zmqim.client import http
-from zmqim.client.backend import Backend
+from zmqim.client.backend import Backend, has_wrong_direction
 from zmqim.client.core import (
     ClientClosed,
     ClientCore,
@@ -104,6 +104,7 @@ class Client:
         addresses = http.addresses_of(address)
         if not addresses:
             raise UsageError("A client needs the address of a gateway.")
+        device_id = device_id or token_hex(16)
         check_types(str, uid=uid, token=token, device_id=device_id)
         check_types(int, device_flag=device_flag)
         self.uid = uid
@@ -113,7 +114,7 @@ class Client:
         self._ssl_context = ssl_context
         self._version = version
         random = Random(token_bytes(16))
-        self._core = ClientCore(uid, token, device_flag, device_id or token_hex(16), random)
+        self._core = ClientCore(uid, token, device_flag, device_id, random)
         self._room = asyncio.Semaphore(CLIENT_OUTBOX_MAX)
         self._answers: dict[int, asyncio.Future[Sent]] = {}
         self._messages: asyncio.Queue[Message | None] = asyncio.Queue()
@@ -248,10 +249,8 @@ class Client:
         """Return the next message and acknowledge it.
 
         The iteration ends when the client was closed. It raises `RefusedByServer` if the server
-        ended the session.
+        ended the session. A task may begin to iterate before `connect`.
         """
-        if self._error is None:
-            self._check_connected()
         message = await self._messages.get()
         if message is None:
             self._messages.put_nowait(None)
@@ -276,13 +275,15 @@ class Client:
 
         Without `start` and `end` the page has the newest messages. Otherwise the page begins with
         sequence `start` and goes downwards to older messages, or `upwards` to newer ones. It stops
-        before sequence `end`. Raise `UsageError` if `end` lies in the other direction, or if the
-        client has no `api`.
+        before sequence `end`. The page is empty if `end` lies in the other direction. Raise
+        `UsageError` if the client has no `api`.
         """
         if not self._api:
             raise UsageError(
                 "`history` needs the address and key of the HTTP API: api=…, api_key=…"
             )
+        if has_wrong_direction(start, end, upwards=upwards):
+            return []
         backend = Backend(self._api, self._api_key, ssl_context=self._ssl_context)
         page = await backend.history(
             self.uid,

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from zmqim.client import Client, ClientClosed, Message, Sent
+from zmqim.client import Backend, Client, ClientClosed, Message, Sent
 from zmqim.client import http as client_http
 from zmqim.client.client import endpoint
 from zmqim.errors import (
@@ -423,13 +423,16 @@ def test_history_without_an_api_names_the_missing_argument() -> None:
 
 
 @pytest.mark.parametrize(("start", "end", "upwards"), [(1, 2, False), (9, 3, True)])
-def test_history_towards_an_end_in_the_other_direction_is_a_mistake(
+def test_history_towards_an_end_in_the_other_direction_is_empty(
     start: int, end: int, upwards: bool
 ) -> None:
     async def body() -> None:
         alice = Client("a:1", "alice", "token", api="http://127.0.0.1:1")
+        assert await alice.history("bob", start=start, end=end, upwards=upwards) == []
         with pytest.raises(UsageError, match=f"upwards={not upwards}"):
-            await alice.history("bob", start=start, end=end, upwards=upwards)
+            await Backend("http://127.0.0.1:1", "").history(
+                "alice", "bob", start=start, end=end, upwards=upwards
+            )
 
     run(body)
 
@@ -573,8 +576,37 @@ def test_an_unconnected_client_raises_an_error_instead_of_waiting() -> None:
         alice = Client("127.0.0.1:1", "alice", "token")
         with pytest.raises(UsageError, match="alice is not connected"):
             await alice.send("bob", "hello")
-        with pytest.raises(UsageError, match="alice is not connected"):
-            await anext(alice)
+
+    run(body)
+
+
+def test_a_task_may_wait_for_messages_before_the_client_connects() -> None:
+    async def script(connection: Connection, number: int) -> None:
+        await connection.login()
+        connection.put(Recv(7, 1, 0, "bob", "bob", 1, "no", b"hello"))
+        await connection.next()
+
+    async def body() -> None:
+        async with Server(script) as address:
+            alice = Client(address, "alice", "token")
+            first = asyncio.ensure_future(anext(alice))
+            await asyncio.sleep(0)
+            async with alice:
+                assert (await first).payload == b"hello"
+
+    run(body)
+
+
+def test_a_device_id_of_none_is_no_device_id() -> None:
+    devices: list[str] = []
+
+    async def script(connection: Connection, number: int) -> None:
+        devices.append((await connection.login()).device_id)
+        await connection.next()
+
+    async def body() -> None:
+        async with Server(script) as address, Client(address, "alice", "token", device_id=None):
+            assert [len(device) for device in devices] == [32]
 
     run(body)
 
