@@ -436,7 +436,7 @@ class _ProcessReader:
         settings: dict[str, str] = {}
         if isinstance(item, dict):
             table = Table(document, path, item)
-            url = table.text("url", None)
+            url = table.text("url", None).lstrip(" ")
             if _is_webhook(url):
                 table.only(("url", *webhook_settings.KEYS))
                 settings = webhook_settings.read_settings(table)
@@ -444,7 +444,7 @@ class _ProcessReader:
                 advertise = table.text("advertise", "") if "advertise" in table else ""
                 settings = _listener_settings(table, url.partition("://")[0], schemes)
         elif isinstance(item, str):
-            url = item
+            url = item.lstrip(" ")
             if _is_webhook(url):
                 document.fault(path, 'a webhook needs more settings: { url = "…", name = "…", … }')
                 return None

@@ -337,6 +337,13 @@ def test_clients_get_the_advertised_address() -> None:
     assert second.advertise == "ws://127.0.0.1:5200"
 
 
+@pytest.mark.parametrize("listener", ['" ws://127.0.0.1:5200"', '{ url = " ws://127.0.0.1:5200" }'])
+def test_a_space_may_stand_before_the_url_of_a_listener(listener: str) -> None:
+    text = BASE.replace('"wkproto://127.0.0.1:5100"', listener)
+    (found,) = parse(text, "t.toml").gateways[0].listeners
+    assert found.url == found.advertise == "ws://127.0.0.1:5200"
+
+
 HOOK = '{ url = "webhook://127.0.0.1:9000/im", name = "im", secret_file = "s" }'
 
 
