@@ -57,13 +57,13 @@ class _Logger:
         self._watcher = watcher
 
     def info(self, event: str, *values: object, **facts: Any) -> None:
-        self._write("info", event % values if values else event, facts)
+        self._write("info", _filled(event, values), facts)
 
     def warning(self, event: str, *values: object, **facts: Any) -> None:
-        self._write("warning", event % values if values else event, facts)
+        self._write("warning", _filled(event, values), facts)
 
     def error(self, event: str, *values: object, **facts: Any) -> None:
-        self._write("error", event % values if values else event, facts)
+        self._write("error", _filled(event, values), facts)
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
@@ -88,6 +88,13 @@ class _Logger:
         if self._watcher is not None and level in _LOUD:
             self._watcher(level, dict(record))
         self._file.handle(_line(record))
+
+
+def _filled(event: str, values: tuple[object, ...]) -> str:
+    """Put `values` into the text `event`. As in `logging`, a single mapping gives named values."""
+    if len(values) == 1 and isinstance(values[0], Mapping) and values[0]:
+        return event % values[0]
+    return event % values if values else event
 
 
 def _trace_of(fault: object) -> str:

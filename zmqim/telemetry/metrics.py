@@ -10,6 +10,7 @@ text only when somebody asks. Plug-ins may use `counter`, `gauge` and `histogram
 from __future__ import annotations
 
 import os
+import re
 import resource
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -22,11 +23,12 @@ from zmqim.telemetry.memory import resident_bytes, virtual_bytes
 from zmqim.telemetry.names import HELP
 
 if TYPE_CHECKING:
-    from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram
+    from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, Metric
 
 Reader = Callable[[], Mapping[str, float]]
 """A function that returns values by name, for example ``{"frames_dropped": 3}``."""
 _BOUNDS_S: Final = (*[f"{bound / 1000:g}" for bound in BOUNDS_MS], "+Inf")
+_NOT_IN_NAMES: Final = re.compile(r"[^a-zA-Z0-9_:]")
 
 
 class Metrics:
@@ -39,13 +41,20 @@ class Metrics:
 
     @property
     def registry(self) -> CollectorRegistry:
-        """The registry with the metrics of plug-ins."""
+        """The registry for plug-ins. It has all metrics of the process."""
         if self._registry is None:
             # The library takes 4 MB of memory, and most processes have no such metrics.
             from prometheus_client import CollectorRegistry
 
             self._registry = CollectorRegistry()
+            self._registry.register(self)
         return self._registry
+
+    def collect(self) -> Iterable[Metric]:
+        """Return the metrics of the readers. The registry calls this method."""
+        from prometheus_client.parser import text_string_to_metric_families
+
+        return text_string_to_metric_families(self._text())
 
     def counter(self, name: str, text: str, labels: Sequence[str] = ()) -> Counter:
         """Return a counter for rare events."""
@@ -101,17 +110,20 @@ class Metrics:
 
     def exposition(self) -> bytes:
         """Return all metrics in the text format of Prometheus."""
-        text = "".join([text for read in self._readers for text in read()]).encode()
-        if self._registry is not None:
-            from prometheus_client import generate_latest
+        if self._registry is None:
+            return self._text().encode()
+        from prometheus_client import generate_latest
 
-            text += generate_latest(self._registry)
-        return text
+        return generate_latest(self._registry)
+
+    def _text(self) -> str:
+        return "".join([text for read in self._readers for text in read()])
 
 
 def _texts_of(kind: str, end: str, prefix: str, text: str, read: Reader) -> Iterable[str]:
     for key, value in read().items():
-        name = f"{prefix}_{key}"
+        # A plug-in chooses its own names, and one bad name would make the whole page unreadable.
+        name = _NOT_IN_NAMES.sub("_", f"{prefix}_{key}").removesuffix(end)
         yield _text_of(kind, f"zmqim_{name}{end}", HELP.get(name, text), {"": value})
 
 

@@ -173,6 +173,34 @@ def test_a_plugin_may_use_the_other_methods_of_structlog(tmp_path: Path) -> None
     assert third["exception"].endswith("\nValueError: no number")
 
 
+def test_a_plugin_may_fill_a_log_line_from_a_mapping(tmp_path: Path) -> None:
+    path = tmp_path / "a.log"
+    file_logger(path, "a").info("%(count)d clients", {"count": 5})
+    assert [record["event"] for record in lines(path)] == ["5 clients"]
+
+
+def test_prometheus_reads_the_counters_of_a_plugin_whatever_their_names() -> None:
+    metrics = Metrics()
+    metrics.counters("gateway", "counts", lambda: {"lines.in-x": 1, "words_total": 2})
+    families = text_string_to_metric_families(metrics.exposition().decode())
+    assert {sample.name: sample.value for one in families for sample in one.samples} == {
+        "zmqim_gateway_lines_in_x_total": 1,
+        "zmqim_gateway_words_total": 2,
+    }
+
+
+def test_the_registry_of_a_plugin_has_the_metrics_of_the_process_too() -> None:
+    metrics = Metrics()
+    metrics.counters("gateway", "counts", lambda: {"sends": 3})
+    metrics.durations("gateway_send_seconds", Durations())
+    before = metrics.exposition().splitlines()
+    metrics.gauge("room", "bytes").set(4)
+    for text in generate_latest(metrics.registry), metrics.exposition():
+        assert sorted(text.splitlines()) == sorted(
+            [*before, b"# HELP zmqim_room bytes", b"# TYPE zmqim_room gauge", b"zmqim_room 4.0"]
+        )
+
+
 def test_prometheus_reads_every_kind_of_metric() -> None:
     metrics = Metrics()
     metrics.about_process("1.0+ab", compiled=True)
