@@ -45,10 +45,17 @@ time. The C compiler needs six times as long for a group of three times the size
 
 A process loads a group as a whole, with all groups that the group imports. So `chat`, which every
 process needs, stays apart from `machine`, which an idle gateway or router does not need."""
-LEFT_OUT = ("__init__.py", "main.py", "plugin.py", "spelling.py", "frame_errors.py")
+LEFT_OUT = (
+    "__init__.py",
+    "main.py",
+    "plugin.py",
+    "plugin_port.py",
+    "spelling.py",
+    "frame_errors.py",
+)
 """Modules that are not compiled. A plug-in may inherit from the protocols in `plugin.py`, which
-compiled protocols do not allow. In `spelling.py` mypyc treats a `Raw` as bytes. The docstring of
-`frame_errors.py` gives the reason for that module."""
+compiled protocols do not allow. In `spelling.py` mypyc treats a `Raw` as bytes. The docstrings of
+`plugin_port.py` and `frame_errors.py` give the reasons for these modules."""
 OPTIMIZATION = "1"
 """Optimization level of the C compiler. With a higher level the compiler takes twice as long, and
 zmqim is not measurably faster."""

@@ -35,15 +35,33 @@ SLOW_START = """    async def start(self):
             await asyncio.sleep(0.01)
         await asyncio.sleep(1.5)  # Longer than the gateway waits between two looks at `ready`.
 """
-COPIES = {**FAULTS, "slow": ("    async def start(self):\n", SLOW_START)}
+LOOSE_TYPES = """        self.port.transport = transport
+        self.port.report("loose", None)
+        self.port.packets(None, [])
+        self.port.close_session(None)
+        self.session = self.port.open_session(self, transport.get_extra_info("peername"))
+        self.port.writable(self.session, 1)
+        self.port.sessions("", "session", 0, 0, 1)
+        self.port.dismiss_session(0, "nobody", 1)
+        self.asked = asyncio.ensure_future(self.port.online({"ada"}))
+"""
+COPIES = {
+    **FAULTS,
+    "slow": ("    async def start(self):\n", SLOW_START),
+    "loose": (
+        "        self.session = self.port.open_session(self, "
+        'str(transport.get_extra_info("peername")))\n',
+        LOOSE_TYPES,
+    ),
+}
 FAULT = "a plug-in raised an exception"
 PAGE = Path(__file__).parents[2] / "docs" / "GATEWAYS.md"
 ClusterMaker = Callable[..., RunningCluster]
 
 
 @pytest.fixture
-def plugin(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The page's example and its copies as an installed distribution."""
+def plugin(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Install the page's example and its copies, and return the file with their entry points."""
     [code] = re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.DOTALL)
     folder = tmp_path / "site"
     info = folder / "linechat-1.0.dist-info"
@@ -58,10 +76,11 @@ def plugin(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (info / "entry_points.txt").write_text(entry_points)
     paths = [str(folder), *filter(None, [os.environ.get("PYTHONPATH")])]
     monkeypatch.setenv("PYTHONPATH", os.pathsep.join(paths))
+    return info / "entry_points.txt"
 
 
 @pytest.fixture
-def address(plugin: None, new_cluster: ClusterMaker) -> tuple[RunningCluster, int]:
+def address(plugin: Path, new_cluster: ClusterMaker) -> tuple[RunningCluster, int]:
     port = free_port()
     text = topology_text().replace("listeners = [", f'listeners = ["lines://127.0.0.1:{port}", ')
     return new_cluster(text).up(), port
@@ -137,7 +156,7 @@ def test_two_people_chat_through_the_plugin_of_the_documentation(
 
 
 def test_a_fault_in_a_plugin_closes_one_connection_and_not_the_gateway(
-    plugin: None, new_cluster: ClusterMaker
+    plugin: Path, new_cluster: ClusterMaker
 ) -> None:
     ports = dict(zip(("lines", *FAULTS), free_ports(1 + len(FAULTS)), strict=True))
     urls = "".join(f'"{scheme}://127.0.0.1:{port}", ' for scheme, port in ports.items())
@@ -169,10 +188,33 @@ def test_a_fault_in_a_plugin_closes_one_connection_and_not_the_gateway(
 
 
 def test_up_waits_for_a_listener_that_starts_slowly(
-    plugin: None, new_cluster: ClusterMaker
+    plugin: Path, new_cluster: ClusterMaker
 ) -> None:
     port = free_port()
     text = topology_text().replace("listeners = [", f'listeners = ["slow://127.0.0.1:{port}", ')
+    cluster = new_cluster(text).up()
+    set_token(cluster, "ada")
+    ada = Lines(port)
+    assert ada.say("LOGIN ada token-ada") == "welcome"
+    ada.close()
+
+
+def test_a_plugin_need_not_give_the_exact_types(plugin: Path, new_cluster: ClusterMaker) -> None:
+    port = free_port()
+    text = topology_text().replace("listeners = [", f'listeners = ["loose://127.0.0.1:{port}", ')
+    cluster = new_cluster(text).up()
+    set_token(cluster, "ada")
+    ada = Lines(port)
+    assert ada.say("LOGIN ada token-ada") == "welcome"
+    assert ada.say("SAY bob hello") == "sent as 1"
+    ada.close()
+    assert [one for one in cluster.log("gateway-1") if one["level"] == "error"] == []
+
+
+def test_a_plugin_may_replace_a_listener_of_zmqim(plugin: Path, new_cluster: ClusterMaker) -> None:
+    plugin.write_text("[zmqim.gateways]\nws = linechat:LineListener\n")
+    port = free_port()
+    text = topology_text().replace("listeners = [", f'listeners = ["ws://127.0.0.1:{port}", ')
     cluster = new_cluster(text).up()
     set_token(cluster, "ada")
     ada = Lines(port)

@@ -13,7 +13,6 @@ import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from pkgutil import resolve_name
 from random import Random
 from traceback import walk_tb
 from typing import TYPE_CHECKING, Any, Final, assert_never
@@ -26,7 +25,7 @@ from zmqim.bus.endpoint import Endpoint, feed, perform_send
 from zmqim.bus.messages import ItemKind, Load, OnlineSession, OutcomeCode
 from zmqim.bus.sockets import Sockets
 from zmqim.chat.results import Sent, decode_result
-from zmqim.errors import DeadlinePassed, UsageError, WireError, ZmqimError
+from zmqim.errors import DeadlinePassed, WireError, ZmqimError
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.effects import (
     Answered,
@@ -39,7 +38,6 @@ from zmqim.gateway.effects import (
 )
 from zmqim.gateway.plugin import (
     ALLOWED,
-    ENTRY_POINT_GROUP,
     Answer,
     CloseReason,
     Connection,
@@ -54,19 +52,19 @@ from zmqim.gateway.plugin import (
     TransientSent,
 )
 from zmqim.gateway.plugin_calls import PluginCalls
+from zmqim.gateway.plugin_port import port_for
+from zmqim.gateway.plugin_search import make_listener
 from zmqim.ids import Milliseconds, WallMilliseconds
 from zmqim.process import ProcessContext
 from zmqim.process_limits import file_shares, raise_soft_limits, too_few_files
 from zmqim.ring.document import ring_of
 from zmqim.telemetry.durations import percentile_ms
 from zmqim.telemetry.memory import resident_bytes
-from zmqim.topology_values import TLS_SCHEMES, Gateway
+from zmqim.topology_values import Gateway
 from zmqim.version import build_text
 from zmqim.wkproto.packets import FromClient
 
 if TYPE_CHECKING:
-    from importlib.metadata import EntryPoint
-
     from zmqim.gateway.webhooks.before_send import BeforeSend
 
 TURN_PAUSE_MS_MAX: Final = 100
@@ -110,13 +108,6 @@ def _wall() -> WallMilliseconds:
     return WallMilliseconds(time.time_ns() // 1_000_000)
 
 
-SHIPPED_LISTENERS: Final = {
-    "wkproto": "zmqim.gateway.listeners.wkproto:WkprotoListener",
-    "ws": "zmqim.gateway.listeners.websocket:WebSocketListener",
-    "http": "zmqim.http_api.listener:HttpListener",
-    "webhook": "zmqim.gateway.webhooks.listener:WebhookListener",
-}
-"""The entry points of setup.cfg, so that a gateway without plug-ins need not search for them."""
 CONNECTION_CALLS: Final = ("_call_connection_", "_call_protocol_connection_", "_finalize_close")
 """The functions of uvloop and aiofastnet that call `connection_made` and `connection_lost`."""
 
@@ -130,29 +121,6 @@ def _connection_of(error: BaseException | None) -> tuple[Any, Any]:
             protocol, argument = (frame.f_locals.get(name) for name in code.co_varnames[:2])
             return protocol, argument if code.co_name == "connection_made" else None
     return None, None
-
-
-def make_listener(scheme: str) -> type[Listener]:
-    """Return the listener class for a URL scheme. Raise UsageError if there is none."""
-    shipped = SHIPPED_LISTENERS.get(scheme)
-    listener: type[Listener] = resolve_name(shipped) if shipped else _plugin(scheme).load()
-    return listener
-
-
-def _plugin(scheme: str) -> EntryPoint:
-    """Return the installed plug-in for a URL scheme. If there is none for a scheme with TLS, return
-    that of the scheme without TLS."""
-    from importlib.metadata import entry_points  # Takes 1 MB of memory.
-
-    found = entry_points(group=ENTRY_POINT_GROUP, name=scheme) or entry_points(
-        group=ENTRY_POINT_GROUP, name=TLS_SCHEMES.get(scheme, scheme)
-    )
-    if not found:
-        known = ", ".join(sorted(entry_points(group=ENTRY_POINT_GROUP).names))
-        raise UsageError(
-            f"No gateway plug-in is installed for {scheme}://.", hint=f"Installed are: {known}."
-        )
-    return next(iter(found))
 
 
 class Shell:
@@ -243,7 +211,8 @@ class Shell:
             self._core.use_hook()
         for described in me.listeners:
             settings = {"advertise": described.advertise, **dict(described.settings)}
-            listener = make_listener(described.scheme)(described.url, self, settings)
+            kind = make_listener(described.scheme)
+            listener = kind(described.url, port_for(kind, self), settings)
             await listener.start()
             advertised = described.advertise
             if not advertised or advertised == described.url:
@@ -570,9 +539,10 @@ class Shell:
         return list(dict.fromkeys((one.uid, one.device_flag) for one in sessions))
 
     async def online_sessions(self, uids: Sequence[str]) -> list[OnlineSession]:
+        asked = list(uids)
         sessions = []
-        for first in range(0, len(uids), limits.ONLINE_ASKED_MAX):
-            sessions += await self._sessions_of(uids[first : first + limits.ONLINE_ASKED_MAX])
+        for first in range(0, len(asked), limits.ONLINE_ASKED_MAX):
+            sessions += await self._sessions_of(asked[first : first + limits.ONLINE_ASKED_MAX])
         return sessions
 
     async def _sessions_of(self, uids: Sequence[str]) -> list[OnlineSession]:

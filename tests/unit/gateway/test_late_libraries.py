@@ -10,7 +10,7 @@ from pathlib import Path
 
 from zmqim.gateway.listeners.entrance import LateServer, Server
 from zmqim.gateway.plugin import ENTRY_POINT_GROUP
-from zmqim.gateway.shell import SHIPPED_LISTENERS
+from zmqim.gateway.plugin_search import SHIPPED_LISTENERS
 
 DEADLINE_SECONDS = 30
 ROOT = Path(__file__).parents[3]

@@ -1,0 +1,58 @@
+"""The `GatewayPort` for plug-ins of other packages.
+
+Compiled code raises TypeError for an argument that does not have the declared type. Plain Python
+accepts 1 for True, or a tuple as an address. This module is never compiled. It converts such
+arguments, so that a plug-in works with both builds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any, cast
+
+from zmqim.gateway.plugin import Connection, GatewayPort, Listener, SessionsPage
+from zmqim.wkproto.packets import FromClient
+
+
+def port_for(listener: type[Listener], port: GatewayPort) -> GatewayPort:
+    """Return the port to give to a listener class. The listeners of zmqim need no conversions."""
+    is_shipped = listener.__module__.startswith("zmqim.")
+    return port if is_shipped else cast("GatewayPort", _PluginPort(port))
+
+
+class _PluginPort:
+    """Passes each call on to the gateway. A session of None counts as a session that has ended."""
+
+    def __init__(self, port: GatewayPort) -> None:
+        self._port = port
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._port, name)
+
+    def open_session(self, connection: Connection, peer_address: object) -> int | None:
+        if isinstance(peer_address, tuple):
+            peer_address = ":".join(map(str, peer_address[:2]))
+        return self._port.open_session(connection, str(peer_address or ""))
+
+    def packets(self, session: int | None, packets: Sequence[FromClient]) -> None:
+        if session is not None:
+            self._port.packets(session, packets)
+
+    def writable(self, session: int | None, on: object) -> None:
+        if session is not None:
+            self._port.writable(session, bool(on))
+
+    def close_session(self, session: int | None) -> None:
+        if session is not None:
+            self._port.close_session(session)
+
+    def sessions(
+        self, uid: str, order: str, descending: object, offset: int, limit: int
+    ) -> SessionsPage:
+        return self._port.sessions(uid, order, bool(descending), offset, limit)
+
+    def dismiss_session(self, session: int | None, uid: str, kick: object) -> bool:
+        return session is not None and self._port.dismiss_session(session, uid, bool(kick))
+
+    def report(self, source: str, problem: object) -> None:
+        self._port.report(source, str(problem or ""))
