@@ -121,7 +121,8 @@ async def sync_by_channels(
 ) -> list[ConversationAnswer]:
     """Return one row for each channel in the request, in the same order, even if the channel is not
     among the person's conversations. `recents` is empty if there are no messages that the person
-    may read."""
+    may read. A person who never was a member gets the messages of a group, so your backend must
+    check the membership."""
     uid = data.uid
     check_uid(uid)
     found, promise, _ = await directory.rows(uid)
@@ -164,7 +165,8 @@ async def sync_messages(
     directory: GivenDirectory,
 ) -> list[RecentMessages]:
     """Return messages of each channel in the request, from `last_msg_seq` on. A channel that the
-    person cannot have has no messages."""
+    person cannot have has no messages. A person who never was a member gets the messages of a
+    group, so your backend must check the membership."""
     uid = data.uid
     check_uid(uid)
     channels = [_channel_or_none(uid, one) for one in data.channels]
