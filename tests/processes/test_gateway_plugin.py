@@ -43,7 +43,10 @@ LOOSE_TYPES = """        self.port.transport = transport
         self.port.writable(self.session, 1)
         self.port.sessions("", "session", 0, 0, 1)
         self.port.dismiss_session(0, "nobody", 1)
-        self.asked = asyncio.ensure_future(self.port.online({"ada"}))
+        async def ask():
+            await self.port.ask(1, bytearray(b"key"), bytearray(b"no request"), 1.5 * 1000)
+            transport.write(f"online: {await self.port.online({'nobody'})}\\n".encode())
+        self.asked = asyncio.ensure_future(ask())
 """
 COPIES = {
     **FAULTS,
@@ -205,6 +208,7 @@ def test_a_plugin_need_not_give_the_exact_types(plugin: Path, new_cluster: Clust
     cluster = new_cluster(text).up()
     set_token(cluster, "ada")
     ada = Lines(port)
+    assert ada.hear() == "online: []"
     assert ada.say("LOGIN ada token-ada") == "welcome"
     assert ada.say("SAY bob hello") == "sent as 1"
     ada.close()

@@ -1,16 +1,16 @@
 """The `GatewayPort` for plug-ins of other packages.
 
 Compiled code raises TypeError for an argument that does not have the declared type. Plain Python
-accepts 1 for True, or a tuple as an address. This module is never compiled. It converts such
-arguments, so that a plug-in works with both builds.
+accepts 1 for True, or a tuple as an address. This module is never compiled. It converts the
+arguments of the methods below, so that a plug-in works with both builds.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Sequence
 from typing import Any, cast
 
-from zmqim.gateway.plugin import Connection, GatewayPort, Listener, SessionsPage
+from zmqim.gateway.plugin import Answer, Connection, GatewayPort, Listener, SessionsPage
 from zmqim.wkproto.packets import FromClient
 
 
@@ -45,6 +45,10 @@ class _PluginPort:
     def close_session(self, session: int | None) -> None:
         if session is not None:
             self._port.close_session(session)
+
+    def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: float) -> Awaitable[Answer]:
+        key, body = bytes(memoryview(key)), bytes(memoryview(body))
+        return self._port.ask(kind, key, body, int(deadline_ms))
 
     def sessions(
         self, uid: str, order: str, descending: object, offset: int, limit: int

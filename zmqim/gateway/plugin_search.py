@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from contextlib import suppress
+from glob import iglob
 from pathlib import Path
 from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Final
@@ -35,10 +36,11 @@ def _has_plugins() -> bool:
     """Return True if another package has listeners, which may replace those of zmqim."""
     heading = f"[{ENTRY_POINT_GROUP}]".encode()
     for folder in sys.path:
-        for file in Path(folder).glob("*-info/entry_points.txt"):
-            is_other = not file.parent.name.startswith(("zmqim-", "zmqim.egg-info"))
+        # Unlike `Path.glob`, `iglob` skips a folder that it cannot read.
+        for name in iglob("*-info/entry_points.txt", root_dir=folder):
+            is_other = not name.startswith(("zmqim-", "zmqim.egg-info"))
             with suppress(OSError):
-                if is_other and heading in file.read_bytes():
+                if is_other and heading in Path(folder, name).read_bytes():
                     return True
     return False
 

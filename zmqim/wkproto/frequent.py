@@ -70,7 +70,7 @@ class Send(_Frequent):
         self.client_msg_no = client_msg_no
         self.channel_id = channel_id
         self.channel_type = channel_type
-        self.payload = payload if isinstance(payload, bytes) else bytes(payload)
+        self.payload = payload if isinstance(payload, bytes) else bytes(memoryview(payload))
         self.setting = setting
         self.flags = flags
         self.expire = expire

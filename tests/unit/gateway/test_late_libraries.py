@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import socket
+import sys
 from collections.abc import Awaitable, Callable
 from configparser import ConfigParser
 from pathlib import Path
 
+import pytest
+
 from zmqim.gateway.listeners.entrance import LateServer, Server
 from zmqim.gateway.plugin import ENTRY_POINT_GROUP
-from zmqim.gateway.plugin_search import SHIPPED_LISTENERS
+from zmqim.gateway.plugin_search import SHIPPED_LISTENERS, make_listener
 
 DEADLINE_SECONDS = 30
 ROOT = Path(__file__).parents[3]
@@ -21,6 +24,14 @@ def test_the_gateway_knows_the_listeners_that_zmqim_ships() -> None:
     settings.read(ROOT / "setup.cfg")
     lines = settings["options.entry_points"][ENTRY_POINT_GROUP].strip().splitlines()
     assert dict(line.split(" = ") for line in lines) == SHIPPED_LISTENERS
+
+
+def test_the_search_for_plugins_skips_a_folder_that_it_cannot_read(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    # A name that is too long fails also for root.
+    monkeypatch.setattr(sys, "path", [*sys.path, "/" + "x" * 300])
+    assert make_listener("wkproto").__name__ == "WkprotoListener"
 
 
 def late_server(start: Callable[[socket.socket], Awaitable[Server]]) -> LateServer:

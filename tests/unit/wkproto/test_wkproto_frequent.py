@@ -37,3 +37,9 @@ def test_a_send_keeps_its_payload_when_the_listener_reuses_the_buffer(is_view: b
     buffer[:] = b"other"
     assert type(send.payload) is bytes
     assert send.payload == b"hello"
+
+
+@pytest.mark.parametrize("payload", [5, [1, 2], "text", None])
+def test_a_send_refuses_a_payload_that_is_no_buffer(payload: bytes) -> None:
+    with pytest.raises(TypeError):
+        Send(1, "", "bob", 1, payload)
