@@ -82,10 +82,10 @@ def plugin(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return info / "entry_points.txt"
 
 
-@pytest.fixture
-def address(plugin: Path, new_cluster: ClusterMaker) -> tuple[RunningCluster, int]:
+def cluster_with(new_cluster: ClusterMaker, scheme: str) -> tuple[RunningCluster, int]:
+    """Start a cluster with one more listener, and return the cluster and the listener's port."""
     port = free_port()
-    text = topology_text().replace("listeners = [", f'listeners = ["lines://127.0.0.1:{port}", ')
+    text = topology_text().replace("listeners = [", f'listeners = ["{scheme}://127.0.0.1:{port}", ')
     return new_cluster(text).up(), port
 
 
@@ -135,9 +135,9 @@ def send_stream(cluster: RunningCluster, uid: str) -> None:
 
 
 def test_two_people_chat_through_the_plugin_of_the_documentation(
-    address: tuple[RunningCluster, int],
+    plugin: Path, new_cluster: ClusterMaker
 ) -> None:
-    cluster, port = address
+    cluster, port = cluster_with(new_cluster, "lines")
     for uid in ("ada", "bob"):
         set_token(cluster, uid)
     ada, bob, eve = Lines(port), Lines(port), Lines(port)
@@ -193,9 +193,7 @@ def test_a_fault_in_a_plugin_closes_one_connection_and_not_the_gateway(
 def test_up_waits_for_a_listener_that_starts_slowly(
     plugin: Path, new_cluster: ClusterMaker
 ) -> None:
-    port = free_port()
-    text = topology_text().replace("listeners = [", f'listeners = ["slow://127.0.0.1:{port}", ')
-    cluster = new_cluster(text).up()
+    cluster, port = cluster_with(new_cluster, "slow")
     set_token(cluster, "ada")
     ada = Lines(port)
     assert ada.say("LOGIN ada token-ada") == "welcome"
@@ -203,9 +201,7 @@ def test_up_waits_for_a_listener_that_starts_slowly(
 
 
 def test_a_plugin_need_not_give_the_exact_types(plugin: Path, new_cluster: ClusterMaker) -> None:
-    port = free_port()
-    text = topology_text().replace("listeners = [", f'listeners = ["loose://127.0.0.1:{port}", ')
-    cluster = new_cluster(text).up()
+    cluster, port = cluster_with(new_cluster, "loose")
     set_token(cluster, "ada")
     ada = Lines(port)
     assert ada.hear() == "online: []"
@@ -217,9 +213,7 @@ def test_a_plugin_need_not_give_the_exact_types(plugin: Path, new_cluster: Clust
 
 def test_a_plugin_may_replace_a_listener_of_zmqim(plugin: Path, new_cluster: ClusterMaker) -> None:
     plugin.write_text("[zmqim.gateways]\nws = linechat:LineListener\n")
-    port = free_port()
-    text = topology_text().replace("listeners = [", f'listeners = ["ws://127.0.0.1:{port}", ')
-    cluster = new_cluster(text).up()
+    cluster, port = cluster_with(new_cluster, "ws")
     set_token(cluster, "ada")
     ada = Lines(port)
     assert ada.say("LOGIN ada token-ada") == "welcome"

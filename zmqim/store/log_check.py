@@ -46,22 +46,24 @@ def check_log(log: Path, *, has_batches: bool) -> Iterator[int | DamagedRange]:
     numbers of the one before. A manifest has other records. Damage does not count if
     LevelDB has removed the file meanwhile.
     """
+    damage: DamagedRange | None = None
     with disk_errors(log), suppress(FileNotFoundError), FileIO(str(log)) as file:
-        place, has_failed = _Place(), False
+        place = _Place()
         end = fstat(file.fileno()).st_size
         while place.offset < end or place.head is not None:
             try:
                 place = yield from _block(file, log, place, has_batches=has_batches)
-                has_failed = False
+                damage = None
                 continue
             except DamagedData as fault:
+                has_failed_before = damage is not None
                 damage = fault, b"", _ABOVE_KEYS
-            if has_failed:
-                if log.exists():
-                    yield damage
-                return
-            has_failed = True
+            if has_failed_before:
+                break
             yield 0
+    # The file is closed by now, because callers may stop at the damage.
+    if damage is not None and log.exists():
+        yield damage
 
 
 def _block(

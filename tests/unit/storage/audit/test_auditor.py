@@ -197,7 +197,6 @@ RENEWED = (
 @pytest.mark.promise("P8")
 @pytest.mark.parametrize("harm", ["flip", "cut"])
 @pytest.mark.parametrize("name", RENEWED)
-@pytest.mark.plain_source  # Python closes the file of a compiled check later, and warns.
 def test_a_running_storage_writes_a_damaged_file_again(
     storage: Storage, name: str, harm: str
 ) -> None:
@@ -223,7 +222,6 @@ def test_a_running_storage_writes_a_damaged_file_again(
     assert storage.auditor.status()["damages"] == []
 
 
-@pytest.mark.plain_source  # Python closes the file of a compiled check later, and warns.
 def test_the_operator_should_back_up_a_lone_storage_whose_manifest_is_damaged(
     storage: Storage,
 ) -> None:
