@@ -16,7 +16,15 @@ from pathlib import Path
 from setuptools import Extension, setup
 
 GROUPS = {
-    "log": ("raft", "replicated", "segments", "store"),
+    "log": (
+        "raft",
+        "replicated",
+        "segments",
+        "store",
+        "store/folder",
+        "store/leveldb",
+        "store/stopped",
+    ),
     "chat": ("chat",),
     "machine": ("chat/machine", "chat/machine/rows", "chat/machine/streams", "chat/views"),
     "storage": (

@@ -22,9 +22,9 @@ from zmqim.storage.clocks import now_ms
 from zmqim.storage.recovery import recover, recover_identity
 from zmqim.storage.sizes import Sizes
 from zmqim.storage.stores import Stores, create_stores, open_stores
-from zmqim.store.identity import NodeIdentity, open_node, read_birth
+from zmqim.store.folder.identity import NodeIdentity, open_node, read_birth
+from zmqim.store.folder.names import AUDIT_NAME
 from zmqim.store.interface import JournalBatch, LoadedPartition
-from zmqim.store.names import AUDIT_NAME
 from zmqim.telemetry.metrics import Metrics
 from zmqim.topology import parse
 

@@ -19,7 +19,7 @@ from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import WriteJournal, WriteState, write_segment
 from zmqim.storage.sizes import Sizes
 from zmqim.storage.stores import Stores, create_stores, open_stores
-from zmqim.store.identity import open_node
+from zmqim.store.folder.identity import open_node
 from zmqim.topology import load
 
 TOPOLOGY = """

@@ -26,7 +26,7 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.machine.rows.row_structs import HeadRow
 from zmqim.limits import DIGEST_ENTRIES, FOLLOWER_APPLY_MS, STATE_WRITE_MS
 from zmqim.ring.partitions import partition_of
-from zmqim.store.names import ROWS_NAME
+from zmqim.store.folder.names import ROWS_NAME
 from zmqim.store.rows import open_rows
 
 PARTITIONS = 4

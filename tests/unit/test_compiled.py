@@ -33,6 +33,7 @@ HOT = (
     "router/routing.py",
     "storage/core.py",
     "store/journal.py",
+    "store/leveldb/database.py",
     "wkproto/codec.py",
 )
 """Modules that work for each message. A class with keywords in one of them would keep the whole

@@ -68,7 +68,7 @@ from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import WriteJournal, WriteState, write_segment
 from zmqim.storage.sizes import Sizes
 from zmqim.storage.stores import Stores
-from zmqim.store.disk import DiskRoom
+from zmqim.store.folder.disk import DiskRoom
 from zmqim.store.journal import open_journal
 from zmqim.store.mark import DurableMark
 from zmqim.store.rows import open_rows

@@ -38,10 +38,10 @@ from zmqim.raft.replica_meta import ReplicaMeta, ReplicaStatus
 from zmqim.replicated.applied import Applied, decode_applied
 from zmqim.replicated.view import RowView
 from zmqim.sim.history import ChannelKey, Seen
-from zmqim.store.identity import read_birth
+from zmqim.store.folder.identity import read_birth
+from zmqim.store.folder.names import JOURNAL_NAME, ROWS_NAME, SEGMENTS_NAME
 from zmqim.store.interface import Journal, LoadedPartition, RowReader
 from zmqim.store.journal import open_journal
-from zmqim.store.names import JOURNAL_NAME, ROWS_NAME, SEGMENTS_NAME
 from zmqim.store.rows import open_rows
 from zmqim.store.segments import SegmentFiles
 

@@ -11,8 +11,8 @@ from typing import Final
 
 from zmqim.errors import AlreadyRunning, UsageError
 from zmqim.node.folders import DataFolder
-from zmqim.store.identity import adopt_copy, read_birth
-from zmqim.store.names import NODE_NAME
+from zmqim.store.folder.identity import adopt_copy, read_birth
+from zmqim.store.folder.names import NODE_NAME
 from zmqim.topology import Topology, load
 
 _ANSWER_SECONDS_MAX: Final = 1.0

@@ -44,9 +44,9 @@ from zmqim.node.control import ask
 from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import ranges
 from zmqim.storage.segments.requested_check import HELD_QUESTION
-from zmqim.store.files import FileLock, create_folder
-from zmqim.store.identity import read_birth
-from zmqim.store.names import SEGMENTS_NAME
+from zmqim.store.folder.files import FileLock, create_folder
+from zmqim.store.folder.identity import read_birth
+from zmqim.store.folder.names import SEGMENTS_NAME
 from zmqim.topology import Storage, Topology
 from zmqim.version import version_text
 

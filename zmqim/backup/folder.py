@@ -24,8 +24,8 @@ from typing import Final, NamedTuple
 import msgspec
 
 from zmqim.errors import DamagedData, UsageError
-from zmqim.store.files import disk_errors, write_file
-from zmqim.store.names import TEMPORARY_SUFFIX
+from zmqim.store.folder.files import disk_errors, write_file
+from zmqim.store.folder.names import TEMPORARY_SUFFIX
 
 FORMAT: Final = 1
 SUFFIX: Final = ".backup.json"

@@ -33,8 +33,8 @@ from zmqim.replicated.view import RowView
 from zmqim.ring.document import ring_of
 from zmqim.storage.cluster.genesis import FIRST_INSTALL
 from zmqim.storage.stores import Stores, create_stores, open_stores
-from zmqim.store.files import create_folder
-from zmqim.store.identity import write_restored
+from zmqim.store.folder.files import create_folder
+from zmqim.store.folder.identity import write_restored
 from zmqim.store.interface import JournalBatch, Rows
 from zmqim.topology import Topology
 

@@ -28,9 +28,9 @@ from zmqim.errors import DamagedData, NotRunning, UsageError
 from zmqim.ids import NodeUuid
 from zmqim.meta.record import BirthRecord
 from zmqim.node.folders import DataFolder
-from zmqim.store.damage import HINT
-from zmqim.store.files import FileLock, create_folder, disk_errors, sync_folder
-from zmqim.store.names import BIRTH_NAME, NODE_NAME, RESTORED_NAME
+from zmqim.store.folder.damage import HINT
+from zmqim.store.folder.files import FileLock, create_folder, disk_errors, sync_folder
+from zmqim.store.folder.names import BIRTH_NAME, NODE_NAME, RESTORED_NAME
 from zmqim.topology import Topology
 from zmqim.version import version_text
 

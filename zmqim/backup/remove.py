@@ -13,7 +13,7 @@ from zmqim.backup.folder import LOCKS, ROWS, SEGMENTS, SUFFIX, Manifest, manifes
 from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.log_file import LogFile
 from zmqim.errors import DamagedData, UsageError
-from zmqim.store.files import FileLock, disk_errors, sync_folder
+from zmqim.store.folder.files import FileLock, disk_errors, sync_folder
 
 
 class Removed(NamedTuple):

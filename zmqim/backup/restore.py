@@ -21,8 +21,8 @@ from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.ring.partitions import ranges
 from zmqim.storage.snapshots.backup import SETTLED_MS
-from zmqim.store.files import FileLock, create_folder, disk_errors, sync_folder
-from zmqim.store.names import NODE_NAME, RESTORED_NAME
+from zmqim.store.folder.files import FileLock, create_folder, disk_errors, sync_folder
+from zmqim.store.folder.names import NODE_NAME, RESTORED_NAME
 from zmqim.topology import Topology
 
 _LOCK: Final = "lock"

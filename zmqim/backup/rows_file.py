@@ -22,7 +22,7 @@ import zstandard
 
 from zmqim.backup.folder import StoredFile
 from zmqim.errors import DamagedData
-from zmqim.store.files import create_folder, disk_errors
+from zmqim.store.folder.files import create_folder, disk_errors
 
 MAGIC: Final = b"zmqimrow"
 END: Final = b"zmqimend"

@@ -10,9 +10,9 @@ from typing import BinaryIO, Final
 
 from zmqim.backup.rows_file import damaged_file, opened
 from zmqim.segments.segment import BlockCache, Segment
-from zmqim.store.files import create_folder, disk_errors, sync_folder
-from zmqim.store.names import TEMPORARY_SUFFIX
-from zmqim.store.unreadable import unreadable_file
+from zmqim.store.folder.files import create_folder, disk_errors, sync_folder
+from zmqim.store.folder.names import TEMPORARY_SUFFIX
+from zmqim.store.folder.unreadable import unreadable_file
 
 _COPY_BYTES: Final = 1 << 20
 

@@ -1,7 +1,7 @@
 """Reads the partitions of a stopped storage as a backup has them, for `zmqim recover`.
 
-The storage is opened through links and copies (`zmqim.store.read_only`), so its folder does not
-change. Its whole log is applied, because the last entries may be acknowledged messages.
+The storage is opened through links and copies (`zmqim.store.stopped.read_only`), so its folder
+does not change. Its whole log is applied, because the last entries may be acknowledged messages.
 """
 
 from __future__ import annotations
@@ -29,16 +29,16 @@ from zmqim.segments.layout import SegmentInfo, segment_name
 from zmqim.storage.partition.opening import meta_of, open_group
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.snapshots.backup import PartitionReader
-from zmqim.store.blanking import LostBlock, blank_damage
-from zmqim.store.files import FileLock
-from zmqim.store.identity import disk_of, read_birth
+from zmqim.store.folder.files import FileLock
+from zmqim.store.folder.identity import disk_of, read_birth
+from zmqim.store.folder.names import JOURNAL_NAME, LOCK_NAME, MARK_NAME, ROWS_NAME, SEGMENTS_NAME
 from zmqim.store.interface import RowStore
 from zmqim.store.journal import LevelJournal, open_journal
 from zmqim.store.mark import DurableMark
-from zmqim.store.names import JOURNAL_NAME, LOCK_NAME, MARK_NAME, ROWS_NAME, SEGMENTS_NAME
-from zmqim.store.read_only import Twin, twin_of
 from zmqim.store.rows import open_rows
 from zmqim.store.segments import SegmentFiles
+from zmqim.store.stopped.blanking import LostBlock, blank_damage
+from zmqim.store.stopped.read_only import Twin, twin_of
 
 META_LOGS: Final = 1
 _TIME: Final = "%Y-%m-%d %H:%M:%S"

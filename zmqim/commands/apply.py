@@ -48,7 +48,7 @@ from zmqim.node.change_sentences import plan_of
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.ring.document import ring_of
 from zmqim.saved_text import read_saved_text
-from zmqim.store.names import ROWS_NAME, SEGMENTS_NAME
+from zmqim.store.folder.names import ROWS_NAME, SEGMENTS_NAME
 from zmqim.topology import Topology, find, load
 
 ACCEPT_SECONDS = 20.0

@@ -88,7 +88,7 @@ from zmqim.repair.listing import Listed, copies_agree, list_segments
 from zmqim.repair.messages import Messages
 from zmqim.repair.records import SEQUENCE_MAX, ChannelName, Record, name_of, named, ranges_of
 from zmqim.repair.verify import verify
-from zmqim.store.names import RESERVE_NAME
+from zmqim.store.folder.names import RESERVE_NAME
 
 SHOWN: Final = 50
 TEXT_SHOWN: Final = 80

@@ -23,7 +23,7 @@ def check_stored_data(topology: Topology, data: DataFolder, processes: Sequence[
         return
     # Most first starts need neither of the two.
     from zmqim.storage.birth_check import check_birth
-    from zmqim.store.identity import cluster_of, read_birth
+    from zmqim.store.folder.identity import cluster_of, read_birth
 
     births = {}
     for folder in folders:

@@ -204,7 +204,7 @@ def has_changed(present: Topology, wanted: Topology) -> bool:
 def _birth_hash(data: DataFolder, topology: Topology) -> bytes | None:
     """Return the hash of the ring with which the storages here were born; None if there is no
     storage with data."""
-    from zmqim.store.identity import read_birth
+    from zmqim.store.folder.identity import read_birth
 
     for storage in topology.storages:
         with suppress(DamagedData, DiskError, OSError):

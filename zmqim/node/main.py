@@ -184,7 +184,7 @@ def _identity(topology: Topology, me: Process, folder: Path) -> Peer:
     """Return the identity of this process. Only a storage keeps its identity after a restart."""
     if me.role is Role.STORAGE:
         from zmqim.storage.recovery import recover_identity
-        from zmqim.store.identity import open_node
+        from zmqim.store.folder.identity import open_node
 
         try:
             node = open_node(folder, topology.cluster_id, os.urandom)

@@ -13,9 +13,8 @@ from zmqim.errors import AlreadyRunning, NotRunning, UsageError, ZmqimError
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder
 from zmqim.node.supervision import Condition
-from zmqim.store.files import FileLock
-from zmqim.store.leveldb import is_created
-from zmqim.store.names import (
+from zmqim.store.folder.files import FileLock
+from zmqim.store.folder.names import (
     BIRTH_NAME,
     JOURNAL_NAME,
     LOCK_NAME,
@@ -24,6 +23,7 @@ from zmqim.store.names import (
     ROWS_NAME,
     SEGMENTS_NAME,
 )
+from zmqim.store.leveldb.database import is_created
 from zmqim.store.segments import SUFFIX
 
 _SEGMENT: Final = re.compile(r"(\d{6,}-[0-9a-f]{16})\.segment(\.aside\d+)?")

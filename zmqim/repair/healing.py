@@ -30,9 +30,9 @@ from zmqim.repair.segment_checks import check_segments
 from zmqim.repair.segment_file import opened
 from zmqim.ring.document import ring_of
 from zmqim.storage.segments.requested_check import CHECK_QUESTION
-from zmqim.store.files import disk_errors, sync_folder
-from zmqim.store.identity import read_birth
-from zmqim.store.names import TEMPORARY_SUFFIX
+from zmqim.store.folder.files import disk_errors, sync_folder
+from zmqim.store.folder.identity import read_birth
+from zmqim.store.folder.names import TEMPORARY_SUFFIX
 from zmqim.topology import load
 
 HEAL_SECONDS_MAX: Final = 600.0

@@ -16,13 +16,13 @@ from zmqim.repair.folders import Place
 from zmqim.repair.messages import Messages
 from zmqim.repair.segment_checks import missing_segment
 from zmqim.segments.layout import segment_name
-from zmqim.store.damage import damaged
-from zmqim.store.identity import cluster_of, read_birth
+from zmqim.store.folder.damage import damaged
+from zmqim.store.folder.identity import cluster_of, read_birth
+from zmqim.store.folder.names import MARK_NAME, NODE_NAME, SEGMENTS_NAME
 from zmqim.store.interface import End, Extent, LoadedPartition
 from zmqim.store.journal import LevelJournal, open_journal
 from zmqim.store.mark import DurableMark
-from zmqim.store.names import MARK_NAME, NODE_NAME, SEGMENTS_NAME
-from zmqim.store.read_only import twin_of
+from zmqim.store.stopped.read_only import twin_of
 
 _READ_BYTES: Final = 4 * MB
 _META_LOGS: Final = 1

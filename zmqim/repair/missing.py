@@ -12,7 +12,7 @@ from zmqim.repair.folders import Place
 from zmqim.repair.rows import StoredRows
 from zmqim.segments.layout import segment_name
 from zmqim.storage.segments.requested_check import HELD_QUESTION
-from zmqim.store.names import SEGMENTS_NAME
+from zmqim.store.folder.names import SEGMENTS_NAME
 
 
 def held_at(place: Place) -> list[Path]:

@@ -24,9 +24,9 @@ from zmqim.repair.records import ABOVE_KEYS, KEY_BYTES, ChannelName, Gap, Parts,
 from zmqim.replicated.applied import Applied, read_applied
 from zmqim.replicated.view import RowView
 from zmqim.segments.layout import SegmentInfo
-from zmqim.store.read_only import Twin, twin_of
+from zmqim.store.leveldb.tables import bad_block
 from zmqim.store.rows import open_rows
-from zmqim.store.tables import bad_block
+from zmqim.store.stopped.read_only import Twin, twin_of
 
 _Found = TypeVar("_Found")
 _READ_BYTES: Final = 1 * MB

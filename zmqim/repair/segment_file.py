@@ -22,7 +22,7 @@ from zmqim.segments.block import Block
 from zmqim.segments.layout import HEADER
 from zmqim.segments.numbers import PAGE_BYTES, NumberIndex
 from zmqim.segments.segment import BlockCache, Segment
-from zmqim.store.files import disk_errors
+from zmqim.store.folder.files import disk_errors
 
 _FRAME_START: Final = b"\x28\xb5\x2f\xfd"
 _BLOCK_BYTES_MAX: Final = 16 * MB

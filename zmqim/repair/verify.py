@@ -14,8 +14,8 @@ from zmqim.repair.messages import Messages
 from zmqim.repair.records import Gap
 from zmqim.repair.rows import record_gap
 from zmqim.repair.segment_checks import check_segments
-from zmqim.store.manifest import tables_in_use
-from zmqim.store.table_check import check_table
+from zmqim.store.leveldb.manifest import tables_in_use
+from zmqim.store.leveldb.table_check import check_table
 
 
 def verify(places: Iterable[Place], messages: Messages, progress: Progress) -> Iterator[Damage]:

@@ -35,16 +35,16 @@ from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import ranges
 from zmqim.storage.partition.opening import VOTERS_TO_REBUILD, meta_of, present_voters, rowless
 from zmqim.storage.stores import META_LOGS
-from zmqim.store.damage import damaged
-from zmqim.store.disk import DiskRoom, DiskState
-from zmqim.store.files import FileLock
-from zmqim.store.identity import read_birth
+from zmqim.store.folder.damage import damaged
+from zmqim.store.folder.disk import DiskRoom, DiskState
+from zmqim.store.folder.files import FileLock
+from zmqim.store.folder.identity import read_birth
+from zmqim.store.folder.names import BIRTH_NAME, JOURNAL_NAME, LOCK_NAME, ROWS_NAME, SEGMENTS_NAME
+from zmqim.store.folder.quarantine import quarantine, set_store_aside
 from zmqim.store.interface import LoadedPartition
 from zmqim.store.journal import open_journal
-from zmqim.store.names import BIRTH_NAME, JOURNAL_NAME, LOCK_NAME, ROWS_NAME, SEGMENTS_NAME
-from zmqim.store.quarantine import quarantine, set_store_aside
-from zmqim.store.rescue import RowRescue
 from zmqim.store.rows import open_rows
+from zmqim.store.stopped.rescue import RowRescue
 from zmqim.topology_values import Topology
 
 PROGRESS_SECONDS: Final = 5.0

@@ -57,11 +57,11 @@ from zmqim.storage.snapshots.log_source import (
     ArchivedLog,
 )
 from zmqim.storage.stores import Stores, open_stores
-from zmqim.store.disk import DiskState
-from zmqim.store.identity import read_birth
-from zmqim.store.names import JOURNAL_NAME, ROWS_NAME
-from zmqim.store.quarantine import holds_quarantine
-from zmqim.store.unreadable import check_readable
+from zmqim.store.folder.disk import DiskState
+from zmqim.store.folder.identity import read_birth
+from zmqim.store.folder.names import JOURNAL_NAME, ROWS_NAME
+from zmqim.store.folder.quarantine import holds_quarantine
+from zmqim.store.folder.unreadable import check_readable
 from zmqim.telemetry.durations import percentile_ms
 from zmqim.telemetry.memory import resident_bytes
 from zmqim.version import build_text

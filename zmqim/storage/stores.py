@@ -14,16 +14,16 @@ from typing import Final
 from zmqim.ids import NodeUuid
 from zmqim.meta.record import BirthRecord
 from zmqim.storage.cluster.genesis import first_batch
-from zmqim.store.background_thread import lower_priority
-from zmqim.store.disk import DiskRoom, DiskState, ReserveFile
-from zmqim.store.identity import write_birth
+from zmqim.store.folder.disk import DiskRoom, DiskState, ReserveFile
+from zmqim.store.folder.identity import write_birth
+from zmqim.store.folder.names import JOURNAL_NAME, MARK_NAME, RESERVE_NAME, ROWS_NAME, SEGMENTS_NAME
 from zmqim.store.interface import End, Journal, JournalBatch, Rows, RowStore
 from zmqim.store.journal import open_journal
+from zmqim.store.leveldb.background_thread import lower_priority
 from zmqim.store.mark import DurableMark
-from zmqim.store.names import JOURNAL_NAME, MARK_NAME, RESERVE_NAME, ROWS_NAME, SEGMENTS_NAME
-from zmqim.store.rescue import finish_rescue
 from zmqim.store.rows import open_rows
 from zmqim.store.segments import SegmentFiles
+from zmqim.store.stopped.rescue import finish_rescue
 from zmqim.telemetry.durations import Durations
 from zmqim.topology_values import Topology
 

@@ -40,8 +40,8 @@ from typing import Final
 
 from zmqim.errors import DamagedData, ZmqimError
 from zmqim.limits import JOURNAL_GENERATION_BYTES, KB, MB, WRITE_BUFFER_BYTES
-from zmqim.store.damage import damaged
-from zmqim.store.files import create_folder, disk_errors, sync_folder
+from zmqim.store.folder.damage import damaged
+from zmqim.store.folder.files import create_folder, disk_errors, sync_folder
 from zmqim.store.interface import JournalBatch, LoadedPartition, Rows
 from zmqim.store.keys import (
     ENTRY_TAG,
@@ -57,7 +57,7 @@ from zmqim.store.keys import (
     run_of,
     runs_of,
 )
-from zmqim.store.leveldb import (
+from zmqim.store.leveldb.database import (
     LevelFolder,
     LevelOptions,
     create_level_folder,

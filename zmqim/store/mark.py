@@ -23,8 +23,8 @@ from typing import Final
 from zlib_ng.zlib_ng import crc32
 
 from zmqim.errors import DamagedData
-from zmqim.store.damage import damaged
-from zmqim.store.files import disk_error, disk_errors, write_file
+from zmqim.store.folder.damage import damaged
+from zmqim.store.folder.files import disk_error, disk_errors, write_file
 from zmqim.store.interface import End
 
 SECTOR_BYTES: Final = 512

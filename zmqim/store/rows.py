@@ -12,7 +12,7 @@ from typing import Final
 
 from zmqim.limits import KB, MB, WRITE_BUFFER_BYTES
 from zmqim.store.interface import RowStore
-from zmqim.store.leveldb import LevelFolder, LevelOptions, create_level_folder, is_created
+from zmqim.store.leveldb.database import LevelFolder, LevelOptions, create_level_folder, is_created
 
 ROWS_CACHE_BYTES: Final = 32 * MB
 ROWS_OPEN_FILES_MAX: Final = 512

@@ -15,10 +15,10 @@ from typing import Final
 
 from zmqim.errors import SegmentDamaged
 from zmqim.segments.segment import BlockCache, Segment
-from zmqim.store.damage import HINT
-from zmqim.store.files import create_folder, disk_errors, sync_folder
-from zmqim.store.leveldb import mark_segments
-from zmqim.store.names import TEMPORARY_SUFFIX
+from zmqim.store.folder.damage import HINT
+from zmqim.store.folder.files import create_folder, disk_errors, sync_folder
+from zmqim.store.folder.names import TEMPORARY_SUFFIX
+from zmqim.store.leveldb.database import mark_segments
 
 OPEN_FILES_MAX: Final = 256
 """Maximum number of segment files that stay open. When reached: the file that was opened first is

@@ -23,7 +23,7 @@ from zmqim.node.folders import DataFolder
 from zmqim.ring.document import ring_of
 from zmqim.storage.snapshots.backup import encode_rows
 from zmqim.storage.snapshots.log_source import LogState
-from zmqim.store.identity import write_birth
+from zmqim.store.folder.identity import write_birth
 
 
 class OldStorage:

@@ -35,7 +35,7 @@ from zmqim.storage.cluster.genesis import FIRST_INSTALL
 from zmqim.storage.partition.opening import meta_of
 from zmqim.storage.sizes import Sizes
 from zmqim.storage.stores import create_stores, open_stores
-from zmqim.store.identity import open_node, read_birth
+from zmqim.store.folder.identity import open_node, read_birth
 from zmqim.store.interface import JournalBatch
 from zmqim.topology import Topology, load
 

@@ -18,7 +18,7 @@ from zmqim.backup.folder import (
 from zmqim.backup.remove import remove_backups
 from zmqim.cli import main
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, AlreadyRunning, UsageError
-from zmqim.store.files import FileLock
+from zmqim.store.folder.files import FileLock
 
 
 def make(folder: Path, name: str, host: str, *segments: str) -> None:

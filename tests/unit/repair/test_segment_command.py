@@ -25,10 +25,10 @@ from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_NOT_RUNNING, EXIT_OK, EXIT_USAG
 from zmqim.raft.entry import decode_entry
 from zmqim.replicated.applied import decode_applied
 from zmqim.ring.partitions import partition_of
-from zmqim.store.files import FileLock
+from zmqim.store.folder.files import FileLock
+from zmqim.store.folder.names import LOCK_NAME
 from zmqim.store.interface import Extent, JournalBatch
 from zmqim.store.journal import open_journal
-from zmqim.store.names import LOCK_NAME
 from zmqim.store.rows import open_rows
 
 COUNT = 205

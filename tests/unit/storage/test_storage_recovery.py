@@ -23,9 +23,9 @@ from zmqim.raft.replica_meta import ReplicaMeta, ReplicaStatus
 from zmqim.ring.document import ring_of
 from zmqim.storage.recovery import can_set_aside, recover, recover_identity
 from zmqim.storage.stores import create_stores, open_stores
-from zmqim.store.identity import read_birth
+from zmqim.store.folder.identity import read_birth
+from zmqim.store.folder.names import JOURNAL_NAME, ROWS_NAME
 from zmqim.store.interface import JournalBatch
-from zmqim.store.names import JOURNAL_NAME, ROWS_NAME
 from zmqim.telemetry.metrics import Metrics
 from zmqim.topology import parse
 from zmqim.topology_values import Topology

@@ -40,8 +40,8 @@ from zmqim.storage.stores import (
     create_stores,
     open_stores,
 )
-from zmqim.store.disk import DiskState
-from zmqim.store.identity import read_birth
+from zmqim.store.folder.disk import DiskState
+from zmqim.store.folder.identity import read_birth
 from zmqim.store.interface import Extent, JournalBatch
 from zmqim.topology import load
 from zmqim.topology_values import Topology

@@ -11,7 +11,7 @@ import pytest
 
 from zmqim.errors import DamagedData, DiskError
 from zmqim.limits import KB, MB, TEST_WRITE_BUFFER_BYTES
-from zmqim.store.disk import DiskRoom, DiskState, ReserveFile
+from zmqim.store.folder.disk import DiskRoom, DiskState, ReserveFile
 from zmqim.store.interface import Extent, JournalBatch
 from zmqim.store.journal import LevelJournal, open_journal
 from zmqim.store.rows import open_rows

@@ -19,9 +19,9 @@ import pytest
 
 from zmqim.errors import DamagedData, UsageError
 from zmqim.limits import MB
-from zmqim.store.leveldb import LevelFolder, LevelOptions, create_level_folder
-from zmqim.store.log_records import FULL, HEADER
-from zmqim.store.logs import check_logs, span_of
+from zmqim.store.leveldb.database import LevelFolder, LevelOptions, create_level_folder
+from zmqim.store.leveldb.log_records import FULL, HEADER
+from zmqim.store.leveldb.logs import check_logs, span_of
 
 OPTIONS = LevelOptions(write_buffer_bytes=65_536, bloom_bits=10, cache_bytes=MB, open_files_max=100)
 KEYS = 4_000
@@ -34,7 +34,7 @@ import os, sys
 from pathlib import Path
 sys.path.insert(0, sys.argv[2])
 from test_store_flipped_bytes import OPTIONS, batches
-from zmqim.store.leveldb import LevelFolder, create_level_folder
+from zmqim.store.leveldb.database import LevelFolder, create_level_folder
 
 path = Path(sys.argv[1])
 create_level_folder(path, OPTIONS)

@@ -16,7 +16,7 @@ from zmqim.errors import AlreadyRunning, DamagedData, UsageError
 from zmqim.ids import ClusterId, NodeUuid
 from zmqim.meta.record import BirthRecord, Genesis
 from zmqim.raft.config import GroupConfig, Place
-from zmqim.store.identity import (
+from zmqim.store.folder.identity import (
     cluster_of,
     complete_birth,
     open_node,
@@ -31,7 +31,7 @@ import os, sys
 from pathlib import Path
 from zlib import crc32
 from zmqim.errors import ZmqimError
-from zmqim.store.identity import open_node
+from zmqim.store.folder.identity import open_node
 try:
     print(open_node(Path(sys.argv[1]), b"c" * 16, os.urandom).incarnation)
 except ZmqimError as error:

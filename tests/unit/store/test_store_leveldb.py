@@ -19,7 +19,7 @@ from store_damage import cut, flip_byte, in_another_process, newest_log, tables
 import zmqim
 from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError
 from zmqim.limits import KB, MB, TEST_WRITE_BUFFER_BYTES
-from zmqim.store.leveldb import (
+from zmqim.store.leveldb.database import (
     LevelFolder,
     LevelOptions,
     create_level_folder,
@@ -445,7 +445,7 @@ def test_a_forked_child_must_not_write(tmp_path: Path, open_folder: Opener) -> N
 def test_removing_a_folder_step_by_step_leaves_nothing(
     tmp_path: Path, open_folder: Opener, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("zmqim.store.leveldb.REMOVED_BYTES", 30 * KB)
+    monkeypatch.setattr("zmqim.store.leveldb.database.REMOVED_BYTES", 30 * KB)
     folder = open_folder(tmp_path / "db")
     fill(folder, 1_000)
     size = folder.bytes_used()
@@ -479,8 +479,8 @@ def test_no_module_but_one_names_plyvel_and_none_uses_repair_or_the_plain_iterat
     root = Path(zmqim.__file__).parent
     sources = {path.relative_to(root): path.read_text() for path in root.rglob("*.py")}
     importers = {str(path) for path, text in sources.items() if re.search(r"import plyvel", text)}
-    assert importers == {"store/leveldb.py"}
-    engine = sources[Path("store/leveldb.py")]
+    assert importers == {"store/leveldb/database.py"}
+    engine = sources[Path("store/leveldb/database.py")]
     assert "repair_db" not in engine
     assert ".iterator(" not in engine
     assert engine.count("raw_iterator(verify_checksums=True)") == engine.count("raw_iterator(")

@@ -10,8 +10,8 @@ from running_cluster import wait_for
 from store_damage import add_unfinished_table, tables
 
 from zmqim.limits import KB, MB
-from zmqim.store.leveldb import LevelFolder, LevelOptions, create_level_folder
-from zmqim.store.manifest import read_manifest, tables_in_use
+from zmqim.store.leveldb.database import LevelFolder, LevelOptions, create_level_folder
+from zmqim.store.leveldb.manifest import read_manifest, tables_in_use
 
 OPTIONS = LevelOptions(
     write_buffer_bytes=64 * KB, bloom_bits=10, cache_bytes=MB, open_files_max=100

@@ -27,13 +27,13 @@ from zmqim.errors import DamagedData, DiskError, ZmqimError
 from zmqim.ids import ClusterId
 from zmqim.limits import KB, TEST_WRITE_BUFFER_BYTES
 from zmqim.segments.layout import segment_name
-from zmqim.store import leveldb
-from zmqim.store.identity import open_node
+from zmqim.store.folder.identity import open_node
+from zmqim.store.folder.quarantine import quarantine
 from zmqim.store.interface import End, Extent, Journal, JournalBatch, Rows
 from zmqim.store.journal import open_journal
+from zmqim.store.leveldb import database as leveldb
 from zmqim.store.mark import DurableMark
 from zmqim.store.memory import MemoryJournal, MemoryRowStore
-from zmqim.store.quarantine import quarantine
 from zmqim.store.rows import open_rows
 from zmqim.store.segments import SegmentFiles
 

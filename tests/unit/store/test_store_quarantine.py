@@ -10,17 +10,17 @@ from store_damage import in_another_process
 
 from zmqim.errors import UsageError
 from zmqim.ids import ClusterId
-from zmqim.store.files import FileLock
-from zmqim.store.identity import open_node
-from zmqim.store.names import BIRTH_NAME, NODE_NAME
-from zmqim.store.quarantine import finish_quarantine, quarantine
+from zmqim.store.folder.files import FileLock
+from zmqim.store.folder.identity import open_node
+from zmqim.store.folder.names import BIRTH_NAME, NODE_NAME
+from zmqim.store.folder.quarantine import finish_quarantine, quarantine
 
 CLUSTER = ClusterId(b"c" * 16)
 MOVED = {"NODE", "BIRTH", "raft", "state", "state.lock", "durable.mark"}
 CRASHES = """
 import os, sys
 from pathlib import Path
-from zmqim.store.quarantine import quarantine
+from zmqim.store.folder.quarantine import quarantine
 
 left = int(sys.argv[2])
 

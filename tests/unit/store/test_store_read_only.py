@@ -7,8 +7,8 @@ from pathlib import Path
 from store_damage import newest_log
 
 from zmqim.errors import SegmentDamaged
-from zmqim.store.read_only import twin_of
 from zmqim.store.rows import open_rows
+from zmqim.store.stopped.read_only import twin_of
 
 
 def test_an_error_about_a_twin_becomes_the_same_error_about_the_original(tmp_path: Path) -> None:

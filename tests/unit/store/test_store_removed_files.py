@@ -12,8 +12,8 @@ import pytest
 
 from zmqim.store.interface import Extent, JournalBatch
 from zmqim.store.journal import open_journal
-from zmqim.store.removed_files import FREED_BYTES, TABLES_KEPT_MAX, THREAD_NAME
-from zmqim.store.write_back import WriteBack
+from zmqim.store.leveldb.removed_files import FREED_BYTES, TABLES_KEPT_MAX, THREAD_NAME
+from zmqim.store.leveldb.write_back import WriteBack
 
 CONTENT = b"x" * (2 * FREED_BYTES + 7)
 
@@ -75,7 +75,7 @@ def test_a_removal_is_noticed_if_time_stamps_are_whole_seconds(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     second = int(time.time())
-    monkeypatch.setattr("zmqim.store.write_back.time", lambda: second + 0.5)
+    monkeypatch.setattr("zmqim.store.leveldb.write_back.time", lambda: second + 0.5)
     with closing(WriteBack(folder)) as write_back:
         os.utime(folder, (second, second))
         write_back.advance()

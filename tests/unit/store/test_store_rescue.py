@@ -8,16 +8,16 @@ import pytest
 from store_damage import flip_byte, in_another_process, tables
 
 from zmqim.limits import TEST_WRITE_BUFFER_BYTES
-from zmqim.store.names import ROWS_NAME
-from zmqim.store.rescue import RowRescue, finish_rescue
+from zmqim.store.folder.names import ROWS_NAME
 from zmqim.store.rows import open_rows
+from zmqim.store.stopped.rescue import RowRescue, finish_rescue
 
 GROUPS = 5
 ROWS_EACH = 400
 CRASHES = """
 import os, sys
 from pathlib import Path
-from zmqim.store.rescue import RowRescue
+from zmqim.store.stopped.rescue import RowRescue
 
 rescue = RowRescue(Path(sys.argv[1]), 5, write_buffer_bytes=65_536)
 for _ in rescue.steps():

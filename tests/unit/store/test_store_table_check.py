@@ -12,15 +12,15 @@ from zmqim.errors import DamagedRange
 from zmqim.limits import KB, MB
 from zmqim.raft.log import LogExtent
 from zmqim.store.keys import entry_key, may_be_live
-from zmqim.store.leveldb import (
+from zmqim.store.leveldb.database import (
     CRC_RESIDUE,
     FRAME_HEADER,
     LevelFolder,
     LevelOptions,
     create_level_folder,
 )
-from zmqim.store.table_check import STEP_BYTES, check_table
-from zmqim.store.tables import FOOTER_BYTES, MAGIC
+from zmqim.store.leveldb.table_check import STEP_BYTES, check_table
+from zmqim.store.leveldb.tables import FOOTER_BYTES, MAGIC
 
 OPTIONS = LevelOptions(
     write_buffer_bytes=256 * KB, bloom_bits=10, cache_bytes=MB, open_files_max=100

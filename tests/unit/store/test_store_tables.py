@@ -13,8 +13,8 @@ from store_damage import flip_byte, tables
 
 from zmqim.errors import DamagedData
 from zmqim.limits import KB, MB
-from zmqim.store.leveldb import LevelFolder, LevelOptions, create_level_folder
-from zmqim.store.tables import crc32c, damaged_table
+from zmqim.store.leveldb.database import LevelFolder, LevelOptions, create_level_folder
+from zmqim.store.leveldb.tables import crc32c, damaged_table
 
 OPTIONS = LevelOptions(
     write_buffer_bytes=64 * KB, bloom_bits=10, cache_bytes=MB, open_files_max=100

@@ -6,7 +6,7 @@ import os
 import time
 from pathlib import Path
 
-from zmqim.store.write_back import PIECE_BYTES, WriteBack
+from zmqim.store.leveldb.write_back import PIECE_BYTES, WriteBack
 
 
 def grow(table: Path, size: int) -> None:

@@ -59,8 +59,8 @@ from zmqim.storage.snapshots.log_source import (
     LOG_QUESTION,
     LogState,
 )
-from zmqim.store.files import FileLock, create_folder
-from zmqim.store.names import TEMPORARY_SUFFIX
+from zmqim.store.folder.files import FileLock, create_folder
+from zmqim.store.folder.names import TEMPORARY_SUFFIX
 
 FILE_BYTES_MAX: Final = 64_000_000
 """Size of the entries in a file, before they are compressed, at which the file ends early."""

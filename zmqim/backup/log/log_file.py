@@ -26,8 +26,8 @@ from xxhash import xxh3_64_digest
 from zmqim.backup.rows_file import opened
 from zmqim.errors import DamagedData
 from zmqim.segments.layout import END, END_MAGIC
-from zmqim.store.files import create_folder, disk_errors, sync_folder, write_file
-from zmqim.store.names import TEMPORARY_SUFFIX
+from zmqim.store.folder.files import create_folder, disk_errors, sync_folder, write_file
+from zmqim.store.folder.names import TEMPORARY_SUFFIX
 
 SUFFIX: Final = ".log"
 UNTIL: Final = "until"

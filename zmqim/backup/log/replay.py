@@ -35,8 +35,8 @@ from zmqim.replicated.view import RowView
 from zmqim.segments.layout import segment_name
 from zmqim.segments.segment import BlockCache, Segment
 from zmqim.storage.snapshots.backup import SETTLED_MS, TAGS
+from zmqim.store.folder.names import ROWS_NAME
 from zmqim.store.interface import RowStore
-from zmqim.store.names import ROWS_NAME
 from zmqim.store.rows import open_rows
 
 _INSTALL: Final = 1

@@ -19,7 +19,7 @@ import msgspec
 
 from zmqim.errors import DamagedData, DiskError, UsageError
 from zmqim.limits import DEAD_LETTERS_BYTES_MAX, DEAD_LETTERS_MAX
-from zmqim.store.files import create_folder, disk_errors, sync_folder, write_file
+from zmqim.store.folder.files import create_folder, disk_errors, sync_folder, write_file
 
 FOLDER = "dead-letters"
 _SUFFIX = ".json"

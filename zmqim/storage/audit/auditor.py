@@ -39,9 +39,9 @@ from zmqim.storage.core import StorageCore
 from zmqim.storage.recovery import can_set_aside
 from zmqim.storage.segments.mender import Verdict
 from zmqim.storage.stores import Stores
-from zmqim.store.files import write_file
-from zmqim.store.identity import read_birth
-from zmqim.store.names import AUDIT_NAME
+from zmqim.store.folder.files import write_file
+from zmqim.store.folder.identity import read_birth
+from zmqim.store.folder.names import AUDIT_NAME
 
 _COUNTED: Final = ("audit_bytes", "audit_passes", "audit_damages")
 _ABOVE_KEYS: Final = b"\xff" * 24

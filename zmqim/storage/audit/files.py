@@ -19,14 +19,14 @@ from zmqim.process import ProcessContext
 from zmqim.storage.audit.record import JOURNAL, ROWS, SEGMENTS, SMALL_FILES, Place
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.stores import Stores
-from zmqim.store.files import disk_errors
-from zmqim.store.identity import mend_identity
+from zmqim.store.folder.files import disk_errors
+from zmqim.store.folder.identity import mend_identity
+from zmqim.store.folder.names import JOURNAL_NAME, ROWS_NAME, SEGMENTS_NAME
+from zmqim.store.folder.unreadable import unreadable_file
 from zmqim.store.keys import may_be_live
-from zmqim.store.leveldb import mend_markers
-from zmqim.store.log_check import check_log
-from zmqim.store.names import JOURNAL_NAME, ROWS_NAME, SEGMENTS_NAME
-from zmqim.store.table_check import check_table
-from zmqim.store.unreadable import unreadable_file
+from zmqim.store.leveldb.database import mend_markers
+from zmqim.store.leveldb.log_check import check_log
+from zmqim.store.leveldb.table_check import check_table
 
 _GENERATION: Final = re.compile(r"g(\d+)")
 _FILE: Final = re.compile(r"(\d+)\.(?:ldb|log)|MANIFEST-(\d+)|CURRENT")

@@ -16,7 +16,7 @@ from zmqim.meta.birth import BirthCore, CompleteBirth, Effect, Phase, WriteBirth
 from zmqim.process import ProcessContext
 from zmqim.storage.clocks import now_ms, wall_ms
 from zmqim.storage.stores import create_stores
-from zmqim.store.identity import complete_birth
+from zmqim.store.folder.identity import complete_birth
 from zmqim.topology_values import Topology
 
 

@@ -32,9 +32,9 @@ from zmqim.storage.audit.auditor import Auditor
 from zmqim.storage.clocks import now_ms
 from zmqim.storage.sizes import Sizes
 from zmqim.storage.stores import Stores, create_stores, open_stores
-from zmqim.store.identity import mend_identity
-from zmqim.store.log_check import check_log
-from zmqim.store.names import AUDIT_NAME, JOURNAL_NAME, ROWS_NAME, SEGMENTS_NAME
+from zmqim.store.folder.identity import mend_identity
+from zmqim.store.folder.names import AUDIT_NAME, JOURNAL_NAME, ROWS_NAME, SEGMENTS_NAME
+from zmqim.store.leveldb.log_check import check_log
 from zmqim.telemetry.metrics import Metrics
 from zmqim.topology import parse
 

@@ -1,7 +1,7 @@
 """Makes the rows of a stopped storage readable although blocks of their tables are damaged.
 
 LevelDB gives up a whole folder when a compaction meets a damaged block. So the damaged blocks are
-replaced in the folder's twin (`zmqim.store.read_only`), before anybody else opens it.
+replaced in the folder's twin (`zmqim.store.stopped.read_only`), before anybody else opens it.
 """
 
 from __future__ import annotations
@@ -11,9 +11,9 @@ from typing import Final, NamedTuple
 
 from zmqim.errors import DamagedData
 from zmqim.limits import MB
-from zmqim.store.read_only import Twin
+from zmqim.store.leveldb.tables import bad_block
 from zmqim.store.rows import open_rows
-from zmqim.store.tables import bad_block
+from zmqim.store.stopped.read_only import Twin
 
 _ABOVE_KEYS: Final = b"\xff" * 64
 _READ_BYTES: Final = 4 * MB

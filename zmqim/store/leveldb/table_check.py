@@ -16,10 +16,11 @@ from typing import Final
 from zlib_ng.zlib_ng import crc32
 
 from zmqim.errors import DamagedData, DamagedRange
-from zmqim.store.damage import damaged
-from zmqim.store.files import disk_errors
-from zmqim.store.leveldb import CRC_RESIDUE
-from zmqim.store.tables import (
+from zmqim.store.folder.damage import damaged
+from zmqim.store.folder.files import disk_errors
+from zmqim.store.folder.unreadable import unreadable_file
+from zmqim.store.leveldb.database import CRC_RESIDUE
+from zmqim.store.leveldb.tables import (
     FOOTER_BYTES,
     MAGIC,
     SEQUENCE_BYTES,
@@ -29,7 +30,6 @@ from zmqim.store.tables import (
     is_checksum,
     varints,
 )
-from zmqim.store.unreadable import unreadable_file
 
 STEP_BYTES: Final = 8_192
 """Maximum number of bytes whose checksum one step computes. Most blocks have about 4,000
@@ -126,7 +126,7 @@ def _block(file: FileIO, table: Path, offset: int, size: int) -> Generator[int, 
 def _check_rows(table: Path, block: bytes) -> None:
     for key, framed in entries_of(block):
         name = key[:-SEQUENCE_BYTES]
-        # Each row also has our own checksum, which covers the key (`zmqim.store.leveldb`).
+        # Each row also has our own checksum, which covers the key (`zmqim.store.leveldb.database`).
         if key[-SEQUENCE_BYTES] == _VALUE and crc32(framed, crc32(name)) != CRC_RESIDUE:
             raise damaged(table, f"holds a row whose checksum is wrong: key {name.hex()}")
 

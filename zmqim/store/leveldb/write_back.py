@@ -15,7 +15,7 @@ from pathlib import Path
 from time import time
 from typing import Final
 
-from zmqim.store.removed_files import RemovedFiles, by_age
+from zmqim.store.leveldb.removed_files import RemovedFiles, by_age
 
 PIECE_BYTES: Final = 256 * 1024
 """The kernel gets whole pieces only, because LevelDB still writes into the last one."""

@@ -17,10 +17,10 @@ from typing import Final
 
 from zmqim.errors import DamagedData
 from zmqim.limits import MB, WRITE_BUFFER_BYTES
-from zmqim.store.files import disk_errors, sync_folder
+from zmqim.store.folder.files import disk_errors, sync_folder
+from zmqim.store.folder.names import ROWS_NAME
+from zmqim.store.folder.quarantine import set_store_aside
 from zmqim.store.interface import RowStore
-from zmqim.store.names import ROWS_NAME
-from zmqim.store.quarantine import set_store_aside
 from zmqim.store.rows import open_rows
 
 NEW_SUFFIX: Final = ".new"

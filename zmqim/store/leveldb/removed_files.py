@@ -22,7 +22,7 @@ from threading import Thread
 from typing import Final
 
 from zmqim.limits import MB
-from zmqim.store.files import sync_folder
+from zmqim.store.folder.files import sync_folder
 
 FREED_BYTES: Final = 1 * MB
 """Size of the piece that one step frees. This keeps the disk busy for less than 1 ms."""

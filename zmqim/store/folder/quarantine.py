@@ -20,8 +20,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Final
 
-from zmqim.store.files import create_folder, disk_errors, sync_folder
-from zmqim.store.names import BIRTH_NAME, NODE_NAME, NOT_DATA, QUARANTINE_NAME
+from zmqim.store.folder.files import create_folder, disk_errors, sync_folder
+from zmqim.store.folder.names import BIRTH_NAME, NODE_NAME, NOT_DATA, QUARANTINE_NAME
 
 MOVING_SUFFIX: Final = ".moving"
 

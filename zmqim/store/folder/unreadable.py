@@ -14,8 +14,8 @@ from typing import Final
 
 from zmqim.errors import UnreadableFile
 from zmqim.limits import MB
-from zmqim.store.damage import HINT
-from zmqim.store.files import disk_errors
+from zmqim.store.folder.damage import HINT
+from zmqim.store.folder.files import disk_errors
 
 _READ_BYTES: Final = 4 * MB
 

@@ -18,9 +18,9 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 from zmqim.errors import DamagedData
-from zmqim.store.files import disk_errors
-from zmqim.store.manifest import tables_in_use
-from zmqim.store.tables import Block, empty_block
+from zmqim.store.folder.files import disk_errors
+from zmqim.store.leveldb.manifest import tables_in_use
+from zmqim.store.leveldb.tables import Block, empty_block
 
 _NOT_COPIED: Final = frozenset({"LOCK", "LOG", "LOG.old"})
 _SUFFIXES_NOT_COPIED: Final = frozenset({".ldb", ".lock"})

@@ -10,22 +10,10 @@ import re
 from pathlib import Path
 from typing import Final
 
-from zmqim.errors import DamagedData
-
-HINT: Final = (
-    "The file was not changed, and its data is not used. Move the storage's folder aside as it is,"
-    ' and check the disk. See "A damaged disk" in docs/OPERATING.md.'
-)
-
 _FILE: Final = re.compile(r"/[^\s:]+/(?:\d+\.(?:log|ldb|sst)|MANIFEST-\d+|CURRENT)")
 _DROPPED: Final = re.compile(r"(\S+): dropping \d+ bytes; Corruption")
 _TABLE: Final = re.compile(r"^ (\d+):\d+\['(.*)' @ \d+ : \d+ \.\. '(.*)' @ \d+ : \d+\]$")
 _ESCAPED: Final = re.compile(rb"\\x([0-9a-f]{2})")
-
-
-def damaged(path: Path, what: str) -> DamagedData:
-    """Return the error for a damaged file or folder, for example "FILE is missing."."""
-    return DamagedData(f"{path} {what}.", path=str(path), hint=HINT)
 
 
 def file_in(message: str) -> Path | None:

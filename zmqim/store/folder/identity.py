@@ -27,9 +27,9 @@ from zmqim.errors import DamagedData, UsageError
 from zmqim.ids import ClusterId, Incarnation, NodeUuid
 from zmqim.meta.record import BirthRecord, Genesis
 from zmqim.raft.config import GroupConfig, Place
-from zmqim.store.damage import damaged
-from zmqim.store.files import FileLock, create_folder, disk_errors, sync_folder
-from zmqim.store.names import (
+from zmqim.store.folder.damage import damaged
+from zmqim.store.folder.files import FileLock, create_folder, disk_errors, sync_folder
+from zmqim.store.folder.names import (
     BIRTH_NAME,
     LOCK_NAME,
     NODE_NAME,
@@ -37,7 +37,7 @@ from zmqim.store.names import (
     RESTORED_NAME,
     TEMPORARY_SUFFIX,
 )
-from zmqim.store.quarantine import finish_quarantine
+from zmqim.store.folder.quarantine import finish_quarantine
 
 FORMAT: Final = 1
 

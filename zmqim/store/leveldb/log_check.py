@@ -15,12 +15,12 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from zmqim.errors import DamagedData, DamagedRange
-from zmqim.store.damage import damaged
-from zmqim.store.files import disk_errors
-from zmqim.store.log_records import BLOCK_BYTES, FIRST, FULL, HEADER, LAST, MIDDLE
-from zmqim.store.logs import BATCH
-from zmqim.store.tables import crc32c, is_checksum
-from zmqim.store.unreadable import unreadable_file
+from zmqim.store.folder.damage import damaged
+from zmqim.store.folder.files import disk_errors
+from zmqim.store.folder.unreadable import unreadable_file
+from zmqim.store.leveldb.log_records import BLOCK_BYTES, FIRST, FULL, HEADER, LAST, MIDDLE
+from zmqim.store.leveldb.logs import BATCH
+from zmqim.store.leveldb.tables import crc32c, is_checksum
 
 STEP_BYTES: Final = 8_192
 """Number of bytes after whose checksum a step ends. This takes 1 to 2 ms."""

@@ -11,7 +11,7 @@ from pathlib import Path
 from struct import Struct
 from typing import Final
 
-from zmqim.store.files import disk_errors
+from zmqim.store.folder.files import disk_errors
 
 BLOCK_BYTES: Final = 32_768
 HEADER: Final = Struct("<IHB")

@@ -17,7 +17,7 @@ from zmqim.limits import (
     MB,
     RESERVE_FILE_BYTES,
 )
-from zmqim.store.files import disk_errors, sync_folder
+from zmqim.store.folder.files import disk_errors, sync_folder
 
 CHECK_BYTES: Final = MB
 """Number of written bytes after which the free space is checked again."""

@@ -17,7 +17,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from zmqim.errors import AlreadyRunning, DiskError
-from zmqim.store.names import TEMPORARY_SUFFIX
+from zmqim.store.folder.names import TEMPORARY_SUFFIX
 
 
 @contextmanager

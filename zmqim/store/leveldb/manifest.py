@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from zmqim.limits import MB
-from zmqim.store.log_records import records_of
-from zmqim.store.tables import varints
+from zmqim.store.leveldb.log_records import records_of
+from zmqim.store.leveldb.tables import varints
 
 RECORD_BYTES_MAX: Final = 64 * MB
 """Maximum size of a record of the manifest. One lists all tables, with some 100 bytes for each."""

@@ -18,10 +18,10 @@ from struct import Struct
 from typing import Final, NamedTuple
 
 from zmqim.errors import DamagedData
-from zmqim.store.damage import damaged
-from zmqim.store.files import disk_errors
-from zmqim.store.log_records import HEADER, records_of
-from zmqim.store.manifest import read_manifest
+from zmqim.store.folder.damage import damaged
+from zmqim.store.folder.files import disk_errors
+from zmqim.store.leveldb.log_records import HEADER, records_of
+from zmqim.store.leveldb.manifest import read_manifest
 
 BATCH: Final = Struct("<QI")
 """Layout of the beginning of a batch: sequence number of its first change, and number of

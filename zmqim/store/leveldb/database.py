@@ -30,8 +30,8 @@ import plyvel
 from zlib_ng.zlib_ng import crc32
 
 from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError, ZmqimError
-from zmqim.store.damage import damaged, file_in, file_of_failed_opening, files_around, key_ranges
-from zmqim.store.files import (
+from zmqim.store.folder.damage import damaged
+from zmqim.store.folder.files import (
     FileLock,
     create_folder,
     disk_errors,
@@ -39,11 +39,17 @@ from zmqim.store.files import (
     sync_folder,
     write_file,
 )
+from zmqim.store.folder.unreadable import check_readable
 from zmqim.store.interface import Rows
-from zmqim.store.logs import check_logs
-from zmqim.store.tables import damaged_table
-from zmqim.store.unreadable import check_readable
-from zmqim.store.write_back import WriteBack
+from zmqim.store.leveldb.damaged_file import (
+    file_in,
+    file_of_failed_opening,
+    files_around,
+    key_ranges,
+)
+from zmqim.store.leveldb.logs import check_logs
+from zmqim.store.leveldb.tables import damaged_table
+from zmqim.store.leveldb.write_back import WriteBack
 
 CLEAN_NAME: Final = "CLEAN"
 """A file that marks a folder whose creation is finished and durable."""

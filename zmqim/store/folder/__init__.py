@@ -1,0 +1,1 @@
+"""The data folder of a storage: its identity, its small files, its free space, and its damage."""

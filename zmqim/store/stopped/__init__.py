@@ -1,0 +1,1 @@
+"""Read and rescue the stores of a stopped storage."""
