@@ -20,7 +20,8 @@ from zmqim.replicated.view import RowView, digest_of
 from zmqim.segments.layout import SegmentInfo, segment_name
 from zmqim.storage.segments.builder import MergeBuilder, SegmentBuilder
 from zmqim.storage.segments.erasure import ErasureSearch
-from zmqim.store.memory import END_OF_KEYS, MemoryRowStore, MemorySegments
+from zmqim.store.interface import END_OF_KEYS
+from zmqim.store.memory import MemoryRowStore, MemorySegments
 
 PARTITION, PARTITIONS = 5, 64
 HLC = 1_750_000_000_000 << 16

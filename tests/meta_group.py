@@ -11,7 +11,8 @@ from zmqim.meta.state import MetaState
 from zmqim.replicated.view import RowView, digest_of
 from zmqim.ring.document import RingDocument
 from zmqim.ring.placement import Share, placed
-from zmqim.store.memory import END_OF_KEYS, MemoryRowStore
+from zmqim.store.interface import END_OF_KEYS
+from zmqim.store.memory import MemoryRowStore
 
 CLUSTER = ClusterId(b"c" * 16)
 

@@ -50,8 +50,8 @@ from zmqim.segments.writer import SegmentWriter
 from zmqim.storage.cluster.genesis import FIRST_INSTALL
 from zmqim.storage.snapshots.backup import TAGS, encode_rows
 from zmqim.storage.stores import open_stores
-from zmqim.store.interface import Rows
-from zmqim.store.memory import END_OF_KEYS, MemoryRowStore
+from zmqim.store.interface import END_OF_KEYS, Rows
+from zmqim.store.memory import MemoryRowStore
 from zmqim.topology import Topology, load
 
 GROUP, PERSON = int(ChannelType.GROUP), int(ChannelType.PERSON)

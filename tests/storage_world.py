@@ -47,8 +47,8 @@ from zmqim.storage.cluster.genesis import first_batch
 from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import Effect, WriteJournal, WriteState, write_segment
 from zmqim.storage.sizes import Sizes
-from zmqim.store.interface import Journal, RowStore
-from zmqim.store.memory import END_OF_KEYS, MemoryJournal, MemoryRowStore, MemorySegments
+from zmqim.store.interface import END_OF_KEYS, Journal, RowStore
+from zmqim.store.memory import MemoryJournal, MemoryRowStore, MemorySegments
 
 STORAGE = NodeName("storage-1")
 OTHER = NodeName("storage-2")

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Protocol
+from typing import Final, Protocol
 
 from zmqim.chat.machine.sealed import SegmentSource
 from zmqim.raft.log import LogExtent
@@ -21,6 +21,8 @@ from zmqim.raft.log import LogExtent
 Rows = list[tuple[bytes, bytes | None]]
 """(key, body) in the order of writing. None deletes the key."""
 
+END_OF_KEYS: Final = b"\xff" * 32
+"""Sorts behind every key of journal and rows."""
 
 Extent = LogExtent
 """The living entries of a log. Entries outside of `first` to `last` are dead, even if

@@ -12,15 +12,12 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
-from typing import Final
 
 from zmqim.errors import DamagedData, SegmentDamaged
 from zmqim.limits import TEST_WRITE_BUFFER_BYTES
 from zmqim.segments.segment import BlockCache, Segment
-from zmqim.store.interface import End, Extent, JournalBatch, LoadedPartition, Rows
+from zmqim.store.interface import END_OF_KEYS, End, Extent, JournalBatch, LoadedPartition, Rows
 from zmqim.store.keys import ENTRY_TAG, JournalState, entry_key, first_new, rows_of
-
-END_OF_KEYS: Final = b"\xff" * 32
 
 
 class MemoryMark:

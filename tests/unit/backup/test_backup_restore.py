@@ -41,7 +41,7 @@ from zmqim.cli import main
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_USAGE, AlreadyRunning, DamagedData, UsageError
 from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import partition_of
-from zmqim.store.memory import END_OF_KEYS
+from zmqim.store.interface import END_OF_KEYS
 
 
 @pytest.mark.parametrize("where", [ROWS, SEGMENTS, BOTH])

@@ -33,7 +33,8 @@ from zmqim.meta.state import MetaState
 from zmqim.raft.config import GroupConfig, Place, Step, StepKind, stepped
 from zmqim.replicated.view import RowView
 from zmqim.ring.document import RingDocument
-from zmqim.store.memory import END_OF_KEYS, MemoryRowStore
+from zmqim.store.interface import END_OF_KEYS
+from zmqim.store.memory import MemoryRowStore
 
 ONE, TWO, THREE = (NodeName(f"storage-{n}") for n in (1, 2, 3))
 NEW = b"n" * 16

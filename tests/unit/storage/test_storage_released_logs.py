@@ -21,7 +21,8 @@ from zmqim.raft.entry import CONFIG, OPERATION, decode_entry
 from zmqim.replicated.view import RowView
 from zmqim.storage.partition.opening import meta_of
 from zmqim.storage.stores import open_stores
-from zmqim.store.memory import END_OF_KEYS, MemoryRowStore
+from zmqim.store.interface import END_OF_KEYS
+from zmqim.store.memory import MemoryRowStore
 from zmqim.topology import parse
 
 

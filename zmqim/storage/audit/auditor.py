@@ -42,9 +42,9 @@ from zmqim.storage.stores import Stores
 from zmqim.store.folder.files import write_file
 from zmqim.store.folder.identity import read_birth
 from zmqim.store.folder.names import AUDIT_NAME
+from zmqim.store.interface import END_OF_KEYS
 
 _COUNTED: Final = ("audit_bytes", "audit_passes", "audit_damages")
-_ABOVE_KEYS: Final = b"\xff" * 24
 _CHAPTER: Final = 'See "A damaged disk" in docs/OPERATING.md.'
 _REPAIRS: Final = {
     Repair.SET_ASIDE: "got the data from other storages",
@@ -199,7 +199,7 @@ class Auditor:
             for segment in partition.state.sealed.held:
                 if segment.info.number == place.number:
                     return segment.keys_at(fault.part[0])
-        return b"", _ABOVE_KEYS
+        return b"", END_OF_KEYS
 
     def _repair(self, damage: Damage, fault: DamagedData) -> None:
         """Get the damaged data from other storages, if they can replace it now.

@@ -40,7 +40,7 @@ from zmqim.store.folder.files import (
     write_file,
 )
 from zmqim.store.folder.unreadable import check_readable
-from zmqim.store.interface import Rows
+from zmqim.store.interface import END_OF_KEYS, Rows
 from zmqim.store.leveldb.damaged_file import (
     file_in,
     file_of_failed_opening,
@@ -67,7 +67,6 @@ CRC_RESIDUE: Final = 0x2144DF1C
 BLOCK_BYTES: Final = 4096
 TABLE_BYTES: Final = 8 * 1024 * 1024
 _BELOW_KEYS: Final = b"\x00"
-_ABOVE_KEYS: Final = b"\xff" * 16
 SEARCH_SECONDS_MAX: Final = 5.0
 """Maximum time to find the file that a compaction found damaged. When reached:
 the error names the folder."""
@@ -356,7 +355,7 @@ class LevelFolder:
         file = file_in(words) or damaged_table(tables, low, high, down=reverse)
         if file is None:
             # The reader went on behind the range, because all rows near its end were deleted.
-            far = (b"", high) if reverse else (low, _ABOVE_KEYS)
+            far = (b"", high) if reverse else (low, END_OF_KEYS)
             file = damaged_table(self._tables(*far), *far, down=reverse)
         if file is not None:
             return damaged(file, what)
@@ -379,7 +378,7 @@ class LevelFolder:
                 last = iterator.key()
                 iterator.next()
         except plyvel.Error as again:
-            found = self._unreadable(again, last, _ABOVE_KEYS, reverse=False)
+            found = self._unreadable(again, last, END_OF_KEYS, reverse=False)
             if isinstance(found, DamagedData):
                 return damaged(Path(found.path), what)
         finally:
@@ -424,16 +423,16 @@ def _compact(database: Any) -> None:
     """Write all tables anew, without deleted rows."""
     # If the compaction meets damage, the next write reports the damage.
     with suppress(plyvel.Error):
-        database.compact_range(start=_BELOW_KEYS, stop=_ABOVE_KEYS)
+        database.compact_range(start=_BELOW_KEYS, stop=END_OF_KEYS)
         # LevelDB merges a table only with others that overlap it. So make a table that reaches over
         # all keys, by deleting a key before and a key after them. Without a range, `compact_range`
         # leaves such a table alone.
         batch = database.write_batch(sync=True)
-        for key in (_BELOW_KEYS, _ABOVE_KEYS):
+        for key in (_BELOW_KEYS, END_OF_KEYS):
             batch.delete(key)
         batch.write()
         for _ in range(2):
-            database.compact_range(start=_BELOW_KEYS, stop=_ABOVE_KEYS)
+            database.compact_range(start=_BELOW_KEYS, stop=END_OF_KEYS)
 
 
 def _check_layout(path: Path) -> None:

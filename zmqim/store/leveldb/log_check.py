@@ -18,13 +18,13 @@ from zmqim.errors import DamagedData, DamagedRange
 from zmqim.store.folder.damage import damaged
 from zmqim.store.folder.files import disk_errors
 from zmqim.store.folder.unreadable import unreadable_file
+from zmqim.store.interface import END_OF_KEYS
 from zmqim.store.leveldb.log_records import BLOCK_BYTES, FIRST, FULL, HEADER, LAST, MIDDLE
 from zmqim.store.leveldb.logs import BATCH
 from zmqim.store.leveldb.tables import crc32c, is_checksum
 
 STEP_BYTES: Final = 8_192
 """Number of bytes after whose checksum a step ends. This takes 1 to 2 ms."""
-_ABOVE_KEYS: Final = b"\xff" * 16
 _CHECKSUM_BYTES: Final = 4
 
 
@@ -57,7 +57,7 @@ def check_log(log: Path, *, has_batches: bool) -> Iterator[int | DamagedRange]:
                 continue
             except DamagedData as fault:
                 has_failed_before = damage is not None
-                damage = fault, b"", _ABOVE_KEYS
+                damage = fault, b"", END_OF_KEYS
             if has_failed_before:
                 break
             yield 0

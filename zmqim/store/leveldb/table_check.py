@@ -19,6 +19,7 @@ from zmqim.errors import DamagedData, DamagedRange
 from zmqim.store.folder.damage import damaged
 from zmqim.store.folder.files import disk_errors
 from zmqim.store.folder.unreadable import unreadable_file
+from zmqim.store.interface import END_OF_KEYS
 from zmqim.store.leveldb.database import CRC_RESIDUE
 from zmqim.store.leveldb.tables import (
     FOOTER_BYTES,
@@ -38,7 +39,6 @@ SKIPPED_MAX: Final = 32
 """Maximum number of blocks that one step skips."""
 _VALUE: Final = 1
 """Kind of a write that is no deletion."""
-_ABOVE_KEYS: Final = b"\xff" * 16
 
 IsNeeded = Callable[[bytes, bytes], bool]
 """A function of (low, high) that returns True if a row with a key above `low` and up to
@@ -70,7 +70,7 @@ def _parts(file: FileIO, table: Path, is_needed: IsNeeded) -> Iterator[int | Dam
         filters = yield from _block(file, table, numbers[0][0], numbers[1][0])
         index = yield from _block(file, table, numbers[2][0], numbers[3][0])
     except DamagedData as fault:
-        damage = fault, b"", _ABOVE_KEYS
+        damage = fault, b"", END_OF_KEYS
     if damage is not None:
         yield damage
         return

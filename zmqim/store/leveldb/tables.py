@@ -16,6 +16,7 @@ from struct import Struct
 from typing import BinaryIO, Final, NamedTuple
 
 from zmqim.store.folder.files import disk_errors
+from zmqim.store.interface import END_OF_KEYS
 
 FOOTER_BYTES: Final = 48
 MAGIC: Final = (0xDB4775248B80FB57).to_bytes(8, "little")
@@ -23,7 +24,6 @@ TRAILER_BYTES: Final = 5
 """Size of the end of each block: its type, and a masked crc32c of block and type."""
 SEQUENCE_BYTES: Final = 8
 """Size of the end of each key: the number and the kind of the write."""
-_ABOVE_KEYS: Final = b"\xff" * 16
 _U32: Final = Struct("<I")
 _CASTAGNOLI: Final = 0x82F63B78
 _MASK_DELTA: Final = 0xA282EAD8
@@ -73,7 +73,7 @@ def bad_block(table: Path, key: bytes) -> tuple[bytes, Block] | None:
     if not table.is_file():
         return None
     try:
-        blocks = _blocks(table, key, _ABOVE_KEYS)
+        blocks = _blocks(table, key, END_OF_KEYS)
     except _BadBlock:
         return None
     before = b""

@@ -11,11 +11,11 @@ from typing import Final, NamedTuple
 
 from zmqim.errors import DamagedData
 from zmqim.limits import MB
+from zmqim.store.interface import END_OF_KEYS
 from zmqim.store.leveldb.tables import bad_block
 from zmqim.store.rows import open_rows
 from zmqim.store.stopped.read_only import Twin
 
-_ABOVE_KEYS: Final = b"\xff" * 64
 _READ_BYTES: Final = 4 * MB
 
 
@@ -52,7 +52,7 @@ def blank_damage(twin: Twin) -> list[LostBlock]:
             raise twin.error(fault) from None
         snapshot = rows.snapshot()
         try:
-            while page := snapshot.scan(start, _ABOVE_KEYS, bytes_max=_READ_BYTES):
+            while page := snapshot.scan(start, END_OF_KEYS, bytes_max=_READ_BYTES):
                 start = page[-1][0] + b"\0"
             return lost
         except DamagedData as fault:
