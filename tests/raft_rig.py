@@ -15,7 +15,7 @@ from zmqim.ids import NodeName, NodeUuid
 from zmqim.raft.config import GroupConfig
 from zmqim.raft.core import RaftCore
 from zmqim.raft.groups import MultiRaft
-from zmqim.sim.raft_replica import PARTITION, Disk, Replica, birth_of, places
+from zmqim.sim.explorer.replica import PARTITION, Disk, Replica, birth_of, places
 
 STEP_MS = 10
 WALL_MS = 5_000_000

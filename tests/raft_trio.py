@@ -9,7 +9,7 @@ from zmqim.bus.replication import Append, AppendResult, TimeoutNow, VoteRequest,
 from zmqim.raft.config import GroupConfig
 from zmqim.raft.entry import Entry, EntryKind, decode_entry
 from zmqim.raft.state import HardState
-from zmqim.sim.raft_replica import GROUP, PARTITION, Replica, birth_of, places
+from zmqim.sim.explorer.replica import GROUP, PARTITION, Replica, birth_of, places
 
 WALL_MS = 1_000
 

@@ -16,7 +16,7 @@ from tools.chaos.cluster import clock_can_be_set
 from tools.chaos.run import Options, Outcome, run
 from tools.chaos.verdict import judge
 from zmqim.limits import PARTITIONS_DEFAULT
-from zmqim.sim.history import ChannelKey, History, Seen
+from zmqim.sim.checks.history import ChannelKey, History, Seen
 
 CLOCK = ("clock-jump",) if clock_can_be_set() else ()
 NEMESES = (

@@ -22,10 +22,10 @@ from zmqim.meta.steps import Observed, Wait, Wish, _surplus_wish, next_wish
 from zmqim.raft import catch_up, progress
 from zmqim.raft.catch_up import CatchUp
 from zmqim.raft.leader import Lead
-from zmqim.sim import operator
-from zmqim.sim.faults import CALM, draw, draw_changing
-from zmqim.sim.nodes import Cores
-from zmqim.sim.operator import Operator
+from zmqim.sim.cluster import operator
+from zmqim.sim.cluster.faults import CALM, draw, draw_changing
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.cluster.operator import Operator
 from zmqim.sim.run import Simulation, run, text_of
 from zmqim.sim.world import SECOND
 from zmqim.storage.snapshots import open_notices

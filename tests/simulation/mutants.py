@@ -52,7 +52,7 @@ from zmqim.raft.entry import Entry
 from zmqim.raft.groups import NEVER
 from zmqim.replicated.applied import read_applied
 from zmqim.replicated.view import RowView, digest_of
-from zmqim.sim.nodes import Cores
+from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import Report, Simulation
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore

@@ -24,9 +24,9 @@ from zmqim.raft.leader import Lead
 from zmqim.raft.log import Log, LogEnd
 from zmqim.raft.peers import NEVER, Peers
 from zmqim.raft.state import HardState, Unsaved
-from zmqim.sim.explorer import LED, explore
-from zmqim.sim.raft_moves import Bounds, Shape
-from zmqim.sim.raft_replica import PARTITION, Disk, Replica, Snapshot, birth_of
+from zmqim.sim.explorer.moves import Bounds, Shape
+from zmqim.sim.explorer.replica import PARTITION, Disk, Replica, Snapshot, birth_of
+from zmqim.sim.explorer.search import LED, explore
 
 
 class Caught(NamedTuple):
@@ -330,7 +330,7 @@ class SendsNoConfig(Replica):
     @property
     def born(self) -> Any:
         from zmqim.raft.config import GroupConfig
-        from zmqim.sim.raft_replica import places
+        from zmqim.sim.explorer.replica import places
 
         return GroupConfig(places(1, 2), places(3))
 

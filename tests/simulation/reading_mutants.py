@@ -2,7 +2,7 @@
 must find each of them.
 
 As in mutants.py, the faults exist only here, as subclasses. All searches use seeds whose plan has
-readers (`zmqim.sim.audience`), for example 3 and 4, 60 to 63, and 91 to 95.
+readers (`zmqim.sim.users.audience`), for example 3 and 4, 60 to 63, and 91 to 95.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from zmqim.chat.results import EventAppended, EventRefused
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.outbound.command_acks import CommandAcks
 from zmqim.gateway.outbound.stream_events import Events
-from zmqim.sim.nodes import Cores
+from zmqim.sim.cluster.nodes import Cores
 from zmqim.storage.core import StorageCore
 
 

@@ -7,8 +7,7 @@ from collections.abc import Callable
 
 import pytest
 
-from zmqim.sim.checks import CHECKS, check
-from zmqim.sim.history import (
+from zmqim.sim.checks.history import (
     MARKER,
     Absence,
     Acknowledged,
@@ -32,6 +31,7 @@ from zmqim.sim.history import (
     Told,
     Viewed,
 )
+from zmqim.sim.checks.promises import CHECKS, check
 from zmqim.sim.world import SECOND
 
 GROUP = (2, "g", False)

@@ -13,7 +13,7 @@ from chosen import KEPT_CHANGING
 from raft_mutants import Directed, Mutant
 
 from zmqim.errors import DamagedData
-from zmqim.sim.nodes import Cores
+from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
 from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import Effect, WriteJournal

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from zmqim.chat.machine.deletions import Deletions
-from zmqim.sim.nodes import Cores
+from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
 from zmqim.storage.core import StorageCore
 

@@ -11,7 +11,7 @@ from zmqim.bus.messages import Census
 from zmqim.gossip.census import Roster, Version
 from zmqim.ids import NodeName
 from zmqim.limits import HEAR_ALL_MAX
-from zmqim.sim.faults import Plan, large
+from zmqim.sim.cluster.faults import Plan, large
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
 

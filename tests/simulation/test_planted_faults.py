@@ -26,7 +26,7 @@ from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.effects import Effect as GatewayEffect
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.router.core import RouterCore
-from zmqim.sim.nodes import Cores
+from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
 from zmqim.storage.core import StorageCore
 

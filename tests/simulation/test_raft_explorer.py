@@ -12,9 +12,10 @@ from pathlib import Path
 import pytest
 from raft_mutants import ONLY_THE_LOG
 
-from zmqim.sim.explorer import LED, Search, explore, main, scheduled
-from zmqim.sim.raft_moves import Bounds, Shape
-from zmqim.sim.raft_world import World
+from zmqim.sim.explorer.__main__ import main
+from zmqim.sim.explorer.moves import Bounds, Shape
+from zmqim.sim.explorer.search import LED, Search, explore, scheduled
+from zmqim.sim.explorer.world import World
 
 STATES = int(os.environ.get("ZMQIM_EXPLORER_STATES", "1000000"))
 

@@ -14,7 +14,7 @@ from raft_rig import WALL_MS, Rig, name_of
 from zmqim.limits import HAND_HOME_MS
 from zmqim.raft.config import GroupConfig, Place, Step, StepKind, StepRefused
 from zmqim.raft.entry import decode_entry
-from zmqim.sim.raft_replica import PARTITION, places
+from zmqim.sim.explorer.replica import PARTITION, places
 
 QUICK_SEEDS = range(6)
 SLOW_SEEDS = range(6, 30)

@@ -11,8 +11,8 @@ from random import Random
 
 import pytest
 
-from zmqim.sim.faults import draw
-from zmqim.sim.network import Weather
+from zmqim.sim.cluster.faults import draw
+from zmqim.sim.cluster.network import Weather
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
 

@@ -11,7 +11,7 @@ from typing import Any, cast
 sys.path.append(str(Path(__file__).parents[2]))
 from tools.chaos.person import Book, Connection, Person
 from tools.chaos.plan import ChannelPlan, GatewayAddress
-from zmqim.sim.history import Acknowledged
+from zmqim.sim.checks.history import Acknowledged
 from zmqim.wkproto.codec import ENTROPY_BYTES, ServerCodec
 from zmqim.wkproto.packets import (
     Connack,

@@ -22,7 +22,7 @@ from tools.chaos.run import Options, chosen
 from tools.chaos.stalls import stalls_of
 from tools.chaos.verdict import refused_for_good
 from zmqim.replicated.applied import Applied
-from zmqim.sim.history import Acknowledged, Attempt, History, Refused, Seen, Sending
+from zmqim.sim.checks.history import Acknowledged, Attempt, History, Refused, Seen, Sending
 from zmqim.sim.world import SECOND
 
 HOSTS = ("a", "b", "c")

@@ -21,7 +21,7 @@ from zmqim.bus.replication import Append, AppendResult, GroupPulse, VoteRequest,
 from zmqim.raft.config import GroupConfig, Step, StepKind
 from zmqim.raft.entry import NO_OP, OPERATION, Entry, decode_entry
 from zmqim.raft.state import Role
-from zmqim.sim.raft_replica import WALL_MS, Disk, Replica, Snapshot, birth_of, places
+from zmqim.sim.explorer.replica import WALL_MS, Disk, Replica, Snapshot, birth_of, places
 
 TRANSCRIPTS = sorted(Path(__file__).parent.glob("*.txt"))
 NAMES = " ABCDEF"

@@ -8,7 +8,7 @@ keeps its promises: `python -m tools.chaos --help`.
     load      the process of the clients, which records what it sends and gets
     nemeses   the kinds of faults, with `disks` and `damage` for files and whole disks
     replicas  reads the stores of all storages at the end
-    verdict   checks the records of the clients and the replicas with `zmqim.sim.checks`
+    verdict   checks the records of the clients and the replicas with `zmqim.sim.checks.promises`
     report    writes the result as JSON and as a table
 
 `healing` is a tool of its own. It plays two kinds of damage again and again.

@@ -25,8 +25,7 @@ from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.errors import WireError
 from zmqim.limits import CLIENT_CONNACK_MS_MAX, CLIENT_OPEN_MS_MAX, CLIENT_SENDACK_MS_MAX
-from zmqim.sim.connections import seen_of
-from zmqim.sim.history import (
+from zmqim.sim.checks.history import (
     Acknowledged,
     Attempt,
     ChannelKey,
@@ -39,6 +38,7 @@ from zmqim.sim.history import (
     SessionKey,
     channel_key,
 )
+from zmqim.sim.users.connections import seen_of
 from zmqim.wkproto.codec import LATEST_VERSION, ClientCodec
 from zmqim.wkproto.crypto import KEY_BYTES
 from zmqim.wkproto.packets import (

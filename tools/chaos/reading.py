@@ -16,7 +16,7 @@ import aiohttp
 
 from tools.chaos.person import Book, now_us
 from tools.chaos.plan import ChannelPlan, GatewayAddress, Plan
-from zmqim.sim.history import ChannelKey, History, Pull, Seen, SessionKey
+from zmqim.sim.checks.history import ChannelKey, History, Pull, Seen, SessionKey
 
 PAGE = 1_000
 READ_SECONDS_MAX = 60.0

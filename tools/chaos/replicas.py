@@ -37,7 +37,7 @@ from zmqim.limits import TEST_WRITE_BUFFER_BYTES
 from zmqim.raft.replica_meta import ReplicaMeta, ReplicaStatus
 from zmqim.replicated.applied import Applied, decode_applied
 from zmqim.replicated.view import RowView
-from zmqim.sim.history import ChannelKey, Seen
+from zmqim.sim.checks.history import ChannelKey, Seen
 from zmqim.store.folder.identity import read_birth
 from zmqim.store.folder.names import JOURNAL_NAME, ROWS_NAME, SEGMENTS_NAME
 from zmqim.store.interface import Journal, LoadedPartition, RowReader

@@ -16,7 +16,7 @@ from tools.chaos.replicas import Replica
 from tools.chaos.rig import Rig
 from tools.chaos.stalls import percentiles
 from tools.chaos.verdict import Verdict
-from zmqim.sim.history import History
+from zmqim.sim.checks.history import History
 
 if TYPE_CHECKING:
     from tools.chaos.run import Options

@@ -35,7 +35,7 @@ from tools.chaos.stalls import stalls_of
 from tools.chaos.verdict import Verdict, deafen, judge, refused_for_good
 from zmqim.errors import ZmqimError
 from zmqim.limits import PARTITIONS_DEFAULT
-from zmqim.sim.history import History
+from zmqim.sim.checks.history import History
 
 CALM_SECONDS_MIN = 0.5
 """Minimum pause between two faults."""

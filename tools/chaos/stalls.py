@@ -18,7 +18,7 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Any
 
 from tools.chaos.rig import Strike
-from zmqim.sim.history import ChannelKey, History
+from zmqim.sim.checks.history import ChannelKey, History
 
 NEVER = 1 << 62
 

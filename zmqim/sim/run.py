@@ -23,16 +23,12 @@ from zmqim.chat.results import MessagesPage
 from zmqim.errors import ZmqimError
 from zmqim.ids import NodeName, PartitionId
 from zmqim.ring.partitions import partition_of
-from zmqim.sim.audience import Audience
-from zmqim.sim.backend import Backend
-from zmqim.sim.channels import Channels, make_channels
-from zmqim.sim.checks import check
-from zmqim.sim.clients import Client
-from zmqim.sim.connections import seen_in
-from zmqim.sim.deleting import Deleter
-from zmqim.sim.deletion_checks import is_same
-from zmqim.sim.disk import Disk
-from zmqim.sim.faults import (
+from zmqim.sim.checks.deletions import is_same
+from zmqim.sim.checks.history import Gauge, History
+from zmqim.sim.checks.moves import MoveWatcher
+from zmqim.sim.checks.promises import check
+from zmqim.sim.cluster.disk import Disk
+from zmqim.sim.cluster.faults import (
     CALM,
     Nemesis,
     Plan,
@@ -43,10 +39,8 @@ from zmqim.sim.faults import (
     draw_small,
     is_whole,
 )
-from zmqim.sim.history import Gauge, History
-from zmqim.sim.moves import MoveWatcher
-from zmqim.sim.network import Network
-from zmqim.sim.nodes import (
+from zmqim.sim.cluster.network import Network
+from zmqim.sim.cluster.nodes import (
     Cluster,
     Cores,
     GatewayNode,
@@ -57,7 +51,13 @@ from zmqim.sim.nodes import (
     cluster_of,
     give_birth,
 )
-from zmqim.sim.operator import Operator
+from zmqim.sim.cluster.operator import Operator
+from zmqim.sim.users.audience import Audience
+from zmqim.sim.users.backend import Backend
+from zmqim.sim.users.channels import Channels, make_channels
+from zmqim.sim.users.clients import Client
+from zmqim.sim.users.connections import seen_in
+from zmqim.sim.users.deleting import Deleter
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.topology import parse
 from zmqim.topology_values import Topology

@@ -6,7 +6,7 @@ import pytest
 
 from zmqim.errors import WireError
 from zmqim.raft.config import GroupConfig, Place, Step, StepKind, StepRefused, stepped
-from zmqim.sim.raft_replica import places
+from zmqim.sim.explorer.replica import places
 
 THREE = GroupConfig(places(1, 2, 3))
 

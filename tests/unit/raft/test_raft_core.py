@@ -27,7 +27,7 @@ from zmqim.errors import WireError
 from zmqim.raft.core import HardState, RaftCore, Role
 from zmqim.raft.entry import EntryKind, decode_entry, encode_entry
 from zmqim.raft.log import LogExtent
-from zmqim.sim.raft_replica import GROUP, PARTITION, Replica
+from zmqim.sim.explorer.replica import GROUP, PARTITION, Replica
 
 # ---- elections -----------------------------------------------------------------------------------
 

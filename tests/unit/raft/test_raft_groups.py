@@ -33,7 +33,7 @@ from zmqim.raft.config import CONF_UNKNOWN, GroupConfig, Place, Step, StepKind
 from zmqim.raft.core import RaftCore
 from zmqim.raft.groups import NEVER, MultiRaft
 from zmqim.raft.state import Role
-from zmqim.sim.raft_replica import GROUP, PARTITION, birth_of, places
+from zmqim.sim.explorer.replica import GROUP, PARTITION, birth_of, places
 
 ONE, TWO, THREE = (name_of(one) for one in (1, 2, 3))
 

@@ -28,7 +28,7 @@ from zmqim.raft.core import Role
 from zmqim.raft.entry import EntryKind
 from zmqim.raft.log import LogEnd, LogExtent
 from zmqim.raft.progress import Sending
-from zmqim.sim.raft_replica import Replica, Snapshot, places
+from zmqim.sim.explorer.replica import Replica, Snapshot, places
 
 EVERYONE = {1, 2, 3, 4}
 FOUR = Place(4, "s4", b"uuid-4")

@@ -6,7 +6,7 @@ from random import Random
 
 from zmqim.bus.sockets import Connected, FromAccepted, FromDialed, FromPublisher, Lost, LostRoute
 from zmqim.ids import NodeName
-from zmqim.sim.network import Network, SimulatedSockets, Weather
+from zmqim.sim.cluster.network import Network, SimulatedSockets, Weather
 from zmqim.sim.world import MS, SECOND, World
 
 GATEWAY, ROUTER = NodeName("gateway-1"), NodeName("router-1")

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from zmqim.bus.messages import Role
 from zmqim.ids import NodeName
-from zmqim.sim.network import Network, Weather
-from zmqim.sim.nodes import Cores, RouterNode, cluster_of
+from zmqim.sim.cluster.network import Network, Weather
+from zmqim.sim.cluster.nodes import Cores, RouterNode, cluster_of
 from zmqim.sim.world import SECOND, World
 from zmqim.topology import parse
 

@@ -9,8 +9,8 @@ import pytest
 
 from zmqim.ids import NodeName
 from zmqim.sim import run as sim_run
-from zmqim.sim.faults import draw, is_whole
-from zmqim.sim.nodes import Cores
+from zmqim.sim.cluster.faults import draw, is_whole
+from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import Simulation, text_of
 from zmqim.sim.world import MS, SECOND
 from zmqim.storage.cluster import meta_group

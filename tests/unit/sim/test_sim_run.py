@@ -7,8 +7,8 @@ from random import Random
 
 import pytest
 
-from zmqim.sim.faults import Plan, draw
-from zmqim.sim.nodes import Cores
+from zmqim.sim.cluster.faults import Plan, draw
+from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import Simulation
 from zmqim.sim.world import SECOND
 

@@ -10,10 +10,10 @@ from zmqim.ids import NodeName
 from zmqim.layout import FEATURE_LEVEL, LARGE_LEVEL, LAYOUT_LEVEL
 from zmqim.limits import HEAR_ALL_MAX
 from zmqim.meta.next_layout import next_topology
-from zmqim.sim.disk import Disk
-from zmqim.sim.faults import CALM
-from zmqim.sim.network import Network
-from zmqim.sim.nodes import (
+from zmqim.sim.cluster.disk import Disk
+from zmqim.sim.cluster.faults import CALM
+from zmqim.sim.cluster.network import Network
+from zmqim.sim.cluster.nodes import (
     Cores,
     GatewayNode,
     RouterNode,

@@ -16,9 +16,17 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.operations import AddMembers, Operation, RemoveMembers, SendMessage, SetToken
 from zmqim.chat.results import Rejected, Sent, decode_result
 from zmqim.gateway.sessions.tokens import token_hash
-from zmqim.sim.clients import ASK_DEADLINE_MS, Manners
-from zmqim.sim.history import Absence, Acknowledged, Attempt, ChannelKey, History, Refused, Sending
-from zmqim.sim.nodes import GatewayNode
+from zmqim.sim.checks.history import (
+    Absence,
+    Acknowledged,
+    Attempt,
+    ChannelKey,
+    History,
+    Refused,
+    Sending,
+)
+from zmqim.sim.cluster.nodes import GatewayNode
+from zmqim.sim.users.clients import ASK_DEADLINE_MS, Manners
 from zmqim.sim.world import MS, World
 
 

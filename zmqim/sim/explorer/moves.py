@@ -12,8 +12,7 @@ from typing import Any, NamedTuple
 from zmqim.bus.replication import GroupBody, GroupPulse
 from zmqim.errors import WireError
 from zmqim.raft.config import Step, StepKind, StepRefused
-from zmqim.sim.raft_checks import View, step_back, view_of
-from zmqim.sim.raft_replica import (
+from zmqim.sim.explorer.replica import (
     WALL_MS,
     Frozen,
     Replica,
@@ -23,6 +22,7 @@ from zmqim.sim.raft_replica import (
     places,
     thaw,
 )
+from zmqim.sim.explorer.rules import View, step_back, view_of
 
 
 class Bounds(NamedTuple):
@@ -54,7 +54,7 @@ class Shape(NamedTuple):
 SHIFT = {name: 4 * place for place, name in enumerate(Bounds._fields)}
 PLENTY = sum(15 << shift for shift in SHIFT.values())
 """A budget of 15 events of each kind, for the steps of a schedule
-(`zmqim.sim.explorer.scheduled`)."""
+(`zmqim.sim.explorer.search.scheduled`)."""
 
 
 class Outcome(NamedTuple):

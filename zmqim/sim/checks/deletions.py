@@ -1,11 +1,11 @@
-"""Tells the checks of `zmqim.sim.checks` which messages were deleted or removed by retention, and
+"""Tells the checks of the promises which messages were deleted or removed by retention, and
 checks that deleted content is gone (I-20)."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from zmqim.sim.history import MARKER, ChannelKey, History, Seen, Sending
+from zmqim.sim.checks.history import MARKER, ChannelKey, History, Seen, Sending
 from zmqim.sim.world import SECOND
 
 PUSHED_WITHIN = 2 * SECOND

@@ -19,7 +19,7 @@ from zmqim.errors import UsageError
 from zmqim.layout import parted
 from zmqim.meta.next_layout import next_topology, paused
 from zmqim.meta.operations import PublishLayout
-from zmqim.sim.nodes import StorageNode
+from zmqim.sim.cluster.nodes import StorageNode
 from zmqim.sim.world import SECOND, World
 from zmqim.topology_values import Topology
 

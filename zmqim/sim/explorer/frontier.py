@@ -8,7 +8,7 @@ from __future__ import annotations
 import marshal
 import zlib
 
-from zmqim.sim.raft_world import State
+from zmqim.sim.explorer.world import State
 
 PACKED_STATES = 50_000
 _LEVEL = 1

@@ -13,8 +13,7 @@ from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import MessagesPage, Rejected, decode_result
-from zmqim.sim.connections import Link, seen_in, seen_of
-from zmqim.sim.history import (
+from zmqim.sim.checks.history import (
     Acknowledged,
     Attempt,
     ChannelKey,
@@ -25,7 +24,8 @@ from zmqim.sim.history import (
     Sending,
     channel_key,
 )
-from zmqim.sim.nodes import GatewayNode
+from zmqim.sim.cluster.nodes import GatewayNode
+from zmqim.sim.users.connections import Link, seen_in, seen_of
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.wkproto.packets import (
     Connack,

@@ -13,8 +13,8 @@ from collections.abc import Callable, Sequence
 
 from zmqim.layout import Layout
 from zmqim.meta.record import BirthRecord
-from zmqim.sim.history import History
-from zmqim.sim.nodes import StorageNode
+from zmqim.sim.checks.history import History
+from zmqim.sim.cluster.nodes import StorageNode
 from zmqim.sim.world import MS, World
 
 LOOK_US = 50 * MS

@@ -14,7 +14,7 @@ from zmqim.raft.state import HardState
 
 if TYPE_CHECKING:
     from zmqim.raft.core import RaftCore
-    from zmqim.sim.raft_replica import Replica
+    from zmqim.sim.explorer.replica import Replica
 
 
 class View(NamedTuple):

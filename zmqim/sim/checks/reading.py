@@ -9,7 +9,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from zmqim.chat.machine.streams.views import FINISH_KEY
-from zmqim.sim.history import (
+from zmqim.sim.checks.history import (
     Acknowledged,
     Added,
     ChannelKey,

@@ -24,9 +24,9 @@ from zmqim.chat.results import (
 from zmqim.chat.views.command_list import Found, chosen, commands_wanted
 from zmqim.chat.views.conversation_list import head_wanted, read_to, unread_of
 from zmqim.limits import COMMANDS_SHOWN_MAX
-from zmqim.sim.backend import Backend
-from zmqim.sim.calls import Call, Calls, Steps, reading, writing
-from zmqim.sim.history import ChannelKey, Command, History, Place, Shown, Taken, Viewed
+from zmqim.sim.checks.history import ChannelKey, Command, History, Place, Shown, Taken, Viewed
+from zmqim.sim.users.backend import Backend
+from zmqim.sim.users.calls import Call, Calls, Steps, reading, writing
 from zmqim.sim.world import MS, SECOND, World
 
 TOLD_US = 3 * SECOND

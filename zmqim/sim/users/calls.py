@@ -16,7 +16,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.operations import Operation
 from zmqim.chat.queries import Query
 from zmqim.chat.results import Result, decode_result
-from zmqim.sim.nodes import GatewayNode
+from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.world import MS, World
 
 DEADLINE_MS = 5_000

@@ -10,9 +10,9 @@ from random import Random
 
 from zmqim.ids import NodeName
 from zmqim.limits import FAR_BEHIND_ENTRIES, PROCESSES_MAX
-from zmqim.sim.clients import Manners
-from zmqim.sim.network import Network, Weather
-from zmqim.sim.nodes import Node, StorageNode
+from zmqim.sim.cluster.network import Network, Weather
+from zmqim.sim.cluster.nodes import Node, StorageNode
+from zmqim.sim.users.clients import Manners
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.storage.sizes import Sizes
 

@@ -10,8 +10,8 @@ from collections.abc import Callable, Iterable, Iterator
 from operator import attrgetter
 
 from zmqim.limits import REDELIVERY_PAUSES_MS
-from zmqim.sim.deletion_checks import deleted_is_gone, is_excused, is_same, may_be_too_old
-from zmqim.sim.history import (
+from zmqim.sim.checks.deletions import deleted_is_gone, is_excused, is_same, may_be_too_old
+from zmqim.sim.checks.history import (
     MARKER,
     Acknowledged,
     ChannelKey,
@@ -21,7 +21,7 @@ from zmqim.sim.history import (
     Sending,
     SessionKey,
 )
-from zmqim.sim.reading_checks import (
+from zmqim.sim.checks.reading import (
     commands_are_shown_until_taken,
     counted_as_the_formula_says,
     streams_are_whole,

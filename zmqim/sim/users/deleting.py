@@ -12,11 +12,11 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.operations import DeleteMessages, EraseUser
 from zmqim.chat.results import Done
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.sim.backend import Backend
-from zmqim.sim.calls import Calls, Steps, writing
-from zmqim.sim.channels import GROUP
-from zmqim.sim.history import ChannelKey, Deletion, History
-from zmqim.sim.nodes import GatewayNode
+from zmqim.sim.checks.history import ChannelKey, Deletion, History
+from zmqim.sim.cluster.nodes import GatewayNode
+from zmqim.sim.users.backend import Backend
+from zmqim.sim.users.calls import Calls, Steps, writing
+from zmqim.sim.users.channels import GROUP
 from zmqim.sim.world import MS, World
 
 ERASED: Final = "erased"

@@ -12,9 +12,9 @@ from itertools import permutations
 from typing import Any
 
 from zmqim.raft.config import GroupConfig
-from zmqim.sim.raft_checks import History, View, logs_differ, not_durable, remembered, two_able
-from zmqim.sim.raft_moves import SHIFT, Bounds, Local, Moves, Outcome, Shape, Table
-from zmqim.sim.raft_replica import Replica, birth_of, places, relabelled, relabelled_message
+from zmqim.sim.explorer.moves import SHIFT, Bounds, Local, Moves, Outcome, Shape, Table
+from zmqim.sim.explorer.replica import Replica, birth_of, places, relabelled, relabelled_message
+from zmqim.sim.explorer.rules import History, View, logs_differ, not_durable, remembered, two_able
 
 State = tuple[int, ...]
 """The numbers of the replicas, the budget, the number of the history, then the messages in

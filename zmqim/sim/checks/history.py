@@ -1,4 +1,4 @@
-"""The history of a run. `zmqim.sim.checks` judges it at the end.
+"""The history of a run. `zmqim.sim.checks.promises` judges it at the end.
 
 A *sending* is a message that a client wants to send. It has one *attempt* for each time that it was
 written to a connection or sent over HTTP. An attempt without an answer may have succeeded. Times

@@ -22,7 +22,7 @@ from zmqim.raft.leader import Lead
 from zmqim.raft.log import Log, LogEnd, LogExtent
 from zmqim.raft.progress import Progress, Sending
 from zmqim.raft.state import HardState, Identity, Unsaved
-from zmqim.sim.raft_checks import secret_in
+from zmqim.sim.explorer.rules import secret_in
 
 WALL_MS = 1_000
 PARTITION = 7

@@ -30,8 +30,8 @@ from zmqim.meta.birth import BirthCore
 from zmqim.meta.record import BirthRecord, born
 from zmqim.ring.document import RingDocument, ring_of
 from zmqim.router.core import RouterCore
-from zmqim.sim.disk import Disk
-from zmqim.sim.network import Network, SimulatedSockets
+from zmqim.sim.cluster.disk import Disk
+from zmqim.sim.cluster.network import Network, SimulatedSockets
 from zmqim.sim.world import MS, World
 from zmqim.storage.cluster.description import adopt_published
 from zmqim.storage.cluster.genesis import first_batch

@@ -11,13 +11,13 @@ from zmqim.chat.operations import decode_send
 from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import MessagesPage
 from zmqim.ring.partitions import partition_of
-from zmqim.sim.backend import Backend
-from zmqim.sim.calls import Calls
-from zmqim.sim.channels import FICKLE, TOPIC, Channels
-from zmqim.sim.history import ChannelKey, History
-from zmqim.sim.nodes import GatewayNode, StorageNode
-from zmqim.sim.readers import Reader
-from zmqim.sim.tellers import Teller, told_in, told_query
+from zmqim.sim.checks.history import ChannelKey, History
+from zmqim.sim.cluster.nodes import GatewayNode, StorageNode
+from zmqim.sim.users.backend import Backend
+from zmqim.sim.users.calls import Calls
+from zmqim.sim.users.channels import FICKLE, TOPIC, Channels
+from zmqim.sim.users.readers import Reader
+from zmqim.sim.users.tellers import Teller, told_in, told_query
 from zmqim.sim.world import World
 from zmqim.storage.partition.partition import Partition
 

@@ -15,9 +15,9 @@ from zmqim.chat.machine.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.operations import STREAM_SETTING, AppendEvent
 from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import EventAppended, EventRefused, MessagesPage, StreamView
-from zmqim.sim.backend import Backend
-from zmqim.sim.calls import Calls, Steps, reading, writing
-from zmqim.sim.history import Added, ChannelKey, History, Told
+from zmqim.sim.checks.history import Added, ChannelKey, History, Told
+from zmqim.sim.users.backend import Backend
+from zmqim.sim.users.calls import Calls, Steps, reading, writing
 from zmqim.sim.world import MS, World
 
 LANES = ("main", "plan")

@@ -17,7 +17,7 @@ from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.chat.operations import decode_send
 from zmqim.chat.results import MessagesPage
 from zmqim.gateway.plugin import CloseReason
-from zmqim.sim.history import (
+from zmqim.sim.checks.history import (
     ChannelKey,
     Heard,
     History,
@@ -28,7 +28,7 @@ from zmqim.sim.history import (
     SessionKey,
     channel_key,
 )
-from zmqim.sim.nodes import GatewayNode
+from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.world import MS, World
 from zmqim.wkproto.packets import Connack, Event, FromClient, FromServer, Recv, Recvack
 
@@ -104,7 +104,7 @@ class Link:
         if self.gateway.is_alive and self.gateway.life == self._life:
             self.gateway.drop(self.number)
 
-    # The gateway calls these methods (`zmqim.sim.nodes.ClientEnd`).
+    # The gateway calls these methods (`zmqim.sim.cluster.nodes.ClientEnd`).
 
     def received(self, packets: Sequence[FromServer]) -> None:
         """Note packets that the gateway wrote, and pass them on to the client."""

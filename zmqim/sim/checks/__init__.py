@@ -1,0 +1,1 @@
+"""The history of a run, and the checks that judge the run."""

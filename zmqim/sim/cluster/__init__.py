@@ -1,0 +1,1 @@
+"""The simulated cluster: its processes, network, disks and operator, and their faults."""

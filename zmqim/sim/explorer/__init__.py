@@ -1,0 +1,1 @@
+"""The explorer: searches every order of events in one group, with the real `RaftCore`."""

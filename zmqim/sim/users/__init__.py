@@ -1,0 +1,1 @@
+"""The simulated clients and applications that use the cluster."""
