@@ -33,13 +33,13 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from zmqim.commands.change_checks import (
+from zmqim.commands.parts.change_checks import (
     about_silent_storages,
     check_hosts,
     check_routers,
     check_this_host,
 )
-from zmqim.commands.change_progress import LOOK_SECONDS, ChangeProgress, topology_before
+from zmqim.commands.parts.change_progress import LOOK_SECONDS, ChangeProgress, topology_before
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, UsageError, ZmqimError
 from zmqim.meta.next_layout import next_topology, paused
 from zmqim.node.bus_client import BusClient

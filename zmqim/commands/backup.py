@@ -85,8 +85,8 @@ from zmqim.backup.log.replay import backup_at
 from zmqim.backup.remove import remove_backups
 from zmqim.backup.restore import Replay, restore
 from zmqim.backup.verify import check_backup, check_log
-from zmqim.commands.progress import ProgressLine, StatusLine, after_interruption
-from zmqim.commands.tables import print_table
+from zmqim.commands.parts.progress import ProgressLine, StatusLine, after_interruption
+from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_FAILED, EXIT_OK, DamagedData, UsageError
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder

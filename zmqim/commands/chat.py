@@ -34,8 +34,8 @@ from typing import Any, TextIO
 
 from zmqim.chat.codes import ChannelType
 from zmqim.client import Client, Message, text_payload
-from zmqim.commands.access import Access, access_of
-from zmqim.commands.line_editor import LineEditor
+from zmqim.commands.parts.access import Access, access_of
+from zmqim.commands.parts.line_editor import LineEditor
 from zmqim.commands.tail import line_of
 from zmqim.errors import EXIT_OK, RefusedByServer, UsageError
 

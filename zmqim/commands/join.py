@@ -35,7 +35,7 @@ from typing import Any, Final
 
 import msgspec
 
-from zmqim.commands.start_checks import check_hook_secrets, check_stored_data, hooks_of
+from zmqim.commands.parts.start_checks import check_hook_secrets, check_stored_data, hooks_of
 from zmqim.errors import (
     EXIT_OK,
     AlreadyRunning,

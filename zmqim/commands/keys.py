@@ -49,10 +49,10 @@ from typing import Any
 import orjson
 from rich.table import Table
 
-from zmqim.commands import bus_keys
-from zmqim.commands.browser_link import local_listener, new_link
-from zmqim.commands.key_file import add_key, changing_keys, keys_in
-from zmqim.commands.tables import print_table
+from zmqim.commands.parts import bus_keys
+from zmqim.commands.parts.browser_link import local_listener, new_link
+from zmqim.commands.parts.key_file import add_key, changing_keys, keys_in
+from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_OK, NotRunning, UsageError
 from zmqim.http_api.named_keys import file_in, text_of
 from zmqim.http_api.scopes import Scope

@@ -39,8 +39,8 @@ from rich.table import Table
 from zmqim.backup.adopt import answering
 from zmqim.backup.gaps import sentence_of_lost
 from zmqim.backup.recover import Recovered, Remains, recover, remains_of
-from zmqim.commands.progress import ProgressLine, after_interruption
-from zmqim.commands.tables import print_table
+from zmqim.commands.parts.progress import ProgressLine, after_interruption
+from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_OK, UsageError
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.ring.partitions import ranges

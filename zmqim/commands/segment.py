@@ -74,8 +74,8 @@ from rich.table import Table
 from rich.text import Text
 
 from zmqim import limits
-from zmqim.commands.progress import ProgressLine
-from zmqim.commands.tables import print_table
+from zmqim.commands.parts.progress import ProgressLine
+from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, UsageError
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.node.cluster import running_cluster

@@ -32,7 +32,7 @@ from typing import Any
 
 from zmqim.chat.codes import ChannelType
 from zmqim.client import text_payload
-from zmqim.commands.access import access_of
+from zmqim.commands.parts.access import access_of
 from zmqim.errors import EXIT_OK
 
 

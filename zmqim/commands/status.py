@@ -45,7 +45,7 @@ from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
-from zmqim.commands.tables import print_table
+from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.limits import LEADERLESS_MS
 from zmqim.node.cluster import Running, ask_all, running_cluster

@@ -32,7 +32,7 @@ from typing import Any
 
 from zmqim.chat.codes import ChannelType
 from zmqim.client import Message
-from zmqim.commands.access import Access, access_of
+from zmqim.commands.parts.access import Access, access_of
 from zmqim.errors import EXIT_OK, UsageError
 
 

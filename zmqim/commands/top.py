@@ -37,7 +37,7 @@ from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
-from zmqim.commands.tables import stdout_console
+from zmqim.commands.parts.tables import stdout_console
 from zmqim.errors import EXIT_OK, UsageError, ZmqimError
 from zmqim.limits import MB
 from zmqim.node.cluster import Running, ask_all, running_cluster

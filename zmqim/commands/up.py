@@ -27,8 +27,8 @@ import orjson
 
 from zmqim.bus.keys import NO_KEY
 from zmqim.bus.messages import Role
-from zmqim.commands.browser_link import local_listener, new_link
-from zmqim.commands.start_checks import check_hook_secrets, check_stored_data, hooks_of
+from zmqim.commands.parts.browser_link import local_listener, new_link
+from zmqim.commands.parts.start_checks import check_hook_secrets, check_stored_data, hooks_of
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.ids import NodeName
 from zmqim.layout import joined

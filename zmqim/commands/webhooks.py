@@ -40,8 +40,8 @@ from typing import Any, NamedTuple
 
 from rich.table import Table
 
-from zmqim.commands.access import access_of
-from zmqim.commands.tables import print_table
+from zmqim.commands.parts.access import access_of
+from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError
 from zmqim.gateway.webhooks.http_post import Poster, Taken
 from zmqim.gateway.webhooks.letters import DeadLetters, Letter, all_letters

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from zmqim.commands.access import Access, access_of
+from zmqim.commands.parts.access import Access, access_of
 from zmqim.errors import UsageError
 
 ELSEWHERE = {"--server": "tcp://a:1", "--api": "http://a:2", "--key": "k", "--data": "nowhere"}

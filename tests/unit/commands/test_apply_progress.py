@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from zmqim.commands.change_progress import ChangeProgress, moves_in
+from zmqim.commands.parts.change_progress import ChangeProgress, moves_in
 from zmqim.errors import ZmqimError
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.bus_client import BusClient

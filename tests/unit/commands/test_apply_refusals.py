@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from zmqim.commands import apply, join
-from zmqim.commands.change_checks import check_hosts
+from zmqim.commands.parts.change_checks import check_hosts
 from zmqim.errors import NotAdmitted, PortInUse, UsageError
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.bus_client import BusClient

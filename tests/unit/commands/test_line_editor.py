@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from zmqim.commands.line_editor import LineEditor
+from zmqim.commands.parts.line_editor import LineEditor
 
 ERASE = "\r\x1b[J"
 

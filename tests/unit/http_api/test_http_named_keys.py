@@ -14,7 +14,7 @@ import pytest
 from http_rig import KEY, HttpRig
 
 from zmqim.cli import main
-from zmqim.commands.browser_link import new_link
+from zmqim.commands.parts.browser_link import new_link
 from zmqim.http_api import named_keys
 from zmqim.http_api.document.examples import EXAMPLES
 from zmqim.http_api.named_keys import PROBLEM_SOURCE, file_in, read_keys, text_of

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from zmqim.commands.start_checks import check_hook_secrets, hooks_of
+from zmqim.commands.parts.start_checks import check_hook_secrets, hooks_of
 from zmqim.errors import UsageError
 from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.node.cluster import Running

@@ -38,7 +38,7 @@ def new_link(data: DataFolder, listener: Listener) -> str:
     # These load OpenSSL, which `zmqim up` does not need without a terminal.
     import secrets
 
-    from zmqim.commands.key_file import add_key
+    from zmqim.commands.parts.key_file import add_key
     from zmqim.http_api.scopes import Scope
 
     name = f"link-{secrets.token_hex(4)}"
