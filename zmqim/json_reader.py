@@ -14,6 +14,7 @@ second time, and accepts what other languages and their libraries write for the 
 | half of a surrogate pair, `"\ud83d"` | text that was cut within an emoji | U+FFFD |
 | a byte-order mark, zeros at the end | Windows, C | nothing |
 | `UID`, `Subscribers` | Go without tags, C# | `uid`, `subscribers` |
+| GBK, Latin-1, `NaN` or `1e999` in an unknown member | older Java and PHP, Python | left out |
 
 If a text has two spellings of one name, the last one counts, as in Go.
 """
@@ -21,6 +22,7 @@ If a text has two spellings of one name, the last one counts, as in Go.
 from __future__ import annotations
 
 import binascii
+import json
 import re
 from collections.abc import Callable
 from functools import cached_property, partial
@@ -77,7 +79,7 @@ class JsonReader(Generic[T]):
         try:
             value: T = self._decode(text)
         except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
-            value = self.fit(self._decode_plain(text))
+            value = self.fit(self._decode_again(plain_text(text)))
         return value
 
     @cached_property
@@ -94,8 +96,26 @@ class JsonReader(Generic[T]):
         except msgspec.ValidationError as error:
             raise WireError(sentence_of(error, self._name)) from None
 
+    def _decode_again(self, text: bytes) -> object:
+        try:
+            return self._decode_plain(text)
+        except WireError:
+            known = self._known_members(text)
+            if known is None:
+                raise
+            return known
+
+    def _known_members(self, text: bytes) -> object | None:
+        """Return the members that the type has. Return None if one of them is no valid JSON."""
+        try:
+            known = self._fit(json.loads(text.decode(errors="surrogateescape")))
+            # Python's decoder accepts stray bytes and infinite numbers. This line refuses them.
+            json.dumps(known, ensure_ascii=False, allow_nan=False).encode()
+        except (ValueError, TypeError, RecursionError):
+            return None
+        return known
+
     def _decode_plain(self, text: bytes) -> object:
-        text = plain_text(text)
         if not text.strip():
             raise WireError(f"{self._name} is missing")
         try:

@@ -134,6 +134,24 @@ def test_text_that_is_no_order_is_refused_with_a_true_sentence(text: bytes, sent
     assert str(refusal.value) == sentence
 
 
+UNREADABLE = [
+    ('"成功"'.encode("gbk"), "is not UTF-8"),
+    ('["refusé"]'.encode("latin-1"), "is not UTF-8"),
+    (b"1e999", "is not JSON"),
+    (b"NaN", "is not JSON"),
+]
+
+
+@pytest.mark.parametrize(("value", "words"), UNREADABLE)
+def test_an_unreadable_value_matters_only_in_a_known_member(value: bytes, words: str) -> None:
+    order = b'{"name":"a","names":["b"],"kind":3,%b}'
+    for members in (b'"not_ours":%b', b'"header":{"not_ours":%b}'):
+        assert READER.read(order % (members % value)) == Order("a", ["b"], kind=3)
+    for members in (b'"name":%b', b'"limit":%b', b'"anything":{"a":%b}'):
+        with pytest.raises(WireError, match=words):
+            READER.read(order % (members % value))
+
+
 def test_a_byte_order_mark_and_zeros_at_the_end_mean_nothing() -> None:
     assert READER.read(b'\xef\xbb\xbf{"name":"a","names":["b"]}\n\0') == PLAIN
 

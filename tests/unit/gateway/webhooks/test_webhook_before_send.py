@@ -106,6 +106,8 @@ def test_the_question_is_spelled_like_a_message() -> None:
         (b'{"refuse": 0, "text": "", "payload": "aGk="}', HookVerdict(1, b"hi")),
         (b'{"refuse": 11, "text": "no"}', HookVerdict(11, text="no")),
         (b'{"refuse": 11, "payload": "aGk="}', HookVerdict(11)),
+        ('{"code": 0, "msg": "成功"}'.encode("gbk"), ALLOWED),
+        ('{"refuse": 11, "msg": "refusé"}'.encode("latin-1"), HookVerdict(11)),
         (b'{"refuse": 1}', None),
         (b'{"refuse": 300}', None),
         (b'{"refuse": "spam"}', None),
