@@ -4,8 +4,9 @@ changes it or refuses it.
     POST PATH?event=msg.before_send   {"from_uid", "channel_id", "channel_type", "payload", …}
     200  {}                                           allowed
     200  {"payload": "base64"}                        allowed with another payload
+    200  {"payload": ""}                              allowed with an empty payload
     200  {"refuse": 11, "text": "not here"}           refused with that reason code
-    200  {"refuse": 0, "text": "", "payload": ""}     allowed: 0 and "" count as left out
+    200  {"refuse": 0, "text": "", "payload": ""}     allowed: these fields are not set
 
 If no usable answer comes in time, the topology's `fail` setting decides: `open` allows the message,
 and `closed` refuses it with reason 15.
@@ -58,12 +59,22 @@ class Question(msgspec.Struct):
 
 
 class Reply(JsonObject):
-    """The body of the application's answer. A field that is null, 0 or an empty string counts as
-    left out."""
+    """The body of the application's answer. A field that is null counts as left out."""
 
-    payload: Annotated[str, Meta(extra=BASE64)] = ""
-    refuse: Annotated[int, Meta(ge=2, le=255)] | None = None
-    text: Annotated[str, Meta(max_length=_TEXT_CHARACTERS_MAX)] = ""
+    payload: Annotated[str, Meta(extra=BASE64)] | None = None
+    refuse: Annotated[int, Meta(ge=0, le=255)] | None = None
+    text: Annotated[str, Meta(max_length=_TEXT_CHARACTERS_MAX)] | None = None
+
+    @property
+    def keeps_payload(self) -> bool:
+        """True if the answer has no new payload.
+
+        Go, Java and C# write 0 and "" for fields that are not set. If another field has such a
+        value, an empty payload is not set either.
+        """
+        if self.payload == "":
+            return self.refuse == 0 or self.text == ""
+        return self.payload is None
 
 
 _REPLY = JsonReader[Reply](Reply, "the answer")
@@ -171,11 +182,13 @@ def verdict_of(answer: bytes) -> HookVerdict | None:
         return ALLOWED
     try:
         reply = _REPLY.read(answer)
-        if reply.refuse is not None:
-            return HookVerdict(reply.refuse, text=reply.text)
-        if not reply.payload:
+        if reply.refuse == Reason.SUCCESS:
+            return None
+        if reply.refuse:
+            return HookVerdict(reply.refuse, text=reply.text or "")
+        if reply.keeps_payload:
             return ALLOWED
-        payload = base64_bytes(reply.payload)
+        payload = base64_bytes(reply.payload or "")
     except ValueError:  # WireError is a ValueError.
         return None
     if len(payload) > PAYLOAD_BYTES_MAX:

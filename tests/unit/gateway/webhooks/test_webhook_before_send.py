@@ -99,6 +99,8 @@ def test_the_question_is_spelled_like_a_message() -> None:
         (b'{"more": 1}', ALLOWED),
         (b'{"payload": "aGk="}', HookVerdict(1, b"hi")),
         (b'{"payload": [104, 105]}', HookVerdict(1, b"hi")),
+        (b'{"payload": ""}', HookVerdict(1, b"")),
+        (b'{"refuse": null, "text": null, "payload": ""}', HookVerdict(1, b"")),
         (b'{"text": "", "payload": ""}', ALLOWED),
         (b'{"refuse": 0, "text": "", "payload": ""}', ALLOWED),
         (b'{"refuse": null, "text": null, "payload": null}', ALLOWED),
