@@ -40,6 +40,7 @@ class Gateway:
         self.told: list[tuple[str, Any]] = []
         self.buried: list[Any] = []
         self.refuses: Callable[[Any], bool] = lambda body: False
+        self.refusal = judge(400)
         self.written: list[object] = []
         self.live: tuple[NodeName, ...] = (ME, OTHER)
         self.online_uids: set[str] = set()
@@ -64,7 +65,10 @@ class Gateway:
         if not self.refuses(json.loads(body)):
             self.told.append((event, json.loads(body)))
             return Verdict(Taken.YES)
-        return judge(400)
+        return self.refusal
+
+    async def bury(self, event: str, body: bytes, why: str) -> None:
+        self.buried.append(json.loads(body))
 
     async def deliver(
         self,

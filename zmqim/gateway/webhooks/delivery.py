@@ -98,7 +98,7 @@ class Delivery:
                 return True
             tries += verdict.taken is not Taken.NOBODY
             if verdict.taken is Taken.NEVER or tries >= tries_max:
-                await self._bury(event, body, verdict.why)
+                await self.bury(event, body, verdict.why)
                 return True
             if verdict.taken is Taken.REFUSED and gives_way:
                 if taken_at_refusal is None:
@@ -150,7 +150,7 @@ class Delivery:
                 self._logger.warning(sentence)
         return verdict
 
-    async def _bury(self, event: str, body: bytes, why: str) -> None:
+    async def bury(self, event: str, body: bytes, why: str) -> None:
         """Store an event as a dead letter. An msg.offline is dropped if there is no room, because
         its message is still stored."""
         at = time.time_ns() // 1_000_000

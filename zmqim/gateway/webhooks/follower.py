@@ -194,10 +194,12 @@ class WebhookFollower:
         verdict = await self._delivery.attempt(MESSAGE_OFFLINE, body)
         if verdict.taken is Taken.YES:
             return
-        if verdict.taken is not Taken.REFUSED:
-            await self._delivery.deliver(MESSAGE_OFFLINE, body)
-        else:
+        if verdict.taken is Taken.NEVER:
+            await self._delivery.bury(MESSAGE_OFFLINE, body, verdict.why)
+        elif verdict.taken is Taken.REFUSED:
             await self._retry_aside(place, before, MESSAGE_OFFLINE, body)
+        else:
+            await self._delivery.deliver(MESSAGE_OFFLINE, body)
 
     async def _retry_aside(self, place: Place, before: int, event: str, body: bytes) -> None:
         # If too many events are retried aside already, this one gets only one more try.

@@ -19,6 +19,7 @@ from zmqim.chat.queries import FollowQuery, MembersQuery, decode_query
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import Answer, GatewayPort, TransientSent
 from zmqim.gateway.webhooks.delivery import Delivery
+from zmqim.gateway.webhooks.http_post import judge
 from zmqim.gateway.webhooks.transients import Transients
 from zmqim.ids import NodeName
 from zmqim.limits import (
@@ -134,6 +135,17 @@ def test_offline_are_members_without_a_master_device_but_never_the_sender() -> N
     gateway.step()
     told = [(event, body["channel_id"], body["to_uids"]) for event, body in gateway.take()]
     assert told == [("msg.offline", "g", ["bob", "dan"]), ("msg.offline", "ada", ["ada"])]
+
+
+def test_an_offline_event_that_is_refused_for_good_is_posted_once() -> None:
+    gateway = Gateway(events=("msg.offline",))
+    gateway.step()
+    is_refused = iter([True, False])
+    gateway.refuses, gateway.refusal = lambda _: next(is_refused), judge(422)
+    gateway.world.send(private("ada", "bob", "1"))
+    gateway.step()
+    assert gateway.take() == []
+    assert [body["client_msg_no"] for body in gateway.buried] == ["1"]
 
 
 def test_an_offline_event_that_is_refused_does_not_hold_up_the_others(
