@@ -564,6 +564,17 @@ def test_tokens_are_kept_by_device_flag_and_read_at_connect() -> None:
     ]
 
 
+@pytest.mark.parametrize("flag", [-2, 2**32])
+def test_a_device_flag_that_fits_into_no_key_is_refused_and_has_no_token(flag: int) -> None:
+    partition = Partition()
+    partition.apply(SetToken("alice", 0, 0, b"salt", b"hash"))
+    refusal = Rejected(Reason.NOT_ALLOWED, "the device_flag is negative or too large")
+    assert partition.apply(SetToken("alice", flag, 1, b"s2", b"h2")) == refusal
+    assert partition.apply(ClearToken("alice", flag)) == refusal
+    assert partition.query(UserQuery("alice", flag)) == UserRow("alice", True, version=1)
+    assert partition.notices == []
+
+
 def test_a_ban_makes_a_notice_and_ends_every_session() -> None:
     partition = Partition()
     partition.apply(SetToken("alice", 0, 0, b"salt", b"hash"))

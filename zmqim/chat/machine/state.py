@@ -38,7 +38,7 @@ from zmqim.chat.machine.rows.keys import PREFIX_BYTES, Keys
 from zmqim.chat.machine.rows.members import MemberSets
 from zmqim.chat.machine.rows.messages import MessageRows, next_message_id
 from zmqim.chat.machine.rows.row_structs import Derived, OutboxRow, Remembered
-from zmqim.chat.machine.rows.users import EVERY_FLAG, Users
+from zmqim.chat.machine.rows.users import EVERY_FLAG, Users, is_flag
 from zmqim.chat.machine.sealed import NO_SEGMENTS, SealedMessages, SegmentSource
 from zmqim.chat.machine.shown_commands import Commands
 from zmqim.chat.machine.streams.events import Streams
@@ -90,6 +90,7 @@ _SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
 _TOPIC: Final = int(ChannelType.COMMUNITY_TOPIC)
 _ASK: Final = int(Stranger.ASK)
 _UNWELCOME: Final = int(Stranger.UNWELCOME)
+_BAD_FLAG: Final = Rejected(Reason.NOT_ALLOWED, "the device_flag is negative or too large")
 _STRANGERS: Final = encode(Strangers())
 _REQUEST_MEMORY_HLC: Final = REQUEST_MEMORY_MS << HLC_COUNTER_BITS
 REQUESTS_FORGOTTEN_MAX: Final = 8
@@ -449,10 +450,15 @@ class ChatState:
                 user = self.users.find(operation.uid)
                 if user is not None and user.ban:
                     changed = Rejected(Reason.BANNED, "the user is banned")
-                else:
+                elif is_flag(operation.device_flag):
                     notice = self.users.set_token(index, operation)
+                else:
+                    changed = _BAD_FLAG
             case ClearToken():
-                notice = self.users.clear_token(index, operation)
+                if operation.device_flag == EVERY_FLAG or is_flag(operation.device_flag):
+                    notice = self.users.clear_token(index, operation)
+                else:
+                    changed = _BAD_FLAG
             case SetUser():
                 notice = self.users.set_bans(index, operation)
             case UpsertChannel():

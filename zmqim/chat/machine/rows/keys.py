@@ -55,6 +55,8 @@ _UID_END: Final = b"\xff"
 
 PREFIX_BYTES: Final = _PREFIX.size
 CHAN_BYTES: Final = 16
+DEVICE_FLAG_MAX: Final = 2**32 - 1
+"""The largest device flag that fits into the key of a token."""
 MEMBER_TAG: Final = b"U"
 DENY_TAG: Final = b"B"
 ALLOW_TAG: Final = b"W"

@@ -8,7 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqim.chat.codes import MASTER
-from zmqim.chat.machine.rows.keys import Keys
+from zmqim.chat.machine.rows.keys import DEVICE_FLAG_MAX, Keys
 from zmqim.chat.machine.rows.row_structs import Token, User
 from zmqim.chat.notices import UserNotice
 from zmqim.chat.operations import ClearToken, SetToken, SetUser
@@ -55,7 +55,7 @@ class Users:
         user = self.find(uid)
         if user is None:
             return UserRow(uid, False)
-        body = self._view.get(self._keys.token(uid, device_flag))
+        body = self._view.get(self._keys.token(uid, device_flag)) if is_flag(device_flag) else None
         if body is None:
             return UserRow(
                 uid,
@@ -118,6 +118,11 @@ class Users:
         user = replace(user, version=index, erased=self.was_erased(uid))
         self._view.put(self._keys.user(uid), _encode(user))
         return user
+
+
+def is_flag(number: int) -> bool:
+    """Return True if a token can have this device flag. Plug-ins can send any number."""
+    return 0 <= number <= DEVICE_FLAG_MAX
 
 
 def _is_gone(user: User) -> bool:

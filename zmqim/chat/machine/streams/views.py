@@ -134,7 +134,7 @@ def events_of(state: ChatState, channel: Channel, query: EventsQuery) -> EventsP
     upto = _seen_upto(state, channel, query.uid)
     limit = max(1, min(query.limit, EVENTS_PAGE_MAX))
     found: list[EventView] = []
-    for number, event in streams.events(stream, max(query.after, 0), row.last):
+    for number, event in streams.events(stream, min(max(query.after, 0), row.last), row.last):
         if event.event_key in hidden or event.index > upto:
             continue
         if query.event_key not in ("", key_shown(event.event_type, event.event_key)):
