@@ -3,15 +3,21 @@
 Compiled code raises TypeError for an argument that does not have the declared type. Plain Python
 accepts 1 for True, or a tuple as an address. This module is never compiled. It converts the
 arguments of the methods below, so that a plug-in works with both builds.
+
+The module also checks that a plug-in's message fits into a RECV of WKProto. The listeners of zmqim
+check this when they read a message.
 """
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Sequence
+from copy import copy
 from typing import Any, cast
 
+from zmqim.chat.codes import Reason
 from zmqim.gateway.plugin import Answer, Connection, GatewayPort, Listener, SessionsPage
-from zmqim.wkproto.packets import FromClient
+from zmqim.limits import EXPIRE_SECONDS_MAX, STRING_BYTES_MAX
+from zmqim.wkproto.packets import BadSend, FromClient, Send
 
 
 def port_for(listener: type[Listener], port: GatewayPort) -> GatewayPort:
@@ -36,7 +42,7 @@ class _PluginPort:
 
     def packets(self, session: int | None, packets: Sequence[FromClient]) -> None:
         if session is not None:
-            self._port.packets(session, packets)
+            self._port.packets(session, [_fitted(packet) for packet in packets])
 
     def writable(self, session: int | None, on: object) -> None:
         if session is not None:
@@ -60,3 +66,16 @@ class _PluginPort:
 
     def report(self, source: str, problem: object) -> None:
         self._port.report(source, str(problem or ""))
+
+
+def _fitted(packet: FromClient) -> FromClient:
+    """Return the packet, or a replacement if receivers with WKProto could not get its message."""
+    if not isinstance(packet, Send):
+        return packet
+    texts = (packet.client_msg_no, packet.topic)
+    if any(len(str(text).encode(errors="replace")) > STRING_BYTES_MAX for text in texts):
+        return BadSend(packet.client_seq, packet.client_msg_no, int(Reason.PAYLOAD_DECODE_ERROR))
+    if isinstance(packet.expire, int) and not 0 <= packet.expire <= EXPIRE_SECONDS_MAX:
+        packet = copy(packet)
+        packet.expire = 0 if packet.expire < 0 else EXPIRE_SECONDS_MAX
+    return packet

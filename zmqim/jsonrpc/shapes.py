@@ -12,6 +12,7 @@ import msgspec
 from msgspec import Meta, Raw, Struct
 
 from zmqim.json_reader import AMOUNT, JsonReader
+from zmqim.limits import EXPIRE_SECONDS_MAX
 
 NOTHING: Final = b"{}"
 Byte = Annotated[int, Meta(ge=0, le=255)]
@@ -65,7 +66,7 @@ class Sending(Params, frozen=True):
     header: Flags | None = None
     setting: Flags | None = None
     topic: str | None = None
-    expire: Annotated[int, Meta(ge=0, le=2**32 - 1, extra=AMOUNT)] | None = None
+    expire: Annotated[int, Meta(ge=0, le=EXPIRE_SECONDS_MAX, extra=AMOUNT)] | None = None
 
 
 class Acknowledging(Params, frozen=True):

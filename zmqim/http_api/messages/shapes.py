@@ -18,7 +18,13 @@ from zmqim.http_api.shapes import (
     Uids,
 )
 from zmqim.json_reader import AMOUNT, BASE64, JsonObject
-from zmqim.limits import MESSAGES_BY_MAX, PAYLOAD_BYTES_MAX, PULL_MESSAGES_MAX, SYNC_BATCH_ITEMS_MAX
+from zmqim.limits import (
+    EXPIRE_SECONDS_MAX,
+    MESSAGES_BY_MAX,
+    PAYLOAD_BYTES_MAX,
+    PULL_MESSAGES_MAX,
+    SYNC_BATCH_ITEMS_MAX,
+)
 
 Payload = Annotated[str, Meta(min_length=1, max_length=PAYLOAD_BYTES_MAX * 2, extra=BASE64)]
 """A payload in base64. Base64 is a third longer than the payload, and may have line breaks."""
@@ -49,7 +55,7 @@ class SendRequest(JsonObject):
     client_msg_no: OptionalText = ""
     header: MessageHeader = msgspec.field(default_factory=MessageHeader)
     setting: Annotated[int, Meta(ge=0, le=255)] = 0
-    expire: Annotated[int, Meta(ge=0, le=2**32 - 1, extra=AMOUNT)] = 0
+    expire: Annotated[int, Meta(ge=0, le=EXPIRE_SECONDS_MAX, extra=AMOUNT)] = 0
     topic: OptionalText = ""
     subscribers: Uids = msgspec.field(default_factory=list)
     sender_uid: OptionalText = ""
