@@ -28,8 +28,8 @@ STRING_BYTES_MAX = 32_767
 """Maximum size of a string in WKProto, whose length is a signed 16-bit number. When reached: the
 connection is closed."""
 EXPIRE_SECONDS_MAX = 2**32 - 1
-"""Maximum `expire` of a message, which is the largest that WKProto can carry. When reached: the
-message gets this value."""
+"""Maximum `expire` of a message, which is the largest that WKProto can carry. When reached: a
+gateway lowers the value, and a storage refuses the message."""
 PAYLOAD_BYTES_MAX = 64 * KB
 """Maximum plain payload of a message. When reached: SENDACK with reason 9."""
 CONNECT_DEADLINE_MS = 10_000

@@ -4,8 +4,7 @@ Compiled code raises TypeError for an argument that does not have the declared t
 accepts 1 for True, or a tuple as an address. This module is never compiled. It converts the
 arguments of the methods below, so that a plug-in works with both builds.
 
-The module also checks that a plug-in's message fits into a RECV of WKProto. The listeners of zmqim
-check this when they read a message.
+The module also corrects the `expire` of a `Send`, as the listeners of zmqim do.
 """
 
 from __future__ import annotations
@@ -14,10 +13,9 @@ from collections.abc import Awaitable, Sequence
 from copy import copy
 from typing import Any, cast
 
-from zmqim.chat.codes import Reason
 from zmqim.gateway.plugin import Answer, Connection, GatewayPort, Listener, SessionsPage
-from zmqim.limits import EXPIRE_SECONDS_MAX, STRING_BYTES_MAX
-from zmqim.wkproto.packets import BadSend, FromClient, Send
+from zmqim.limits import EXPIRE_SECONDS_MAX
+from zmqim.wkproto.packets import FromClient, Send
 
 
 def port_for(listener: type[Listener], port: GatewayPort) -> GatewayPort:
@@ -69,13 +67,10 @@ class _PluginPort:
 
 
 def _fitted(packet: FromClient) -> FromClient:
-    """Return the packet, or a replacement if receivers with WKProto could not get its message."""
-    if not isinstance(packet, Send):
+    """Return the packet, or a copy of a `Send` with its `expire` in the valid range."""
+    if not isinstance(packet, Send) or not isinstance(packet.expire, int):
         return packet
-    texts = (packet.client_msg_no, packet.topic)
-    if any(len(str(text).encode(errors="replace")) > STRING_BYTES_MAX for text in texts):
-        return BadSend(packet.client_seq, packet.client_msg_no, int(Reason.PAYLOAD_DECODE_ERROR))
-    if isinstance(packet.expire, int) and not 0 <= packet.expire <= EXPIRE_SECONDS_MAX:
+    if not 0 <= packet.expire <= EXPIRE_SECONDS_MAX:
         packet = copy(packet)
         packet.expire = 0 if packet.expire < 0 else EXPIRE_SECONDS_MAX
     return packet

@@ -23,21 +23,39 @@ from zmqim.chat.operations import (
     RemoveMembers,
     Seal,
     Sealed,
+    SendMessage,
     Unfollow,
 )
 from zmqim.chat.queries import CommandsQuery, HeadsQuery, Together
 from zmqim.errors import WireError
 from zmqim.limits import (
     COMMANDS_SHOWN_MAX,
+    EXPIRE_SECONDS_MAX,
     FOLLOWER_NAME_BYTES_MAX,
     HEADS_PER_QUERY_MAX,
     MEMBERS_PER_ENTRY_MAX,
     PAYLOAD_BYTES_MAX,
     STREAM_NAME_BYTES_MAX,
+    STRING_BYTES_MAX,
 )
 
 OCCURRED_AT_MAX: Final = 2**53
 """The largest time that JavaScript can represent exactly, in milliseconds since 1970."""
+_SHORT_CHARACTERS: Final = STRING_BYTES_MAX // 4
+"""A text with so many characters always fits into a string of WKProto."""
+
+
+def check_message(message: SendMessage) -> None:
+    """Raise `WireError` for a message that does not fit into a RECV of WKProto."""
+    expire = message.expire
+    if expire and not 0 < expire <= EXPIRE_SECONDS_MAX:
+        raise WireError(f"expire is not between 0 and {EXPIRE_SECONDS_MAX}")
+    if _is_too_long(message.client_msg_no) or _is_too_long(message.topic):
+        raise WireError(f"client_msg_no or topic has more than {STRING_BYTES_MAX} bytes")
+
+
+def _is_too_long(text: str) -> bool:
+    return len(text) > _SHORT_CHARACTERS and len(text.encode()) > STRING_BYTES_MAX
 
 
 def check_change(operation: object) -> None:

@@ -50,7 +50,7 @@ from zmqim.limits import (
 from zmqim.raft.groups import MultiRaft
 from zmqim.storage.partition.bundles import Bundle, Part
 from zmqim.storage.partition.busy_channels import BusyChannels
-from zmqim.storage.partition.items import check_change, check_query
+from zmqim.storage.partition.items import check_change, check_message, check_query
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.partition.repeats import Repeats
 from zmqim.store.interface import JournalReader
@@ -123,7 +123,9 @@ class Proposals:
             if item.kind == _WRITE:
                 self._propose(replica, now, wall_ms, source, item)
             elif item.kind == _TRANSIENT:
-                self._queue_read(replica, source, item, decode_send(item.body))
+                message = decode_send(item.body)
+                check_message(message)
+                self._queue_read(replica, source, item, message)
             else:
                 self._start_read(replica, now, wall_ms, source, item)
         except WireError as error:
@@ -242,6 +244,7 @@ class Proposals:
             return
         operation = decode_operation(body)
         if type(operation) is SendMessage:
+            check_message(operation)
             if now < self.busy_channels.until:
                 self.busy_channels.note(operation)
             if len(replica.raft.config.voters) == 1:

@@ -81,6 +81,28 @@ def test_an_item_that_cannot_be_decoded_is_refused_with_a_reason(kind: ItemKind)
     assert outcome.result.startswith(b"not a")
 
 
+@pytest.mark.parametrize("kind", [ItemKind.WRITE, ItemKind.TRANSIENT])
+@pytest.mark.parametrize(
+    ("field", "largest", "wrong"),
+    [
+        ("expire", 0, -1),
+        ("expire", 2**32 - 1, 2**32),
+        ("client_msg_no", "x" * 32_767, "x" * 32_768),
+        ("topic", "😀" * 8_191, "😀" * 8_192),
+    ],
+    ids=["negative", "large", "number", "topic"],
+)
+def test_a_message_that_wkproto_cannot_carry_is_refused(
+    kind: ItemKind, field: str, largest: object, wrong: object
+) -> None:
+    world = StorageWorld()
+    world.add("g", "alice")
+    for value, code in ((wrong, OutcomeCode.BAD_REQUEST), (largest, OutcomeCode.DONE)):
+        one = msgspec.structs.replace(message("alice", "g", "1"), **{field: value})
+        (outcome,) = world.outcomes(world.item(key_of(one), kind, encode(one)))
+        assert outcome.code == code
+
+
 def test_an_operation_that_only_a_leader_makes_is_refused_from_outside() -> None:
     world = StorageWorld()
     (outcome,) = world.outcomes(world.item(b"\0x", ItemKind.WRITE, encode(Notified(9))))
