@@ -126,6 +126,15 @@ def test_a_search_goes_on_from_its_checkpoint(
     assert main(["--states", "1", "--checkpoint", file]) == 2
 
 
+def test_a_checkpoint_of_another_version_is_refused(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    file = tmp_path / "checkpoint"
+    file.write_bytes(b"czmqim.sim.moved_away\nBounds\n.")  # A pickle that names a class.
+    assert main(["--checkpoint", str(file)]) == 2
+    assert "another version" in capsys.readouterr().err
+
+
 def test_a_schedule_leads_to_a_state_and_takes_nothing_from_the_budget() -> None:
     world = World(Bounds(), Shape())
     state, error, events = scheduled(world, LED)

@@ -60,8 +60,12 @@ def main(words: list[str] | None = None) -> int:
     setting = (bounds, shape, bool(found["--led"]))
     search = None
     if checkpoint is not None and checkpoint.exists():
-        with checkpoint.open("rb") as file:
-            kept, search = pickle.load(file)
+        try:
+            with checkpoint.open("rb") as file:
+                kept, search = pickle.load(file)
+        except (ImportError, AttributeError):
+            sys.stderr.write(f"{checkpoint} belongs to another version of zmqim. Delete it.\n")
+            return 2
         if kept != setting:
             sys.stderr.write(f"{checkpoint} belongs to a search with other limits: {kept}\n")
             return 2
