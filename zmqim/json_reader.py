@@ -14,7 +14,7 @@ second time, and accepts what other languages and their libraries write for the 
 | half of a surrogate pair, `"\ud83d"` | text that was cut within an emoji | U+FFFD |
 | a byte-order mark, zeros at the end | Windows, C | nothing |
 | `UID`, `Subscribers` | Go without tags, C# | `uid`, `subscribers` |
-| GBK, Latin-1, `NaN` or `1e999` in an unknown member | older Java and PHP, Python | left out |
+| bytes that are not UTF-8, `NaN` or `1e999` in an unknown member | Java, PHP, Python | left out |
 
 If a text has two spellings of one name, the last one counts, as in Go.
 """

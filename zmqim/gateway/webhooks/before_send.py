@@ -16,6 +16,7 @@ from __future__ import annotations
 
 import asyncio
 import binascii
+import re
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Annotated, Protocol
 
@@ -41,6 +42,7 @@ FAILED = HookVerdict(
     int(Reason.SYSTEM_ERROR), text="the application that must allow messages gave no usable answer"
 )
 _TEXT_CHARACTERS_MAX = 512
+_EMPTY_PAYLOAD = re.compile(rb'"payload"\s*:\s*""')
 
 
 class Question(msgspec.Struct):
@@ -64,17 +66,6 @@ class Reply(JsonObject):
     payload: Annotated[str, Meta(extra=BASE64)] | None = None
     refuse: Annotated[int, Meta(ge=0, le=255)] | None = None
     text: Annotated[str, Meta(max_length=_TEXT_CHARACTERS_MAX)] | None = None
-
-    @property
-    def keeps_payload(self) -> bool:
-        """True if the answer has no new payload.
-
-        Go, Java and C# write 0 and "" for fields that are not set. If another field has such a
-        value, an empty payload is not set either.
-        """
-        if self.payload == "":
-            return self.refuse == 0 or self.text == ""
-        return self.payload is None
 
 
 _REPLY = JsonReader[Reply](Reply, "the answer")
@@ -186,11 +177,20 @@ def verdict_of(answer: bytes) -> HookVerdict | None:
             return None
         if reply.refuse:
             return HookVerdict(reply.refuse, text=reply.text or "")
-        if reply.keeps_payload:
+        if reply.payload is None or not (reply.payload or _empties_payload(answer, reply)):
             return ALLOWED
-        payload = base64_bytes(reply.payload or "")
+        payload = base64_bytes(reply.payload)
     except ValueError:  # WireError is a ValueError.
         return None
     if len(payload) > PAYLOAD_BYTES_MAX:
         return None
     return HookVerdict(int(Reason.SUCCESS), payload)
+
+
+def _empties_payload(answer: bytes, reply: Reply) -> bool:
+    """Return True if the application asks for an empty payload.
+
+    Go, Java and C# write "" for a field that is not set. Such an answer usually has 0 or "" in
+    another field too, or spells the name as `Payload`.
+    """
+    return reply.refuse != 0 and reply.text != "" and _EMPTY_PAYLOAD.search(answer) is not None
