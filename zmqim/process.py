@@ -27,6 +27,9 @@ from zmqim.topology_values import Process, Topology
 if TYPE_CHECKING:
     from structlog.typing import FilteringBoundLogger
 
+NAMED_KEYS_FILE = "secrets/named_keys.json"
+"""The file with the named API keys, relative to the data folder."""
+
 StatusReader = Callable[[], Mapping[str, object]]
 """A function that returns what a process reports to `zmqim status`. Any JSON is allowed, and two
 keys have a fixed form:

@@ -21,6 +21,7 @@ import msgspec
 
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.scopes import Scope
+from zmqim.process import NAMED_KEYS_FILE
 
 PROBLEM_SOURCE: Final = "named API keys"
 
@@ -47,7 +48,7 @@ class NamedKey(msgspec.Struct, frozen=True, omit_defaults=True):
 
 def file_in(data: Path) -> Path:
     """Return the file with the named keys of a data folder."""
-    return data / "secrets" / "named_keys.json"
+    return data / NAMED_KEYS_FILE
 
 
 def read_keys(path: Path) -> tuple[NamedKey, ...]:

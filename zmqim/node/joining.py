@@ -19,6 +19,7 @@ from zmqim.bus.keys import NO_KEY, KeyReader
 from zmqim.errors import UsageError, ZmqimError
 from zmqim.ids import NodeName
 from zmqim.node.folders import DataFolder, api_key_path, read_api_key, write_whole
+from zmqim.process import NAMED_KEYS_FILE
 from zmqim.topology import load
 
 _CHECK_BYTES: Final = 4
@@ -80,12 +81,10 @@ def _check(content: bytes) -> bytes:
 def secrets_of(data: DataFolder, bus_keys: KeyReader) -> dict[str, object]:
     """Return the secrets of this host for a new one. If the bus accepts connections without a
     key, return only an error."""
-    from zmqim.http_api.named_keys import file_in  # Only a gateway needs this module otherwise.
-
     keys = bus_keys()
     if NO_KEY in keys:
         return {"error": "The bus of this cluster also accepts connections without a key."}
-    named = file_in(data.path)
+    named = data.path / NAMED_KEYS_FILE
     try:
         api_key = read_api_key(api_key_path(load(data.topology, key_needed=False), data))
         named_keys = named.read_text(encoding="utf-8") if named.exists() else ""
@@ -97,15 +96,13 @@ def secrets_of(data: DataFolder, bus_keys: KeyReader) -> dict[str, object]:
 def write_host(data: DataFolder, found: Introduction, key_path: Path | None) -> None:
     """Write everything that this machine needs as a new host. `key_path` is the file of the API
     key, or None if the key comes from the environment."""
-    from zmqim.http_api.named_keys import file_in
-
     if key_path != data.api_key:
         _write_key(key_path, found)  # First, because this folder may be closed to us.
     data.create()
     if key_path == data.api_key:
         _write_key(key_path, found)
     if found.named_keys:
-        write_whole(file_in(data.path), found.named_keys.encode())
+        write_whole(data.path / NAMED_KEYS_FILE, found.named_keys.encode())
     write_whole(data.bus_key, "".join(f"{key}\n" for key in found.bus_keys).encode())
     write_whole(data.topology, found.description.encode())
 
