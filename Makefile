@@ -86,7 +86,8 @@ test-all: $(ALL)  ## the tests that `make test` leaves out; as root, or some are
 test-compiled: .compiled/.installed  ## the tests of compiled modules once more, on the compiled packages
 	PYTHONPATH=$(CURDIR)/.compiled ZMQIM_COMPILED=1 $(BIN)/python -P $(PYTEST) \
 	    -m "not soak and (not slow or compiled)" tests/processes/test_chaos.py \
-	    tests/processes/test_gateway_plugin.py tests/clients tests/property tests/unit/test_compiled.py \
+	    tests/processes/test_gateway_plugin.py tests/processes/test_replaced_build.py \
+	    tests/clients tests/property tests/unit/test_compiled.py \
 	    $(addprefix tests/unit/,$(USING_COMPILED))
 
 sim: $(TESTS)  ## the simulated cluster only: SEEDS (100) seeds, then the tests of the simulation

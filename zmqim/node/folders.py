@@ -4,7 +4,8 @@
     <data>/logs/           <process>.log (JSON lines), <process>.stderr (other output)
     <data>/secrets/        api_key and bus_key, mode 0600
     <data>/run/            lock, cluster.json, topology.toml, <process>.pid, <process>.sock,
-                           <process>.toml (a newer topology that the process has learned)
+                           <process>.toml (a newer topology that the process has learned),
+                           <gateway>.modules/ (see `build_copy`)
 
 The supervisor holds the lock, and each of its children inherits it. So no second `up` can start on
 the same data while a process of an earlier run is alive.
@@ -97,6 +98,10 @@ class DataFolder:
     def learned(self, name: str) -> Path:
         """Return the path of the newest description of the cluster that a process has learned."""
         return self.run / f"{name}.toml"
+
+    def modules(self, name: str) -> Path:
+        """Return the folder in which a gateway keeps a copy of its modules."""
+        return self.run / f"{name}.modules"
 
     def process_names(self) -> list[str]:
         """Return the names of the processes that run, without the supervisor. Killed processes may

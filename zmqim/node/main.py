@@ -24,6 +24,7 @@ import signal
 import sys
 import uuid
 from collections.abc import Callable, Mapping
+from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 from pathlib import Path
 from types import TracebackType
@@ -140,12 +141,24 @@ def _run(
     logger.info("starting", incarnation=identity.incarnation, pid=os.getpid())
     gc.collect()
     gc.freeze()
-    go_first()  # Ask after the imports, so that they do not delay other processes.
     try:
-        run(context)
+        with _same_build(me, data, logger):
+            go_first()  # Ask after the imports, so that they do not delay other processes.
+            run(context)
     finally:
         control.close()
         gc.freeze()  # Python's last search for garbage would keep a core busy for 100 ms.
+
+
+def _same_build(
+    me: Process, data: DataFolder, logger: FilteringBoundLogger
+) -> AbstractContextManager[None]:
+    """Return a context in which the process imports only modules of its own build."""
+    if me.role is not Role.GATEWAY:
+        return nullcontext()  # Routers and storages import all their modules at the start.
+    from zmqim.node.build_copy import same_build
+
+    return same_build(data.modules(me.name), logger)
 
 
 def _cluster_status(data: DataFolder) -> Mapping[str, object]:
