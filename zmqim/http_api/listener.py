@@ -15,6 +15,7 @@ from urllib.parse import urlsplit
 from zmqim.errors import PortInUse
 from zmqim.gateway.listeners.entrance import LateServer, Server, needs_entrance
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.page_files import page_files
 
 if TYPE_CHECKING:
     from zmqim.http_api.http_server import HttpServer
@@ -41,6 +42,7 @@ class HttpListener:
     async def start(self) -> None:
         """Bind the address and accept connections. Raise PortInUse if the address cannot be bound,
         and UsageError if the certificate cannot be used."""
+        page_files()  # Read the pages before the operator can install another build.
         if needs_entrance(self._settings):
             self._server = _server_class()(self._url, self._port, self._settings)
         listening = _bind(self._url)

@@ -7,13 +7,12 @@ they show comes from calls with a key.
 
 from __future__ import annotations
 
-from importlib.resources import files
-from importlib.resources.abc import Traversable
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 import xxhash
 
 from zmqim.http_api.body import Headers, header
+from zmqim.http_api.page_files import page_files
 
 if TYPE_CHECKING:
     from litestar.types import ASGIApp, HTTPScope, Receive, Scope, Send
@@ -44,25 +43,19 @@ class Page(NamedTuple):
 
 def read_pages() -> dict[str, Page]:
     """Return the pages by URL path, for example ``/chat/``."""
-    pages = dict(_pages_in(files("zmqim") / "pages", "/"))
+    pages = {}
+    for file, content in page_files().items():
+        ending = file.rpartition(".")[2]
+        folder, _, name = f"/{file}".rpartition("/")
+        if name == "index.html":
+            pages[f"{folder}/"] = _page(content, ending)
+            # The files of a page have relative addresses, which need the slash.
+            location = folder.rpartition("/")[2].encode() + b"/"
+            pages[folder] = Page(308, ((b"location", location),), b"", b"")
+        elif ending in _TYPES:
+            pages[f"/{file}"] = _page(content, ending)
     pages["/"] = pages.pop(HOME)
     return pages
-
-
-def _pages_in(folder: Traversable, path: str) -> list[tuple[str, Page]]:
-    found = []
-    for entry in folder.iterdir():
-        ending = entry.name.rpartition(".")[2]
-        if entry.is_dir():
-            found += _pages_in(entry, f"{path}{entry.name}/")
-        elif entry.name == "index.html":
-            found.append((path, _page(entry.read_bytes(), ending)))
-            # The files of a page have relative addresses, which need the slash.
-            location = path.rstrip("/").rpartition("/")[2].encode() + b"/"
-            found.append((path.rstrip("/"), Page(308, ((b"location", location),), b"", b"")))
-        elif ending in _TYPES:
-            found.append((path + entry.name, _page(entry.read_bytes(), ending)))
-    return found
 
 
 def _page(body: bytes, ending: str) -> Page:

@@ -9,10 +9,10 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator, Mapping
-from functools import cache
 from html import escape
-from importlib.resources import files
 from typing import Any, Final
+
+from zmqim.http_api.page_files import page_files
 
 DEPTH_MAX: Final = 6
 _LINE_LENGTH_MAX: Final = 60
@@ -65,9 +65,8 @@ def reference_page(document: Json, address: str, errors: Mapping[str, tuple[str,
     )
 
 
-@cache
 def _file(name: str) -> str:
-    return (files("zmqim") / "pages" / name).read_text()
+    return page_files()[name].decode()
 
 
 Call = tuple[str, str, Json]
