@@ -10,10 +10,12 @@ from pathlib import Path
 
 import pytest
 from conftest import ClusterMaker
-from running_cluster import RunningCluster, topology_text
+from running_cluster import RunningCluster, topology_text, wait_for
+from running_cluster import zmqim as run_zmqim
 from websockets.sync.client import connect
 
 import zmqim
+from tools.ports import free_port
 from zmqim.client.http import call
 from zmqim.node.build_copy import COMPILED_GROUPS
 
@@ -28,11 +30,26 @@ def install(folder: Path) -> None:
         shutil.copy(library, folder)
 
 
-def replace_modules(folder: Path) -> None:
-    """Replace every installed module with a file that no process can import."""
+def replace(folder: Path) -> None:
+    """Remove the installed pages, and replace each module with a file that cannot be imported."""
+    shutil.rmtree(folder / "zmqim" / "pages")
     for file in [*folder.rglob("*.py"), *folder.rglob("*.so")]:
         file.unlink()
         file.write_text("raise ImportError('this module belongs to another build')\n")
+
+
+@pytest.fixture
+def replaced(
+    new_cluster: ClusterMaker, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> RunningCluster:
+    """A cluster that has had no client yet, and whose installed build was replaced."""
+    installed = tmp_path / "installed"
+    install(installed)
+    with monkeypatch.context() as patch:
+        patch.setenv("PYTHONPATH", str(installed))
+        cluster = new_cluster(topology_text()).up()
+    replace(installed)
+    return cluster
 
 
 def send_with_http_to_a_websocket(cluster: RunningCluster) -> str:
@@ -54,24 +71,38 @@ def get(cluster: RunningCluster, path: str) -> bytes:
     return content
 
 
-@pytest.mark.promise("P6")
-def test_a_gateway_serves_its_first_clients_after_its_build_was_replaced(
-    new_cluster: ClusterMaker, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    installed = tmp_path / "installed"
-    install(installed)
-    with monkeypatch.context() as patch:
-        patch.setenv("PYTHONPATH", str(installed))
-        cluster = new_cluster(topology_text()).up()
-    replace_modules(installed)
-
-    assert "aGk=" in send_with_http_to_a_websocket(cluster)
-    assert len(json.loads(get(cluster, "/cluster/status"))["processes"]) == 3
-    assert "/message/send" in json.loads(get(cluster, "/docs/openapi.json"))["paths"]
-    assert b"zmqim_" in get(cluster, "/metrics")
-
+def stop_without_errors(cluster: RunningCluster) -> None:
+    """Check that no process has restarted or logged an error, and that no copy is left."""
     assert cluster.is_untouched
-    names = list(cluster.states())
+    names = [*cluster.states(), "supervisor"]
     cluster.down()
     assert [one for name in names for one in cluster.log(name) if one["level"] == "error"] == []
     assert not list((cluster.data / "run").glob("*.modules"))
+
+
+@pytest.mark.promise("P6")
+def test_a_gateway_serves_its_first_clients(replaced: RunningCluster) -> None:
+    assert "aGk=" in send_with_http_to_a_websocket(replaced)
+    assert len(json.loads(get(replaced, "/cluster/status"))["processes"]) == 3
+    assert b"/message/send" in get(replaced, "/docs")
+    assert b"console.js" in get(replaced, "/console/")
+    assert b"zmqim_" in get(replaced, "/metrics")
+    stop_without_errors(replaced)
+
+
+@pytest.mark.promise("P6")
+def test_the_supervisor_opens_a_new_port_for_metrics(replaced: RunningCluster) -> None:
+    address = f"127.0.0.1:{free_port()}"
+    replaced.topology.write_text(f'metrics = "{address}"\n{replaced.topology.read_text()}')
+    done = run_zmqim("apply", str(replaced.topology), "--yes", "--data", str(replaced.data))
+    assert done.returncode == 0, done.stdout + done.stderr + replaced.output()
+
+    def metrics() -> bytes:
+        try:
+            with urllib.request.urlopen(f"http://{address}/metrics", timeout=30) as answer:
+                return bytes(answer.read())
+        except OSError:
+            return b""
+
+    assert b"zmqim_" in wait_for(metrics, 20, replaced.output)
+    stop_without_errors(replaced)

@@ -32,6 +32,7 @@ from zmqim.commands.parts.start_checks import check_hook_secrets, check_stored_d
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.ids import NodeName
 from zmqim.layout import joined
+from zmqim.node.build_copy import same_build
 from zmqim.node.bus_keys import (
     BUS_KEY_VARIABLE,
     given_bus_key,
@@ -142,18 +143,19 @@ def _supervise(
 ) -> int:
     logger = file_logger(data.log(SUPERVISOR), SUPERVISOR)
     try:
-        code = Supervisor(
-            topology.processes(host),
-            data,
-            lock_fd,
-            terminal,
-            logger,
-            elsewhere=_elsewhere(topology, host),
-            is_replicated=topology.replicas >= REPLICAS_TO_GO_ON,
-            topology=topology,
-            host=host,
-            before=before,
-        ).run()
+        with same_build(data.modules(SUPERVISOR), logger):
+            code = Supervisor(
+                topology.processes(host),
+                data,
+                lock_fd,
+                terminal,
+                logger,
+                elsewhere=_elsewhere(topology, host),
+                is_replicated=topology.replicas >= REPLICAS_TO_GO_ON,
+                topology=topology,
+                host=host,
+                before=before,
+            ).run()
     finally:
         data.cluster.unlink(missing_ok=True)
         os.close(lock_fd)

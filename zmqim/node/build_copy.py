@@ -1,9 +1,9 @@
-"""A gateway's copy of the modules that it has not imported yet.
+"""A process's copy of the modules that it has not imported yet.
 
-A gateway imports some modules only when the first client needs them, to save memory. By then the
-operator may have installed another build. Modules of two builds do not fit together: an import
-fails, or a compiled module calls a wrong function. So a gateway copies these modules at its start,
-and imports a module from the copy if the installed file has changed.
+To save memory, a gateway and the supervisor import some modules only when they first need them. By
+then the operator may have installed another build. Modules of two builds do not fit together: an
+import fails, or a compiled module calls a wrong function. So these processes copy the modules at
+their start, and import a module from the copy if the installed file has changed.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ class CopyFinder:
 
     def make_copy(self) -> None:
         """Copy the modules that this process has not imported. Raise OSError if that fails."""
-        self.remove_copy()  # A killed gateway leaves its copy behind.
+        self.remove_copy()  # A killed process leaves its copy behind.
         if shutil.disk_usage(self._copy.parent).free < 2 * DISK_FREE_MIN_BYTES:
             raise OSError("the disk is nearly full")  # The storages need the rest.
         self._copy.mkdir()

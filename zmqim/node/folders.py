@@ -5,7 +5,7 @@
     <data>/secrets/        api_key and bus_key, mode 0600
     <data>/run/            lock, cluster.json, topology.toml, <process>.pid, <process>.sock,
                            <process>.toml (a newer topology that the process has learned),
-                           <gateway>.modules/ (see `build_copy`)
+                           <process>.modules/ (see `build_copy`)
 
 The supervisor holds the lock, and each of its children inherits it. So no second `up` can start on
 the same data while a process of an earlier run is alive.
@@ -100,7 +100,7 @@ class DataFolder:
         return self.run / f"{name}.toml"
 
     def modules(self, name: str) -> Path:
-        """Return the folder in which a gateway keeps a copy of its modules."""
+        """Return the folder in which a process keeps a copy of its modules."""
         return self.run / f"{name}.modules"
 
     def process_names(self) -> list[str]:

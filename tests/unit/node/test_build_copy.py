@@ -1,4 +1,4 @@
-"""The copy of the modules that a gateway has not imported yet."""
+"""The copy of the modules that a process has not imported yet."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def test_other_modules_are_left_to_python(finder: CopyFinder, name: str) -> None
     assert finder.find_spec(name, None) is None
 
 
-def test_a_new_copy_replaces_the_copy_of_a_killed_gateway(finder: CopyFinder, module: Path) -> None:
+def test_a_new_copy_replaces_the_copy_of_a_killed_process(finder: CopyFinder, module: Path) -> None:
     module.rename(module.with_name("moved.py"))
     finder.make_copy()
     assert finder.find_spec(NAME, None) is None
