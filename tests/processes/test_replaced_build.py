@@ -106,3 +106,10 @@ def test_the_supervisor_opens_a_new_port_for_metrics(replaced: RunningCluster) -
 
     assert b"zmqim_" in wait_for(metrics, 20, replaced.output)
     stop_without_errors(replaced)
+
+
+def test_the_supervisor_removes_the_copy_of_a_killed_gateway(replaced: RunningCluster) -> None:
+    copy = replaced.data / "run" / "gateway-1.modules"
+    assert copy.is_dir()
+    replaced.kill("gateway-1")  # The replaced build cannot start, so no gateway removes the copy.
+    wait_for(lambda: not copy.exists(), 20, "the copy is removed")

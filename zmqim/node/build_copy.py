@@ -13,7 +13,7 @@ import os
 import shutil
 import sys
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from importlib.machinery import ModuleSpec, PathFinder
 from importlib.util import spec_from_file_location
 from pathlib import Path
@@ -35,19 +35,22 @@ def same_build(copy: Path, logger: FilteringBoundLogger) -> Iterator[None]:
     """Import only modules of the present build while the block runs. The folder `copy` holds the
     modules meanwhile. If the copying fails, the block runs without a copy."""
     finder = CopyFinder(Path(zmqim.__file__).parents[1], copy)
-    try:
-        finder.make_copy()
-    except OSError as error:
-        finder.remove_copy()
-        logger.info("runs without a copy of its modules", reason=str(error))
-    else:
-        sys.meta_path.insert(0, finder)
-    try:
+    with ExitStack() as at_the_end:
+        at_the_end.callback(remove_copy, copy)
+        try:
+            finder.make_copy()
+        except OSError as error:
+            remove_copy(copy)
+            logger.info("runs without a copy of its modules", reason=str(error))
+        else:
+            sys.meta_path.insert(0, finder)
+            at_the_end.callback(sys.meta_path.remove, finder)
         yield
-    finally:
-        if finder in sys.meta_path:
-            sys.meta_path.remove(finder)
-        finder.remove_copy()
+
+
+def remove_copy(copy: Path) -> None:
+    """Remove the folder with the modules of a process, if there is such a folder."""
+    shutil.rmtree(copy, ignore_errors=True)
 
 
 class CopyFinder:
@@ -59,7 +62,7 @@ class CopyFinder:
 
     def make_copy(self) -> None:
         """Copy the modules that this process has not imported. Raise OSError if that fails."""
-        self.remove_copy()  # A killed process leaves its copy behind.
+        remove_copy(self._copy)  # A power cut or a handover leaves the old copy behind.
         if shutil.disk_usage(self._copy.parent).free < 2 * DISK_FREE_MIN_BYTES:
             raise OSError("the disk is nearly full")  # The storages need the rest.
         self._copy.mkdir()
@@ -69,9 +72,6 @@ class CopyFinder:
                 target = self._copy / file.relative_to(self._installed)
                 target.parent.mkdir(parents=True, exist_ok=True)
                 shutil.copyfile(file, target)
-
-    def remove_copy(self) -> None:
-        shutil.rmtree(self._copy, ignore_errors=True)
 
     def find_spec(
         self, name: str, _path: Sequence[str] | None, _target: ModuleType | None = None, /

@@ -29,6 +29,7 @@ from zmqim import limits
 from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_FAILED, ZmqimError
 from zmqim.ids import Milliseconds, NodeName
+from zmqim.node.build_copy import remove_copy
 from zmqim.node.control import ControlServer
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.node.handover import SIGNALS, Adopted, Handover, can_hand_over, hand_over
@@ -463,6 +464,7 @@ class Supervisor:
             self._data.pid(name).unlink(missing_ok=True)
         except OSError as error:
             self._logger.warning("pid file not removed", name=name, reason=error.strerror)
+        remove_copy(self._data.modules(name))  # A killed process cannot remove its copy.
         how = _how_it_ended(code)
         if code:
             told = self._errors.get(name, "")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shutil
+import signal
 import sys
 from pathlib import Path
 from types import SimpleNamespace
@@ -74,3 +75,12 @@ def test_a_nearly_full_disk_gets_no_copy(tmp_path: Path, monkeypatch: pytest.Mon
         assert list(tmp_path.iterdir()) == []
         assert sys.meta_path == finders
     assert [line["reason"] for line in lines] == ["the disk is nearly full"]
+
+
+def test_ctrl_c_during_the_copying_leaves_no_copy(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(shutil, "copyfile", lambda *_: signal.raise_signal(signal.SIGINT))
+    with pytest.raises(KeyboardInterrupt), same_build(tmp_path / "copy", structlog.get_logger()):
+        pytest.fail("the block must not run")
+    assert list(tmp_path.iterdir()) == []
