@@ -562,8 +562,8 @@ GARBAGE_PAUSE_MS = 25
 
 # ---- segments ---------------------------------------------------------------------------------
 SEGMENT_BYTES = 8 * MB
-"""Maximum size of a segment before compression, and the total size of a partition's messages in
-rows at which they move into a segment. When reached: the next segment begins."""
+"""Maximum size of a new segment before compression. When reached: the next segment begins. The new
+messages of a partition move into a segment when they have half of this size."""
 SEAL_LOOK_MS = 5_000
 """Interval at which the leader of a partition checks whether it has enough messages for a
 segment."""

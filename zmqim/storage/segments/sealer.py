@@ -33,13 +33,18 @@ CLEANED_ROWS_MAX: Final = 1_024
 """Maximum number of rows that one step deletes. This takes 1 to 2 ms."""
 PART_BYTES: Final = 512 * KB
 """Minimum size of a write, because each write is synced."""
+DUE_SHARE: Final = 0.5
+"""Part of a segment that the new messages of a partition must fill before they are sealed. The rest
+is room for the numbers of each message, and for messages that arrive until the next check. Without
+this room, each round would end with a second, tiny segment."""
 BUSY_ENTRIES: Final = 2
 """Rate of new log entries, in entries per millisecond, above which the storage counts as busy."""
 BUSY_PAUSE_MS: Final = 60
 """Pause between two steps while the storage is busy."""
-WAITING_SEGMENTS: Final = 3
-"""Number of segments that the waiting messages of a partition may fill before the pauses get
-shorter. So sealing yields to a burst of messages, and catches up afterwards."""
+WAITING_SEGMENTS: Final = 6
+"""Number of segments that the waiting messages of all partitions together may fill before the
+pauses get shorter. So sealing yields to a short burst of messages. More waiting messages would cost
+more than sealing them, because LevelDB writes their rows again in each compaction."""
 LATE_PAUSE_MS: Final = 2
 """Shortest pause between two steps, when many messages wait for a segment."""
 JUMP_MS: Final = 5_000
@@ -85,8 +90,7 @@ class Sealer:
         self._look_at = now + self._look_ms
         self._step_at = now
         self._backlog = 0.0
-        """Number of segments that the waiting messages would fill, in the partition
-        with the most."""
+        """Number of segments that the waiting messages of all partitions would fill."""
         self._last_step = (now, 0)
         self._builder: SegmentBuilder | None = None
         self._merger: MergeBuilder | None = None
@@ -168,7 +172,7 @@ class Sealer:
             self._look_at = now + (SEAL_PAUSE_MS if is_urgent else self._look_ms)
             agreed_ms = peers.earliest(wall_ms)
             self._watch_clock(now, agreed_ms)
-            self._backlog = max(map(self._waiting, self._partitions.values()), default=0.0)
+            self._backlog = sum(map(self._waiting, self._partitions.values()), 0.0)
             self._is_working = True
             for replica in self._partitions.values():
                 operation = self._due(replica, stamp, agreed_ms)
@@ -179,9 +183,10 @@ class Sealer:
 
     def _waiting(self, replica: Partition) -> float:
         """Return how many segments the waiting messages of a partition would fill, or 0 if the next
-        segment can begin now."""
+        round of sealing can begin now."""
         state = replica.state
-        return 0.0 if state.sealed.can_begin else state.applied.unsealed / self._segment_bytes
+        can_begin_round = state.sealed.can_begin and not state.sealed.sealing.high
+        return 0.0 if can_begin_round else state.applied.unsealed / self._segment_bytes
 
     def _watch_clock(self, now: int, wall_ms: int) -> None:
         """Decide whether the wall clock counts as right. The first call counts as a jump."""
@@ -304,7 +309,7 @@ class Sealer:
             if not sealing.number:
                 # Earlier versions did not count the size of the messages.
                 size = max(size, self._rows.size_of(*state.keys.all_messages(b"")))
-            if size < self._segment_bytes:
+            if size < self._segment_bytes * DUE_SHARE:
                 return False
         return sealing.number > 0 or self._knows_segments(replica)
 

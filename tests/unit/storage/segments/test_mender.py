@@ -26,7 +26,7 @@ from zmqim.storage.sizes import Sizes
 from zmqim.store.memory import MemorySegments
 
 GROUP = ChannelType.GROUP
-SIZES = Sizes(rows_wait_ms=0, segment_bytes=150_000, seal_look_ms=100, entries_kept=20)
+SIZES = Sizes(rows_wait_ms=0, seal_look_ms=100, entries_kept=20)
 COUNT = 160
 OTHER = "i"
 """A group in another partition than the group g."""
@@ -57,17 +57,16 @@ def is_sealed(state: ChatState) -> bool:
 
 @pytest.fixture
 def trio() -> Trio:
-    """Return three storages with the same segments. The first one has several blocks."""
+    """Return three storages with the same segment, which has several blocks."""
     random = Random(1)
     trio = Trio(sizes=SIZES)
     trio.mends = True
-    for name in NAMES:
-        # A replica keeps the row of the last message that it knows while it seals. So all replicas
-        # must know the same messages, to have the same rows.
-        trio[name].core._backlog.part_bytes = 2 * SIZES.segment_bytes
     trio.add("g", "ann")
     for number in range(COUNT):
         trio.write(SendMessage(GROUP, "g", "ann", f"no-{number}", random.randbytes(1_000)))
+    # A replica keeps the row of the last message that it knows while it seals. So all replicas must
+    # know all messages first, to have the same rows.
+    trio[ONE].core.sealer.seal_all(trio.now)
     trio.until(lambda: all(is_sealed(trio.group(name).state) for name in NAMES))
     assert segment_of(trio, ONE).block_count > 2
     return trio

@@ -1,0 +1,51 @@
+"""Sealing keeps up with a load that lasts, so that the rows of messages do not pile up."""
+
+from __future__ import annotations
+
+import pytest
+from storage_trio import NAMES, ONE, Trio
+from storage_world import GROUP, message
+
+from zmqim.chat.operations import AddMembers
+from zmqim.ids import NodeName
+from zmqim.storage.sizes import Sizes
+
+SEGMENT_MESSAGES = 200
+SIZES = Sizes(rows_wait_ms=0, segment_bytes=SEGMENT_MESSAGES * 125, seal_look_ms=100)
+BATCH_MESSAGES = 64
+BATCH_MS = 20
+"""Time between two batches of messages. A storage counts as busy at this rate."""
+ROWS_MAX = 45 * SEGMENT_MESSAGES
+"""Less than half of the messages of six seconds."""
+
+
+def with_groups(partitions: int) -> Trio:
+    """Return three storages with a group in each partition."""
+    trio = Trio(partitions, sizes=SIZES)
+    for partition in range(partitions):
+        trio.write(AddMembers(GROUP, "g", ["ann"]), partition)
+    return trio
+
+
+def keep_busy(trio: Trio, ms: int) -> None:
+    """Send messages to all partitions for this time."""
+    for _ in range(ms // BATCH_MS):
+        for number in range(BATCH_MESSAGES):
+            send = message("ann", "g", f"{trio.now}-{number}", b"x" * 70)
+            trio.put(ONE, send, number % trio.document.partitions)
+        trio.run(BATCH_MS)
+
+
+def message_rows(trio: Trio, name: NodeName) -> int:
+    """Return the number of messages that the storage has as rows."""
+    member = trio[name]
+    ranges = [one.state.keys.all_messages(b"") for one in member.core.partitions.values()]
+    return sum(len(member.rows.scan(start, stop)) for start, stop in ranges)
+
+
+@pytest.mark.parametrize("partitions", [1, 16])
+def test_rows_do_not_pile_up(partitions: int) -> None:
+    trio = with_groups(partitions)
+    keep_busy(trio, 6_000)
+    for name in NAMES:
+        assert 0 < message_rows(trio, name) < ROWS_MAX
