@@ -23,10 +23,10 @@ from zmqim.raft import catch_up, progress
 from zmqim.raft.catch_up import CatchUp
 from zmqim.raft.leader import Lead
 from zmqim.sim.cluster import operator
-from zmqim.sim.cluster.faults import CALM, draw, draw_changing
+from zmqim.sim.cluster.faults import CALM, Plan, draw, draw_changing
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.cluster.operator import Operator
-from zmqim.sim.run import Simulation, run, text_of
+from zmqim.sim.run import Simulation, text_of
 from zmqim.sim.world import SECOND
 from zmqim.storage.snapshots import open_notices
 from zmqim.topology import read_learned
@@ -106,15 +106,27 @@ def a_storage_that_leaves_is_called_back() -> str:
     return _wrong(3, 2, [(2, 3), None], (1, 2, 3))
 
 
+def _wrong_without_sealing(seed: int, drawn: Callable[[Random], Plan]) -> str:
+    """Return the first violation of a seed, or an empty string.
+
+    No messages are sealed. So the run stays the same when the times of sealing change.
+    """
+
+    def without_sealing(random: Random) -> Plan:
+        plan = drawn(random)
+        return replace(plan, sizes=plan.sizes._replace(segment_bytes=1 << 30))
+
+    return next(iter(Simulation(seed, Cores(), None, without_sealing).run().violations), "")
+
+
 def the_log_overtakes_a_new_replica() -> str:
-    simulation = Simulation(
-        96, Cores(), None, lambda random: replace(draw_changing(random), short_logs=True)
+    return _wrong_without_sealing(
+        45, lambda random: replace(draw_changing(random), short_logs=True)
     )
-    return next(iter(simulation.run().violations), "")
 
 
 def a_new_replica_may_lead_while_no_router_has_the_notices() -> str:
-    return next(iter(run(26803, changing=True).violations), "")
+    return _wrong_without_sealing(26803, draw_changing)
 
 
 def removes_first(
