@@ -212,9 +212,10 @@ class RunningCluster:
             return
         self.process.send_signal(signal.SIGSTOP)  # it would start them again
         children = _children_of(self.process.pid)
-        self.process.kill()
+        # The children come first, because a child leaves in order when its supervisor is gone.
         for pid in children:
             os.kill(pid, signal.SIGKILL)
+        self.process.kill()
         self.process.wait()
         self.process = None
         wait_for(lambda: not any(map(_runs, children)), 20, f"the end of {children}")
