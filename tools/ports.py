@@ -13,9 +13,9 @@ import socket
 from collections.abc import Iterator
 
 BLOCK = 400
-BLOCKS = range(10_000, 32_000, BLOCK)
+BLOCKS = range(10_400, 32_000, BLOCK)
 """The first port of each block. All blocks are below the ports that the kernel gives to outgoing
-connections."""
+connections. They are above 10080, the highest port that browsers refuse."""
 
 
 def free_ports(count: int) -> list[int]:
