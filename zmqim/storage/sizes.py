@@ -35,7 +35,7 @@ class Sizes(NamedTuple):
     digest_entries: int = DIGEST_ENTRIES
     """Number of entries between two comparisons of the replicas."""
     segment_bytes: int = SEGMENT_BYTES
-    """Size at which the messages of a partition that are in no segment move into one."""
+    """Maximum size of a new segment. Sealing begins when new messages have half of this size."""
     seal_look_ms: int = SEAL_LOOK_MS
     """Interval at which a leader checks whether messages must move into a segment."""
     keep_ms: tuple[tuple[int, int], ...] = ()
