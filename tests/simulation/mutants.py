@@ -59,7 +59,7 @@ from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import Effect, WriteJournal, WriteState
 from zmqim.storage.outbound.dispatcher import RECORD_MS
 from zmqim.storage.partition.partition import Partition, Waiting
-from zmqim.storage.segments.sealer import Sealer
+from zmqim.storage.segments.planner import Planner
 from zmqim.storage.sizes import Sizes
 from zmqim.store.interface import RowReader, Rows, RowStore
 
@@ -408,10 +408,10 @@ class NeverGivesUpMerges(StorageCore):
 
     def __init__(self, *arguments: Any, **more: Any) -> None:
         super().__init__(*arguments, **more)
-        self.sealer.__class__ = _StubbornSealer
+        self.sealer.planner.__class__ = _StubbornPlanner
 
 
-class _StubbornSealer(Sealer):
+class _StubbornPlanner(Planner):
     def _merge(self, replica: Partition, number: int, sources: tuple[int, ...]) -> Merge | None:
         return Merge(number, sources) if sources else None
 

@@ -1,4 +1,4 @@
-"""Seals the partitions of a storage: decides when, writes and merges segments,
+"""Seals the partitions of a storage: logs what the planner decides, writes and merges segments,
 and deletes their rows.
 
 `zmqim.chat.machine.sealed` describes the steps. Each turn does at most one short step, so that
@@ -11,13 +11,10 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Final, NamedTuple
 
-from zmqim.bus.replication import LOG_VERSION, SEGMENTS_LOG_VERSION
 from zmqim.chat.encoding import encode
-from zmqim.chat.machine.retention import Expiry
 from zmqim.chat.machine.state import ChatState
-from zmqim.chat.operations import Erased, Expire, Merge, Seal, Sealed
+from zmqim.chat.operations import Sealed
 from zmqim.errors import SegmentDamaged
-from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import KB, SEAL_PAUSE_MS, SEAL_ROWS_MAX
 from zmqim.raft.groups import MultiRaft
 from zmqim.segments.layout import SegmentInfo, segment_name
@@ -25,7 +22,7 @@ from zmqim.segments.segment import Segment
 from zmqim.storage.effects import Effect, FinishSegment, KeepSegments, WriteSegment
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.segments.builder import MergeBuilder, SegmentBuilder
-from zmqim.storage.segments.erasure import ErasureSearch
+from zmqim.storage.segments.planner import Planner
 from zmqim.storage.sizes import Sizes
 from zmqim.store.interface import RowStore
 
@@ -33,10 +30,6 @@ CLEANED_ROWS_MAX: Final = 1_024
 """Maximum number of rows that one step deletes. This takes 1 to 2 ms."""
 PART_BYTES: Final = 512 * KB
 """Minimum size of a write, because each write is synced."""
-DUE_SHARE: Final = 0.5
-"""Part of a segment that the new messages of a partition must fill before they are sealed. The rest
-is room for the numbers of each message, and for messages that arrive until the next check. Without
-this room, each round would end with a second, tiny segment."""
 BUSY_ENTRIES: Final = 2
 """Rate of new log entries, in entries per millisecond, above which the storage counts as busy."""
 BUSY_PAUSE_MS: Final = 60
@@ -47,14 +40,6 @@ pauses get shorter. So sealing yields to a short burst of messages. More waiting
 more than sealing them, because LevelDB writes their rows again in each compaction."""
 LATE_PAUSE_MS: Final = 2
 """Shortest pause between two steps, when many messages wait for a segment."""
-JUMP_MS: Final = 5_000
-"""Minimum change of the wall clock against the monotonic clock, between two checks of all
-partitions, that counts as a jump."""
-STEADY_DAYS: Final = 1 / 24
-"""Part of a day for which the wall clock must run without a jump before old messages are removed.
-So a clock that is wrong when the machine starts, and is soon corrected, removes no messages."""
-
-_Operation = Seal | Merge | Erased | Expire
 
 
 class _Built(NamedTuple):
@@ -84,7 +69,7 @@ class Sealer:
         self._partition_count = partition_count
         self._partitions = partitions
         self._multi_raft = multi_raft
-        self._rows = rows
+        self.planner = Planner(partitions, multi_raft, rows, sizes, now)
         self._segment_bytes = sizes.segment_bytes
         self._look_ms = sizes.seal_look_ms
         self._look_at = now + self._look_ms
@@ -106,20 +91,6 @@ class Sealer:
         `look_again`."""
         self._dead: dict[Segment, list[tuple[bytes, bytes]]] = {}
         """Keys of the rows that can be deleted, for the segments that this process wrote."""
-        self._wanted: set[int] = set()
-        """Partitions whose messages `seal_all` must still seal."""
-        self._erase_wait_ms = sizes.erase_wait_ms
-        self._keep_ms = sizes.keep_ms
-        self._day_ms = sizes.day_ms
-        self._wall_offset = 0
-        """Difference between the wall clock and the monotonic clock at the last check."""
-        self._steady_at = now
-        """Time from which the wall clock counts as right."""
-        self._is_steady = False
-        self._searches: dict[int, ErasureSearch] = {}
-        """By partition: the leader's search for the content of deleted messages."""
-        self._urgent: set[int] = set()
-        """Partitions from which `seal_all` must still remove the content of deleted messages."""
         self._tidied: dict[int, ChatState | None] = {}
         """The state of each partition when its files were last tidied."""
 
@@ -132,8 +103,7 @@ class Sealer:
 
     def seal_all(self, now: int) -> None:
         """Begin to seal all present messages, and to remove the content of deleted messages."""
-        self._wanted = set(self._partitions)
-        self._urgent = set(self._partitions)
+        self.planner.seal_all()
         self._look_at = now
 
     def left(self) -> int:
@@ -146,7 +116,7 @@ class Sealer:
             return True
         if replica.duties is None:
             return False
-        return replica.partition in self._wanted or replica.partition in self._urgent
+        return self.planner.is_requested(replica.partition)
 
     # ---- the leader ------------------------------------------------------------------------------
 
@@ -168,14 +138,13 @@ class Sealer:
             if replica is not None and self._propose_finished(replica, stamp):
                 found.append(replica)
         if now >= self._look_at:
-            is_urgent = self._wanted or self._urgent
-            self._look_at = now + (SEAL_PAUSE_MS if is_urgent else self._look_ms)
+            self._look_at = now + (SEAL_PAUSE_MS if self.planner.is_urgent else self._look_ms)
             agreed_ms = peers.earliest(wall_ms)
-            self._watch_clock(now, agreed_ms)
+            self.planner.watch_clock(now, agreed_ms)
             self._backlog = sum(map(self._waiting, self._partitions.values()), 0.0)
             self._is_working = True
             for replica in self._partitions.values():
-                operation = self._due(replica, stamp, agreed_ms)
+                operation = self.planner.due(replica, stamp, agreed_ms)
                 if operation is not None:
                     replica.raft.propose(encode(operation), stamp)
                     found.append(replica)
@@ -187,135 +156,6 @@ class Sealer:
         state = replica.state
         can_begin_round = state.sealed.can_begin and not state.sealed.sealing.high
         return 0.0 if can_begin_round else state.applied.unsealed / self._segment_bytes
-
-    def _watch_clock(self, now: int, wall_ms: int) -> None:
-        """Decide whether the wall clock counts as right. The first call counts as a jump."""
-        offset = wall_ms - now
-        if abs(offset - self._wall_offset) >= JUMP_MS:
-            self._steady_at = now + int(self._day_ms * STEADY_DAYS)
-        self._wall_offset = offset
-        self._is_steady = now >= self._steady_at
-
-    def _due(self, replica: Partition, wall_ms: int, agreed_ms: int) -> _Operation | None:
-        """Return the operation that the leader of the partition should log now, or None.
-
-        `agreed_ms` is the time that no clock contradicts, for the age of messages.
-        """
-        sealed = replica.state.sealed
-        if replica.duties is None or not replica.raft.accepts:
-            return None
-        if sealed.is_merge_lost:
-            return self._merge(replica, sealed.sealing.number, ())
-        if not sealed.can_begin:
-            return None
-        number = sealed.sealing.number + 1
-        if self._is_full(replica):
-            return Seal(number, self._segment_bytes)
-        if sealed.sealing.high or sealed.unclean:
-            return None
-        operation = self._retention(replica, number, agreed_ms)
-        if operation is None:
-            operation = self._erasure(replica, number, wall_ms)
-        if operation is not None or self._wanted or replica.partition in self._searches:
-            return operation
-        sources = sealed.to_merge(self._segment_bytes)
-        return self._merge(replica, number, sources) if sources else None
-
-    def _merge(self, replica: Partition, number: int, sources: tuple[int, ...]) -> Merge | None:
-        """Return the operation that merges these segments, or None while a replica would not
-        understand how to give up the merge."""
-        knows = self._multi_raft.know_log(replica.partition, LOG_VERSION)
-        return Merge(number, sources) if knows else None
-
-    def _retention(self, replica: Partition, number: int, wall_ms: int) -> _Operation | None:
-        """Return the next operation that removes messages because of their age, or None."""
-        state, day = replica.state, self._day_ms << HLC_COUNTER_BITS
-        if not self._keep_ms or not self._is_steady or not state.applied.last_message_id:
-            return None
-        expiry, sealing = state.retention.expiry, state.sealed.sealing
-        if not sealing.number and not self._knows_segments(replica):
-            return None
-        wanted = Expiry(
-            tuple(
-                [
-                    (one, max(wall_ms - keep, 0) << HLC_COUNTER_BITS if keep else 0)
-                    for one, keep in self._keep_ms
-                ]
-            )
-        )
-        if any(wanted.bound(one) >= expiry.bound(one) + day for one, _ in self._keep_ms):
-            self._searches.setdefault(replica.partition, ErasureSearch(state, 0))
-            return Expire(wanted.bounds)
-        if (wall_ms << HLC_COUNTER_BITS) - sealing.low >= day:
-            # A `Seal` is due even without new messages, because it deletes old rows.
-            return Seal(number, self._segment_bytes)
-        for info in state.sealed.current():
-            if info.number not in state.sealed.damaged and self._is_too_old(info, expiry):
-                return self._merge(replica, number, (info.number,))
-        return None
-
-    def _is_too_old(self, info: SegmentInfo, expiry: Expiry) -> bool:
-        """Return True if the segment should be written again without old messages."""
-        before = Expiry(info.expired)
-        for one, keep in self._keep_ms:
-            bound = expiry.bound(one)
-            gained = min(bound, info.high) - max(before.bound(one), info.low)
-            if gained > 0 and (bound >= info.high or gained >= (keep << HLC_COUNTER_BITS) // 8):
-                return True
-        return False
-
-    def _erasure(self, replica: Partition, number: int, wall_ms: int) -> _Operation | None:
-        """Return the next operation that removes the content of deleted messages, or None."""
-        state, partition = replica.state, replica.partition
-        deletions, sealing = state.deletions, state.sealed.sealing
-        search = self._searches.get(partition)
-        if search is None or search.state is not state:
-            if not deletions.count or deletions.last <= sealing.erased:
-                self._urgent.discard(partition)
-                return None
-            age = wall_ms - (deletions.first >> HLC_COUNTER_BITS)
-            if partition not in self._urgent and age < self._erase_wait_ms:
-                return None
-            search = self._searches[partition] = ErasureSearch(state, deletions.last)
-        if sealing.low < search.upto and (state.applied.unsealed or not sealing.number):
-            return Seal(number, self._segment_bytes)
-        if search.found is not None:
-            merge, found = None, search.found
-            can_merge = any(info.number == found for info in state.sealed.current())
-            if can_merge and found not in state.sealed.damaged:
-                merge = self._merge(replica, number, (found,))
-                if merge is None:
-                    return None
-            search.found = None
-            return merge
-        if search.streams:
-            streams, search.streams = search.streams, []
-            return Erased(0, streams)
-        if search.is_done and not search.is_blocked:
-            del self._searches[partition]
-            return Erased(search.upto) if search.upto else None
-        return None
-
-    def _is_full(self, replica: Partition) -> bool:
-        """Return True if the messages that are in no segment should move into one."""
-        state = replica.state
-        sealing = state.sealed.sealing
-        if replica.partition in self._wanted:
-            if not state.applied.unsealed and sealing.number and not sealing.high:
-                self._wanted.discard(replica.partition)
-                return False
-        elif not sealing.high:
-            size = state.applied.unsealed
-            if not sealing.number:
-                # Earlier versions did not count the size of the messages.
-                size = max(size, self._rows.size_of(*state.keys.all_messages(b"")))
-            if size < self._segment_bytes * DUE_SHARE:
-                return False
-        return sealing.number > 0 or self._knows_segments(replica)
-
-    def _knows_segments(self, replica: Partition) -> bool:
-        """Return True if the storages of all replicas know segments."""
-        return self._multi_raft.know_log(replica.partition, SEGMENTS_LOG_VERSION)
 
     def _propose_finished(self, replica: Partition, wall_ms: int) -> bool:
         """Log the digest of the segment that the leader has written."""
@@ -399,29 +239,15 @@ class Sealer:
             self._merger = self._next_merger()
         if self._merger is not None:
             return self._write(self._merger)
-        if self._search(now):
+        has_result = self.planner.search()
+        if has_result is not None:
+            if has_result:
+                self._look_at = now
             return []
         for replica in self._partitions.values():
             replica.state.forget_deletions()
         self._is_working = False
         return self._tidy(copied)
-
-    def _search(self, now: int) -> bool:
-        """Do a step of the leader's searches. Return False if nothing is left to read."""
-        for partition, search in list(self._searches.items()):
-            holder = self._partitions.get(partition)
-            if holder is None or holder.state is not search.state or holder.duties is None:
-                del self._searches[partition]
-            elif not search.is_waiting:
-                try:
-                    is_waiting = search.step()
-                except SegmentDamaged:
-                    del self._searches[partition]  # It has lost its place.
-                    raise
-                if is_waiting:
-                    self._look_at = now
-                return True
-        return False
 
     def _is_wanted(self, builder: SegmentBuilder | MergeBuilder) -> bool:
         replica = self._partitions.get(builder.state.partition)
