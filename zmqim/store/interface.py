@@ -186,7 +186,7 @@ class SegmentStore(SegmentSource, Protocol):
         ...
 
     def keep_only(self, partition: int, names: Collection[str]) -> None:
-        """Remove all segments of the partition except for `names`, also unfinished ones."""
+        """Remove all finished and unfinished segments of the partition except for `names`."""
         ...
 
 

@@ -149,6 +149,8 @@ class MemorySegments:
     def __init__(self) -> None:
         self.files: dict[tuple[int, str], bytes] = {}
         self._unfinished: dict[tuple[int, str], bytes] = {}
+        self._removed: set[tuple[int, str]] = set()
+        """Files that `keep_only` removed. An open segment cannot read them, as on a disk."""
         self._cache = BlockCache()
 
     def open(self, partition: int, name: str) -> Segment:
@@ -158,6 +160,8 @@ class MemorySegments:
             raise SegmentDamaged(f"{path} is missing.", path=path)
 
         def read(offset: int, size: int) -> bytes:
+            if (partition, name) in self._removed and (partition, name) not in self.files:
+                raise SegmentDamaged(f"{path} is missing.", path=path)
             return self.files.get((partition, name), content)[offset : offset + size]
 
         return Segment(path, read, len(content), self._cache)
@@ -177,10 +181,10 @@ class MemorySegments:
             self.files[partition, name] = content[:offset] + part + content[offset + len(part) :]
 
     def keep_only(self, partition: int, names: Collection[str]) -> None:
-        for key in [key for key in self._unfinished if key[0] == partition]:
-            del self._unfinished[key]
-        for key in [key for key in self.files if key[0] == partition and key[1] not in names]:
-            del self.files[key]
+        for files in (self._unfinished, self.files):
+            for key in [key for key in files if key[0] == partition and key[1] not in names]:
+                del files[key]
+                self._removed.add(key)
 
 
 class MemorySnapshot:

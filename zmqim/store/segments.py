@@ -99,7 +99,8 @@ class SegmentFiles:
         with disk_errors(folder):
             for path in sorted(folder.iterdir()):
                 # Unfinished files go too, because they can have the content of deleted messages.
-                if path.suffix in (SUFFIX, TEMPORARY_SUFFIX) and path.name not in names:
+                name = path.name.removesuffix(TEMPORARY_SUFFIX)
+                if path.suffix in (SUFFIX, TEMPORARY_SUFFIX) and name not in names:
                     self._forget(path)
                     path.unlink()
 

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from zmqim.errors import DiskError, SegmentDamaged
+from zmqim.store.leveldb.database import CLEAN_NAME, CLEAN_WITH_SEGMENTS
 from zmqim.store.segments import SegmentFiles
 
 
@@ -32,3 +33,14 @@ def test_a_bad_sector_is_damage_of_the_segment_and_other_errors_are_not(
     if isinstance(caught.value, SegmentDamaged):
         assert caught.value.path == str(path)
         assert caught.value.part is None
+
+
+def test_an_unfinished_file_stays_only_if_it_is_named(tmp_path: Path) -> None:
+    (tmp_path / CLEAN_NAME).write_bytes(CLEAN_WITH_SEGMENTS)
+    files = SegmentFiles(tmp_path / "segments", tmp_path)
+    for name in ("sealing", "merging"):
+        files.write(3, name, 0, b"first part")
+
+    files.keep_only(3, {"sealing"})
+
+    assert [path.name for path in (tmp_path / "segments" / "0003").iterdir()] == ["sealing.tmp"]

@@ -67,6 +67,8 @@ class ErasureSearch:
                     yield True
                     break
                 yield False
+                if segment not in sealed.held:
+                    break  # A merge has replaced the segment, so its file may be gone.
             else:
                 self._clean.add(number)
         yield from self._search_streams()

@@ -1,5 +1,11 @@
 """Decides which segment the leader of a partition begins next: a segment with new messages, a
-merged segment, or a segment without deleted or old messages."""
+merged segment, or a segment without deleted or old messages.
+
+A partition writes one segment at a time. A busy partition always has new messages, so these must
+not always go first. Between two rounds of sealing, the leader first merges small segments, because
+each segment slows down every new message. Then the leader does one step that removes deleted or old
+messages.
+"""
 
 from __future__ import annotations
 
@@ -8,6 +14,7 @@ from typing import Final
 
 from zmqim.bus.replication import LOG_VERSION, SEGMENTS_LOG_VERSION
 from zmqim.chat.machine.retention import Expiry
+from zmqim.chat.machine.sealed import SealedMessages
 from zmqim.chat.operations import Erased, Expire, Merge, Seal
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import HLC_COUNTER_BITS
@@ -47,8 +54,15 @@ class Planner:
         self._multi_raft = multi_raft
         self._rows = rows
         self._segment_bytes = sizes.segment_bytes
-        self._wanted: set[int] = set()
-        """Partitions whose messages `seal_all` must still seal."""
+        self._requests: dict[int, int] = {}
+        """By partition: the stamp up to which `seal_all` must still seal messages, and remove the
+        content of deleted messages."""
+        self._removed_last: set[int] = set()
+        """Partitions whose last operation removed messages. Their next round goes first."""
+        self._may_merge = False
+        """True if a further merge may begin in this check of all partitions."""
+        self._merged_last = -1
+        """The partition in which this storage began its last merge."""
         self._erase_wait_ms = sizes.erase_wait_ms
         self._keep_ms = sizes.keep_ms
         self._day_ms = sizes.day_ms
@@ -59,31 +73,85 @@ class Planner:
         self._is_steady = False
         self._searches: dict[int, ErasureSearch] = {}
         """By partition: the leader's search for the content of deleted messages."""
-        self._urgent: set[int] = set()
-        """Partitions from which `seal_all` must still remove the content of deleted messages."""
+
+    # ---- requests to seal everything -------------------------------------------------------------
 
     def seal_all(self) -> None:
         """Plan to seal all present messages, and to remove the content of deleted messages."""
-        self._wanted = set(self._partitions)
-        self._urgent = set(self._partitions)
+        self._requests = {number: one.state.applied.hlc for number, one in self._partitions.items()}
 
-    @property
-    def is_urgent(self) -> bool:
-        """True while `seal_all` has something to do."""
-        return bool(self._wanted or self._urgent)
+    def left(self) -> int:
+        """Return the number of partitions in which `seal_all` still has something to do.
 
-    def is_requested(self, partition: int) -> bool:
-        """Return True if `seal_all` has something to do in the partition."""
-        return partition in self._wanted or partition in self._urgent
+        A follower does not wait for a leader that begins no segment. That leader can be on a host
+        that got no request.
+        """
+        count = 0
+        for number in self._requests.keys() & self._partitions.keys():
+            replica = self._partitions[number]
+            sealed = replica.state.sealed
+            is_working = not sealed.can_begin or sealed.sealing.high > 0 or _is_untidy(sealed)
+            count += replica.duties is not None or is_working
+        return count
+
+    def _end_requests(self) -> None:
+        """Forget the requests that are done."""
+        for number in list(self._requests):
+            replica = self._partitions.get(number)
+            if replica is None or self._has_done_request(replica):
+                del self._requests[number]
+
+    def _has_done_request(self, replica: Partition) -> bool:
+        sealed = replica.state.sealed
+        if self._must_seal(replica) or self._must_erase(replica) or _is_untidy(sealed):
+            return False
+        return not sealed.sealing.sources and not sealed.to_merge(self._segment_bytes)
+
+    def _must_seal(self, replica: Partition) -> bool:
+        """Return True if a request covers messages that may be in no segment."""
+        stamp, sealing = self._requests.get(replica.partition), replica.state.sealed.sealing
+        if stamp is None:
+            return False
+        has_rows = replica.state.applied.unsealed > 0 or sealing.high > 0
+        return not sealing.number or (has_rows and sealing.low < stamp)
+
+    def _must_erase(self, replica: Partition) -> bool:
+        """Return True if a request covers deletions whose content may still be in segments."""
+        deletions, stamp = replica.state.deletions, self._requests.get(replica.partition, 0)
+        if not deletions.count or deletions.first > stamp:
+            return False
+        return replica.state.sealed.sealing.erased < min(deletions.last, stamp)
+
+    # ---- choosing --------------------------------------------------------------------------------
+
+    def plan(
+        self, now: int, stamp_ms: int, agreed_ms: int, *, is_merging: bool
+    ) -> list[tuple[Partition, SegmentOperation]]:
+        """Check all partitions. Return the operations that their leader should log now.
+
+        `agreed_ms` is the time that no clock contradicts, for the age of messages. `is_merging`
+        says that the storage is busy with a merge. A further merge would only wait for this one,
+        and its partition could not seal meanwhile.
+        """
+        self._watch_clock(now, agreed_ms)
+        self._end_requests()
+        self._may_merge = not is_merging
+        found: list[tuple[Partition, SegmentOperation]] = []
+        for replica in in_turn(self._partitions, self._merged_last):
+            operation = self._due(replica, stamp_ms, agreed_ms)
+            if operation is not None:
+                found.append((replica, operation))
+        return found
 
     def search(self) -> bool | None:
-        """Do a step of a search. Return True if this search now waits for `due`, and None if
+        """Do a step of a search. Return True if this search now waits for `plan`, and None if
         no search has anything to read."""
         for partition, search in list(self._searches.items()):
             holder = self._partitions.get(partition)
             if holder is None or holder.state is not search.state or holder.duties is None:
                 del self._searches[partition]
-            elif not search.is_waiting:
+            # An open merge may replace the segment that the search would read.
+            elif not search.is_waiting and not holder.state.sealed.sealing.sources:
                 try:
                     return search.step()
                 except SegmentDamaged:
@@ -91,7 +159,7 @@ class Planner:
                     raise
         return None
 
-    def watch_clock(self, now: int, wall_ms: int) -> None:
+    def _watch_clock(self, now: int, wall_ms: int) -> None:
         """Decide whether the wall clock counts as right. The first call counts as a jump."""
         offset = wall_ms - now
         if abs(offset - self._wall_offset) >= JUMP_MS:
@@ -99,11 +167,8 @@ class Planner:
         self._wall_offset = offset
         self._is_steady = now >= self._steady_at
 
-    def due(self, replica: Partition, wall_ms: int, agreed_ms: int) -> SegmentOperation | None:
-        """Return the operation that the leader of the partition should log now, or None.
-
-        `agreed_ms` is the time that no clock contradicts, for the age of messages.
-        """
+    def _due(self, replica: Partition, wall_ms: int, agreed_ms: int) -> SegmentOperation | None:
+        """Return the operation that the leader of the partition should log now, or None."""
         sealed = replica.state.sealed
         if replica.duties is None or not replica.raft.accepts:
             return None
@@ -112,23 +177,39 @@ class Planner:
         if not sealed.can_begin:
             return None
         number = sealed.sealing.number + 1
-        if self._is_full(replica):
-            return Seal(number, self._segment_bytes)
-        if sealed.sealing.high or sealed.unclean:
-            return None
-        operation = self._retention(replica, number, agreed_ms)
-        if operation is None:
-            operation = self._erasure(replica, number, wall_ms)
-        if operation is not None or self._wanted or replica.partition in self._searches:
-            return operation
+        seal = Seal(number, self._segment_bytes) if self._is_full(replica) else None
+        if sealed.sealing.high or self._must_seal(replica):
+            return seal
+        if sealed.unclean:
+            # The rows of a damaged segment stay, so the next round must not wait for their end.
+            return seal if sealed.next_unclean() is None else None
         sources = sealed.to_merge(self._segment_bytes)
-        return self._merge(replica, number, sources) if sources else None
+        merge = self._merge(replica, number, sources) if sources else None
+        if merge is not None:
+            return merge
+        if seal is None or replica.partition not in self._removed_last:
+            removal = self._retention(replica, number, agreed_ms)
+            if removal is None:
+                removal = self._erasure(replica, number, wall_ms)
+            if removal is not None:
+                self._removed_last.add(replica.partition)
+                return removal
+        self._removed_last.discard(replica.partition)
+        return seal
 
     def _merge(self, replica: Partition, number: int, sources: tuple[int, ...]) -> Merge | None:
-        """Return the operation that merges these segments, or None while a replica would not
-        understand how to give up the merge."""
-        knows = self._multi_raft.know_log(replica.partition, LOG_VERSION)
-        return Merge(number, sources) if knows else None
+        """Return the operation that merges these segments, or None if the merge must wait.
+
+        Without `sources`, the operation gives up the open merge. No merge begins while a replica
+        would not understand this.
+        """
+        if not self._multi_raft.know_log(replica.partition, LOG_VERSION):
+            return None
+        if sources:
+            if not self._may_merge:
+                return None
+            self._may_merge, self._merged_last = False, replica.partition
+        return Merge(number, sources)
 
     def _retention(self, replica: Partition, number: int, wall_ms: int) -> SegmentOperation | None:
         """Return the next operation that removes messages because of their age, or None."""
@@ -174,10 +255,9 @@ class Planner:
         search = self._searches.get(partition)
         if search is None or search.state is not state:
             if not deletions.count or deletions.last <= sealing.erased:
-                self._urgent.discard(partition)
                 return None
             age = wall_ms - (deletions.first >> HLC_COUNTER_BITS)
-            if partition not in self._urgent and age < self._erase_wait_ms:
+            if not self._must_erase(replica) and age < self._erase_wait_ms:
                 return None
             search = self._searches[partition] = ErasureSearch(state, deletions.last)
         if sealing.low < search.upto and (state.applied.unsealed or not sealing.number):
@@ -203,11 +283,7 @@ class Planner:
         """Return True if the messages that are in no segment should move into one."""
         state = replica.state
         sealing = state.sealed.sealing
-        if replica.partition in self._wanted:
-            if not state.applied.unsealed and sealing.number and not sealing.high:
-                self._wanted.discard(replica.partition)
-                return False
-        elif not sealing.high:
+        if not sealing.high and not self._must_seal(replica):
             size = state.applied.unsealed
             if not sealing.number:
                 # Earlier versions did not count the size of the messages.
@@ -219,3 +295,15 @@ class Planner:
     def _knows_segments(self, replica: Partition) -> bool:
         """Return True if the storages of all replicas know segments."""
         return self._multi_raft.know_log(replica.partition, SEGMENTS_LOG_VERSION)
+
+
+def in_turn(partitions: Mapping[int, Partition], last: int) -> list[Partition]:
+    """Return the partitions, beginning behind the partition `last`. If the first one always went
+    first, the last one would never have its turn on a busy storage."""
+    return [partitions[one] for one in sorted(partitions, key=lambda one: (one <= last, one))]
+
+
+def _is_untidy(sealed: SealedMessages) -> bool:
+    """Return True if the storage must still write a finished segment, or delete its rows, or remove
+    the files that it replaces."""
+    return bool(sealed.missing or sealed.unclean or sealed.replaced)

@@ -2,12 +2,14 @@
 and deletes their rows.
 
 `zmqim.chat.machine.sealed` describes the steps. Each turn does at most one short step, so that
-messages do not wait long. A crash between two steps does no harm: the rows are deleted only when
-the file is durable, and the next start continues from the rows `G`.
+messages do not wait long. Sealing, merging and searching take turns, because sealing never ends on
+a busy storage. A crash between two steps does no harm: the rows are deleted only when the file is
+durable, and the next start continues from the rows `G`.
 """
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Collection, Mapping
 from typing import Final, NamedTuple
 
@@ -22,12 +24,15 @@ from zmqim.segments.segment import Segment
 from zmqim.storage.effects import Effect, FinishSegment, KeepSegments, WriteSegment
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.segments.builder import MergeBuilder, SegmentBuilder
-from zmqim.storage.segments.planner import Planner
+from zmqim.storage.segments.planner import Planner, in_turn
 from zmqim.storage.sizes import Sizes
 from zmqim.store.interface import RowStore
 
 CLEANED_ROWS_MAX: Final = 1_024
 """Maximum number of rows that one step deletes. This takes 1 to 2 ms."""
+MERGED_RECORDS_MAX: Final = 2 * SEAL_ROWS_MAX
+"""Maximum number of messages that one step merges. A message is sealed once and merged twice, so
+with smaller steps the merges would fall behind."""
 PART_BYTES: Final = 512 * KB
 """Minimum size of a write, because each write is synced."""
 BUSY_ENTRIES: Final = 2
@@ -79,7 +84,8 @@ class Sealer:
         self._last_step = (now, 0)
         self._builder: SegmentBuilder | None = None
         self._merger: MergeBuilder | None = None
-        """The unfinished merged segment, which waits while there is other work."""
+        self._sealed_last = self._merged_last = -1
+        """The partitions of the last builder and of the last merger."""
         self._built: dict[int, _Built] = {}
         """Written segments that the log has not confirmed yet, by partition."""
         self._proposed: dict[int, tuple[int, int]] = {}
@@ -91,6 +97,9 @@ class Sealer:
         `look_again`."""
         self._dead: dict[Segment, list[tuple[bytes, bytes]]] = {}
         """Keys of the rows that can be deleted, for the segments that this process wrote."""
+        self._jobs = deque([self._seal_step, self._merge_step, self._search_step])
+        """The first job has the next step. A job returns None if it has nothing to do."""
+        self._is_tidy_due = False
         self._tidied: dict[int, ChatState | None] = {}
         """The state of each partition when its files were last tidied."""
 
@@ -108,15 +117,7 @@ class Sealer:
 
     def left(self) -> int:
         """Return the number of partitions in which `seal_all` still has something to do."""
-        return sum([self._is_unfinished(replica) for replica in self._partitions.values()])
-
-    def _is_unfinished(self, replica: Partition) -> bool:
-        sealed = replica.state.sealed
-        if not sealed.can_begin or sealed.unclean or sealed.sealing.high:
-            return True
-        if replica.duties is None:
-            return False
-        return self.planner.is_requested(replica.partition)
+        return self.planner.left()
 
     # ---- the leader ------------------------------------------------------------------------------
 
@@ -138,16 +139,13 @@ class Sealer:
             if replica is not None and self._propose_finished(replica, stamp):
                 found.append(replica)
         if now >= self._look_at:
-            self._look_at = now + (SEAL_PAUSE_MS if self.planner.is_urgent else self._look_ms)
-            agreed_ms = peers.earliest(wall_ms)
-            self.planner.watch_clock(now, agreed_ms)
+            self._look_at = now + (SEAL_PAUSE_MS if self.planner.left() else self._look_ms)
             self._backlog = sum(map(self._waiting, self._partitions.values()), 0.0)
-            self._is_working = True
-            for replica in self._partitions.values():
-                operation = self.planner.due(replica, stamp, agreed_ms)
-                if operation is not None:
-                    replica.raft.propose(encode(operation), stamp)
-                    found.append(replica)
+            self._is_working = self._is_tidy_due = True
+            agreed_ms, is_merging = peers.earliest(wall_ms), self._merger is not None
+            for replica, due in self.planner.plan(now, stamp, agreed_ms, is_merging=is_merging):
+                replica.raft.propose(encode(due), stamp)
+                found.append(replica)
         return found
 
     def _waiting(self, replica: Partition) -> float:
@@ -179,11 +177,15 @@ class Sealer:
     # ---- files -----------------------------------------------------------------------------------
 
     def _tidy(self, copied: Collection[int]) -> list[Effect]:
-        """Remove segment files that a partition no longer needs.
+        """Remove the segment files and the rows `L` that a partition no longer needs.
 
         `copied` has the partitions whose files are being copied to or from this storage.
         Their files stay for now.
         """
+        self._is_tidy_due = False
+        for holder in self._partitions.values():
+            holder.state.forget_deletions()
+        writing = {one.state.partition: one.name for one in (self._builder, self._merger) if one}
         effects: list[Effect] = []
         for number in range(self._partition_count):
             replica = self._partitions.get(number)
@@ -200,6 +202,10 @@ class Sealer:
             names = {segment_name(info) for info in infos}
             if number in self._built:
                 names.add(segment_name(self._built[number].info))
+            if number in writing:
+                names.add(writing[number])
+                # An older unfinished file can have this name, so look at the partition again.
+                del self._tidied[number]
             effects.append(KeepSegments(number, frozenset(names)))
         return effects
 
@@ -215,39 +221,45 @@ class Sealer:
             return []
         self._step_at = now + self._pause(now, entries)
         try:
-            return self._step(now, copied)
+            return self._step(copied)
         except SegmentDamaged as fault:
             # The step is repeated once the segment is mended. Otherwise the auditor excludes it.
             self.damages.append(fault)
             self._merger = self._cleaning = None
             return []
 
-    def _step(self, now: int, copied: Collection[int]) -> list[Effect]:
-        """Do the most urgent step. Raise `SegmentDamaged` if the step needs damaged data."""
+    def _step(self, copied: Collection[int]) -> list[Effect]:
+        """Do one step. Raise `SegmentDamaged` if the step needs damaged data."""
         if self._merger is not None and not self._is_wanted(self._merger):
             self._merger = None
         if self._builder is not None and not self._is_wanted(self._builder):
             self._builder = None
+        for job in list(self._jobs):
+            self._jobs.rotate(-1)
+            effects = job()
+            if effects is not None:
+                return effects + self._tidy(copied) if self._is_tidy_due else effects
+        self._is_working = False
+        return self._tidy(copied)
+
+    def _seal_step(self) -> list[Effect] | None:
         if self._builder is None:
             # Delete rows before a segment begins, because the keys of dead rows take memory.
             if self._clean():
                 return []
             self._builder = self._next_builder()
-        if self._builder is not None:
-            return self._write(self._builder)
+        return None if self._builder is None else self._write(self._builder, SEAL_ROWS_MAX)
+
+    def _merge_step(self) -> list[Effect] | None:
         if self._merger is None:
             self._merger = self._next_merger()
-        if self._merger is not None:
-            return self._write(self._merger)
+        return None if self._merger is None else self._write(self._merger, MERGED_RECORDS_MAX)
+
+    def _search_step(self) -> list[Effect] | None:
         has_result = self.planner.search()
-        if has_result is not None:
-            if has_result:
-                self._look_at = now
-            return []
-        for replica in self._partitions.values():
-            replica.state.forget_deletions()
-        self._is_working = False
-        return self._tidy(copied)
+        if has_result:
+            self._look_at = 0
+        return None if has_result is None else []
 
     def _is_wanted(self, builder: SegmentBuilder | MergeBuilder) -> bool:
         replica = self._partitions.get(builder.state.partition)
@@ -257,24 +269,34 @@ class Sealer:
 
     def _next_builder(self) -> SegmentBuilder | None:
         merging = None if self._merger is None else self._merger.state.partition
-        for number, replica in self._partitions.items():
+        for replica in in_turn(self._partitions, self._sealed_last):
+            number = replica.partition
             if number not in self._built and number != merging and replica.raft.has_rows:
                 task = replica.state.sealed.task()
                 if task is not None:
+                    self._sealed_last = number
                     return SegmentBuilder(replica.state, task)
         return None
 
     def _next_merger(self) -> MergeBuilder | None:
-        for number, replica in self._partitions.items():
-            if number not in self._built and replica.raft.has_rows:
-                task = replica.state.sealed.task(merges=True)
-                if task is not None:
+        building = None if self._builder is None else self._builder.state.partition
+        for replica in in_turn(self._partitions, self._merged_last):
+            number = replica.partition
+            if number not in self._built and number != building and replica.raft.has_rows:
+                sealed = replica.state.sealed
+                task = sealed.task(merges=True)
+                if task is None:
+                    continue
+                # A follower that is behind writes its segments in the order of the log.
+                from_rows = sealed.task()
+                if from_rows is None or from_rows.number > task.number:
+                    self._merged_last = number
                     return MergeBuilder(replica.state, task)
         return None
 
-    def _write(self, builder: SegmentBuilder | MergeBuilder) -> list[Effect]:
+    def _write(self, builder: SegmentBuilder | MergeBuilder, count_max: int) -> list[Effect]:
         partition = builder.state.partition
-        part = builder.unwritten + builder.step(SEAL_ROWS_MAX)
+        part = builder.unwritten + builder.step(count_max)
         effects: list[Effect] = []
         info = builder.info
         if part and (info is not None or len(part) >= PART_BYTES):
@@ -322,7 +344,7 @@ class Sealer:
                 elif segment in sealed.unclean:
                     self._dead[segment] = built.dead
                 self._is_working = True
-                if sealed.sealing.high:
+                if sealed.sealing.high or built.info.sources:
                     self._look_at = now
             elif wanted is not None:
                 # The rows here are kept, so nothing is lost. The log names the leader's digest.
@@ -363,6 +385,7 @@ class Sealer:
             is_clean = not dead
         if is_clean:
             state.sealed.cleaned(segment)
+            self._look_at = 0  # The partition may begin its next segment.
             self._dead.pop(segment, None)
         self._cleaning = None if is_clean else (state, segment, block + 1)
         return True

@@ -1,0 +1,116 @@
+"""Segments are merged, and deleted or old messages leave them, while new messages never pause."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+from storage_trio import NAMES, ONE, Trio
+from storage_world import GROUP, message
+
+from zmqim.chat.operations import AddMembers, DeleteMessages, SendMessage
+from zmqim.ids import NodeName
+from zmqim.storage.sizes import Sizes
+
+SIZES = Sizes(rows_wait_ms=0, segment_bytes=2_500, seal_look_ms=100, erase_wait_ms=500)
+BATCH_MESSAGES = 16
+BATCH_MS = 20
+"""Time between two batches of messages. At this rate a storage always has messages to seal."""
+WAIT_MS_MAX = 10_000
+SECRET = b"the first message"
+
+with_few_or_many_partitions = pytest.mark.parametrize("partitions", [1, 8])
+
+
+def with_secrets(partitions: int, sizes: Sizes = SIZES) -> Trio:
+    """Return three busy storages. A segment of each partition has a message with `SECRET`."""
+    trio = Trio(partitions, sizes=sizes)
+    for partition in range(partitions):
+        trio.write(AddMembers(GROUP, "g", ["ann"]), partition)
+        trio.write(SendMessage(GROUP, "g", "ann", "first", SECRET), partition)
+    busy_until(trio, lambda: all(secrets_in_files(trio, name) >= partitions for name in NAMES))
+    return trio
+
+
+def send_batch(trio: Trio) -> None:
+    for number in range(BATCH_MESSAGES):
+        send = message("ann", "g", f"{trio.now}-{number}", b"x" * 70)
+        trio.put(ONE, send, number % trio.document.partitions)
+    trio.run(BATCH_MS)
+
+
+def busy_until(trio: Trio, condition: Callable[[], bool]) -> None:
+    """Send messages to all partitions until the condition is true."""
+    end = trio.now + WAIT_MS_MAX
+    while not condition():
+        assert trio.now < end, "the condition did not become true"
+        for _ in range(5):
+            send_batch(trio)
+
+
+def secrets_in_files(trio: Trio, name: NodeName) -> int:
+    """Return how many messages in the storage's files have `SECRET`. Replaced files count too."""
+    store = trio[name].segments
+    segments = [store.open(*place) for place in store.files]
+    blocks = [one.read_block(number) for one in segments for number in range(one.block_count)]
+    return sum(SECRET in body for block in blocks for _, _, body in block.records())
+
+
+def delete_secrets(trio: Trio) -> None:
+    for partition in range(trio.document.partitions):
+        trio.write(DeleteMessages(GROUP, "g", [1]), partition)
+
+
+def has_no_secrets(trio: Trio) -> bool:
+    return not any(secrets_in_files(trio, name) for name in NAMES)
+
+
+@with_few_or_many_partitions
+def test_small_segments_do_not_pile_up(partitions: int) -> None:
+    trio = with_secrets(partitions)
+    written = 30 * (partitions + 1)
+    busy_until(trio, lambda: trio[ONE].core.counters["segments_written"] >= written)
+    for name in NAMES:
+        assert len(trio[name].segments.files) < written // 2
+
+
+@with_few_or_many_partitions
+def test_deleted_messages_leave_the_files_and_their_deletions_are_forgotten(
+    partitions: int,
+) -> None:
+    trio = with_secrets(partitions)
+    delete_secrets(trio)
+    states = [one.state for name in NAMES for one in trio[name].core.partitions.values()]
+    busy_until(trio, lambda: not any(state.deletions.count for state in states))
+    assert has_no_secrets(trio)
+
+
+@with_few_or_many_partitions
+def test_old_messages_leave_the_files(partitions: int) -> None:
+    trio = with_secrets(partitions, SIZES._replace(keep_ms=((0, 1_500),), day_ms=3_000))
+    busy_until(trio, lambda: has_no_secrets(trio))
+    assert all(one.state.retention.expiry.highest for one in trio[ONE].core.partitions.values())
+
+
+@with_few_or_many_partitions
+def test_a_request_to_seal_everything_ends(partitions: int) -> None:
+    trio = with_secrets(partitions, SIZES._replace(erase_wait_ms=3_600_000))
+    delete_secrets(trio)
+    sealers = [trio[name].core.sealer for name in NAMES]
+    for sealer in sealers:
+        sealer.seal_all(trio.now)
+    busy_until(trio, lambda: not any(sealer.left() for sealer in sealers))
+    assert has_no_secrets(trio)
+
+
+def test_a_request_to_seal_everything_leaves_no_haste_behind() -> None:
+    """The other two storages get the request too, although they lead no partition."""
+    trio = with_secrets(1, SIZES._replace(seal_look_ms=1_000))
+    for name in NAMES:
+        trio[name].core.sealer.seal_all(trio.now)
+    trio.run(10_000)
+    waits = []
+    for _ in range(5):
+        trio.run(130)
+        waits.append(min(trio[name].core.sealer.next_wake() - trio.now for name in NAMES))
+    assert max(waits) > 100
