@@ -36,7 +36,7 @@ from zmqim.segments.segment import Segment
 _encode: Final = msgspec.msgpack.Encoder().encode
 UNCLEAN_MAX: Final = 4
 """Maximum number of segments in a partition whose messages still have rows. When reached: the
-leader begins no further segment."""
+leader begins no further segment. A new round waits for all such rows that can be deleted."""
 MERGED_TOGETHER: Final = 8
 """Number of segments that are merged into one."""
 MERGED_SEGMENTS_MAX: Final = 100

@@ -194,6 +194,9 @@ def pushes_are_complete(history: History) -> Complaints:
 
     A session that stays open to the end gets all messages that others sent after all routers knew
     the session. This part is skipped if the run may miss pushes.
+
+    The check does not excuse P4's exception for the receiver of a snapshot. A rare seed meets it: a
+    router is down, and the leadership changes soon after the snapshot.
     """
     yield from _disorder(history)
     if history.may_miss_pushes:

@@ -14,7 +14,6 @@ from typing import Final
 
 from zmqim.bus.replication import LOG_VERSION, SEGMENTS_LOG_VERSION
 from zmqim.chat.machine.retention import Expiry
-from zmqim.chat.machine.sealed import SealedMessages
 from zmqim.chat.operations import Erased, Expire, Merge, Seal
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import HLC_COUNTER_BITS
@@ -22,6 +21,7 @@ from zmqim.raft.groups import MultiRaft
 from zmqim.segments.layout import SegmentInfo
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.segments.erasure import ErasureSearch
+from zmqim.storage.segments.seal_request import SealRequest
 from zmqim.storage.sizes import Sizes
 from zmqim.store.interface import RowStore
 
@@ -47,6 +47,7 @@ class Planner:
         partitions: Mapping[int, Partition],
         multi_raft: MultiRaft,
         rows: RowStore,
+        request: SealRequest,
         sizes: Sizes,
         now: int,
     ) -> None:
@@ -54,14 +55,13 @@ class Planner:
         self._multi_raft = multi_raft
         self._rows = rows
         self._segment_bytes = sizes.segment_bytes
-        self._requests: dict[int, int] = {}
-        """By partition: the stamp up to which `seal_all` must still seal messages, and remove the
-        content of deleted messages."""
-        self._removed_last: set[int] = set()
-        """Partitions whose last operation removed messages. Their next round goes first."""
+        self._request = request
+        self._rounds_first: set[int] = set()
+        """Partitions whose last operation was for deleted or old messages. Their next round of
+        sealing goes before a further such operation."""
         self._may_merge = False
         """True if a further merge may begin in this check of all partitions."""
-        self._merged_last = -1
+        self._last_merge_in = -1
         """The partition in which this storage began its last merge."""
         self._erase_wait_ms = sizes.erase_wait_ms
         self._keep_ms = sizes.keep_ms
@@ -74,71 +74,19 @@ class Planner:
         self._searches: dict[int, ErasureSearch] = {}
         """By partition: the leader's search for the content of deleted messages."""
 
-    # ---- requests to seal everything -------------------------------------------------------------
-
-    def seal_all(self) -> None:
-        """Plan to seal all present messages, and to remove the content of deleted messages."""
-        self._requests = {number: one.state.applied.hlc for number, one in self._partitions.items()}
-
-    def left(self) -> int:
-        """Return the number of partitions in which `seal_all` still has something to do.
-
-        A follower does not wait for a leader that begins no segment. That leader can be on a host
-        that got no request.
-        """
-        count = 0
-        for number in self._requests.keys() & self._partitions.keys():
-            replica = self._partitions[number]
-            sealed = replica.state.sealed
-            is_working = not sealed.can_begin or sealed.sealing.high > 0 or _is_untidy(sealed)
-            count += replica.duties is not None or is_working
-        return count
-
-    def _end_requests(self) -> None:
-        """Forget the requests that are done."""
-        for number in list(self._requests):
-            replica = self._partitions.get(number)
-            if replica is None or self._has_done_request(replica):
-                del self._requests[number]
-
-    def _has_done_request(self, replica: Partition) -> bool:
-        sealed = replica.state.sealed
-        if self._must_seal(replica) or self._must_erase(replica) or _is_untidy(sealed):
-            return False
-        return not sealed.sealing.sources and not sealed.to_merge(self._segment_bytes)
-
-    def _must_seal(self, replica: Partition) -> bool:
-        """Return True if a request covers messages that may be in no segment."""
-        stamp, sealing = self._requests.get(replica.partition), replica.state.sealed.sealing
-        if stamp is None:
-            return False
-        has_rows = replica.state.applied.unsealed > 0 or sealing.high > 0
-        return not sealing.number or (has_rows and sealing.low < stamp)
-
-    def _must_erase(self, replica: Partition) -> bool:
-        """Return True if a request covers deletions whose content may still be in segments."""
-        deletions, stamp = replica.state.deletions, self._requests.get(replica.partition, 0)
-        if not deletions.count or deletions.first > stamp:
-            return False
-        return replica.state.sealed.sealing.erased < min(deletions.last, stamp)
-
-    # ---- choosing --------------------------------------------------------------------------------
-
     def plan(
-        self, now: int, stamp_ms: int, agreed_ms: int, *, is_merging: bool
+        self, now: int, wall_ms: int, agreed_ms: int
     ) -> list[tuple[Partition, SegmentOperation]]:
         """Check all partitions. Return the operations that their leader should log now.
 
-        `agreed_ms` is the time that no clock contradicts, for the age of messages. `is_merging`
-        says that the storage is busy with a merge. A further merge would only wait for this one,
-        and its partition could not seal meanwhile.
+        `agreed_ms` is the time that no clock contradicts, for the age of messages.
         """
         self._watch_clock(now, agreed_ms)
-        self._end_requests()
-        self._may_merge = not is_merging
+        # A second merge would wait for the first one, and its partition could not seal meanwhile.
+        self._may_merge = not any(map(_leads_a_merge, self._partitions.values()))
         found: list[tuple[Partition, SegmentOperation]] = []
-        for replica in in_turn(self._partitions, self._merged_last):
-            operation = self._due(replica, stamp_ms, agreed_ms)
+        for replica in in_turn(self._partitions, self._last_merge_in):
+            operation = self._due(replica, wall_ms, agreed_ms)
             if operation is not None:
                 found.append((replica, operation))
         return found
@@ -159,9 +107,9 @@ class Planner:
                     raise
         return None
 
-    def _watch_clock(self, now: int, wall_ms: int) -> None:
+    def _watch_clock(self, now: int, agreed_ms: int) -> None:
         """Decide whether the wall clock counts as right. The first call counts as a jump."""
-        offset = wall_ms - now
+        offset = agreed_ms - now
         if abs(offset - self._wall_offset) >= JUMP_MS:
             self._steady_at = now + int(self._day_ms * STEADY_DAYS)
         self._wall_offset = offset
@@ -177,8 +125,8 @@ class Planner:
         if not sealed.can_begin:
             return None
         number = sealed.sealing.number + 1
-        seal = Seal(number, self._segment_bytes) if self._is_full(replica) else None
-        if sealed.sealing.high or self._must_seal(replica):
+        seal = Seal(number, self._segment_bytes) if self._is_seal_due(replica) else None
+        if sealed.sealing.high or self._request.must_seal(replica):
             return seal
         if sealed.unclean:
             # The rows of a damaged segment stay, so the next round must not wait for their end.
@@ -187,14 +135,14 @@ class Planner:
         merge = self._merge(replica, number, sources) if sources else None
         if merge is not None:
             return merge
-        if seal is None or replica.partition not in self._removed_last:
+        if seal is None or replica.partition not in self._rounds_first:
             removal = self._retention(replica, number, agreed_ms)
             if removal is None:
                 removal = self._erasure(replica, number, wall_ms)
             if removal is not None:
-                self._removed_last.add(replica.partition)
+                self._rounds_first.add(replica.partition)
                 return removal
-        self._removed_last.discard(replica.partition)
+        self._rounds_first.discard(replica.partition)
         return seal
 
     def _merge(self, replica: Partition, number: int, sources: tuple[int, ...]) -> Merge | None:
@@ -208,10 +156,12 @@ class Planner:
         if sources:
             if not self._may_merge:
                 return None
-            self._may_merge, self._merged_last = False, replica.partition
+            self._may_merge, self._last_merge_in = False, replica.partition
         return Merge(number, sources)
 
-    def _retention(self, replica: Partition, number: int, wall_ms: int) -> SegmentOperation | None:
+    def _retention(
+        self, replica: Partition, number: int, agreed_ms: int
+    ) -> SegmentOperation | None:
         """Return the next operation that removes messages because of their age, or None."""
         state, day = replica.state, self._day_ms << HLC_COUNTER_BITS
         if not self._keep_ms or not self._is_steady or not state.applied.last_message_id:
@@ -222,7 +172,7 @@ class Planner:
         wanted = Expiry(
             tuple(
                 [
-                    (one, max(wall_ms - keep, 0) << HLC_COUNTER_BITS if keep else 0)
+                    (one, max(agreed_ms - keep, 0) << HLC_COUNTER_BITS if keep else 0)
                     for one, keep in self._keep_ms
                 ]
             )
@@ -230,7 +180,7 @@ class Planner:
         if any(wanted.bound(one) >= expiry.bound(one) + day for one, _ in self._keep_ms):
             self._searches.setdefault(replica.partition, ErasureSearch(state, 0))
             return Expire(wanted.bounds)
-        if (wall_ms << HLC_COUNTER_BITS) - sealing.low >= day:
+        if (agreed_ms << HLC_COUNTER_BITS) - sealing.low >= day:
             # A `Seal` is due even without new messages, because it deletes old rows.
             return Seal(number, self._segment_bytes)
         for info in state.sealed.current():
@@ -257,7 +207,7 @@ class Planner:
             if not deletions.count or deletions.last <= sealing.erased:
                 return None
             age = wall_ms - (deletions.first >> HLC_COUNTER_BITS)
-            if not self._must_erase(replica) and age < self._erase_wait_ms:
+            if not self._request.must_erase(replica) and age < self._erase_wait_ms:
                 return None
             search = self._searches[partition] = ErasureSearch(state, deletions.last)
         if sealing.low < search.upto and (state.applied.unsealed or not sealing.number):
@@ -279,11 +229,11 @@ class Planner:
             return Erased(search.upto) if search.upto else None
         return None
 
-    def _is_full(self, replica: Partition) -> bool:
+    def _is_seal_due(self, replica: Partition) -> bool:
         """Return True if the messages that are in no segment should move into one."""
         state = replica.state
         sealing = state.sealed.sealing
-        if not sealing.high and not self._must_seal(replica):
+        if not sealing.high and not self._request.must_seal(replica):
             size = state.applied.unsealed
             if not sealing.number:
                 # Earlier versions did not count the size of the messages.
@@ -303,7 +253,6 @@ def in_turn(partitions: Mapping[int, Partition], last: int) -> list[Partition]:
     return [partitions[one] for one in sorted(partitions, key=lambda one: (one <= last, one))]
 
 
-def _is_untidy(sealed: SealedMessages) -> bool:
-    """Return True if the storage must still write a finished segment, or delete its rows, or remove
-    the files that it replaces."""
-    return bool(sealed.missing or sealed.unclean or sealed.replaced)
+def _leads_a_merge(replica: Partition) -> bool:
+    """Return True if this storage leads the partition, and has a merge that it can write."""
+    return replica.duties is not None and replica.state.sealed.task(merges=True) is not None

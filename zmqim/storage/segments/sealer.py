@@ -25,6 +25,7 @@ from zmqim.storage.effects import Effect, FinishSegment, KeepSegments, WriteSegm
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.segments.builder import MergeBuilder, SegmentBuilder
 from zmqim.storage.segments.planner import Planner, in_turn
+from zmqim.storage.segments.seal_request import SealRequest
 from zmqim.storage.sizes import Sizes
 from zmqim.store.interface import RowStore
 
@@ -45,6 +46,9 @@ pauses get shorter. So sealing yields to a short burst of messages. More waiting
 more than sealing them, because LevelDB writes their rows again in each compaction."""
 LATE_PAUSE_MS: Final = 2
 """Shortest pause between two steps, when many messages wait for a segment."""
+
+AT_ONCE: Final = 0
+"""A time that has always come."""
 
 
 class _Built(NamedTuple):
@@ -74,7 +78,8 @@ class Sealer:
         self._partition_count = partition_count
         self._partitions = partitions
         self._multi_raft = multi_raft
-        self.planner = Planner(partitions, multi_raft, rows, sizes, now)
+        self._request = SealRequest(partitions)
+        self.planner = Planner(partitions, multi_raft, rows, self._request, sizes, now)
         self._segment_bytes = sizes.segment_bytes
         self._look_ms = sizes.seal_look_ms
         self._look_at = now + self._look_ms
@@ -112,12 +117,12 @@ class Sealer:
 
     def seal_all(self, now: int) -> None:
         """Begin to seal all present messages, and to remove the content of deleted messages."""
-        self.planner.seal_all()
+        self._request.begin()
         self._look_at = now
 
     def left(self) -> int:
         """Return the number of partitions in which `seal_all` still has something to do."""
-        return self.planner.left()
+        return self._request.left()
 
     # ---- the leader ------------------------------------------------------------------------------
 
@@ -139,11 +144,11 @@ class Sealer:
             if replica is not None and self._propose_finished(replica, stamp):
                 found.append(replica)
         if now >= self._look_at:
-            self._look_at = now + (SEAL_PAUSE_MS if self.planner.left() else self._look_ms)
+            self._request.forget_done()
+            self._look_at = now + (SEAL_PAUSE_MS if self.left() else self._look_ms)
             self._backlog = sum(map(self._waiting, self._partitions.values()), 0.0)
             self._is_working = self._is_tidy_due = True
-            agreed_ms, is_merging = peers.earliest(wall_ms), self._merger is not None
-            for replica, due in self.planner.plan(now, stamp, agreed_ms, is_merging=is_merging):
+            for replica, due in self.planner.plan(now, stamp, peers.earliest(wall_ms)):
                 replica.raft.propose(encode(due), stamp)
                 found.append(replica)
         return found
@@ -151,9 +156,10 @@ class Sealer:
     def _waiting(self, replica: Partition) -> float:
         """Return how many segments the waiting messages of a partition would fill, or 0 if the next
         round of sealing can begin now."""
-        state = replica.state
-        can_begin_round = state.sealed.can_begin and not state.sealed.sealing.high
-        return 0.0 if can_begin_round else state.applied.unsealed / self._segment_bytes
+        sealed = replica.state.sealed
+        if sealed.can_begin and not sealed.sealing.high and sealed.next_unclean() is None:
+            return 0.0
+        return replica.state.applied.unsealed / self._segment_bytes
 
     def _propose_finished(self, replica: Partition, wall_ms: int) -> bool:
         """Log the digest of the segment that the leader has written."""
@@ -195,6 +201,8 @@ class Sealer:
             if replica is not None and not replica.raft.has_rows:
                 continue
             is_merged = state is not None and state.sealed.take_replaced()
+            if state is not None and state.sealed.replaced:
+                continue  # The stored rows still name the replaced files.
             if not is_merged and number in self._tidied and self._tidied[number] is state:
                 continue
             self._tidied[number] = state
@@ -216,7 +224,7 @@ class Sealer:
 
         `copied` has the partitions whose files are being copied to or from this storage.
         """
-        self._take_built(now)
+        self._take_built()
         if now < self._step_at or not self._is_working:
             return []
         self._step_at = now + self._pause(now, entries)
@@ -225,7 +233,7 @@ class Sealer:
         except SegmentDamaged as fault:
             # The step is repeated once the segment is mended. Otherwise the auditor excludes it.
             self.damages.append(fault)
-            self._merger = self._cleaning = None
+            self._cleaning = None
             return []
 
     def _step(self, copied: Collection[int]) -> list[Effect]:
@@ -253,12 +261,16 @@ class Sealer:
     def _merge_step(self) -> list[Effect] | None:
         if self._merger is None:
             self._merger = self._next_merger()
-        return None if self._merger is None else self._write(self._merger, MERGED_RECORDS_MAX)
+        try:
+            return None if self._merger is None else self._write(self._merger, MERGED_RECORDS_MAX)
+        except SegmentDamaged:
+            self._merger = None  # It has lost its place.
+            raise
 
     def _search_step(self) -> list[Effect] | None:
         has_result = self.planner.search()
         if has_result:
-            self._look_at = 0
+            self._look_at = AT_ONCE
         return None if has_result is None else []
 
     def _is_wanted(self, builder: SegmentBuilder | MergeBuilder) -> bool:
@@ -324,7 +336,7 @@ class Sealer:
         longest = BUSY_PAUSE_MS if is_busy else SEAL_PAUSE_MS
         return max(LATE_PAUSE_MS, int(longest / max(self._backlog / WAITING_SEGMENTS, 1) ** 2))
 
-    def _take_built(self, now: int) -> None:
+    def _take_built(self) -> None:
         """Use the written segments that the log confirms."""
         # The files are durable, because an earlier turn wrote them.
         for partition, built in list(self._built.items()):
@@ -345,7 +357,7 @@ class Sealer:
                     self._dead[segment] = built.dead
                 self._is_working = True
                 if sealed.sealing.high or built.info.sources:
-                    self._look_at = now
+                    self._look_at = AT_ONCE
             elif wanted is not None:
                 # The rows here are kept, so nothing is lost. The log names the leader's digest.
                 self.counters["segments_differ"] += 1
@@ -385,7 +397,7 @@ class Sealer:
             is_clean = not dead
         if is_clean:
             state.sealed.cleaned(segment)
-            self._look_at = 0  # The partition may begin its next segment.
+            self._look_at = AT_ONCE  # The partition may begin its next segment.
             self._dead.pop(segment, None)
         self._cleaning = None if is_clean else (state, segment, block + 1)
         return True

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
-from storage_trio import NAMES, ONE, Trio
+from storage_trio import NAMES, ONE, THREE, TWO, Trio
 from storage_world import GROUP, message
 
 from zmqim.chat.operations import AddMembers, DeleteMessages, SendMessage
 from zmqim.ids import NodeName
 from zmqim.storage.sizes import Sizes
 
-SIZES = Sizes(rows_wait_ms=0, segment_bytes=2_500, seal_look_ms=100, erase_wait_ms=500)
+SIZES = Sizes(segment_bytes=2_500, seal_look_ms=100, erase_wait_ms=500)
 BATCH_MESSAGES = 16
 BATCH_MS = 20
 """Time between two batches of messages. At this rate a storage always has messages to seal."""
@@ -37,6 +37,19 @@ def send_batch(trio: Trio) -> None:
         send = message("ann", "g", f"{trio.now}-{number}", b"x" * 70)
         trio.put(ONE, send, number % trio.document.partitions)
     trio.run(BATCH_MS)
+    for name in NAMES:
+        assert not lost_files(trio, name), "the storage could not open its rows after a crash"
+
+
+def lost_files(trio: Trio, name: NodeName) -> set[tuple[int, int]]:
+    """Return (partition, number) of each segment that the stored rows name and that has no file."""
+    member = trio[name]
+    named = {
+        (partition, int.from_bytes(key[-8:], "big"))
+        for partition, replica in member.core.partitions.items()
+        for key, _ in member.rows.scan(*replica.state.keys.held_segments())
+    }
+    return named - {(partition, int(file[:6])) for partition, file in member.segments.files}
 
 
 def busy_until(trio: Trio, condition: Callable[[], bool]) -> None:
@@ -101,6 +114,47 @@ def test_a_request_to_seal_everything_ends(partitions: int) -> None:
         sealer.seal_all(trio.now)
     busy_until(trio, lambda: not any(sealer.left() for sealer in sealers))
     assert has_no_secrets(trio)
+
+
+def test_a_follower_waits_for_a_deletion_that_it_had_not_applied_at_the_request() -> None:
+    trio = with_secrets(1, SIZES._replace(erase_wait_ms=3_600_000))
+    trio[ONE].core.sealer.seal_all(trio.now)
+    trio.run(10_000)
+    delete_secrets(trio)
+    follower = trio.group(TWO).state
+    assert not follower.deletions.count
+    for name in NAMES:
+        trio[name].core.sealer.seal_all(trio.now)
+    trio.until(lambda: bool(follower.sealed.missing or follower.sealed.sealing.sources))
+    assert trio[TWO].core.sealer.left()
+
+
+def test_a_busy_follower_does_not_wait_for_a_leader_without_a_request() -> None:
+    trio = with_secrets(8, SIZES._replace(erase_wait_ms=3_600_000))
+    delete_secrets(trio)
+    sealer = trio[TWO].core.sealer
+    sealer.seal_all(trio.now)
+    assert sealer.left()
+    busy_until(trio, lambda: not sealer.left())
+    assert trio.group(TWO).state.deletions.count
+
+
+def test_a_request_does_not_wait_for_a_merge_that_cannot_begin() -> None:
+    """A new leader does not know the version of a storage that is down, so it begins no merge."""
+    trio = with_secrets(1)
+    for name in NAMES:
+        trio.crash(name)
+    for name in (ONE, TWO):
+        trio.boot(name)
+    trio.until(lambda: trio.leader() is not None)
+    leader = trio.leader()
+    assert leader not in (None, THREE)
+    for number in range(300):
+        trio.put(leader, message("ann", "g", f"late-{number}", b"x" * 70))
+    trio.run(100)
+    trio[leader].core.sealer.seal_all(trio.now)
+    trio.until(lambda: not trio[leader].core.sealer.left())
+    assert trio.group(leader).state.sealed.to_merge(SIZES.segment_bytes)
 
 
 def test_a_request_to_seal_everything_leaves_no_haste_behind() -> None:

@@ -1,0 +1,86 @@
+"""Tracks how far each partition is with a request to seal everything (`zmqim segment seal`).
+
+A request covers the entries that are in a partition's log when the request arrives. So the request
+ends although clients go on sending.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from zmqim.chat.machine.sealed import SealedMessages
+from zmqim.storage.partition.partition import Partition
+
+
+class SealRequest:
+    """The last request, for all partitions of a storage."""
+
+    def __init__(self, partitions: Mapping[int, Partition]) -> None:
+        self._partitions = partitions
+        self._stamps: dict[int, int] = {}
+        """For each partition that is not done: the stamp of the last covered entry."""
+
+    def begin(self) -> None:
+        """Cover all present messages and deletions."""
+        self._stamps = {number: one.raft.log.hlc for number, one in self._partitions.items()}
+
+    def must_seal(self, replica: Partition) -> bool:
+        """Return True if covered messages may be in no finished segment."""
+        stamp, sealing = self._stamps.get(replica.partition), replica.state.sealed.sealing
+        if stamp is None:
+            return False
+        has_rows = replica.state.applied.unsealed > 0 or sealing.high > 0
+        return not sealing.number or (has_rows and sealing.low < stamp)
+
+    def must_erase(self, replica: Partition) -> bool:
+        """Return True if segments may have the content of covered deletions."""
+        deletions, stamp = replica.state.deletions, self._stamps.get(replica.partition, 0)
+        if not deletions.count or deletions.first > stamp:
+            return False
+        return replica.state.sealed.sealing.erased < min(deletions.last, stamp)
+
+    def left(self) -> int:
+        """Return the number of partitions for which the request still waits.
+
+        A follower waits only for work that its leader has begun, because the leader can be on a
+        host that got no request.
+        """
+        count = 0
+        for number, stamp in self._stamps.items():
+            replica = self._partitions.get(number)
+            if replica is None:
+                continue
+            is_applying = replica.raft.leader > 0 and _is_behind(replica, stamp)
+            if replica.duties is not None or is_applying or _has_work(replica.state.sealed, stamp):
+                count += 1
+        return count
+
+    def forget_done(self) -> None:
+        """Forget the partitions that are done."""
+        for number, stamp in list(self._stamps.items()):
+            replica = self._partitions.get(number)
+            if replica is None or self._is_done(replica, stamp):
+                del self._stamps[number]
+
+    def _is_done(self, replica: Partition, stamp: int) -> bool:
+        if _is_behind(replica, stamp) or _has_work(replica.state.sealed, stamp):
+            return False
+        return not self.must_seal(replica) and not self.must_erase(replica)
+
+
+def _is_behind(replica: Partition, stamp: int) -> bool:
+    """Return True if the replica must still apply entries up to this stamp."""
+    # A new leader can cut off the end of the log.
+    return replica.state.applied.hlc < min(stamp, replica.raft.log.hlc)
+
+
+def _has_work(sealed: SealedMessages, stamp: int) -> bool:
+    """Return True if the storage must still write a segment with messages from before this stamp,
+    or delete the rows of such a segment, or remove replaced files."""
+    sealing = sealed.sealing
+    lows = [info.low for info in sealed.missing.values()]
+    lows += [segment.info.low for segment in sealed.unclean]
+    lows += [sealed.infos[number].low for number in sealing.sources]
+    if sealing.high:
+        lows.append(sealing.low)
+    return bool(sealed.replaced) or any(low < stamp for low in lows)
