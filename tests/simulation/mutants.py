@@ -52,11 +52,12 @@ from zmqim.raft.entry import Entry
 from zmqim.raft.groups import NEVER
 from zmqim.replicated.applied import read_applied
 from zmqim.replicated.view import RowView, digest_of
+from zmqim.segments.layout import segment_name
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import Report, Simulation
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
-from zmqim.storage.effects import Effect, WriteJournal, WriteState
+from zmqim.storage.effects import Effect, KeepSegments, WriteJournal, WriteState
 from zmqim.storage.outbound.dispatcher import RECORD_MS
 from zmqim.storage.partition.partition import Partition, Waiting
 from zmqim.storage.segments.planner import Planner
@@ -401,6 +402,19 @@ class ForgetsDeletionsEarly(_Changed):
     """Forgets deletions although it must still write segments from rows with the content."""
 
     state_class = _HastyState
+
+
+class RemovesReplacedFilesEarly(StorageCore):
+    """Removes the files of merged segments before the rows of the merge are stored."""
+
+    def turn(self, now: int, wall_ms: int) -> list[Effect]:
+        effects = super().turn(now, wall_ms)
+        for number, group in self.partitions.items():
+            sealed = group.state.sealed
+            if sealed.replaced:
+                names = frozenset(map(segment_name, sealed.infos.values()))
+                effects.append(KeepSegments(number, names))
+        return effects
 
 
 class NeverGivesUpMerges(StorageCore):
@@ -787,6 +801,11 @@ MUTANTS: tuple[Mutant, ...] = (
         "a merge of damaged segments is never given up",
         "no message moves into a segment any more",
         Directed(a_source_of_a_merge_is_damaged, NeverGivesUpMerges),
+    ),
+    Mutant(
+        "replaced files removed before the rows are stored",
+        "AssertionError: stored rows need removed files",
+        _seeds(RemovesReplacedFilesEarly, 21),
     ),
     Mutant("journal unsynced", DAMAGED, _seeds(SyncsNoJournal, 3)),
     Mutant("state batch unsynced", "I-1 ", _seeds(SyncsNoRows, 6), is_slow=True),

@@ -9,8 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from random import Random
 
+import msgspec
+
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.errors import DamagedData
+from zmqim.segments.layout import SegmentInfo, segment_name
 from zmqim.sim.world import World
 from zmqim.store.interface import End, JournalBatch, Rows
 from zmqim.store.memory import MemoryJournal, MemoryMark, MemoryRowStore, MemorySegments
@@ -54,6 +57,13 @@ class Disk:
         for partition in partitions:
             keys = Keys(partition, 0).prefix, Keys(partition + 1, 0).prefix
             self.rows.write([(key, None) for key, _ in self.rows.scan(*keys)])
+
+    def needed_segments(self, keys: Keys) -> set[str]:
+        """Return the names of the files that the stored rows of a partition need."""
+        rows = self.rows.scan(*keys.segments())
+        infos = [msgspec.msgpack.decode(body, type=SegmentInfo) for _, body in rows]
+        held = [one for one in infos if self.rows.get(keys.held_segment(one.number)) is not None]
+        return set(map(segment_name, held))
 
     def damage_segment(self) -> bool:
         """Cut one segment file, or return False if there is none. The storage must be stopped."""

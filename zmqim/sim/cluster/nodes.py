@@ -5,7 +5,7 @@ Each write of a storage takes the time of a sync, and a kill may come during tha
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from functools import partial
 from typing import Final, Generic, NamedTuple, Protocol, TypeVar
@@ -515,8 +515,21 @@ class StorageNode(Node[StorageCore]):
                 self.disk.write_journal(batch)
             case WriteState(rows):
                 self.disk.write_rows(rows)
-            case WriteSegment() | FinishSegment() | MendSegment() | KeepSegments():
+            case WriteSegment() | FinishSegment() | MendSegment():
                 write_segment(self.disk.segments, effect)
+            case KeepSegments(partition, names):
+                self._check_removal(partition, names)
+                write_segment(self.disk.segments, effect)
+
+    def _check_removal(self, partition: int, kept: Collection[str]) -> None:
+        """Fail if the stored rows need a file that is not kept.
+
+        No other check would notice, because the storage gets a snapshot after its next crash.
+        """
+        replica = self.core.partitions.get(partition)
+        if replica is not None:
+            removed = self.disk.needed_segments(replica.state.keys).difference(kept)
+            assert not removed, f"stored rows need removed files: {self.name}, {sorted(removed)}"
 
     def _crash_at(self, effect: StorageEffect) -> None:
         # A write that has begun may have reached the disk or not.
