@@ -1,7 +1,7 @@
 """The slow way to send entries to a follower that is far behind.
 
-The follower gets one Append per round of heartbeats, so that it has time for other work. If the
-follower would need too many rounds at this pace, each Append is larger than the one before.
+The follower gets a few entries in each round of heartbeats, so that it has time for other work. If
+the follower would need too many rounds at this pace, each round has more room than the one before.
 """
 
 from __future__ import annotations
@@ -36,6 +36,16 @@ class CatchUp:
         self._last, self._lag = last, last - match
         self.is_on = has_time and self._lag > self._far
         self.room = self._size = CATCH_UP_BYTES
+
+    def sent(self, count: int, size: int) -> None:
+        """Note an Append with `count` entries of `size` bytes.
+
+        The round goes on if there is room for another such entry. An Append can be much smaller
+        than the room, because a read of the journal ends where the entries in memory begin. New
+        entries move this border, so with one Append per round the follower would never cross it.
+        """
+        left = self.room - size
+        self.room = left if left * count >= size else 0
 
     def look(self, match: int, last: int) -> None:
         """End the slow way if the follower is no longer far behind."""

@@ -86,10 +86,10 @@ class Progress:
     def room(self) -> int:
         """About how many bytes the leader may send now. With 0, it must wait."""
         if self.sending is STREAMING:
-            if self.catch_up.is_on:
-                return self.catch_up.room
             if self.next - self.match > SEND_WINDOW_ENTRIES_MAX:
                 return 0
+            if self.catch_up.is_on:
+                return self.catch_up.room
             return max(SEND_WINDOW_BYTES_MAX - self._sent_bytes, 0)
         if self.sending is PROBING and not self.retry_at:
             return CATCH_UP_BYTES
@@ -102,7 +102,8 @@ class Progress:
             self.next += count
             self._sent.append((self.next - 1, size))
             self._sent_bytes += size
-            self.catch_up.room = 0
+            if self.catch_up.is_on:
+                self.catch_up.sent(count, size)
 
     def accepted(self, now: int, match: int) -> bool:
         """Note that the follower holds everything up to `match`.

@@ -159,7 +159,7 @@ def far_behind(last: int) -> Progress:
     return progress
 
 
-def test_a_follower_that_is_far_behind_gets_one_append_per_round() -> None:
+def test_a_follower_that_is_far_behind_gets_few_entries_per_round() -> None:
     last = 10 * FAR_BEHIND_ENTRIES
     progress = far_behind(last)
     assert progress.room == CATCH_UP_BYTES
@@ -171,6 +171,22 @@ def test_a_follower_that_is_far_behind_gets_one_append_per_round() -> None:
     assert progress.room == 0
     progress.next_round(last, has_time=True)
     assert progress.room == CATCH_UP_BYTES
+
+
+def test_a_short_append_leaves_room_in_its_round() -> None:
+    progress = far_behind(10 * FAR_BEHIND_ENTRIES)
+    progress.sent(0, 10, 1_000)
+    assert progress.room == CATCH_UP_BYTES - 1_000
+    progress.sent(0, 71, 7_100)
+    assert progress.room == 0  # The rest is too small for another entry.
+
+
+def test_a_follower_that_is_far_behind_has_a_send_window_too() -> None:
+    progress = far_behind(10 * SEND_WINDOW_ENTRIES_MAX)
+    progress.sent(0, SEND_WINDOW_ENTRIES_MAX, 2_000)
+    assert progress.room == 0
+    assert progress.accepted(5, SEND_WINDOW_ENTRIES_MAX)
+    assert progress.room == CATCH_UP_BYTES - 2_000
 
 
 def test_the_appends_grow_if_the_follower_comes_no_nearer() -> None:
