@@ -6,33 +6,45 @@ fixed changes. The faults exist only here, as patches of the product.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import replace
 from random import Random
 
 import msgspec
-from raft_mutants import Directed, Mutant, Patch
+from raft_mutants import Directed, Mutant, Patch, patched
 
 from zmqim.bus.replication import Append
 from zmqim.layout import joined, parted
+from zmqim.limits import JOURNAL_ENTRIES_KEPT
 from zmqim.meta import driver
 from zmqim.meta.next_layout import next_topology
 from zmqim.meta.state import MetaState
 from zmqim.meta.steps import Observed, Wait, Wish, _surplus_wish, next_wish
-from zmqim.raft import catch_up, progress
+from zmqim.raft import catch_up, log, progress
 from zmqim.raft.catch_up import CatchUp
 from zmqim.raft.leader import Lead
 from zmqim.sim.cluster import operator
 from zmqim.sim.cluster.faults import CALM, Plan, draw, draw_changing
-from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.cluster.nodes import Cores, StorageNode
 from zmqim.sim.cluster.operator import Operator
-from zmqim.sim.run import Simulation, text_of
+from zmqim.sim.run import LOOK_US, Simulation, text_of
+from zmqim.sim.users.clients import Manners
 from zmqim.sim.world import SECOND
+from zmqim.storage.partition.partition import Partition
 from zmqim.storage.snapshots import open_notices
 from zmqim.topology import read_learned
 from zmqim.topology_values import Topology
 
 Change = Callable[[Topology], Topology]
+
+SEED = 1
+"""Seed of the scripted runs. A schedule causes its case on purpose, so other seeds work too."""
+BUSY_SECONDS = 5
+ONE_ENTRY_IN_A_ROUND = (Patch(progress, "CATCH_UP_BYTES", 1), Patch(catch_up, "CATCH_UP_BYTES", 1))
+SMALL_SEND_WINDOW = (
+    Patch(log, "SEND_WINDOW_ENTRIES_MAX", 32),
+    Patch(progress, "SEND_WINDOW_ENTRIES_MAX", 32),
+)
 
 
 class _Script(Operator):
@@ -48,14 +60,16 @@ class _Script(Operator):
         return self.changes.pop(0)(present)
 
 
-def _wrong(
-    storages: int, replicas: int, changes: Sequence[tuple[int, ...] | None], last: tuple[int, ...]
-) -> str:
-    """Return the first violation of a run without faults, or an empty string.
+class _FromRest(Simulation):
+    """Begins the load and the changes when each storage leads its share of the partitions."""
 
-    Each change has the numbers of the storages that the cluster should have. None undoes the change
-    before it. `last` has the numbers of the storages at the end.
-    """
+    def _set_up(self) -> None:
+        super()._set_up()
+        self._wait_for_home_leaders()
+
+
+def _plan(storages: int, replicas: int, seconds: int) -> Plan:
+    """Return the plan of a run without faults, in which people send messages for `seconds`."""
     plan = replace(
         draw(Random(1)),
         storages=storages,
@@ -67,12 +81,19 @@ def _wrong(
         readers=False,
         faults=(),
         weather=CALM,
-        changes=len(changes),
-        safety_us=(len(changes) + 1) * SECOND,
+        safety_us=seconds * SECOND,
     )
-
     # New replicas get all but the last entries slowly.
-    plan = replace(plan, sizes=plan.sizes._replace(far_behind_entries=3))
+    return replace(plan, sizes=plan.sizes._replace(far_behind_entries=3))
+
+
+def _scripted(plan: Plan, *changes: tuple[int, ...] | None, replicas: int = 0) -> Simulation:
+    """Return a simulation whose operator makes the `changes`.
+
+    Each change has the numbers of the storages that the cluster should have. None undoes the change
+    before it. `replicas` is the new number of replicas; with 0, the number stays.
+    """
+    replicas = replicas or plan.replicas
 
     def change_to(numbers: tuple[int, ...] | None) -> Change:
         def change(present: Topology) -> Topology:
@@ -83,9 +104,17 @@ def _wrong(
 
         return change
 
-    simulation = Simulation(1, Cores(), plan)
+    simulation = _FromRest(SEED, Cores(), replace(plan, changes=len(changes)))
     simulation.operator.__class__ = _Script
     simulation.operator.changes = [change_to(one) for one in changes]  # type: ignore[attr-defined]
+    return simulation
+
+
+def _wrong(simulation: Simulation, last: tuple[int, ...]) -> str:
+    """Run the simulation. Return its first violation, or an empty string.
+
+    `last` has the numbers of the storages at the end.
+    """
     violations = simulation.run().violations
     if violations:
         return violations[0]
@@ -95,38 +124,88 @@ def _wrong(
 
 
 def a_storage_takes_the_place_of_another() -> str:
-    return _wrong(3, 3, [(2, 3, 4)], (2, 3, 4))
+    return _wrong(_scripted(_plan(3, 3, seconds=2), (2, 3, 4)), last=(2, 3, 4))
 
 
 def a_storage_leaves() -> str:
-    return _wrong(4, 3, [(2, 3, 4)], (2, 3, 4))
+    return _wrong(_scripted(_plan(4, 3, seconds=2), (2, 3, 4)), last=(2, 3, 4))
 
 
 def a_storage_that_leaves_is_called_back() -> str:
-    return _wrong(3, 2, [(2, 3), None], (1, 2, 3))
+    return _wrong(_scripted(_plan(3, 2, seconds=3), (2, 3), None), last=(1, 2, 3))
 
 
-def _wrong_without_sealing(seed: int, drawn: Callable[[Random], Plan]) -> str:
-    """Return the first violation of a seed, or an empty string.
+def _with_a_third_replica(plan: Plan) -> Simulation:
+    """Return a simulation in which each partition gets a third replica.
 
-    No messages are sealed. So the run stays the same when the times of sealing change.
+    This change moves no leader. A new leader would probe each follower, and so hide a fault.
     """
+    return _scripted(plan, (1, 2, 3), replicas=3)
 
-    def without_sealing(random: Random) -> Plan:
-        plan = drawn(random)
-        return replace(plan, sizes=plan.sizes._replace(segment_bytes=1 << 30))
 
-    return next(iter(Simulation(seed, Cores(), None, without_sealing).run().violations), "")
+def _leaders(simulation: Simulation) -> Iterator[tuple[StorageNode, Partition, Lead]]:
+    for node in simulation.storages:
+        for replica in node.core.partitions.values() if node.is_alive else ():
+            if replica.raft.lead is not None:
+                yield node, replica, replica.raft.lead
 
 
 def the_log_overtakes_a_new_replica() -> str:
-    return _wrong_without_sealing(
-        45, lambda random: replace(draw_changing(random), short_logs=True)
+    """A new replica gets one entry in each round. Then its leader drops the other entries."""
+    simulation = _with_a_third_replica(_plan(3, 2, seconds=2))
+    overtaken: set[int] = set()
+
+    def cut_logs() -> None:
+        for node, replica, lead in _leaders(simulation):
+            slow = [one for one in lead.progress.values() if one.catch_up.is_on]
+            if slow and replica.partition not in overtaken:
+                replica.cut_log(node.disk.journal, replica.raft.applied, 0)
+                if slow[0].next < replica.raft.log.first:
+                    overtaken.add(replica.partition)
+        simulation.world.after(LOOK_US, cut_logs)
+
+    simulation.world.after(LOOK_US, cut_logs)
+    with patched(ONE_ENTRY_IN_A_ROUND):
+        wrong = _wrong(simulation, last=(1, 2, 3))
+    return wrong if overtaken else "the log has overtaken no replica"
+
+
+def a_replica_joins_while_messages_never_pause() -> str:
+    """The change must end under load. Few entries stay in memory, so a new replica gets its first
+    entries from the journal."""
+    plan = _plan(3, 2, seconds=BUSY_SECONDS)
+    simulation = _with_a_third_replica(
+        replace(
+            plan,
+            manners=Manners(think_ms=(5, 15), never_ack=0.0),
+            sizes=plan.sizes._replace(entries_kept=JOURNAL_ENTRIES_KEPT, far_behind_entries=16),
+        )
     )
+    complete_under_load: set[int] = set()
+
+    def count_voters() -> None:
+        if simulation.backend.is_quiet:
+            return
+        for _, replica, _ in _leaders(simulation):
+            if len(replica.raft.config.voters) == 3:
+                complete_under_load.add(replica.partition)
+        simulation.world.after(LOOK_US, count_voters)
+
+    simulation.world.after(LOOK_US, count_voters)
+    with patched(SMALL_SEND_WINDOW):
+        wrong = _wrong(simulation, last=(1, 2, 3))
+    is_complete = len(complete_under_load) == plan.partitions
+    return wrong or ("" if is_complete else "the change waits for the end of the load")
 
 
 def a_new_replica_may_lead_while_no_router_has_the_notices() -> str:
-    return _wrong_without_sealing(26803, draw_changing)
+    """No messages are sealed. So the run stays the same when the times of sealing change."""
+
+    def without_sealing(random: Random) -> Plan:
+        plan = draw_changing(random)
+        return replace(plan, sizes=plan.sizes._replace(segment_bytes=1 << 30))
+
+    return next(iter(Simulation(26803, Cores(), None, without_sealing).run().violations), "")
 
 
 def removes_first(
@@ -155,6 +234,11 @@ def remembers_the_new_file(present: Topology, text: str) -> Topology:
 
 def forgets_the_next_round(one: CatchUp, match: int, last: int, **_: bool) -> None:
     """Send a follower that is far behind one Append, and no more."""
+
+
+def ends_the_round(one: CatchUp, count: int, size: int) -> None:
+    """End the round after one Append, however small the Append is."""
+    one.room = 0
 
 
 _appends = Lead.appends
@@ -188,11 +272,15 @@ MUTANTS: tuple[Mutant, ...] = (
         "I-17 all changes are made",
         Directed(
             a_storage_takes_the_place_of_another,
-            (
-                Patch(progress, "CATCH_UP_BYTES", 1),
-                Patch(catch_up, "CATCH_UP_BYTES", 1),
-                Patch(CatchUp, "next_round", forgets_the_next_round),
-            ),
+            (*ONE_ENTRY_IN_A_ROUND, Patch(CatchUp, "next_round", forgets_the_next_round)),
+        ),
+    ),
+    Mutant(
+        "a replica that is far behind gets one Append in each round",
+        "the change waits for the end of the load",
+        Directed(
+            a_replica_joins_while_messages_never_pause,
+            (Patch(CatchUp, "sent", ends_the_round),),
         ),
     ),
     Mutant(

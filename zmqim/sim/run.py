@@ -447,12 +447,8 @@ class Simulation:
     def _elect(self) -> None:
         """Kill storages one by one. Other storages must lead their partitions soon, and the
         storages must get their share back."""
-        ring = self.cluster.ring
-        homes = [ring.leader_of(PartitionId(number)) for number in range(ring.partitions)]
         for _ in range(self.plan.elections):
-            self._must(
-                "every storage leads its share", HOME_US_MAX, lambda: self._leaders() == homes
-            )
+            homes = self._wait_for_home_leaders()
             victim = self.world.random.choice([one for one in self.storages if one.name in homes])
             victim.kill()
             killed = self.world.now
@@ -460,6 +456,13 @@ class Simulation:
             self._elections_us.append(self.world.now - killed)
             victim.boot()
             self._must("the group is whole", WHOLE_US_MAX, lambda: is_whole(self.storages))
+
+    def _wait_for_home_leaders(self) -> list[NodeName]:
+        """Wait until each partition has the leader that the ring names. Return these leaders."""
+        ring = self.cluster.ring
+        homes = [ring.leader_of(PartitionId(number)) for number in range(ring.partitions)]
+        self._must("every storage leads its share", HOME_US_MAX, lambda: self._leaders() == homes)
+        return homes
 
     def _leaders(self) -> list[NodeName | None]:
         """Return the leader of each partition, or None where none serves."""
