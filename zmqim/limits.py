@@ -412,8 +412,8 @@ webhook."""
 
 # ---- replication ------------------------------------------------------------------------------
 SEND_WINDOW_ENTRIES_MAX = 1_024
-"""Maximum number of unacknowledged entries per group and follower. When reached: the leader sends
-the other entries later."""
+"""Number of unacknowledged entries per group and follower from which a leader begins no further
+Append. When reached: the leader sends the other entries later."""
 SEND_WINDOW_BYTES_MAX = 4 * MB
 """Maximum size of the unacknowledged entries per group and follower. When reached: as for
 SEND_WINDOW_ENTRIES_MAX."""
@@ -425,7 +425,7 @@ CATCH_UP_BYTES = 8 * KB
 """Size of the entries that a replica far behind gets per NODE_HEARTBEAT_MS, at first."""
 CATCH_UP_ROUNDS_MAX = 256
 """Maximum number of rounds of heartbeats that such a replica still needs at its present pace. When
-reached: the size doubles."""
+reached: the size doubles, up to SEND_WINDOW_BYTES_MAX."""
 APPEND_RETRY_MS = 1_000
 """Time without an answer after which a leader counts an Append as lost."""
 NODE_HEARTBEAT_MS = 150

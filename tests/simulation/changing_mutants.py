@@ -39,11 +39,12 @@ Change = Callable[[Topology], Topology]
 
 SEED = 1
 """Seed of the scripted runs. A schedule causes its case on purpose, so other seeds work too."""
-BUSY_SECONDS = 5
+BUSY_SECONDS = 7
 ONE_ENTRY_IN_A_ROUND = (Patch(progress, "CATCH_UP_BYTES", 1), Patch(catch_up, "CATCH_UP_BYTES", 1))
+WINDOW_ENTRIES = 32
 SMALL_SEND_WINDOW = (
-    Patch(log, "SEND_WINDOW_ENTRIES_MAX", 32),
-    Patch(progress, "SEND_WINDOW_ENTRIES_MAX", 32),
+    Patch(log, "SEND_WINDOW_ENTRIES_MAX", WINDOW_ENTRIES),
+    Patch(progress, "SEND_WINDOW_ENTRIES_MAX", WINDOW_ENTRIES),
 )
 
 
@@ -167,35 +168,35 @@ def the_log_overtakes_a_new_replica() -> str:
     simulation.world.after(LOOK_US, cut_logs)
     with patched(ONE_ENTRY_IN_A_ROUND):
         wrong = _wrong(simulation, last=(1, 2, 3))
-    return wrong if overtaken else "the log has overtaken no replica"
+    return wrong or ("" if overtaken else "the log has overtaken no replica")
 
 
 def a_replica_joins_while_messages_never_pause() -> str:
-    """The change must end under load. Few entries stay in memory, so a new replica gets its first
-    entries from the journal."""
+    """Each new replica must catch up under load. Few entries stay in memory, so the replica gets
+    its first entries from the journal."""
     plan = _plan(3, 2, seconds=BUSY_SECONDS)
-    simulation = _with_a_third_replica(
-        replace(
-            plan,
-            manners=Manners(think_ms=(5, 15), never_ack=0.0),
-            sizes=plan.sizes._replace(entries_kept=JOURNAL_ENTRIES_KEPT, far_behind_entries=16),
-        )
+    sizes = plan.sizes._replace(
+        entries_kept=JOURNAL_ENTRIES_KEPT, far_behind_entries=WINDOW_ENTRIES // 2
     )
-    complete_under_load: set[int] = set()
+    simulation = _with_a_third_replica(
+        replace(plan, manners=Manners(think_ms=(5, 15), never_ack=0.0), sizes=sizes)
+    )
+    caught_up: set[int] = set()
 
-    def count_voters() -> None:
+    def look_at_lags() -> None:
         if simulation.backend.is_quiet:
             return
-        for _, replica, _ in _leaders(simulation):
-            if len(replica.raft.config.voters) == 3:
-                complete_under_load.add(replica.partition)
-        simulation.world.after(LOOK_US, count_voters)
+        for _, replica, lead in _leaders(simulation):
+            lags = [replica.raft.last - one.match for one in lead.progress.values()]
+            if len(lags) == 2 and max(lags) <= sizes.far_behind_entries:
+                caught_up.add(replica.partition)
+        simulation.world.after(LOOK_US, look_at_lags)
 
-    simulation.world.after(LOOK_US, count_voters)
+    simulation.world.after(LOOK_US, look_at_lags)
     with patched(SMALL_SEND_WINDOW):
         wrong = _wrong(simulation, last=(1, 2, 3))
-    is_complete = len(complete_under_load) == plan.partitions
-    return wrong or ("" if is_complete else "the change waits for the end of the load")
+    is_complete = len(caught_up) == plan.partitions
+    return wrong or ("" if is_complete else "a replica catches up only after the load")
 
 
 def a_new_replica_may_lead_while_no_router_has_the_notices() -> str:
@@ -236,9 +237,9 @@ def forgets_the_next_round(one: CatchUp, match: int, last: int, **_: bool) -> No
     """Send a follower that is far behind one Append, and no more."""
 
 
-def ends_the_round(one: CatchUp, count: int, size: int) -> None:
-    """End the round after one Append, however small the Append is."""
-    one.room = 0
+def always_limits_pace(one: CatchUp) -> bool:
+    """Send one Append in each round, also at the highest pace."""
+    return one.is_on
 
 
 _appends = Lead.appends
@@ -277,10 +278,10 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a replica that is far behind gets one Append in each round",
-        "the change waits for the end of the load",
+        "a replica catches up only after the load",
         Directed(
             a_replica_joins_while_messages_never_pause,
-            (Patch(CatchUp, "sent", ends_the_round),),
+            (Patch(CatchUp, "limits_pace", property(always_limits_pace)),),
         ),
     ),
     Mutant(

@@ -1,7 +1,11 @@
 """The slow way to send entries to a follower that is far behind.
 
-The follower gets a few entries in each round of heartbeats, so that it has time for other work. If
-the follower would need too many rounds at this pace, each round has more room than the one before.
+The follower gets one Append per round of heartbeats, so that it has time for other work. If the
+follower would need too many rounds at this pace, each Append has more room than the one before.
+
+When the room has the size of the send window, only this window limits the follower. Under steady
+load, one Append per round is not always enough: a read of the journal ends where the entries in
+memory begin, and each new entry moves this border.
 """
 
 from __future__ import annotations
@@ -12,7 +16,7 @@ from zmqim.limits import CATCH_UP_BYTES, CATCH_UP_ROUNDS_MAX, SEND_WINDOW_BYTES_
 class CatchUp:
     """Says whether a follower is far behind, and how much the leader may send to it."""
 
-    __slots__ = ("_far", "_lag", "_last", "_size", "is_on", "room")
+    __slots__ = ("_far", "_lag", "_last", "_rounds", "_size", "is_on", "room")
 
     def __init__(self, far: int) -> None:
         """`far` is the number of missing entries from which a follower is far behind."""
@@ -25,7 +29,14 @@ class CatchUp:
         self._last = 0
         """Index of the leader's last entry in the last round."""
         self._lag = 0
-        """Number of entries that the follower lacked in the last round."""
+        """Number of entries that the follower lacked when it last got room."""
+        self._rounds = 0
+        """Number of rounds since the follower last got room."""
+
+    @property
+    def limits_pace(self) -> bool:
+        """True if the follower gets only one Append of `room` bytes in each round."""
+        return self.is_on and self._size < SEND_WINDOW_BYTES_MAX
 
     def begin(self, match: int, last: int, *, has_time: bool) -> None:
         """Find out whether the follower is far behind, when the leader begins to send entries.
@@ -33,19 +44,9 @@ class CatchUp:
         The follower has the entries up to `match`, and the leader those up to `last`. `has_time` is
         False if the leader cannot commit before this follower has the entries.
         """
-        self._last, self._lag = last, last - match
+        self._last, self._lag, self._rounds = last, last - match, 0
         self.is_on = has_time and self._lag > self._far
         self.room = self._size = CATCH_UP_BYTES
-
-    def sent(self, count: int, size: int) -> None:
-        """Note an Append with `count` entries of `size` bytes.
-
-        The round goes on if there is room for another such entry. An Append can be much smaller
-        than the room, because a read of the journal ends where the entries in memory begin. New
-        entries move this border, so with one Append per round the follower would never cross it.
-        """
-        left = self.room - size
-        self.room = left if left * count >= size else 0
 
     def look(self, match: int, last: int) -> None:
         """End the slow way if the follower is no longer far behind."""
@@ -60,10 +61,11 @@ class CatchUp:
             self._last = last
             return
         lag = last - match
+        self._rounds += 1
         if not has_time:
             self.is_on = False
         elif not is_waiting:
             gained = self._lag - lag
-            if gained * CATCH_UP_ROUNDS_MAX <= lag:
+            if gained * CATCH_UP_ROUNDS_MAX <= lag * self._rounds:
                 self._size = min(2 * self._size, SEND_WINDOW_BYTES_MAX)
-            self._lag, self.room = lag, self._size
+            self._lag, self._rounds, self.room = lag, 0, self._size

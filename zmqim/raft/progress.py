@@ -88,7 +88,7 @@ class Progress:
         if self.sending is STREAMING:
             if self.next - self.match > SEND_WINDOW_ENTRIES_MAX:
                 return 0
-            if self.catch_up.is_on:
+            if self.catch_up.limits_pace:
                 return self.catch_up.room
             return max(SEND_WINDOW_BYTES_MAX - self._sent_bytes, 0)
         if self.sending is PROBING and not self.retry_at:
@@ -102,8 +102,7 @@ class Progress:
             self.next += count
             self._sent.append((self.next - 1, size))
             self._sent_bytes += size
-            if self.catch_up.is_on:
-                self.catch_up.sent(count, size)
+            self.catch_up.room = 0
 
     def accepted(self, now: int, match: int) -> bool:
         """Note that the follower holds everything up to `match`.

@@ -159,7 +159,7 @@ def far_behind(last: int) -> Progress:
     return progress
 
 
-def test_a_follower_that_is_far_behind_gets_few_entries_per_round() -> None:
+def test_a_follower_that_is_far_behind_gets_one_append_per_round() -> None:
     last = 10 * FAR_BEHIND_ENTRIES
     progress = far_behind(last)
     assert progress.room == CATCH_UP_BYTES
@@ -173,22 +173,6 @@ def test_a_follower_that_is_far_behind_gets_few_entries_per_round() -> None:
     assert progress.room == CATCH_UP_BYTES
 
 
-def test_a_short_append_leaves_room_in_its_round() -> None:
-    progress = far_behind(10 * FAR_BEHIND_ENTRIES)
-    progress.sent(0, 10, 1_000)
-    assert progress.room == CATCH_UP_BYTES - 1_000
-    progress.sent(0, 71, 7_100)
-    assert progress.room == 0  # The rest is too small for another entry.
-
-
-def test_a_follower_that_is_far_behind_has_a_send_window_too() -> None:
-    progress = far_behind(10 * SEND_WINDOW_ENTRIES_MAX)
-    progress.sent(0, SEND_WINDOW_ENTRIES_MAX, 2_000)
-    assert progress.room == 0
-    assert progress.accepted(5, SEND_WINDOW_ENTRIES_MAX)
-    assert progress.room == CATCH_UP_BYTES - 2_000
-
-
 def test_the_appends_grow_if_the_follower_comes_no_nearer() -> None:
     last = 10 * FAR_BEHIND_ENTRIES
     progress = far_behind(last)
@@ -200,7 +184,21 @@ def test_the_appends_grow_if_the_follower_comes_no_nearer() -> None:
         assert progress.room == min(CATCH_UP_BYTES << power, SEND_WINDOW_BYTES_MAX)
 
 
-def copy_slowly(last: int, entry_bytes: int) -> list[int]:
+def test_at_the_highest_pace_the_follower_does_not_wait_for_the_next_round() -> None:
+    last = 10 * FAR_BEHIND_ENTRIES
+    progress = far_behind(last)
+    while progress.room < SEND_WINDOW_BYTES_MAX:
+        progress.next_round(last, has_time=True)
+    progress.sent(0, 100, SEND_WINDOW_BYTES_MAX)
+    assert progress.room == 0
+    assert progress.accepted(5, 100)
+    assert progress.room == SEND_WINDOW_BYTES_MAX
+    assert progress.catch_up.is_on
+    progress.sent(5, SEND_WINDOW_ENTRIES_MAX, 2_000)
+    assert progress.room == 0  # The send window is full.
+
+
+def copy_slowly(last: int, entry_bytes: int, rounds_per_answer: int = 1) -> list[int]:
     """Send a whole log to a follower that has time. Return the room of each round."""
     progress = far_behind(last)
     rooms = []
@@ -208,6 +206,9 @@ def copy_slowly(last: int, entry_bytes: int) -> list[int]:
         rooms.append(progress.room)
         count = max(1, progress.room // entry_bytes)
         progress.sent(0, count, count * entry_bytes)
+        for _ in range(rounds_per_answer - 1):
+            progress.next_round(last, has_time=True)
+            rooms.append(progress.room)
         progress.accepted(0, progress.match + count)
         progress.next_round(last, has_time=True)
     return rooms
@@ -221,6 +222,10 @@ def test_a_log_of_large_entries_is_not_copied_much_longer() -> None:
     for entry_bytes in (2_000, 30_000):
         rounds = len(copy_slowly(8_000, entry_bytes))
         assert CATCH_UP_ROUNDS_MAX / 4 < rounds < CATCH_UP_ROUNDS_MAX + 10
+
+
+def test_a_follower_that_answers_late_does_not_need_more_rounds() -> None:
+    assert len(copy_slowly(20_000, 200, rounds_per_answer=3)) < CATCH_UP_ROUNDS_MAX + 20
 
 
 def test_a_follower_gets_all_entries_at_once_if_it_is_near_or_needed() -> None:
