@@ -187,8 +187,9 @@ def test_the_appends_grow_if_the_follower_comes_no_nearer() -> None:
 def test_at_the_highest_pace_the_follower_does_not_wait_for_the_next_round() -> None:
     last = 10 * FAR_BEHIND_ENTRIES
     progress = far_behind(last)
-    while progress.room < SEND_WINDOW_BYTES_MAX:
-        progress.next_round(last, has_time=True)
+    for _ in range((SEND_WINDOW_BYTES_MAX // CATCH_UP_BYTES).bit_length()):
+        progress.next_round(last, has_time=True)  # The follower gains nothing, so the room doubles.
+    assert progress.room == SEND_WINDOW_BYTES_MAX
     progress.sent(0, 100, SEND_WINDOW_BYTES_MAX)
     assert progress.room == 0
     assert progress.accepted(5, 100)
