@@ -13,7 +13,8 @@ import time
 from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import BaseHTTPRequestHandler
+from socketserver import TCPServer
 from threading import Thread
 from typing import TYPE_CHECKING, Any, Final
 
@@ -84,7 +85,12 @@ class MetricsPort:
                     server.handle_request()
 
 
-class _Server(HTTPServer):
+class _Server(TCPServer):
+    """Unlike `HTTPServer`, this server does not ask the DNS for the name of its address. A DNS
+    that does not answer would keep the port closed for seconds."""
+
+    allow_reuse_address = True
+
     def handle_error(self, request: Any, client_address: Any) -> None:
         """Print no traceback for a client that has left."""
         if not isinstance(sys.exc_info()[1], ConnectionError):

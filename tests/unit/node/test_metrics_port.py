@@ -8,44 +8,78 @@ import struct
 import threading
 import urllib.error
 import urllib.request
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 import structlog
+from running_cluster import wait_for
 
 from tools.ports import free_port
 from zmqim.node.folders import DataFolder
 from zmqim.node.metrics_port import MetricsPort
 
+NO_CLUSTER = 503
+
+
+@pytest.fixture
+def metrics(tmp_path: Path) -> Iterator[MetricsPort]:
+    """A port for a folder on which no cluster runs.
+
+    The thread of the port outlives the test. So its logger prints nothing: a late line would land
+    in the output of another test.
+    """
+    port = MetricsPort(DataFolder(tmp_path), structlog.wrap_logger(structlog.ReturnLogger()))
+    yield port
+    port.listen("")
+
+
+def _status_of(port: int) -> int | None:
+    """Ask for the metrics. Return the HTTP status, or None if the port is closed."""
+    try:
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=10) as answer:
+            return int(answer.status)
+    except urllib.error.HTTPError as refusal:
+        refusal.close()
+        return refusal.code
+    except OSError:
+        return None
+
+
+def _open(metrics: MetricsPort) -> int:
+    """Open a free port, and return its number when the port answers."""
+    port = free_port()
+    metrics.listen(f"127.0.0.1:{port}")
+    wait_for(lambda: _status_of(port) == NO_CLUSTER, 10, "the port answers")
+    return port
+
 
 def test_a_client_that_leaves_early_prints_nothing(
-    tmp_path: Path, capfd: pytest.CaptureFixture[str]
+    metrics: MetricsPort, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    port = free_port()
-    metrics = MetricsPort(DataFolder(tmp_path), structlog.get_logger())
-    metrics.listen(f"127.0.0.1:{port}")
-    url = f"http://127.0.0.1:{port}/metrics"
-    status = 0
-    while status != 503:  # No cluster runs on this folder.
-        try:
-            urllib.request.urlopen(url, timeout=10)
-        except urllib.error.HTTPError as answer:
-            status = answer.code
-            answer.close()
-        except OSError:
-            continue  # The port opens in a thread.
+    port = _open(metrics)
     with socket.create_connection(("127.0.0.1", port)) as client:
         client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-    with pytest.raises(urllib.error.HTTPError) as refused:
-        urllib.request.urlopen(url, timeout=10)
-    refused.value.close()
-    metrics.listen("")
+    assert _status_of(port) == NO_CLUSTER
     assert "Traceback" not in capfd.readouterr().err
 
 
-def test_signals_are_left_to_the_main_thread(tmp_path: Path) -> None:
+def test_the_port_opens_without_the_dns(
+    metrics: MetricsPort, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    asked: list[str] = []
+
+    def look_up(address: str) -> None:
+        asked.append(address)
+        raise socket.herror
+
+    monkeypatch.setattr(socket, "gethostbyaddr", look_up)
+    _open(metrics)
+    assert asked == []
+
+
+def test_signals_are_left_to_the_main_thread(metrics: MetricsPort) -> None:
     """So none of them is lost while `zmqim up` changes to another version."""
-    metrics = MetricsPort(DataFolder(tmp_path), structlog.get_logger())
     others = set(threading.enumerate())
     metrics.listen(f"127.0.0.1:{free_port()}")
     (thread,) = set(threading.enumerate()) - others
@@ -53,4 +87,3 @@ def test_signals_are_left_to_the_main_thread(tmp_path: Path) -> None:
     blocked = int(status.partition("SigBlk:")[2].split()[0], 16)
     assert blocked & 1 << signal.SIGTERM - 1
     assert not signal.pthread_sigmask(signal.SIG_BLOCK, ())
-    metrics.listen("")
