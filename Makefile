@@ -20,10 +20,10 @@ up bench chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTH
 NEEDED := .compiled/.installed
 endif
 
-.PHONY: help setup compiled wheel test-compiled up format lint test test-all sim processes check coverage bench compare soak chaos clean
+.PHONY: help setup compiled wheel test-compiled up format lint test test-all sim processes check coverage bench compare side-by-side soak chaos clean
 
 help:
-	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 12
+	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
 
 $(SERVER) $(TESTS): setup.cfg pyproject.toml tools/setup.sh
 	@tools/setup.sh $(patsubst .venv/.%,%,$@)
@@ -108,6 +108,9 @@ bench: $(SERVER) $(NEEDED)  ## load on a fresh quickstart; BENCH="idle --connect
 
 compare: .compiled/.installed  ## zmqim, compiled, beside WuKongIM and a bare skeleton: COMPARE="--wukongim PATH --skeleton FOLDER"
 	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.compare $(COMPARE)
+
+side-by-side: .compiled/.installed  ## this build and another one, under load at the same time: SIDE="FOLDER --rounds 8"
+	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.side_by_side $(SIDE)
 
 soak: $(ALL) $(NEEDED)  ## hours: the tests marked soak, EXAMPLES (20) times as many examples, SEEDS (10000) seeds (resumed), STATES (100000000) of the log core (resumed), DAMAGES (1000), CUTS (50), KILLS (100), HTTP (10000) requests, FUZZ (50000) random frames, chaos
 	$(BIN)/python $(PYTEST) -m soak

@@ -82,13 +82,11 @@ class Server(NamedTuple):
 def main() -> int:
     """Run the command and return its exit code."""
     arguments = docopt(__doc__)
-    check(arguments)
+    check(arguments, {"--wukongim": "", "--skeleton": "gateway.py", "--before": "zmqim/cli.py"})
     # The servers and the load generator must find the same zmqim as this process.
     os.environ["PYTHONPATH"] = f"{Path(zmqim.__file__).parents[1]}:{ROOT}"
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    full = Plan(
-        Shape.PERSON, 100, 4, 100, float(arguments["--seconds"]), float(arguments["--warmup"])
-    )
+    full = full_load_of(arguments)
     servers = servers_of(arguments)
     if not servers:
         say(f"--only: no server's name contains {arguments['--only']!r}.")
@@ -118,24 +116,27 @@ def main() -> int:
     return code
 
 
-def check(arguments: dict[str, Any]) -> None:
-    """End with an error message if an option is wrong."""
+def check(arguments: dict[str, Any], files: dict[str, str]) -> None:
+    """End with an error message if an option is wrong. `files` has the options that are paths, each
+    with the file that must be there."""
     problem = ""
     for option, least in (("--rounds", 1), ("--seconds", 1), ("--warmup", 0)):
         text = arguments[option]
         if not text.isdigit() or int(text) < least:
             problem = f"{option} must be a whole number from {least} on, not {text!r}."
-    for option, file in (
-        ("--wukongim", ""),
-        ("--skeleton", "gateway.py"),
-        ("--before", "zmqim/cli.py"),
-    ):
+    for option, file in files.items():
         path = arguments[option]
         if path and not (Path(path) / file).is_file():
             problem = f"{option}: there is no file {Path(path) / file}."
     if problem:
         say(problem)
         sys.exit(EXIT_USAGE)
+
+
+def full_load_of(arguments: dict[str, Any]) -> Plan:
+    """Return the plan in which 100 connections send as fast as they can."""
+    seconds, warmup = float(arguments["--seconds"]), float(arguments["--warmup"])
+    return Plan(Shape.PERSON, 100, 4, 100, seconds, warmup)
 
 
 def servers_of(arguments: dict[str, Any]) -> list[Server]:
