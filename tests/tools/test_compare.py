@@ -12,8 +12,9 @@ from pathlib import Path
 import pytest
 from running_cluster import wait_for
 
-from tools.bench.compare import ratios_of, result_of
+from tools.bench.compare import checked, ratios_of, result_of
 from zmqim.bench.sampling import pids_of, usages_of
+from zmqim.errors import ZmqimError
 
 COMMAND = (sys.executable, "-m", "tools.bench.compare", "--rounds=1", "--warmup=0", "--json")
 
@@ -35,6 +36,17 @@ def test_processor_time_counts_all_servers_but_not_the_load_generator() -> None:
     results = {"quickstart": quickstart, "other": result_of([report(500.0, node_1=0.5)])}
     (ratio,) = ratios_of(results, {"quickstart": 1, "other": 1, "larger": 3})
     assert (ratio["against"], ratio["acknowledged"], ratio["processor"]) == ("other", 2.0, 2.5)
+
+
+def test_a_report_that_would_mislead_is_refused(tmp_path: Path) -> None:
+    (tmp_path / "run").mkdir()
+    (tmp_path / "run" / "router-1.pid").write_text("7")
+    whole = report(1_000.0, router_1=0.1, load_1=0.1)
+    assert checked(whole, tmp_path) == whole
+    with pytest.raises(ZmqimError, match="router-1 ended during the load"):
+        checked(report(1_000.0, load_1=0.1), tmp_path)
+    with pytest.raises(ZmqimError, match="No message was acknowledged"):
+        checked(report(0.0, router_1=0.1), tmp_path)
 
 
 @pytest.mark.slow

@@ -7,13 +7,14 @@ import os
 import signal
 import subprocess
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from running_cluster import wait_for
 
 from tools.bench.compare import ROOT
-from tools.bench.side_by_side import Round, ratios_of
+from tools.bench.side_by_side import OTHER, THIS, Round, described, ratios_of
 from zmqim.bench.sampling import pids_of, usages_of
 
 COMMAND = (sys.executable, "-m", "tools.bench.side_by_side", "--one-storage", "--warmup=0")
@@ -25,6 +26,32 @@ def report(per_second: float, cores: float) -> dict[str, object]:
 
 def run(*words: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run([*COMMAND, *words], capture_output=True, text=True, check=False)
+
+
+def build_in(folder: Path, program: str) -> Path:
+    """Make a build whose command `zmqim` is `program`."""
+    (folder / "zmqim").mkdir()
+    (folder / "zmqim" / "__init__.py").touch()
+    (folder / "zmqim" / "cli.py").write_text(program)
+    return folder
+
+
+@contextmanager
+def under_load(folder: Path, seconds: int) -> Iterator[subprocess.Popen[str]]:
+    """Start the tool with its clusters in `folder`, and wait until both loads begin."""
+    with subprocess.Popen(
+        [*COMMAND, str(ROOT), "--rounds=1", f"--seconds={seconds}"],
+        env=os.environ | {"TMPDIR": str(folder)},
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        text=True,
+    ) as tool:
+        try:
+            assert tool.stderr is not None
+            assert "  other build: the load begins\n" in tool.stderr
+            yield tool
+        finally:
+            tool.terminate()
 
 
 def test_only_figures_of_the_same_round_are_compared() -> None:
@@ -40,20 +67,34 @@ def test_only_figures_of_the_same_round_are_compared() -> None:
     }
 
 
-def test_a_folder_without_a_build_is_refused(tmp_path: Path) -> None:
-    done = run(str(tmp_path))
+@pytest.mark.parametrize(
+    ("words", "message"),
+    [
+        ([], "An argument is missing or unknown."),
+        ([""], "FOLDER is empty."),
+        ([str(ROOT / "docs")], f"there is no file {ROOT}/docs/zmqim/cli.py"),
+    ],
+)
+def test_a_wrong_argument_is_refused(words: list[str], message: str) -> None:
+    done = run(*words)
     assert done.returncode == 2
-    assert f"there is no file {tmp_path}/zmqim/cli.py" in done.stderr
+    assert message in done.stderr
 
 
-@pytest.mark.slow
-def test_a_build_that_does_not_start_is_reported(tmp_path: Path) -> None:
-    (tmp_path / "zmqim").mkdir()
-    (tmp_path / "zmqim" / "__init__.py").touch()
-    (tmp_path / "zmqim" / "cli.py").write_text("raise SystemExit('this build is broken')")
-    done = run(str(tmp_path), "--json")
+def test_a_compiled_build_beside_a_plain_build_causes_a_warning(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    compiled = build_in(tmp_path, "print('zmqim 0.1.0, compiled')")
+    assert described({THIS: compiled, OTHER: ROOT})[THIS] == f"zmqim 0.1.0, compiled in {compiled}"
+    assert "only one build is compiled" in capsys.readouterr().err
+    described({THIS: ROOT, OTHER: ROOT})
+    assert "Warning" not in capsys.readouterr().err
+
+
+def test_a_build_that_does_not_start_is_named(tmp_path: Path) -> None:
+    done = run(str(build_in(tmp_path, "raise SystemExit('it is broken')")), "--json")
     assert done.returncode == 1
-    assert "this build is broken" in done.stderr
+    assert "other build: `zmqim --version` failed:\nit is broken" in done.stderr
     assert json.loads(done.stdout)["rounds"] == 0
 
 
@@ -61,27 +102,26 @@ def test_a_build_that_does_not_start_is_reported(tmp_path: Path) -> None:
 def test_both_builds_are_measured() -> None:
     done = run(str(ROOT), "--rounds=1", "--seconds=1")
     assert done.returncode == 0, done.stderr
-    assert "this build: " in done.stderr
-    assert "other build: " in done.stderr
     assert done.stdout.count(" of 1 rounds") == 2
 
 
 @pytest.mark.slow
-def test_after_ctrl_c_no_process_and_no_folder_is_left(tmp_path: Path) -> None:
-    def pids() -> dict[str, int]:
-        return {
-            f"{data}/{name}": pid
-            for data in tmp_path.glob("*/data")
-            for name, pid in pids_of(data).items()
-        }
+def test_a_round_in_which_a_process_ends_does_not_count(tmp_path: Path) -> None:
+    with under_load(tmp_path, seconds=8) as tool:
+        os.kill(pids_of(next(tmp_path.glob("*/data")))["router-1"], signal.SIGKILL)
+        output, errors = tool.communicate(timeout=90)
+    assert tool.returncode == 1
+    assert "could not measure" in errors
+    assert not output
 
-    words = [*COMMAND, str(ROOT), "--seconds=600"]
-    with subprocess.Popen(words, env=os.environ | {"TMPDIR": str(tmp_path)}) as tool:
-        try:
-            wait_for(lambda: sum(name.endswith("gateway-1") for name in pids()) == 2, 60, pids)
-            running = pids()
-        finally:
-            tool.send_signal(signal.SIGINT)
-        assert tool.wait(60) == 130
-    assert not usages_of(running)
+
+@pytest.mark.slow
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGHUP])
+def test_a_stopped_load_leaves_no_process_and_no_folder(tmp_path: Path, number: int) -> None:
+    with under_load(tmp_path, seconds=600) as tool:
+        clusters = [pids_of(data) for data in tmp_path.glob("*/data")]
+        tool.send_signal(number)
+        tool.communicate(timeout=60)
+    assert tool.returncode == 130
+    assert [usages_of(pids) for pids in clusters] == [{}, {}]
     assert not list(tmp_path.iterdir())

@@ -48,7 +48,7 @@ from statistics import median
 from tempfile import TemporaryDirectory
 from typing import Any, NamedTuple
 
-from docopt import docopt
+from docopt import DocoptExit, docopt
 from msgspec.structs import replace
 
 import zmqim
@@ -64,6 +64,8 @@ ROOT = Path(__file__).parents[2]
 EXIT_INTERRUPTED = 130
 SKELETON_PORT = 6001
 SKELETON_PORTS = (SKELETON_PORT, 6101, 6300, 6301, 6302)
+FAULTS = ("refused", "unanswered", "lost_connections", "corrupt")
+"""The counts in a report that are 0 if all went well."""
 
 Run = Callable[[Plan], dict[str, Any]]
 """Puts a load on a running server, and returns the report."""
@@ -81,11 +83,11 @@ class Server(NamedTuple):
 
 def main() -> int:
     """Run the command and return its exit code."""
-    arguments = docopt(__doc__)
-    check(arguments, {"--wukongim": "", "--skeleton": "gateway.py", "--before": "zmqim/cli.py"})
+    files = {"--wukongim": "", "--skeleton": "gateway.py", "--before": "zmqim/cli.py"}
+    arguments = arguments_of(__doc__, files)
     # The servers and the load generator must find the same zmqim as this process.
     os.environ["PYTHONPATH"] = f"{Path(zmqim.__file__).parents[1]}:{ROOT}"
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    treat_signals_as_ctrl_c()
     full = full_load_of(arguments)
     servers = servers_of(arguments)
     if not servers:
@@ -116,9 +118,14 @@ def main() -> int:
     return code
 
 
-def check(arguments: dict[str, Any], files: dict[str, str]) -> None:
-    """End with an error message if an option is wrong. `files` has the options that are paths, each
-    with the file that must be there."""
+def arguments_of(usage: str, files: dict[str, str]) -> dict[str, Any]:
+    """Return the arguments, or end with an error message if an argument is wrong. `files` has the
+    arguments that are paths, each with the file that must be there."""
+    try:
+        arguments = docopt(usage)
+    except DocoptExit as error:
+        say(f"An argument is missing or unknown. `--help` lists the arguments.\n{error.usage}")
+        sys.exit(EXIT_USAGE)
     problem = ""
     for option, least in (("--rounds", 1), ("--seconds", 1), ("--warmup", 0)):
         text = arguments[option]
@@ -126,11 +133,27 @@ def check(arguments: dict[str, Any], files: dict[str, str]) -> None:
             problem = f"{option} must be a whole number from {least} on, not {text!r}."
     for option, file in files.items():
         path = arguments[option]
-        if path and not (Path(path) / file).is_file():
+        if path == "":
+            problem = f"{option} is empty."
+        elif path and not (Path(path) / file).is_file():
             problem = f"{option}: there is no file {Path(path) / file}."
     if problem:
         say(problem)
         sys.exit(EXIT_USAGE)
+    return arguments
+
+
+def treat_signals_as_ctrl_c() -> None:
+    """Stop the servers also after SIGTERM, and when the terminal closes, unless under `nohup`."""
+
+    def interrupt(*_: object) -> None:
+        # `asyncio.run` cancels its task after SIGINT. A KeyboardInterrupt inside its loop can hang.
+        signal.raise_signal(signal.SIGINT)
+
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # A background job ignores SIGINT.
+    signal.signal(signal.SIGTERM, interrupt)
+    if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:
+        signal.signal(signal.SIGHUP, interrupt)
 
 
 def full_load_of(arguments: dict[str, Any]) -> Plan:
@@ -265,9 +288,8 @@ def start_skeleton(source: Path, stack: ExitStack, folder: Path) -> Run:
         tokens = [""] * plan.connections
         target = ("127.0.0.1", SKELETON_PORT)
         worker = "tools.bench.skeleton_worker"
-        return asyncio.run(
-            run_plan(plan, [target], tokens, pids_of(folder), 1, no_syncs, quiet, worker)
-        )
+        load = run_plan(plan, [target], tokens, pids_of(folder), 1, no_syncs, quiet, worker)
+        return checked(asyncio.run(load), folder)
 
     return run
 
@@ -276,7 +298,17 @@ def loaded(
     targets: list[tuple[str, int]], api: str, key: str, data: Path, plan: Plan
 ) -> dict[str, Any]:
     """Put a load on a server that has the HTTP calls of WuKongIM, and return the report."""
-    return asyncio.run(measure(plan, targets, api, key, data, 1, no_syncs, quiet))
+    return checked(asyncio.run(measure(plan, targets, api, key, data, 1, no_syncs, quiet)), data)
+
+
+def checked(report: dict[str, Any], data: Path) -> dict[str, Any]:
+    """Return the report about the server in `data`, or raise ZmqimError if the report would
+    mislead. A process that ended is not in the report, so its server would look cheaper."""
+    if ended := sorted(pids_of(data).keys() - report["processes"].keys()):
+        raise ZmqimError(f"{', '.join(ended)} ended during the load.")
+    if not report["acknowledged_per_s"]:
+        raise ZmqimError("No message was acknowledged.")
+    return report
 
 
 def is_ready(api: str) -> bool:
@@ -359,7 +391,7 @@ def ratios_of(results: dict[str, dict[str, Any]], replicas: dict[str, int]) -> l
 def summary_of(report: dict[str, Any]) -> str:
     """Return the most important figures of one load, and all problems."""
     text = f"{report['acknowledged_per_s']:,.0f} messages/s, p99 {report['p99_ms']:.0f} ms"
-    for name in ("refused", "unanswered", "lost_connections", "corrupt"):
+    for name in FAULTS:
         if report[name]:
             text += f", {name.replace('_', ' ')}: {report[name]}"
     return text

@@ -20,7 +20,8 @@ meaning. A difference is real if nearly all rounds show it. Each cluster gets th
 `tools.bench.compare`.
 
 `make side-by-side SIDE=FOLDER` compiles zmqim first. The exit code is 1 if a round failed, 2 if an
-argument is wrong, and 130 after Ctrl-C. The command prints the results so far in each case.
+argument is wrong, and 130 after Ctrl-C. After a failure or Ctrl-C, the command prints the results
+of the earlier rounds.
 """
 
 from __future__ import annotations
@@ -28,21 +29,22 @@ from __future__ import annotations
 import asyncio
 import json
 import os
-import signal
+import subprocess
 import sys
-from contextlib import ExitStack
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
 from typing import Any, NamedTuple
 
-from docopt import docopt
-
 import zmqim
 from tools.bench.compare import (
     EXIT_INTERRUPTED,
+    FAULTS,
     ROOT,
-    check,
+    arguments_of,
+    checked,
     cost_of,
     full_load_of,
     no_syncs,
@@ -50,8 +52,9 @@ from tools.bench.compare import (
     say,
     summary_of,
     text_of,
+    treat_signals_as_ctrl_c,
 )
-from tools.bench.servers import address_of, on_free_ports, start_cluster
+from tools.bench.servers import START_SECONDS_MAX, ZMQIM, address_of, on_free_ports, start_cluster
 from zmqim.bench.plan import Plan
 from zmqim.bench.prepare import prepare
 from zmqim.bench.run import SETTLE_SECONDS, run_plan
@@ -59,6 +62,7 @@ from zmqim.bench.sampling import pids_of
 from zmqim.errors import EXIT_FAILED, EXIT_OK, ZmqimError
 from zmqim.node.cluster import Running
 
+THIS, OTHER = "this build", "other build"
 TITLES = {"acknowledged": "messages/s", "processor": "processor time for a message"}
 
 
@@ -71,45 +75,85 @@ class Round(NamedTuple):
 
 def main() -> int:
     """Run the command and return its exit code."""
-    arguments = docopt(__doc__)
-    check(arguments, {"FOLDER": "zmqim/cli.py"})
+    arguments = arguments_of(__doc__, {"FOLDER": "zmqim/cli.py"})
+    folders = {THIS: Path(zmqim.__file__).parents[1], OTHER: Path(arguments["FOLDER"]).resolve()}
     # Both load generators run this build, so that only the servers differ.
-    this = os.environ["PYTHONPATH"] = f"{Path(zmqim.__file__).parents[1]}:{ROOT}"
-    builds = {"this": this, "other": str(Path(arguments["FOLDER"]).resolve())}
+    os.environ["PYTHONPATH"] = f"{folders[THIS]}:{ROOT}"
     topology = "quickstart" if arguments["--one-storage"] else "three-storages"
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    treat_signals_as_ctrl_c()
+    builds: dict[str, str] = {}
     rounds: list[Round] = []
     code = EXIT_OK
     try:
+        builds = described(folders)
         for number in range(int(arguments["--rounds"])):
             say(f"round {number + 1} of {arguments['--rounds']}")
-            reports = measured(builds, topology, full_load_of(arguments))
-            rounds.append(Round(**reports))
-            for name, report in sorted(reports.items(), reverse=True):
-                say(f"  {name} build: {summary_of(report)}")
-            builds = dict(reversed(builds.items()))  # No build always starts first.
-    except (ZmqimError, OSError, ExceptionGroup) as error:
-        say(f"  The round failed: {text_of(error)}")
+            reports = measured(folders, topology, full_load_of(arguments))
+            rounds.append(Round(reports[THIS], reports[OTHER]))
+            for name in (THIS, OTHER):
+                say(f"  {name}: {summary_of(reports[name])}")
+            folders = dict(reversed(folders.items()))  # The builds take turns to start first.
+    except (ZmqimError, OSError, subprocess.TimeoutExpired, ExceptionGroup) as error:
+        say(f"  could not measure: {text_of(error)}")
         code = EXIT_FAILED
     except KeyboardInterrupt:
         say("stopped")
         code = EXIT_INTERRUPTED
     ratios = ratios_of(rounds)
     if arguments["--json"]:
-        print(json.dumps({"topology": topology, "rounds": len(rounds), "ratios": ratios}))
+        found = {"builds": builds, "topology": topology, "rounds": len(rounds), "ratios": ratios}
+        print(json.dumps(found))
     elif rounds:
         show(topology, len(rounds), ratios)
     return code
 
 
-def measured(builds: dict[str, str], topology: str, plan: Plan) -> dict[str, dict[str, Any]]:
-    """Start a cluster of each build, and return the report of each. `builds` has the PYTHONPATH of
-    each build."""
+@contextmanager
+def naming(build: str) -> Iterator[None]:
+    """Put the name of a build in front of the text of a ZmqimError."""
+    try:
+        yield
+    except ZmqimError as error:
+        raise ZmqimError(f"{build}: {error}") from error
+
+
+def described(folders: dict[str, Path]) -> dict[str, str]:
+    """Print and return the version and the folder of each build."""
+    versions = {}
+    for name, folder in folders.items():
+        with naming(name):
+            versions[name] = version_in(folder)
+    builds = {name: f"{version} in {folders[name]}" for name, version in versions.items()}
+    for name, text in builds.items():
+        say(f"{name}: {text}")
+    if ("compiled" in versions[THIS]) != ("compiled" in versions[OTHER]):
+        say("Warning: only one build is compiled. The compiled build of a clone is `.compiled`.")
+    return builds
+
+
+def version_in(folder: Path) -> str:
+    """Return the output of `zmqim --version` for the build in a folder."""
+    done = subprocess.run(
+        [*ZMQIM, "--version"],
+        env=os.environ | {"PYTHONPATH": str(folder)},
+        capture_output=True,
+        text=True,
+        timeout=START_SECONDS_MAX,
+        check=False,
+    )
+    if done.returncode:
+        raise ZmqimError(f"`zmqim --version` failed:\n{done.stderr.rstrip()}")
+    return done.stdout.strip()
+
+
+def measured(folders: dict[str, Path], topology: str, plan: Plan) -> dict[str, dict[str, Any]]:
+    """Start a cluster of each build, and return the report of each."""
     with ExitStack() as stack:
         clusters = {}
-        for name, path in builds.items():
+        for name, build in folders.items():
             folder = Path(stack.enter_context(TemporaryDirectory(prefix="zmqim-side-by-side-")))
-            clusters[name] = start_cluster(on_free_ports(topology), path, stack, folder)
+            with naming(name):
+                clusters[name] = start_cluster(on_free_ports(topology), str(build), stack, folder)
         return asyncio.run(loaded(clusters, plan))
 
 
@@ -118,21 +162,29 @@ async def loaded(clusters: dict[str, Running], plan: Plan) -> dict[str, dict[str
     # Register all users first. A load that began later would run alone at its end, and win.
     tokens = {}
     for name, cluster in clusters.items():
-        tokens[name], _ = await prepare(plan, cluster.gateways[0]["http"], cluster.api_key())
+        with naming(name):
+            tokens[name], _ = await prepare(plan, cluster.gateways[0]["http"], cluster.api_key())
     await asyncio.sleep(SETTLE_SECONDS)
-    runs = {}
     async with asyncio.TaskGroup() as group:
-        for name, cluster in clusters.items():
-            targets = [address_of(gateway["tcp"]) for gateway in cluster.gateways]
-            pids = pids_of(cluster.folder.path)
-            runs[name] = group.create_task(
-                run_plan(plan, targets, tokens[name], pids, 1, no_syncs, quiet)
-            )
-    reports = {name: run.result() for name, run in runs.items()}
-    for name, report in reports.items():
-        if not report["acknowledged_per_s"]:
-            raise ZmqimError(f"The cluster of the build {name!r} acknowledged no message.")
-    return reports
+        runs = {
+            name: group.create_task(report_of(name, cluster, plan, tokens[name]))
+            for name, cluster in clusters.items()
+        }
+    return {name: run.result() for name, run in runs.items()}
+
+
+async def report_of(name: str, cluster: Running, plan: Plan, tokens: list[str]) -> dict[str, Any]:
+    """Put the load on one cluster, and return the report. Raise ZmqimError after any fault, because
+    a build that drops work would look faster."""
+    targets = [address_of(gateway["tcp"]) for gateway in cluster.gateways]
+    data = cluster.folder.path
+    pids = pids_of(data)
+    say(f"  {name}: the load begins")
+    with naming(name):
+        report = await run_plan(plan, targets, tokens, pids, 1, no_syncs, quiet)
+        if any(report[fault] for fault in FAULTS):
+            raise ZmqimError(summary_of(report))
+        return checked(report, data)
 
 
 def ratios_of(rounds: list[Round]) -> dict[str, dict[str, float]]:
