@@ -41,6 +41,7 @@ from zmqim.commands.parts.change_checks import (
 )
 from zmqim.commands.parts.change_progress import LOOK_SECONDS, ChangeProgress, topology_before
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, UsageError, ZmqimError
+from zmqim.ids import NodeName
 from zmqim.meta.next_layout import next_topology, paused
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import read_bus_keys
@@ -52,7 +53,8 @@ from zmqim.store.folder.names import ROWS_NAME, SEGMENTS_NAME
 from zmqim.topology import Topology, find, load
 
 ACCEPT_SECONDS = 20.0
-"""Maximum time until the meta group has accepted a change. It may need an election first."""
+"""Maximum time until a storage knows the last change, and again until the meta group has accepted
+the next change. The group may need an election first."""
 
 
 def run(arguments: Mapping[str, Any]) -> int:
@@ -195,6 +197,27 @@ def _confirm() -> None:
         raise UsageError("Nothing was changed.")
 
 
+def _proposer(bus: BusClient, present: int) -> NodeName | None:
+    """Return a storage that knows the version `present` or a newer version, or None if no storage
+    answers. A storage that has not learned the last change yet would refuse the next change."""
+    deadline = time.monotonic() + ACCEPT_SECONDS
+    while True:
+        answers = bus.ask("changes")
+        versions = {name: one["version"] for name, one in answers.items() if "version" in one}
+        if not versions:
+            return None
+        newest = max(versions, key=versions.__getitem__)
+        if versions[newest] >= present:
+            return newest
+        if time.monotonic() > deadline:
+            raise DeadlinePassed(
+                f"Nothing was changed: the topology of this host has version {present}, but the"
+                f" storages that answer only know version {versions[newest]}.",
+                hint="`zmqim status` shows which storages run.",
+            )
+        time.sleep(LOOK_SECONDS / 3)
+
+
 def _propose(running: Running, bus: BusClient, wanted: Topology) -> None:
     """Ask a storage to propose the description, and wait until it is accepted."""
     supervisor = running.supervisor()
@@ -203,11 +226,10 @@ def _propose(running: Running, bus: BusClient, wanted: Topology) -> None:
             "`zmqim up` on this host runs an earlier version, which cannot change the cluster.",
             hint="Run `zmqim down` and `zmqim up` on each host, one after the other.",
         )
+    chosen = _proposer(bus, wanted.version - 1)
     deadline = time.monotonic() + ACCEPT_SECONDS
-    able = [name for name, changes in bus.ask("changes").items() if "version" in changes]
-    chosen = able[:1]
-    answer = next(iter(bus.ask("apply", wanted.text, chosen).values()), None) if able else None
-    if answer is None:
+    answer = bus.ask("apply", wanted.text, [chosen]).get(chosen) if chosen else None
+    if chosen is None or answer is None:
         raise NotRunning(
             "No storage of the cluster answers this host.",
             hint="`zmqim status` shows which storages run. If they run an earlier version of zmqim,"
@@ -216,7 +238,7 @@ def _propose(running: Running, bus: BusClient, wanted: Topology) -> None:
     if "error" in answer:
         raise ZmqimError(str(answer["error"]))
     while running.topology().version < wanted.version:
-        refusals = [one.get("refusal") for one in bus.ask("changes", names=chosen).values()]
+        refusals = [one.get("refusal") for one in bus.ask("changes", names=[chosen]).values()]
         if any(refusals):
             raise NotAdmitted(f"The cluster refused the change: {refusals[0]}.")
         if time.monotonic() > deadline:

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import socket
+from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
 
 from zmqim.commands import apply, join
 from zmqim.commands.parts.change_checks import check_hosts
-from zmqim.errors import NotAdmitted, PortInUse, UsageError
+from zmqim.errors import DeadlinePassed, NotAdmitted, PortInUse, UsageError
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.bus_client import BusClient
 from zmqim.node.cluster import Running
@@ -65,6 +66,52 @@ def test_of_two_changes_at_the_same_time_only_the_first_is_done(
     propose(mine)
     with pytest.raises(NotAdmitted, match="Another change came first"):
         propose(other)
+
+
+def asked_storages(
+    folder: Path, monkeypatch: pytest.MonkeyPatch, answers: list[dict[str, int]]
+) -> list[str]:
+    """Propose version 3, and return the storages that got the proposal. Each item of `answers` has
+    the versions of the storages that answer one question, in the order of their answers."""
+    second = next_topology(BEFORE, f"replace_after = 30\n{TEXT}")
+    third = next_topology(second, TEXT)
+    here = running(folder)
+    here.folder.create()
+    asked: list[str] = []
+
+    def ask(
+        _: BusClient, question: str, text: str = "", names: Sequence[str] = ()
+    ) -> dict[str, dict[str, object]]:
+        if question == "changes":
+            return {name: {"version": version} for name, version in answers.pop(0).items()}
+        asked.extend(names)
+        here.folder.topology.write_text(text, encoding="utf-8")
+        return {name: {"version": third.version} for name in names}
+
+    monkeypatch.setattr(BusClient, "ask", ask)
+    monkeypatch.setattr(Running, "supervisor", lambda _: {"renewals": []})
+    with BusClient(BEFORE.cluster_id, {}, ["none"]) as storages:
+        apply._propose(here, storages, third)
+    return asked
+
+
+@pytest.mark.parametrize(
+    "answers",
+    [[{"late": 1, "informed": 2}], [{"late": 1}, {"late": 1, "informed": 2}]],
+    ids=["both answer", "at first only the late storage answers"],
+)
+def test_a_storage_that_missed_the_last_change_does_not_get_the_next(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, answers: list[dict[str, int]]
+) -> None:
+    assert asked_storages(tmp_path, monkeypatch, answers) == ["informed"]
+
+
+def test_the_wait_for_a_storage_that_knows_the_last_change_ends(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(apply, "ACCEPT_SECONDS", 0.0)
+    with pytest.raises(DeadlinePassed, match="version 2, but the storages that answer only know"):
+        asked_storages(tmp_path, monkeypatch, [{"late": 1}])
 
 
 def test_a_pause_of_a_paused_cluster_is_refused(tmp_path: Path) -> None:
