@@ -18,7 +18,7 @@ from chromium import Chromium, Page
 from conftest import ClusterMaker
 from running_cluster import RunningCluster, wait_for
 
-from tools.ports import free_ports
+from tools.ports import free_port, free_ports
 
 ROOT = Path(__file__).parents[2]
 EXAMPLE = ROOT / "examples" / "web-chat"
@@ -53,7 +53,7 @@ def web_chat(new_cluster: ClusterMaker, tmp_path: Path) -> Iterator[WebChat]:
     text = (folder / "topology.toml").read_text()
     for wanted, free in ports.items():
         text = text.replace(f":{wanted}", f":{free}")
-    bus = free_ports(1)[0]
+    bus = free_port()  # Each of the three processes takes two ports from here on.
     cluster = new_cluster(f"bus_port = {bus}\n[limits]\nreserve_file_bytes = 1_048_576\n")
     cluster.topology.write_text(f"bus_port = {bus}\n{text}")
     cluster.up(cwd=folder)
