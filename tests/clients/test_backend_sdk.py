@@ -101,6 +101,14 @@ def test_a_wrong_key_and_a_wrong_range_are_clear_errors(cluster: Any) -> None:
         BlockingBackend(cluster.http, cluster.api_key).history("ada", "bob", start=1, end=9)
 
 
+def test_a_blocking_call_inside_asyncio_names_the_right_class(backend: BlockingBackend) -> None:
+    async def call() -> None:
+        backend.unread("ada")
+
+    with pytest.raises(UsageError, match=r"await backend\.unread"):
+        asyncio.run(call())
+
+
 def test_both_forms_have_the_same_methods() -> None:
     def methods(kind: type) -> set[str]:
         return {name for name, _ in inspect.getmembers(kind, callable) if name[0] != "_"}

@@ -231,12 +231,26 @@ def has_wrong_direction(start: int, end: int, *, upwards: bool) -> bool:
     return bool(start and end) and start != end and (start < end) != upwards
 
 
+def _is_inside_asyncio() -> bool:
+    """Return True if an event loop runs in this thread."""
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        return False
+    return True
+
+
 def _blocking(
     method: Callable[Concatenate[Backend, _Given], Coroutine[Any, Any, _Result]],
 ) -> Callable[Concatenate[BlockingBackend, _Given], _Result]:
     """Return a method that runs `method` to its end."""
 
     def run(self: BlockingBackend, /, *given: _Given.args, **named: _Given.kwargs) -> _Result:
+        if _is_inside_asyncio():
+            raise UsageError(
+                "BlockingBackend cannot be used inside asyncio, because it would block the loop.",
+                hint=f"Create a `Backend` instead, and write `await backend.{method.__name__}(…)`.",
+            )
         return asyncio.run(method(self.backend, *given, **named))
 
     update_wrapper(run, method)
