@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import sys
 from typing import Any
@@ -30,6 +31,7 @@ def test_every_message_of_a_person_run_is_acknowledged_and_delivered(
     assert 0 < report["p50_ms"] <= report["p99_ms"]
     assert report["records_per_sync"] >= 1
     assert {"gateway-1", "router-1", "storage-1"} <= set(report["processes"])
+    assert report["ended"] == []
 
 
 @pytest.mark.slow
@@ -53,3 +55,19 @@ def test_idle_connections_are_counted(cluster: Any) -> None:
     report = bench(cluster, "idle", "--connections", "50", "--seconds", "1", "--warmup", "0")
     assert report["lost_connections"] == 0
     assert report["connect_seconds"] > 0
+
+
+@pytest.mark.slow
+def test_the_report_names_a_process_that_ended(cluster: Any) -> None:
+    words = "bench", "idle", "--connections=2", "--seconds=5", "--warmup=0"
+    command = [sys.executable, "-m", "zmqim.cli", *words, "--data", str(cluster.data)]
+    with subprocess.Popen(
+        command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
+    ) as tool:
+        assert tool.stderr is not None
+        assert any("measuring" in line for line in tool.stderr)
+        cluster.kill("router-1")
+        table, _ = tool.communicate(timeout=90)
+    cluster.wait_alive()
+    assert re.search(r"router-1\W+ended", table), table
+    assert re.search(r"storage-1\W+[\d.]+ CPU", table), table

@@ -25,6 +25,7 @@ def report(per_second: float, **cores: float) -> dict[str, object]:
         "delivered_per_s": per_second,
         "p50_ms": 1.0,
         "p99_ms": 2.0,
+        "ended": [],
         "processes": {name.replace("_", "-"): {"cpu": cpu} for name, cpu in cores.items()},
     }
 
@@ -38,15 +39,13 @@ def test_processor_time_counts_all_servers_but_not_the_load_generator() -> None:
     assert (ratio["against"], ratio["acknowledged"], ratio["processor"]) == ("other", 2.0, 2.5)
 
 
-def test_a_report_that_would_mislead_is_refused(tmp_path: Path) -> None:
-    (tmp_path / "run").mkdir()
-    (tmp_path / "run" / "router-1.pid").write_text("7")
+def test_a_report_that_would_mislead_is_refused() -> None:
     whole = report(1_000.0, router_1=0.1, load_1=0.1)
-    assert checked(whole, tmp_path) == whole
+    assert checked(whole) == whole
     with pytest.raises(ZmqimError, match="router-1 ended during the load"):
-        checked(report(1_000.0, load_1=0.1), tmp_path)
+        checked(whole | {"ended": ["router-1"]})
     with pytest.raises(ZmqimError, match="No message was acknowledged"):
-        checked(report(0.0, router_1=0.1), tmp_path)
+        checked(report(0.0, router_1=0.1))
 
 
 @pytest.mark.slow

@@ -289,7 +289,7 @@ def start_skeleton(source: Path, stack: ExitStack, folder: Path) -> Run:
         target = ("127.0.0.1", SKELETON_PORT)
         worker = "tools.bench.skeleton_worker"
         load = run_plan(plan, [target], tokens, pids_of(folder), 1, no_syncs, quiet, worker)
-        return checked(asyncio.run(load), folder)
+        return checked(asyncio.run(load))
 
     return run
 
@@ -298,14 +298,14 @@ def loaded(
     targets: list[tuple[str, int]], api: str, key: str, data: Path, plan: Plan
 ) -> dict[str, Any]:
     """Put a load on a server that has the HTTP calls of WuKongIM, and return the report."""
-    return checked(asyncio.run(measure(plan, targets, api, key, data, 1, no_syncs, quiet)), data)
+    return checked(asyncio.run(measure(plan, targets, api, key, data, 1, no_syncs, quiet)))
 
 
-def checked(report: dict[str, Any], data: Path) -> dict[str, Any]:
-    """Return the report about the server in `data`, or raise ZmqimError if the report would
-    mislead. A process that ended is not in the report, so its server would look cheaper."""
-    if ended := sorted(pids_of(data).keys() - report["processes"].keys()):
-        raise ZmqimError(f"{', '.join(ended)} ended during the load.")
+def checked(report: dict[str, Any]) -> dict[str, Any]:
+    """Return the report, or raise ZmqimError if the report would mislead. A process that ended has
+    no processor time in the report, so its server would look cheaper."""
+    if report["ended"]:
+        raise ZmqimError(f"{', '.join(report['ended'])} ended during the load.")
     if not report["acknowledged_per_s"]:
         raise ZmqimError("No message was acknowledged.")
     return report

@@ -177,14 +177,13 @@ async def report_of(name: str, cluster: Running, plan: Plan, tokens: list[str]) 
     """Put the load on one cluster, and return the report. Raise ZmqimError after any fault, because
     a build that drops work would look faster."""
     targets = [address_of(gateway["tcp"]) for gateway in cluster.gateways]
-    data = cluster.folder.path
-    pids = pids_of(data)
+    pids = pids_of(cluster.folder.path)
     say(f"  {name}: the load begins")
     with naming(name):
         report = await run_plan(plan, targets, tokens, pids, 1, no_syncs, quiet)
         if any(report[fault] for fault in FAULTS):
             raise ZmqimError(summary_of(report))
-        return checked(report, data)
+        return checked(report)
 
 
 def ratios_of(rounds: list[Round]) -> dict[str, dict[str, float]]:

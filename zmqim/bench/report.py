@@ -112,4 +112,6 @@ def show(report: dict[str, Any], console: Console) -> None:
         table.add_row(f"refused with reason {reason}", f"{count:,}")
     for name, usage in report["processes"].items():
         table.add_row(name, f"{usage['cpu']:.2f} CPU, {usage['rss_mb']:.0f} MB")
+    for name in report["ended"]:
+        table.add_row(name, "ended, not measured")
     console.print(table)

@@ -116,21 +116,21 @@ async def run_plan(
     worker_module: str = WORKER_MODULE,
 ) -> dict[str, Any]:
     """Run `plan` with users who are registered, and return the report. `pids` are the processes of
-    the server, by name."""
+    the server, by name. The field `ended` names those that did not run to the end."""
     idle = usages_of(pids)
     workers = [await _start(worker_module) for _ in range(workers_count)]
     try:
         tell(f"connecting {plan.connections} clients")
         connect_seconds = await _connect(workers, plan, targets, tokens)
         tell(f"connected in {connect_seconds:.2f} s; warming up {plan.warmup:g} s")
-        pids = pids | {f"load-{number}": each.process.pid for number, each in enumerate(workers, 1)}
+        loads = {f"load-{number}": each.process.pid for number, each in enumerate(workers, 1)}
         for worker in workers:
             await worker.tell(b"go")
         await asyncio.sleep(plan.warmup)
         tell(f"measuring {plan.seconds:g} s")
-        before, syncs_before = usages_of(pids), syncs()
+        before, syncs_before = usages_of(pids | loads), syncs()
         await asyncio.sleep(plan.seconds)
-        after, syncs_after = usages_of(pids), syncs()
+        after, syncs_after = usages_of(pids | loads), syncs()
         figures = [
             await worker.heard(Figures, DRAIN_SECONDS + SLACK_SECONDS + plan.seconds)
             for worker in workers
@@ -141,7 +141,8 @@ async def run_plan(
                 worker.process.kill()
             await worker.process.wait()
     made = (syncs_after[0] - syncs_before[0], syncs_after[1] - syncs_before[1])
-    return report_of(plan, figures, connect_seconds, before, after, idle, made)
+    report = report_of(plan, figures, connect_seconds, before, after, idle, made)
+    return report | {"ended": sorted(pids.keys() - after.keys())}
 
 
 async def _start(module: str) -> Worker:

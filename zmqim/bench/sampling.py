@@ -8,6 +8,8 @@ from typing import NamedTuple
 
 _TICKS = os.sysconf("SC_CLK_TCK")
 _PAGE_BYTES = os.sysconf("SC_PAGE_SIZE")
+_ZOMBIE = "Z"
+"""The state of a process that has ended, until its parent collects the exit code."""
 
 
 class Usage(NamedTuple):
@@ -33,6 +35,8 @@ def usage_of(pid: int) -> Usage | None:
         fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
         pages = int(Path(f"/proc/{pid}/statm").read_text().split()[1])
     except (FileNotFoundError, ProcessLookupError):
+        return None
+    if fields[0] == _ZOMBIE:
         return None
     return Usage((int(fields[11]) + int(fields[12])) / _TICKS, pages * _PAGE_BYTES)
 

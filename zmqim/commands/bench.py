@@ -30,7 +30,8 @@ Options:
 
 The load generator runs on the same machine as the cluster, and takes its share of the cores. The
 exit code is 0. It is 1 if a message was refused, damaged or not answered, or if a connection was
-lost.
+lost. If a process of the cluster ends during the run, the report names the process as `ended`, and
+gives no processor time for it.
 """
 
 from __future__ import annotations
