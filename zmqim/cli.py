@@ -50,7 +50,7 @@ from typing import Any
 
 from docopt import DocoptExit, docopt
 
-from zmqim.errors import EXIT_OK, UsageError, ZmqimError
+from zmqim.errors import EXIT_INTERRUPTED, EXIT_OK, UsageError, ZmqimError
 from zmqim.limits import BACKGROUND_NICENESS
 from zmqim.toml_tables import did_you_mean
 from zmqim.version import version_text
@@ -77,7 +77,6 @@ COMMANDS = (
     "render",
     "probe",
 )
-EXIT_INTERRUPTED = 130
 _OPTION = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
 
 

@@ -12,7 +12,8 @@ from pathlib import Path
 import pytest
 from running_cluster import wait_for
 
-from tools.bench.compare import checked, ratios_of, result_of
+from tools.bench.compare import ratios_of, result_of
+from tools.bench.parts.reports import checked
 from zmqim.bench.sampling import pids_of, usages_of
 from zmqim.errors import ZmqimError
 

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from tools.bench.compare import ROOT
+from tools.bench.parts.command_line import ROOT
 from tools.bench.side_by_side import OTHER, THIS, Round, described, ratios_of
 from zmqim.bench.sampling import pids_of, usages_of
 

@@ -46,8 +46,8 @@ import uvloop
 from docopt import docopt
 
 import zmqim
-from tools.bench.awake import cores_awake
-from tools.bench.servers import ZMQIM, address_of, on_free_ports, start_cluster
+from tools.bench.parts.awake import cores_awake
+from tools.bench.parts.servers import ZMQIM, address_of, on_free_ports, start_cluster
 from zmqim.bench.connection import Connection
 from zmqim.bench.histogram import Histogram
 from zmqim.bench.plan import Part, Plan, Shape

@@ -39,27 +39,28 @@ from tempfile import TemporaryDirectory
 from typing import Any, NamedTuple
 
 import zmqim
-from tools.bench.compare import (
-    EXIT_INTERRUPTED,
-    FAULTS,
+from tools.bench.parts.command_line import (
     ROOT,
     arguments_of,
-    checked,
-    cost_of,
     full_load_of,
-    no_syncs,
-    quiet,
     say,
-    summary_of,
     text_of,
     treat_signals_as_ctrl_c,
 )
-from tools.bench.servers import START_SECONDS_MAX, ZMQIM, address_of, on_free_ports, start_cluster
+from tools.bench.parts.reports import FAULTS, checked, cost_of, summary_of
+from tools.bench.parts.server_kinds import no_syncs, quiet
+from tools.bench.parts.servers import (
+    START_SECONDS_MAX,
+    ZMQIM,
+    address_of,
+    on_free_ports,
+    start_cluster,
+)
 from zmqim.bench.plan import Plan
 from zmqim.bench.prepare import prepare
 from zmqim.bench.run import SETTLE_SECONDS, run_plan
 from zmqim.bench.sampling import pids_of
-from zmqim.errors import EXIT_FAILED, EXIT_OK, ZmqimError
+from zmqim.errors import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_OK, ZmqimError
 from zmqim.node.cluster import Running
 
 THIS, OTHER = "this build", "other build"
