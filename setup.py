@@ -35,7 +35,7 @@ GROUPS = {
         "storage/outbound",
         "storage/cluster",
     ),
-    "router": ("ids.py", "bus", "gossip", "router"),
+    "router": ("ids.py", "bus", "bus/frames", "bus/peers", "gossip", "router"),
     "gateway": (
         "gateway",
         "gateway/sessions",

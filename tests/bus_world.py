@@ -18,8 +18,8 @@ from random import Random
 from zmqim.bus.effects import Peer
 from zmqim.bus.endpoint import BusEvent, Endpoint
 from zmqim.bus.keys import KeyReader, without_key
-from zmqim.bus.link_events import PeerDown, PeerUp, Received
 from zmqim.bus.messages import DeliverAck, Message
+from zmqim.bus.peers.link_events import PeerDown, PeerUp, Received
 from zmqim.bus.sockets import Sockets
 from zmqim.ids import Incarnation, Milliseconds, NodeName, NodeUuid, WallMilliseconds
 from zmqim.ring.document import ring_of

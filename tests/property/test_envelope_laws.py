@@ -12,9 +12,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from zmqim.bus.codes import MESSAGE_CODES
-from zmqim.bus.envelope import HEADER, NO_NODE, PREFIX, Codec, append, seal
-from zmqim.bus.frame_errors import FrameError
+from zmqim.bus.frames.codes import MESSAGE_CODES
+from zmqim.bus.frames.envelope import HEADER, NO_NODE, PREFIX, Codec, append, seal
+from zmqim.bus.frames.frame_errors import FrameError
 from zmqim.bus.messages import Message
 from zmqim.errors import WireError
 from zmqim.ids import ClusterId, Incarnation, NodeUuid

@@ -284,7 +284,7 @@ class FanoutModel(RuleBasedStateMachine):
 
     def perform(self, sends: list[Send]) -> None:
         """Perform the messages of a turn. Behind a refused message the bus refuses the later ones
-        too, as zmqim/bus/outbox.py does."""
+        too, as zmqim/bus/frames/outbox.py does."""
         full: set[NodeName] = set()
         for send in sends:
             if isinstance(send.message, NoticeAcks):

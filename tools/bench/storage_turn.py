@@ -39,7 +39,8 @@ from time import process_time, thread_time
 from docopt import docopt
 
 from zmqim.bus.effects import Peer, Send, View
-from zmqim.bus.envelope import Codec
+from zmqim.bus.frames.envelope import Codec
+from zmqim.bus.frames.outbox import Outbox
 from zmqim.bus.messages import (
     Answer,
     Answers,
@@ -54,7 +55,6 @@ from zmqim.bus.messages import (
     RoutedItem,
     Submit,
 )
-from zmqim.bus.outbox import Outbox
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode

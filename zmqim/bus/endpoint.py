@@ -15,25 +15,11 @@ from typing import Final, NamedTuple, Protocol, assert_never
 
 import msgspec
 
-from zmqim.bus.admission import Terms, is_name, routing_id
-from zmqim.bus.codes import MESSAGE_CODES
 from zmqim.bus.effects import Peer, ProcessSeen, Send, View
-from zmqim.bus.envelope import Codec
-from zmqim.bus.frame_errors import BadVersion, FrameError, LinkFault, StrangerFrame
-from zmqim.bus.link_events import (
-    Asked,
-    Left,
-    LinkEvent,
-    PeerDown,
-    PeerUp,
-    Place,
-    Received,
-    Refused,
-    Reply,
-    SayHello,
-    Transmit,
-)
-from zmqim.bus.links import Links, are_linked, dials
+from zmqim.bus.frames.codes import MESSAGE_CODES
+from zmqim.bus.frames.envelope import Codec
+from zmqim.bus.frames.frame_errors import BadVersion, FrameError, LinkFault, StrangerFrame
+from zmqim.bus.frames.outbox import Outbox
 from zmqim.bus.messages import (
     CommandAnswer,
     CommandQuery,
@@ -51,7 +37,29 @@ from zmqim.bus.messages import (
     PushPull,
     Role,
 )
-from zmqim.bus.outbox import Outbox
+from zmqim.bus.peers.admission import Terms, is_name, routing_id
+from zmqim.bus.peers.link_events import (
+    Asked,
+    Left,
+    LinkEvent,
+    PeerDown,
+    PeerUp,
+    Place,
+    Received,
+    Refused,
+    Reply,
+    SayHello,
+    Transmit,
+)
+from zmqim.bus.peers.links import Links, are_linked, dials
+from zmqim.bus.peers.strangers import (
+    ANOTHER_CLUSTER,
+    ANOTHER_KEY,
+    KEYS_DIFFER,
+    Strangers,
+    key_refusal,
+    version_refusal,
+)
 from zmqim.bus.sockets import (
     TOPIC,
     Arrival,
@@ -65,14 +73,6 @@ from zmqim.bus.sockets import (
     LostRoute,
     Sent,
     Sockets,
-)
-from zmqim.bus.strangers import (
-    ANOTHER_CLUSTER,
-    ANOTHER_KEY,
-    KEYS_DIFFER,
-    Strangers,
-    key_refusal,
-    version_refusal,
 )
 from zmqim.errors import NotAdmitted, TopologyError
 from zmqim.gossip.membership import Expected, Membership

@@ -3,8 +3,8 @@
 With its defaults ZeroMQ loses messages silently: `tests/unit/bus/test_zeromq_facts.py` shows how.
 So these sockets never block, never keep messages for an absent process, and never grow without a
 bound. A ROUTER reports an unreachable peer. A DEALER refuses messages while it is not connected. If
-ZeroMQ refuses a message, the message stays in the link's own queue (`zmqim.bus.outbox`), and the
-sender notices when that queue is full.
+ZeroMQ refuses a message, the message stays in the link's own queue (`zmqim.bus.frames.outbox`), and
+the sender notices when that queue is full.
 
 A process has one PUB, and a SUB for each publisher that it hears. It has a DEALER for each other
 connection that it opens. Routers and storages also have one ROUTER, for the connections that their
@@ -35,8 +35,8 @@ import zmq
 import zmq.backend
 from zmq.utils import z85
 
-from zmqim.bus.codes import MESSAGE_CODES
-from zmqim.bus.envelope import TYPE_OFFSET
+from zmqim.bus.frames.codes import MESSAGE_CODES
+from zmqim.bus.frames.envelope import TYPE_OFFSET
 from zmqim.bus.keys import NO_KEY, KeyReader, caller_secret, port_secret, without_key
 from zmqim.bus.messages import Hello
 from zmqim.errors import PortInUse, UsageError

@@ -16,10 +16,10 @@ from typing import Any, Final, Self
 import msgspec
 
 from zmqim import limits
-from zmqim.bus.admission import routing_id
-from zmqim.bus.envelope import Codec
-from zmqim.bus.frame_errors import FrameError
+from zmqim.bus.frames.envelope import Codec
+from zmqim.bus.frames.frame_errors import FrameError
 from zmqim.bus.messages import CommandAnswer, CommandQuery, JoinRefused
+from zmqim.bus.peers.admission import routing_id
 from zmqim.bus.sockets import Connected, FromDialed, KeyRefused, Lost, Sent, Sockets
 from zmqim.ids import ClusterId, Incarnation, NodeName, NodeUuid
 

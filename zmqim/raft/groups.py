@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import TYPE_CHECKING
 
-from zmqim.bus.batches import appends_of, results_of
+from zmqim.bus.frames.batches import appends_of, results_of
 from zmqim.bus.replication import (
     Append,
     AppendResult,

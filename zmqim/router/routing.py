@@ -15,8 +15,8 @@ from typing import Final, Protocol
 
 from msgspec.structs import astuple
 
-from zmqim.bus.batches import in_frames, runs_in_frames
 from zmqim.bus.effects import Peer, Send
+from zmqim.bus.frames.batches import in_frames, runs_in_frames
 from zmqim.bus.messages import (
     Answer,
     Answers,

@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from zmqim.bus.batches import appends_of, in_frames, notices_of, results_of, runs_in_frames
-from zmqim.bus.envelope import Codec
+from zmqim.bus.frames.batches import appends_of, in_frames, notices_of, results_of, runs_in_frames
+from zmqim.bus.frames.envelope import Codec
 from zmqim.bus.messages import Message, NoticeAck, NoticeAcks, NoticeItem, Notices
 from zmqim.bus.replication import Append, AppendResult
 from zmqim.ids import ClusterId, Incarnation, NodeUuid

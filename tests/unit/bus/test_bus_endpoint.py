@@ -15,11 +15,10 @@ import zmq
 from bus_world import BusWorld, now_ms, topology_text
 
 from tools.ports import free_port
-from zmqim.bus.codes import MESSAGE_CODES
 from zmqim.bus.effects import Peer, Send, View
 from zmqim.bus.endpoint import Endpoint, ViewChanged, feed, perform_send
-from zmqim.bus.envelope import HEADER, PREFIX, Codec, append, seal
-from zmqim.bus.link_events import PeerDown, PeerUp, Received
+from zmqim.bus.frames.codes import MESSAGE_CODES
+from zmqim.bus.frames.envelope import HEADER, PREFIX, Codec, append, seal
 from zmqim.bus.messages import (
     DeliverAck,
     Description,
@@ -33,6 +32,7 @@ from zmqim.bus.messages import (
     RoutedItem,
     Welcome,
 )
+from zmqim.bus.peers.link_events import PeerDown, PeerUp, Received
 from zmqim.bus.sockets import FromDialed, Sent
 from zmqim.errors import EXIT_REFUSED, NotAdmitted, PortInUse
 from zmqim.ids import ClusterId, Incarnation, Milliseconds, NodeName, NodeUuid, WallMilliseconds

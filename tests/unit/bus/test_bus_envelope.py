@@ -6,8 +6,8 @@ from zlib import crc32
 
 import pytest
 
-from zmqim.bus.codes import MESSAGE_CODES, RETIRED_CODES
-from zmqim.bus.envelope import (
+from zmqim.bus.frames.codes import MESSAGE_CODES, RETIRED_CODES
+from zmqim.bus.frames.envelope import (
     HEADER,
     NO_NODE,
     OVERHEAD_BYTES,
@@ -18,7 +18,7 @@ from zmqim.bus.envelope import (
     append,
     seal,
 )
-from zmqim.bus.frame_errors import (
+from zmqim.bus.frames.frame_errors import (
     BadBody,
     BadChecksum,
     BadCluster,

@@ -18,7 +18,7 @@ from zmq.utils import z85
 
 from tools.ports import free_port
 from zmqim.bus.endpoint import Endpoint
-from zmqim.bus.envelope import Codec
+from zmqim.bus.frames.envelope import Codec
 from zmqim.bus.keys import NO_KEY, without_key
 from zmqim.bus.messages import DeliverAck, Hello, Propose, RoutedItem
 from zmqim.bus.sockets import KeyRefused, Sockets

@@ -7,24 +7,9 @@ from collections.abc import Iterable, Iterator
 import msgspec
 import pytest
 
-from zmqim.bus.admission import Terms, routing_id
 from zmqim.bus.effects import Peer
-from zmqim.bus.envelope import NO_INCARNATION, NO_NODE, Header
-from zmqim.bus.frame_errors import BadBody, LinkFault
-from zmqim.bus.link_events import (
-    Left,
-    LinkEvent,
-    PeerDown,
-    PeerUp,
-    Place,
-    Received,
-    Refused,
-    Reply,
-    SayHello,
-    Transmit,
-)
-from zmqim.bus.link_table import TRANSITIONS, Occurrence, State
-from zmqim.bus.links import Links, dials
+from zmqim.bus.frames.envelope import NO_INCARNATION, NO_NODE, Header
+from zmqim.bus.frames.frame_errors import BadBody, LinkFault
 from zmqim.bus.messages import (
     CommandQuery,
     DeliverAck,
@@ -37,6 +22,21 @@ from zmqim.bus.messages import (
     Welcome,
     WhoAreYou,
 )
+from zmqim.bus.peers.admission import Terms, routing_id
+from zmqim.bus.peers.link_events import (
+    Left,
+    LinkEvent,
+    PeerDown,
+    PeerUp,
+    Place,
+    Received,
+    Refused,
+    Reply,
+    SayHello,
+    Transmit,
+)
+from zmqim.bus.peers.link_table import TRANSITIONS, Occurrence, State
+from zmqim.bus.peers.links import Links, dials
 from zmqim.ids import Incarnation, Milliseconds, NodeName, NodeUuid
 from zmqim.limits import (
     HELLO_RETRY_MS,

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from zmqim.bus.envelope import OVERHEAD_BYTES, Codec
+from zmqim.bus.frames.envelope import OVERHEAD_BYTES, Codec
+from zmqim.bus.frames.outbox import Outbox
 from zmqim.bus.messages import DeliverAck, Item, Message, PresenceDiffers, Submit
-from zmqim.bus.outbox import Outbox
 from zmqim.ids import ClusterId, Incarnation, NodeUuid
 from zmqim.limits import (
     BATCH_BYTES_MAX,

@@ -15,7 +15,7 @@ import msgspec
 import pytest
 
 from zmqim.bus import messages, replication
-from zmqim.bus.codes import MESSAGE_CODES
+from zmqim.bus.frames.codes import MESSAGE_CODES
 from zmqim.bus.messages import Body, OutcomeCode
 from zmqim.bus.replication import BootCode, ChangeCode
 from zmqim.chat import notices, operations, queries, results

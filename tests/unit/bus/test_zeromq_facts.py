@@ -19,7 +19,7 @@ import pytest
 import zmq
 
 from tools.ports import free_port
-from zmqim.bus.envelope import Codec
+from zmqim.bus.frames.envelope import Codec
 from zmqim.bus.messages import Hello
 from zmqim.bus.sockets import (
     Arrival,

@@ -8,8 +8,8 @@ import pytest
 from msgspec.structs import replace
 
 from zmqim.bus.effects import View
-from zmqim.bus.links import are_linked
 from zmqim.bus.messages import Heartbeat, Load, Member, Role
+from zmqim.bus.peers.links import are_linked
 from zmqim.gossip.membership import Expected, Membership
 from zmqim.ids import NodeName
 from zmqim.layout import FEATURE_LEVEL

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from typing import Final
 
 from zmqim import limits
-from zmqim.bus.batches import runs_in_frames
 from zmqim.bus.effects import Send, View
+from zmqim.bus.frames.batches import runs_in_frames
 from zmqim.bus.messages import Item, Submit
 from zmqim.ids import NodeName, PartitionId
 from zmqim.ring.document import RingDocument

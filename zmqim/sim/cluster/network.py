@@ -15,8 +15,8 @@ from dataclasses import dataclass
 from functools import partial
 from random import Random
 
-from zmqim.bus.codes import MESSAGE_CODES
-from zmqim.bus.envelope import TYPE_OFFSET
+from zmqim.bus.frames.codes import MESSAGE_CODES
+from zmqim.bus.frames.envelope import TYPE_OFFSET
 from zmqim.bus.messages import Hello
 from zmqim.bus.sockets import (
     Arrival,

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from zmqim.bus.batches import notices_of
 from zmqim.bus.effects import Send, View
+from zmqim.bus.frames.batches import notices_of
 from zmqim.bus.messages import Item, NoticeItem, Notices
 from zmqim.chat.encoding import encode
 from zmqim.chat.operations import Notified, OutboxDone

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.bus.batches import in_frames
+from zmqim.bus.frames.batches import in_frames
 from zmqim.bus.messages import Item, Outcome, Outcomes, Submit
 from zmqim.chat.operations import (
     AddMembers,

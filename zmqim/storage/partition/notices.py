@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections import deque
 from itertools import islice
 
-from zmqim.bus.batches import in_frames
+from zmqim.bus.frames.batches import in_frames
 from zmqim.bus.messages import NoticeItem, Notices
 from zmqim.ids import NodeName
 from zmqim.limits import (

@@ -9,7 +9,7 @@ A link ends after silence, a Goodbye or a lost connection, or if the peer does n
 (WhoAreYou). Then the core gets a PeerDown, and the side that opens connections sends a Hello with
 the next number.
 
-This module does no input or output. `zmqim.bus.link_table` has the whole state machine.
+This module does no input or output. `zmqim.bus.peers.link_table` has the whole state machine.
 """
 
 from __future__ import annotations
@@ -17,25 +17,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
-from zmqim.bus.admission import Terms, difference_of, is_name, refusal_of, routing_id
 from zmqim.bus.effects import Peer
-from zmqim.bus.envelope import Header
-from zmqim.bus.frame_errors import LinkFault
-from zmqim.bus.link import NO_ANSWER, Link
-from zmqim.bus.link_events import (
-    Asked,
-    Left,
-    LinkEvent,
-    PeerDown,
-    PeerUp,
-    Place,
-    Received,
-    Refused,
-    Reply,
-    SayHello,
-    Transmit,
-)
-from zmqim.bus.link_table import OCCURRENCES, TRANSITIONS, Action, Occurrence, State
+from zmqim.bus.frames.envelope import Header
+from zmqim.bus.frames.frame_errors import LinkFault
 from zmqim.bus.messages import (
     CommandQuery,
     Goodbye,
@@ -49,6 +33,22 @@ from zmqim.bus.messages import (
     Welcome,
     WhoAreYou,
 )
+from zmqim.bus.peers.admission import Terms, difference_of, is_name, refusal_of, routing_id
+from zmqim.bus.peers.link import NO_ANSWER, Link
+from zmqim.bus.peers.link_events import (
+    Asked,
+    Left,
+    LinkEvent,
+    PeerDown,
+    PeerUp,
+    Place,
+    Received,
+    Refused,
+    Reply,
+    SayHello,
+    Transmit,
+)
+from zmqim.bus.peers.link_table import OCCURRENCES, TRANSITIONS, Action, Occurrence, State
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.limits import (
     HELLO_RETRY_MS,

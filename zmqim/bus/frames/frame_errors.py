@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, ClassVar
 from zmqim.errors import WireError
 
 if TYPE_CHECKING:
-    from zmqim.bus.envelope import Header
+    from zmqim.bus.frames.envelope import Header
 
 
 class FrameError(WireError):

@@ -1,4 +1,4 @@
-"""The state table of links: the action for each event in each state. `zmqim.bus.links` uses it."""
+"""The state table of links: the action for each event in each state. `links.py` uses it."""
 
 from __future__ import annotations
 

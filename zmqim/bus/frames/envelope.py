@@ -18,8 +18,8 @@ from typing import Final, NamedTuple
 import msgspec
 from zlib_ng.zlib_ng import crc32
 
-from zmqim.bus.codes import MESSAGE_CODES
-from zmqim.bus.frame_errors import (
+from zmqim.bus.frames.codes import MESSAGE_CODES
+from zmqim.bus.frames.frame_errors import (
     BadBody,
     BadChecksum,
     BadCluster,

@@ -1,6 +1,6 @@
 """The state of one link, as one of its two processes sees it.
 
-`zmqim.bus.links` changes this state, by the rules in `zmqim.bus.link_table`.
+`zmqim.bus.peers.links` changes this state, by the rules in `zmqim.bus.peers.link_table`.
 """
 
 from __future__ import annotations
@@ -8,9 +8,9 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.bus.effects import Peer
-from zmqim.bus.envelope import Header
-from zmqim.bus.link_events import Place
-from zmqim.bus.link_table import State
+from zmqim.bus.frames.envelope import Header
+from zmqim.bus.peers.link_events import Place
+from zmqim.bus.peers.link_table import State
 
 NO_ANSWER: Final = "no answer"
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import ClassVar, NamedTuple
 
 from zmqim.bus.effects import Peer
-from zmqim.bus.envelope import Header
+from zmqim.bus.frames.envelope import Header
 from zmqim.bus.messages import (
     CommandAnswer,
     CommandQuery,

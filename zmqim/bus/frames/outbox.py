@@ -15,7 +15,7 @@ from __future__ import annotations
 from collections import deque
 from typing import Final
 
-from zmqim.bus.envelope import CHECKSUM, append, seal
+from zmqim.bus.frames.envelope import CHECKSUM, append, seal
 from zmqim.bus.messages import Message
 from zmqim.limits import (
     BATCH_BYTES_MAX,

@@ -13,8 +13,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from zmqim.bus.admission import is_name
-from zmqim.bus.envelope import PROTOCOL_VERSION
+from zmqim.bus.frames.envelope import PROTOCOL_VERSION
+from zmqim.bus.peers.admission import is_name
 from zmqim.ids import Milliseconds
 from zmqim.limits import STRANGER_MS, STRANGERS_GATHER_MS, STRANGERS_MAX
 

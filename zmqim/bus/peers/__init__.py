@@ -1,0 +1,1 @@
+"""The peers of a process: which processes may connect, and the state of each link."""
