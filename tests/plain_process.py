@@ -1,6 +1,6 @@
 """A process that follows the supervisor's rules and does nothing else: `plain_process.py NAME …`.
 
-For `zmqim.node.supervisor` it takes the place of a gateway, router or storage. A file
+For `zmqim.node.supervising.supervisor` it takes the place of a gateway, router or storage. A file
 `<data>/<name>.mode` changes its behaviour: "broken" ends before it is ready, and "deaf" ignores the
 order to stop. When it ends, it appends its name to `<data>/order`.
 """

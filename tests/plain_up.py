@@ -11,7 +11,7 @@ import plain_process
 
 from zmqim.ids import NodeName
 from zmqim.node.folders import DataFolder
-from zmqim.node.supervisor import Supervisor
+from zmqim.node.supervising.supervisor import Supervisor
 from zmqim.telemetry.logs import file_logger
 from zmqim.topology import Process, parse
 

@@ -27,7 +27,7 @@ from running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from tools.ports import free_port
 from zmqim.errors import NotRunning
 from zmqim.node.cluster import running_cluster
-from zmqim.node.metrics_port import metrics_of_host
+from zmqim.node.supervising.metrics_port import metrics_of_host
 from zmqim.telemetry.names import HELP
 
 sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))

@@ -21,7 +21,7 @@ from running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from tools.ports import free_port
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder
-from zmqim.node.metrics_port import MetricsPort, metrics_of_host
+from zmqim.node.supervising.metrics_port import MetricsPort, metrics_of_host
 from zmqim.telemetry.names import HELP
 
 NODES = {"gateway-1", "router-1", "storage-1"}

@@ -19,8 +19,8 @@ from zmqim.errors import AlreadyRunning
 from zmqim.ids import NodeName
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
-from zmqim.node.supervision import Removed
-from zmqim.node.supervisor import RENEW
+from zmqim.node.supervising.supervision import Removed
+from zmqim.node.supervising.supervisor import RENEW
 
 EVERYONE = ("gateway-1", "gateway-2", "router-1", "storage-1")
 

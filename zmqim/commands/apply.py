@@ -45,7 +45,7 @@ from zmqim.ids import NodeName
 from zmqim.meta.next_layout import next_topology, paused
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import read_bus_keys
-from zmqim.node.change_sentences import plan_of
+from zmqim.node.changes.change_sentences import plan_of
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.ring.document import ring_of
 from zmqim.saved_text import read_saved_text

@@ -20,8 +20,8 @@ from zmqim import limits
 from zmqim.errors import EXIT_OK, DeadlinePassed
 from zmqim.node.cluster import running_cluster
 from zmqim.node.control import ask
-from zmqim.node.supervision import STOP_ORDER
-from zmqim.node.supervisor import SUPERVISOR
+from zmqim.node.supervising.supervision import STOP_ORDER
+from zmqim.node.supervising.supervisor import SUPERVISOR
 
 GRACE_S = 5.0
 

@@ -51,8 +51,8 @@ from zmqim.node.bus_keys import BUS_KEY_VARIABLE, given_bus_key
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder, api_key_path, read_api_key
 from zmqim.node.joining import Introduction, Token, read_token, text_of, write_host
-from zmqim.node.ports import check_ports
-from zmqim.node.supervisor import SAFE_PYTHON
+from zmqim.node.supervising.ports import check_ports
+from zmqim.node.supervising.supervisor import SAFE_PYTHON
 from zmqim.toml_tables import did_you_mean
 from zmqim.topology import API_KEY_VARIABLE, DATA_FOLDER_DEFAULT, Topology, load, read
 

@@ -49,7 +49,7 @@ from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.limits import LEADERLESS_MS
 from zmqim.node.cluster import Running, ask_all, running_cluster
-from zmqim.node.partitions import META
+from zmqim.node.status.partitions import META
 from zmqim.node.status.summary import SEEN_DIFFERENTLY
 from zmqim.ring.partitions import ranges
 

@@ -49,9 +49,9 @@ from zmqim.node.folders import (
     write_whole,
 )
 from zmqim.node.handover import Handover, taken_over
-from zmqim.node.ports import check_ports
-from zmqim.node.service_manager import tell_ready
-from zmqim.node.supervisor import SUPERVISOR, Supervisor
+from zmqim.node.supervising.ports import check_ports
+from zmqim.node.supervising.service_manager import tell_ready
+from zmqim.node.supervising.supervisor import SUPERVISOR, Supervisor
 from zmqim.process_limits import raise_soft_limits, shortages, too_few_files
 from zmqim.ring.document import birth_hash_of, key_digests
 from zmqim.ring.guarantee import guarantee, warnings

@@ -17,8 +17,8 @@ from zmqim.node.bus_keys import QUESTION
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder, is_paused, read_api_key
 from zmqim.node.status.summary import merged, seen_alive
-from zmqim.node.supervision import Condition
-from zmqim.node.supervisor import SUPERVISOR
+from zmqim.node.supervising.supervision import Condition
+from zmqim.node.supervising.supervisor import SUPERVISOR
 from zmqim.topology import Topology, load
 
 

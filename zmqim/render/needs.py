@@ -10,7 +10,7 @@ from zmqim import limits
 from zmqim.bus.messages import Role
 from zmqim.errors import UsageError
 from zmqim.node.bus_keys import BUS_KEY_VARIABLE
-from zmqim.node.supervision import STOP_ORDER
+from zmqim.node.supervising.supervision import STOP_ORDER
 from zmqim.process_limits import files_for
 from zmqim.topology import API_KEY_VARIABLE, Topology
 from zmqim.webhook_settings import settings_of

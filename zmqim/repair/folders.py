@@ -12,7 +12,7 @@ from typing import Final
 from zmqim.errors import AlreadyRunning, NotRunning, UsageError, ZmqimError
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder
-from zmqim.node.supervision import Condition
+from zmqim.node.supervising.supervision import Condition
 from zmqim.store.folder.files import FileLock
 from zmqim.store.folder.names import (
     BIRTH_NAME,

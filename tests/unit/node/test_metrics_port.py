@@ -17,7 +17,7 @@ from running_cluster import wait_for
 
 from tools.ports import free_port
 from zmqim.node.folders import DataFolder
-from zmqim.node.metrics_port import MetricsPort
+from zmqim.node.supervising.metrics_port import MetricsPort
 
 NO_CLUSTER = 503
 

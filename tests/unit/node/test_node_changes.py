@@ -7,8 +7,8 @@ import pytest
 
 from zmqim.ids import NodeName
 from zmqim.meta.next_layout import next_topology
-from zmqim.node.change_sentences import plan_of
-from zmqim.node.process_changes import HostChanges, host_changes, hosts_before
+from zmqim.node.changes.change_sentences import plan_of
+from zmqim.node.changes.process_changes import HostChanges, host_changes, hosts_before
 from zmqim.topology import parse
 
 GATEWAY = '[[gateway]]\nname = "gateway-{0}"\nlisteners = ["ws://127.0.0.1:520{0}"]\n'

@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 from replica_answers import NAMES, Answers, answers, follows, leads, led_by_storage_1, voter
 
-from zmqim.node.partitions import partitions_of
 from zmqim.node.status import partition_problems
 from zmqim.node.status.partition_problems import Surroundings, named
+from zmqim.node.status.partitions import partitions_of
 
 MANUAL = Path(__file__).resolve().parents[3] / "docs" / "OPERATING.md"
 ALIVE = dict.fromkeys(NAMES, "alive")

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from replica_answers import NAMES, Answers, answers, follows, leads, led_by_storage_1, voter
 
-from zmqim.node.partitions import Partition, Source, StorageShare, partitions_of, shares_of
+from zmqim.node.status.partitions import Partition, Source, StorageShare, partitions_of, shares_of
 
 
 def the_one(told: Answers, *ended: str) -> Partition:

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from zmqim.errors import PortInUse
-from zmqim.node.ports import check_ports
+from zmqim.node.supervising.ports import check_ports
 from zmqim.topology import Process, parse
 
 

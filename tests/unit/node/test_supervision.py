@@ -11,7 +11,7 @@ from zmqim import limits
 from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_DISK, EXIT_REFUSED
 from zmqim.ids import Milliseconds, NodeName
-from zmqim.node.supervision import (
+from zmqim.node.supervising.supervision import (
     AllGone,
     AllReady,
     Condition,
@@ -24,7 +24,7 @@ from zmqim.node.supervision import (
     Supervision,
     Terminate,
 )
-from zmqim.node.supervisor import why_it_ended
+from zmqim.node.supervising.supervisor import why_it_ended
 
 G, R, S = NodeName("gateway-1"), NodeName("router-1"), NodeName("storage-1")
 G2 = NodeName("gateway-2")

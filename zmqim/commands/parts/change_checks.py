@@ -11,8 +11,8 @@ from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.node.cluster import Running
 from zmqim.node.control import ask
 from zmqim.node.folders import read_api_key
-from zmqim.node.ports import check_ports
-from zmqim.node.supervisor import SUPERVISOR, VARIABLE
+from zmqim.node.supervising.ports import check_ports
+from zmqim.node.supervising.supervisor import SUPERVISOR, VARIABLE
 from zmqim.ring.document import ring_of
 from zmqim.topology import Gateway, Topology
 from zmqim.webhook_settings import HookSettings, WebhookSettings

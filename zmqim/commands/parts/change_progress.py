@@ -12,9 +12,9 @@ from typing import Any
 
 from zmqim.errors import NotRunning, ZmqimError
 from zmqim.node.bus_client import BusClient
+from zmqim.node.changes.process_changes import host_changes
 from zmqim.node.cluster import Running
-from zmqim.node.process_changes import host_changes
-from zmqim.node.supervision import Condition
+from zmqim.node.supervising.supervision import Condition
 from zmqim.topology import Topology, read_learned, without_layout
 
 LOOK_SECONDS = 0.3

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass
 
-from zmqim.node.partitions import META, Partition, Replica, Source
+from zmqim.node.status.partitions import META, Partition, Replica, Source
 
 NAMED_MAX = 5
 """Maximum number of partitions that a sentence names. When there are more, the sentence only says

@@ -19,7 +19,7 @@ from zmqim.limits import (
     SNAPSHOT_BYTES_PER_SECOND,
     SNAPSHOTS_PER_NODE_MAX,
 )
-from zmqim.node.process_changes import host_changes
+from zmqim.node.changes.process_changes import host_changes
 from zmqim.ring.document import ring_of
 from zmqim.topology import Gateway, Topology
 

@@ -1,8 +1,8 @@
 """Start the processes of this host, and keep them running until told to stop.
 
-This is the shell around `zmqim.node.supervision`. It handles pipes, signals, pids and the terminal,
-and the core makes every decision. Processes start with exec and never by a plain fork, because
-ZeroMQ and LevelDB do not survive a fork. Each child inherits
+This is the shell around `zmqim.node.supervising.supervision`. It handles pipes, signals, pids and
+the terminal, and the core makes every decision. Processes start with exec and never by a plain
+fork, because ZeroMQ and LevelDB do not survive a fork. Each child inherits
 
 - the write end of its own report pipe (zmqim/node/reports.py),
 - the read end of the supervisor's pipe. Routers and storages also get the pipe of the processes
@@ -30,12 +30,12 @@ from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_FAILED, ZmqimError
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.node.build_copy import remove_copy
+from zmqim.node.changes.process_changes import host_changes, hosts_before
 from zmqim.node.control import ControlServer
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.node.handover import SIGNALS, Adopted, Handover, can_hand_over, hand_over
-from zmqim.node.process_changes import host_changes, hosts_before
 from zmqim.node.reports import ReportReader
-from zmqim.node.supervision import (
+from zmqim.node.supervising.supervision import (
     FROM_OUTSIDE,
     AllGone,
     AllReady,
@@ -57,7 +57,7 @@ from zmqim.version import build_text
 if TYPE_CHECKING:
     from structlog.typing import FilteringBoundLogger
 
-    from zmqim.node.metrics_port import MetricsPort
+    from zmqim.node.supervising.metrics_port import MetricsPort
 
 SUPERVISOR = "supervisor"
 RESTART = "restart"
@@ -185,7 +185,9 @@ class Supervisor:
     def _serve_metrics(self) -> None:
         address = "" if self._topology is None else self._topology.metrics
         if address and self._metrics is None:
-            from zmqim.node.metrics_port import MetricsPort  # Imports Prometheus, which is slow.
+            from zmqim.node.supervising.metrics_port import (
+                MetricsPort,
+            )  # Imports Prometheus, which is slow.
 
             self._metrics = MetricsPort(self._data, self._logger)
         if self._metrics is not None:

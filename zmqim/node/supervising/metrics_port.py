@@ -28,7 +28,7 @@ from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
 from zmqim.node.handover import SIGNALS
-from zmqim.node.partitions import META
+from zmqim.node.status.partitions import META
 from zmqim.telemetry.names import HELP
 
 if TYPE_CHECKING:

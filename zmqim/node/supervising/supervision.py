@@ -1,7 +1,7 @@
 """Decide when processes start, restart and stop: the pure core of the supervisor.
 
-Each method takes the time `now` and returns a list of effects, which zmqim/node/supervisor.py
-performs in order. The rules:
+Each method takes the time `now` and returns a list of effects, which
+zmqim/node/supervising/supervisor.py performs in order. The rules:
 
 - **Restart.** A process that ended restarts after 0.2 s. Until the process is ready, the pause
   doubles each time, up to 5 s. A storage whose partitions other storages can lead waits at least 1

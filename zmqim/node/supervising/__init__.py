@@ -1,0 +1,1 @@
+"""The work of `zmqim up`: check the ports, run the processes, and serve their metrics."""
