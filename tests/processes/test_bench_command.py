@@ -3,12 +3,18 @@
 from __future__ import annotations
 
 import json
+import os
 import re
+import signal
 import subprocess
 import sys
 from typing import Any
 
 import pytest
+from conftest import ClusterMaker
+from running_cluster import topology_text
+
+from zmqim.node.folders import DataFolder
 
 
 def bench(cluster: Any, *words: str) -> dict[str, Any]:
@@ -71,3 +77,17 @@ def test_the_report_names_a_process_that_ended(cluster: Any) -> None:
     cluster.wait_alive()
     assert re.search(r"router-1\W+ended", table), table
     assert re.search(r"storage-1\W+[\d.]+ CPU", table), table
+
+
+@pytest.mark.slow
+def test_the_report_names_a_process_that_was_down_from_the_start(new_cluster: ClusterMaker) -> None:
+    cluster = new_cluster(topology_text(routers=2)).up()
+    supervisor = cluster.pid("supervisor")
+    os.kill(supervisor, signal.SIGSTOP)  # The router must stay down.
+    try:
+        cluster.kill("router-2")
+        DataFolder(cluster.data).pid("router-2").unlink()  # As the supervisor does after an end.
+        report = bench(cluster, "idle", "--connections=2", "--seconds=1", "--warmup=0")
+    finally:
+        os.kill(supervisor, signal.SIGCONT)
+    assert report["ended"] == ["router-2"]

@@ -59,7 +59,6 @@ from tools.bench.parts.servers import (
 from zmqim.bench.plan import Plan
 from zmqim.bench.prepare import prepare
 from zmqim.bench.run import SETTLE_SECONDS, run_plan
-from zmqim.bench.sampling import pids_of
 from zmqim.errors import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_OK, ZmqimError
 from zmqim.node.cluster import Running
 
@@ -178,7 +177,7 @@ async def report_of(name: str, cluster: Running, plan: Plan, tokens: list[str]) 
     """Put the load on one cluster, and return the report. Raise ZmqimError after any fault, because
     a build that drops work would look faster."""
     targets = [address_of(gateway["tcp"]) for gateway in cluster.gateways]
-    pids = pids_of(cluster.folder.path)
+    pids = cluster.pids()
     say(f"  {name}: the load begins")
     with naming(name):
         report = await run_plan(plan, targets, tokens, pids, 1, no_syncs, quiet)

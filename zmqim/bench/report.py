@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from statistics import median
 from typing import Any
 
@@ -22,11 +23,13 @@ def report_of(
     after: dict[str, Usage],
     idle: dict[str, Usage],
     syncs: tuple[int, int],
+    ended: Sequence[str] = (),
 ) -> dict[str, Any]:
     """Return all results of a run.
 
     `idle` is the usage before any connection was opened. `syncs` counts the journal syncs and
-    journal entries of the storages between `before` and `after`.
+    journal entries of the storages between `before` and `after`. `ended` names the processes that
+    did not run all the time. A figure that needs such a process is None.
     """
     seconds = max((part.seconds for part in figures), default=0.0) or 1.0
     latencies = Histogram()
@@ -36,6 +39,7 @@ def report_of(
     for part in figures:
         for reason, count in part.refused.items():
             refused[str(reason)] = refused.get(str(reason), 0) + count
+    has_syncs = syncs[0] > 0 and not any(name.startswith("storage") for name in ended)
     report: dict[str, Any] = {
         "shape": plan.shape.value,
         "connections": plan.connections,
@@ -55,8 +59,9 @@ def report_of(
         "total_sent": sum(part.total_sent for part in figures),
         "total_acknowledged": sum(part.total_acknowledged for part in figures),
         "total_delivered": sum(part.total_delivered for part in figures),
-        "records_per_sync": round(syncs[1] / syncs[0], 1) if syncs[0] else None,
+        "records_per_sync": round(syncs[1] / syncs[0], 1) if has_syncs else None,
         "processes": _processes(before, after, idle, seconds),
+        "ended": list(ended),
     }
     if plan.shape is Shape.GROUP:
         report["groups"], report["group_size"] = plan.groups, plan.group_size
@@ -68,7 +73,9 @@ def report_of(
         report["reached_p50_ms"] = round(median(reached) * 1000, 1) if reached else None
         report["reached_max_ms"] = round(reached[-1] * 1000, 1) if reached else None
     if plan.shape is Shape.IDLE:
-        report["rss_kb_per_connection"] = _kb_per_connection(plan, after, idle)
+        has_memory = not any(name.startswith("gateway") for name in ended)
+        kilobytes = _kb_per_connection(plan, after, idle)
+        report["rss_kb_per_connection"] = kilobytes if has_memory else None
     return report
 
 

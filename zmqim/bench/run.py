@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import sys
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any, TypeVar
 
 import msgspec
@@ -13,7 +12,7 @@ import msgspec
 from zmqim.bench.plan import Part, Plan, Shape
 from zmqim.bench.prepare import prepare
 from zmqim.bench.report import report_of
-from zmqim.bench.sampling import pids_of, usages_of
+from zmqim.bench.sampling import usages_of
 from zmqim.bench.worker import DRAIN_SECONDS, LOGIN_SECONDS, Connected, Failed, Figures
 from zmqim.errors import DeadlinePassed, ZmqimError
 
@@ -89,7 +88,7 @@ async def measure(
     targets: list[tuple[str, int]],
     api: str,
     key: str,
-    data: Path,
+    pids: dict[str, int],
     workers_count: int,
     syncs: Syncs,
     tell: Tell,
@@ -99,7 +98,7 @@ async def measure(
     tell(f"registering {plan.connections} users")
     tokens, group_seconds = await prepare(plan, api, key)
     await asyncio.sleep(SETTLE_SECONDS)
-    report = await run_plan(plan, targets, tokens, pids_of(data), workers_count, syncs, tell)
+    report = await run_plan(plan, targets, tokens, pids, workers_count, syncs, tell)
     if plan.shape is Shape.CROWD:
         report["create_seconds"] = round(group_seconds, 2)
     return report
@@ -116,7 +115,8 @@ async def run_plan(
     worker_module: str = WORKER_MODULE,
 ) -> dict[str, Any]:
     """Run `plan` with users who are registered, and return the report. `pids` are the processes of
-    the server, by name. The field `ended` names those that did not run to the end."""
+    the server by name, with 0 for a process that does not run. The field `ended` names the
+    processes that did not run from the start to the end."""
     idle = usages_of(pids)
     workers = [await _start(worker_module) for _ in range(workers_count)]
     try:
@@ -141,8 +141,8 @@ async def run_plan(
                 worker.process.kill()
             await worker.process.wait()
     made = (syncs_after[0] - syncs_before[0], syncs_after[1] - syncs_before[1])
-    report = report_of(plan, figures, connect_seconds, before, after, idle, made)
-    return report | {"ended": sorted(pids.keys() - after.keys())}
+    ended = sorted(pids.keys() - after.keys())
+    return report_of(plan, figures, connect_seconds, before, after, idle, made, ended)
 
 
 async def _start(module: str) -> Worker:

@@ -30,8 +30,8 @@ Options:
 
 The load generator runs on the same machine as the cluster, and takes its share of the cores. The
 exit code is 0. It is 1 if a message was refused, damaged or not answered, or if a connection was
-lost. If a process of the cluster ends during the run, the report names the process as `ended`, and
-gives no processor time for it.
+lost. If a process of the cluster is down at any time of the run, the report names the process as
+`ended`. The figures that need this process are then missing.
 """
 
 from __future__ import annotations
@@ -75,7 +75,7 @@ def run(arguments: dict[str, Any]) -> int:
             servers,
             apis[0],
             cluster.api_key(),
-            cluster.data,
+            cluster.pids(),
             workers,
             lambda: journal_syncs(cluster),
             lambda text: console.print(text, style="dim"),

@@ -94,6 +94,13 @@ class Running:
             f"Until then nobody restarts a process that ends. `kill -CONT {pid}` resumes it.",
         }
 
+    def pids(self) -> dict[str, int]:
+        """Return the pids of the supervisor and of all its processes, by name. A process that does
+        not run at the moment has the pid 0."""
+        processes = self.supervisor()["processes"]
+        pids = {name: process["pid"] or 0 for name, process in processes.items()}
+        return dict(sorted({**pids, SUPERVISOR: self.folder.running_pid(SUPERVISOR)}.items()))
+
     def status(self, name: str) -> dict[str, Any]:
         """Return the answer of one process of this host. Raise a ZmqimError if it does not
         answer."""

@@ -25,6 +25,8 @@ SKELETON_PORTS = (SKELETON_PORT, 6101, 6300, 6301, 6302)
 
 Run = Callable[[Plan], dict[str, Any]]
 """Puts a load on a running server, and returns the report."""
+Pids = Callable[[], dict[str, int]]
+"""Returns the pids of a server's processes, by name."""
 
 
 def start_zmqim(topology: str, path: str, stack: ExitStack, folder: Path, keys: str = "") -> Run:
@@ -32,7 +34,7 @@ def start_zmqim(topology: str, path: str, stack: ExitStack, folder: Path, keys: 
     has further lines for the topology."""
     cluster = start_cluster(keys + on_free_ports(topology), path, stack, folder)
     targets = [address_of(gateway["tcp"]) for gateway in cluster.gateways]
-    return partial(loaded, targets, cluster.gateways[0]["http"], cluster.api_key(), folder / "data")
+    return partial(loaded, targets, cluster.gateways[0]["http"], cluster.api_key(), cluster.pids)
 
 
 def start_wukongim(program: Path, nodes: int, stack: ExitStack, folder: Path) -> Run:
@@ -68,7 +70,8 @@ def start_wukongim(program: Path, nodes: int, stack: ExitStack, folder: Path) ->
         running[name] = stack.enter_context(started(words, folder, name))
     apis = [f"http://127.0.0.1:{port}" for port in http]
     wait_until(lambda: all(map(is_ready, apis)), folder, running)
-    return partial(loaded, [("127.0.0.1", port) for port in tcp], apis[0], "", folder)
+    targets = [("127.0.0.1", port) for port in tcp]
+    return partial(loaded, targets, apis[0], "", partial(pids_of, folder))
 
 
 def is_ready(api: str) -> bool:
@@ -114,10 +117,10 @@ def start_skeleton(source: Path, stack: ExitStack, folder: Path) -> Run:
 
 
 def loaded(
-    targets: list[tuple[str, int]], api: str, key: str, data: Path, plan: Plan
+    targets: list[tuple[str, int]], api: str, key: str, pids: Pids, plan: Plan
 ) -> dict[str, Any]:
     """Put a load on a server that has the HTTP calls of WuKongIM, and return the report."""
-    return checked(asyncio.run(measure(plan, targets, api, key, data, 1, no_syncs, quiet)))
+    return checked(asyncio.run(measure(plan, targets, api, key, pids(), 1, no_syncs, quiet)))
 
 
 def no_syncs() -> tuple[int, int]:
