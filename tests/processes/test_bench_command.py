@@ -61,6 +61,7 @@ def test_idle_connections_are_counted(cluster: Any) -> None:
     report = bench(cluster, "idle", "--connections", "50", "--seconds", "1", "--warmup", "0")
     assert report["lost_connections"] == 0
     assert report["connect_seconds"] > 0
+    assert isinstance(report["rss_kb_per_connection"], float)
 
 
 @pytest.mark.slow

@@ -24,12 +24,14 @@ def report_of(
     idle: dict[str, Usage],
     syncs: tuple[int, int],
     ended: Sequence[str] = (),
+    gateways: Sequence[str] = (),
 ) -> dict[str, Any]:
     """Return all results of a run.
 
     `idle` is the usage before any connection was opened. `syncs` counts the journal syncs and
     journal entries of the storages between `before` and `after`. `ended` names the processes that
-    did not run all the time. A figure that needs such a process is None.
+    did not run all the time; the syncs are then unknown. `gateways` names the processes whose
+    memory counts for the connections.
     """
     seconds = max((part.seconds for part in figures), default=0.0) or 1.0
     latencies = Histogram()
@@ -39,7 +41,6 @@ def report_of(
     for part in figures:
         for reason, count in part.refused.items():
             refused[str(reason)] = refused.get(str(reason), 0) + count
-    has_syncs = syncs[0] > 0 and not any(name.startswith("storage") for name in ended)
     report: dict[str, Any] = {
         "shape": plan.shape.value,
         "connections": plan.connections,
@@ -59,7 +60,7 @@ def report_of(
         "total_sent": sum(part.total_sent for part in figures),
         "total_acknowledged": sum(part.total_acknowledged for part in figures),
         "total_delivered": sum(part.total_delivered for part in figures),
-        "records_per_sync": round(syncs[1] / syncs[0], 1) if has_syncs else None,
+        "records_per_sync": round(syncs[1] / syncs[0], 1) if syncs[0] and not ended else None,
         "processes": _processes(before, after, idle, seconds),
         "ended": list(ended),
     }
@@ -73,9 +74,7 @@ def report_of(
         report["reached_p50_ms"] = round(median(reached) * 1000, 1) if reached else None
         report["reached_max_ms"] = round(reached[-1] * 1000, 1) if reached else None
     if plan.shape is Shape.IDLE:
-        has_memory = not any(name.startswith("gateway") for name in ended)
-        kilobytes = _kb_per_connection(plan, after, idle)
-        report["rss_kb_per_connection"] = kilobytes if has_memory else None
+        report["rss_kb_per_connection"] = _kb_per_connection(plan, after, idle, gateways)
     return report
 
 
@@ -93,12 +92,13 @@ def _processes(
     }
 
 
-def _kb_per_connection(plan: Plan, after: dict[str, Usage], idle: dict[str, Usage]) -> float:
-    grown = sum(
-        usage.rss_bytes - idle[name].rss_bytes
-        for name, usage in after.items()
-        if name.startswith("gateway") and name in idle
-    )
+def _kb_per_connection(
+    plan: Plan, after: dict[str, Usage], idle: dict[str, Usage], gateways: Sequence[str]
+) -> float | None:
+    """Return the memory that each connection added to the gateways; None if a gateway ended."""
+    if not gateways or not all(name in after and name in idle for name in gateways):
+        return None
+    grown = sum(after[name].rss_bytes - idle[name].rss_bytes for name in gateways)
     return round(grown / 1024 / plan.connections, 2)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any, TypeVar
 
 import msgspec
@@ -92,13 +92,16 @@ async def measure(
     workers_count: int,
     syncs: Syncs,
     tell: Tell,
+    gateways: Sequence[str] = (),
 ) -> dict[str, Any]:
     """Register the users of `plan`, run the plan against the gateways at `targets` (host, port),
-    and return the report."""
+    and return the report. `gateways` has their names in `pids`."""
     tell(f"registering {plan.connections} users")
     tokens, group_seconds = await prepare(plan, api, key)
     await asyncio.sleep(SETTLE_SECONDS)
-    report = await run_plan(plan, targets, tokens, pids, workers_count, syncs, tell)
+    report = await run_plan(
+        plan, targets, tokens, pids, workers_count, syncs, tell, gateways=gateways
+    )
     if plan.shape is Shape.CROWD:
         report["create_seconds"] = round(group_seconds, 2)
     return report
@@ -113,6 +116,7 @@ async def run_plan(
     syncs: Syncs,
     tell: Tell,
     worker_module: str = WORKER_MODULE,
+    gateways: Sequence[str] = (),
 ) -> dict[str, Any]:
     """Run `plan` with users who are registered, and return the report. `pids` are the processes of
     the server by name, with 0 for a process that does not run. The field `ended` names the
@@ -142,7 +146,7 @@ async def run_plan(
             await worker.process.wait()
     made = (syncs_after[0] - syncs_before[0], syncs_after[1] - syncs_before[1])
     ended = sorted(pids.keys() - after.keys())
-    return report_of(plan, figures, connect_seconds, before, after, idle, made, ended)
+    return report_of(plan, figures, connect_seconds, before, after, idle, made, ended, gateways)
 
 
 async def _start(module: str) -> Worker:

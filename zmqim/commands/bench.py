@@ -31,7 +31,7 @@ Options:
 The load generator runs on the same machine as the cluster, and takes its share of the cores. The
 exit code is 0. It is 1 if a message was refused, damaged or not answered, or if a connection was
 lost. If a process of the cluster is down at any time of the run, the report names the process as
-`ended`. The figures that need this process are then missing.
+`ended`. The report then has no figures for this process, and no records per sync.
 """
 
 from __future__ import annotations
@@ -79,6 +79,7 @@ def run(arguments: dict[str, Any]) -> int:
             workers,
             lambda: journal_syncs(cluster),
             lambda text: console.print(text, style="dim"),
+            [gateway["name"] for gateway in cluster.gateways],
         )
     )
     report = {"compiled": is_compiled(cluster), **report}

@@ -109,15 +109,17 @@ def test_a_crowd_that_makes_no_sense_is_refused(option: str, value: str) -> None
 
 @pytest.mark.parametrize(
     ("ended", "records", "kilobytes"),
-    [("router-1", 20.0, 512.0), ("storage-2", None, 512.0), ("gateway-2", 20.0, None)],
+    [([], 20.0, 1024.0), (["disk"], None, 1024.0), (["west"], None, None)],
 )
 def test_a_report_has_no_figure_that_needs_an_ended_process(
-    ended: str, records: float | None, kilobytes: float | None
+    ended: list[str], records: float | None, kilobytes: float | None
 ) -> None:
-    idle, after = {"gateway-1": Usage(1.0, 2**20)}, {"gateway-1": Usage(2.0, 2 * 2**20)}
-    report = report_of(plan(Shape.IDLE, 2), [], 0.5, idle, after, idle, (10, 200), [ended])
+    gateways = ["east", "west"]  # A topology may give a process any name.
+    idle = dict.fromkeys([*gateways, "disk"], Usage(1.0, 2**20))
+    after = {name: Usage(2.0, 2 * 2**20) for name in idle if name not in ended}
+    report = report_of(plan(Shape.IDLE, 2), [], 0.5, idle, after, idle, (10, 200), ended, gateways)
     assert (report["records_per_sync"], report["rss_kb_per_connection"]) == (records, kilobytes)
-    assert report["ended"] == [ended]
+    assert report["ended"] == ended
 
 
 def test_a_report_of_a_crowd_has_the_time_until_the_last_member() -> None:
