@@ -19,6 +19,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from conftest import ClusterMaker
 from power_cut import PowerCutDisk
 from prometheus_client import Metric
 from prometheus_client.parser import text_string_to_metric_families
@@ -96,9 +97,9 @@ def firing(folder: Path, before: Reading, after: Reading) -> set[str]:
     return set(re.findall(r'alertname="(\w+)"', found))
 
 
-def test_alerts_fire_when_storages_are_away(new_cluster: object, tmp_path: Path) -> None:
+def test_alerts_fire_when_storages_are_away(new_cluster: ClusterMaker, tmp_path: Path) -> None:
     text = topology_text(storages=3, replicas=3, extra="partitions = 8")
-    cluster: RunningCluster = new_cluster(text).up()  # type: ignore[operator]
+    cluster = new_cluster(text).up()
     wait_for(lambda: total(read(cluster), "zmqim_problems") == 0, 60, "nothing is wrong")
     api = Api(cluster.http, cluster.api_key)
 

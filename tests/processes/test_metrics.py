@@ -14,6 +14,7 @@ from typing import Any
 
 import pytest
 import structlog
+from conftest import ClusterMaker
 from prometheus_client import Metric
 from prometheus_client.parser import text_string_to_metric_families
 from running_cluster import RunningCluster, topology_text, wait_for, zmqim
@@ -156,11 +157,9 @@ def test_the_port_answers_only_metrics_and_moves(cluster: RunningCluster) -> Non
     wait_for(lambda: not is_open(second), 10, "the port is closed")
 
 
-def test_up_serves_metrics_while_a_process_is_paused(new_cluster: object) -> None:
+def test_up_serves_metrics_while_a_process_is_paused(new_cluster: ClusterMaker) -> None:
     address = f"127.0.0.1:{free_port(1)}"
-    cluster: RunningCluster = new_cluster(  # type: ignore[operator]
-        topology_text(extra=f'metrics = "{address}"')
-    ).up()
+    cluster = new_cluster(topology_text(extra=f'metrics = "{address}"')).up()
 
     def value_of(name: str, **labels: str) -> float:
         with urllib.request.urlopen(f"http://{address}/metrics", timeout=10) as answer:

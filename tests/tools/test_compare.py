@@ -14,7 +14,8 @@ from running_cluster import wait_for
 
 from tools.bench.compare import ratios_of, result_of
 from tools.bench.parts.reports import checked
-from zmqim.bench.sampling import pids_of, usages_of
+from tools.bench.parts.servers import pids_of
+from zmqim.bench.sampling import usages_of
 from zmqim.errors import ZmqimError
 
 COMMAND = (sys.executable, "-m", "tools.bench.compare", "--rounds=1", "--warmup=0", "--json")

@@ -14,8 +14,9 @@ from pathlib import Path
 import pytest
 
 from tools.bench.parts.command_line import ROOT
+from tools.bench.parts.servers import pids_of
 from tools.bench.side_by_side import OTHER, THIS, Round, described, ratios_of
-from zmqim.bench.sampling import pids_of, usages_of
+from zmqim.bench.sampling import usages_of
 
 COMMAND = (sys.executable, "-m", "tools.bench.side_by_side", "--one-storage", "--warmup=0")
 

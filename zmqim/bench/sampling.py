@@ -19,16 +19,6 @@ class Usage(NamedTuple):
     rss_bytes: int
 
 
-def pids_of(data: Path) -> dict[str, int]:
-    """Return the pid of each process of the cluster that runs on `data`, by name."""
-    found = {}
-    for path in sorted((data / "run").glob("*.pid")):
-        text = path.read_text().strip()
-        if text.isdigit():
-            found[path.stem] = int(text)
-    return found
-
-
 def usage_of(pid: int) -> Usage | None:
     """Return CPU time and memory of a process, or None if it has ended."""
     try:

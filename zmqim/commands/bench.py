@@ -30,8 +30,8 @@ Options:
 
 The load generator runs on the same machine as the cluster, and takes its share of the cores. The
 exit code is 0. It is 1 if a message was refused, damaged or not answered, or if a connection was
-lost. If a process of the cluster is down at any time of the run, the report names the process as
-`ended`. The report then has no figures for this process, and no records per sync.
+lost. If a process of the cluster is down before the measured time ends, the report names the
+process as `ended`. The report then has no figures for this process, and no records per sync.
 """
 
 from __future__ import annotations

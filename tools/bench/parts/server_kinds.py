@@ -13,11 +13,17 @@ from pathlib import Path
 from typing import Any
 
 from tools.bench.parts.reports import checked
-from tools.bench.parts.servers import address_of, on_free_ports, start_cluster, started, wait_until
+from tools.bench.parts.servers import (
+    address_of,
+    on_free_ports,
+    pids_of,
+    start_cluster,
+    started,
+    wait_until,
+)
 from tools.ports import free_ports, is_free
 from zmqim.bench.plan import Plan
 from zmqim.bench.run import measure, run_plan
-from zmqim.bench.sampling import pids_of
 from zmqim.errors import ZmqimError
 
 SKELETON_PORT = 6001
@@ -25,8 +31,6 @@ SKELETON_PORTS = (SKELETON_PORT, 6101, 6300, 6301, 6302)
 
 Run = Callable[[Plan], dict[str, Any]]
 """Puts a load on a running server, and returns the report."""
-Pids = Callable[[], dict[str, int]]
-"""Returns the pids of a server's processes, by name."""
 
 
 def start_zmqim(topology: str, path: str, stack: ExitStack, folder: Path, keys: str = "") -> Run:
@@ -34,7 +38,7 @@ def start_zmqim(topology: str, path: str, stack: ExitStack, folder: Path, keys: 
     has further lines for the topology."""
     cluster = start_cluster(keys + on_free_ports(topology), path, stack, folder)
     targets = [address_of(gateway["tcp"]) for gateway in cluster.gateways]
-    return partial(loaded, targets, cluster.gateways[0]["http"], cluster.api_key(), cluster.pids)
+    return partial(loaded, targets, cluster.gateways[0]["http"], cluster.api_key(), cluster.pids())
 
 
 def start_wukongim(program: Path, nodes: int, stack: ExitStack, folder: Path) -> Run:
@@ -71,7 +75,7 @@ def start_wukongim(program: Path, nodes: int, stack: ExitStack, folder: Path) ->
     apis = [f"http://127.0.0.1:{port}" for port in http]
     wait_until(lambda: all(map(is_ready, apis)), folder, running)
     targets = [("127.0.0.1", port) for port in tcp]
-    return partial(loaded, targets, apis[0], "", partial(pids_of, folder))
+    return partial(loaded, targets, apis[0], "", pids_of(folder))
 
 
 def is_ready(api: str) -> bool:
@@ -117,10 +121,10 @@ def start_skeleton(source: Path, stack: ExitStack, folder: Path) -> Run:
 
 
 def loaded(
-    targets: list[tuple[str, int]], api: str, key: str, pids: Pids, plan: Plan
+    targets: list[tuple[str, int]], api: str, key: str, pids: dict[str, int], plan: Plan
 ) -> dict[str, Any]:
     """Put a load on a server that has the HTTP calls of WuKongIM, and return the report."""
-    return checked(asyncio.run(measure(plan, targets, api, key, pids(), 1, no_syncs, quiet)))
+    return checked(asyncio.run(measure(plan, targets, api, key, pids, 1, no_syncs, quiet)))
 
 
 def no_syncs() -> tuple[int, int]:

@@ -13,7 +13,6 @@ from pathlib import Path
 from time import monotonic, sleep
 
 from tools.ports import free_port
-from zmqim.bench.sampling import pids_of
 from zmqim.errors import ZmqimError
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.topology import shipped
@@ -101,6 +100,16 @@ def wait_until(
             lines = log_of(folder, name).splitlines()[-LOG_LINES:]
             raise ZmqimError("\n    ".join([f"{name} {problem}. The end of its log:", *lines]))
         sleep(PAUSE_SECONDS)
+
+
+def pids_of(folder: Path) -> dict[str, int]:
+    """Return the pids that the files in `folder`/run hold, by name."""
+    found = {}
+    for path in sorted((folder / "run").glob("*.pid")):
+        text = path.read_text().strip()
+        if text.isdigit():
+            found[path.stem] = int(text)
+    return found
 
 
 def log_of(folder: Path, name: str) -> str:

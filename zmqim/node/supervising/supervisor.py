@@ -185,9 +185,8 @@ class Supervisor:
     def _serve_metrics(self) -> None:
         address = "" if self._topology is None else self._topology.metrics
         if address and self._metrics is None:
-            from zmqim.node.supervising.metrics_port import (
-                MetricsPort,
-            )  # Imports Prometheus, which is slow.
+            # Imports Prometheus, which is slow.
+            from zmqim.node.supervising.metrics_port import MetricsPort
 
             self._metrics = MetricsPort(self._data, self._logger)
         if self._metrics is not None:
