@@ -3,6 +3,7 @@ for example `store_damage`."""
 
 from __future__ import annotations
 
+import gc
 import os
 import shutil
 import signal
@@ -28,6 +29,8 @@ ClusterMaker = Callable[..., RunningCluster]
 MEMORY = Path("/dev/shm")
 MEMORY_BYTES_MIN = 1 << 30
 """Free memory for files that unit tests need at the same time, with some to spare."""
+GC_THRESHOLDS = (50_000, 10, 10)
+"""With Python's own thresholds, a worker spends a tenth of its time in the garbage collector."""
 
 # Without bytecode on disk, each of the thousands of processes here compiles the whole source again.
 sys.dont_write_bytecode = False
@@ -39,6 +42,7 @@ if "PYTEST_XDIST_WORKER" in os.environ:
 
 
 def pytest_configure(config: pytest.Config) -> None:
+    gc.set_threshold(*GC_THRESHOLDS)
     # litestar 2.23 and later warn about names that have no replacement in the lowest version that
     # setup.cfg allows. That version does not know the warning.
     if hasattr(litestar.exceptions, "LitestarDeprecationWarning"):
@@ -73,6 +77,10 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             item.add_marker("slow")
     left_out.apply(items)
     items.sort(key=lambda item: not item.nodeid.startswith(dealing.LONGEST))
+
+
+def pytest_collection_finish() -> None:
+    gc.freeze()  # The modules and the collected tests stay until the end.
 
 
 @pytest.hookimpl(optionalhook=True)
@@ -113,6 +121,14 @@ def shared_clusters() -> Iterator[list[RunningCluster]]:
     yield started
     for running in started:
         running.close()
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _no_idle_cluster(request: pytest.FixtureRequest, shared_clusters: list[RunningCluster]) -> None:
+    """Stop the shared cluster when the worker leaves the folders whose tests use the cluster."""
+    if not request.node.nodeid.startswith(dealing.WITH_CLUSTERS):
+        while shared_clusters:
+            shared_clusters.pop().close()
 
 
 @pytest.fixture(scope="module")
