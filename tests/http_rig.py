@@ -21,6 +21,7 @@ from chat_partition import HLC, Partition
 from gateway_rig import Rig
 from httpx import Response
 from litestar.testing import TestClient
+from litestar.types import Receive, Scope, Send
 
 from zmqim.bus.effects import ProcessSeen, View
 from zmqim.bus.keys import without_key
@@ -196,7 +197,18 @@ class HttpRig:
         self.port = HttpPort(self.gateway, data)
         self.gateway_port = cast(GatewayPort, self.port)
         self.entrance = make_app(self.gateway_port, bench_is_on=bench_is_on, needs_key=needs_key)
-        self.client = TestClient(self.entrance)
+        self.client = TestClient(self._serve)
+
+    async def _serve(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Pass only requests to the application, as the gateway's server does. A lifespan event
+        would build the framework's application, which most tests do not need."""
+        if scope["type"] in ("http", "websocket"):
+            await self.entrance(scope, receive, send)
+            return
+        await receive()
+        await send({"type": "lifespan.startup.complete"})
+        await receive()
+        await send({"type": "lifespan.shutdown.complete"})
 
     def __enter__(self) -> HttpRig:
         self.client.__enter__()

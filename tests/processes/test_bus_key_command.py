@@ -39,7 +39,11 @@ def load(running: RunningCluster, seconds: int) -> subprocess.Popen[str]:
 
 
 @pytest.mark.quick
-@pytest.mark.parametrize("extra", ["encrypt_bus = true", ""], ids=["renewed", "first"])
+@pytest.mark.parametrize(
+    "extra",
+    ["encrypt_bus = true", pytest.param("", marks=pytest.mark.slow)],
+    ids=["renewed", "first"],
+)
 def test_the_bus_key_changes_while_messages_travel(new_cluster: ClusterMaker, extra: str) -> None:
     running = new_cluster(topology_text(extra=extra)).up()
     file = running.data / "secrets" / "bus_key"

@@ -9,12 +9,17 @@ from storage_trio import NAMES
 
 from zmqim.storage.core import StorageCore
 
+QUICK_SEEDS = range(10)
+SLOW_SEEDS = range(10, 40)
+
 
 @pytest.mark.promise("P1")
 @pytest.mark.promise("P2")
 @pytest.mark.promise("P4")
 @pytest.mark.promise("P6")
-@pytest.mark.parametrize("seed", range(40))
+@pytest.mark.parametrize(
+    "seed", [*QUICK_SEEDS, *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW_SEEDS)]
+)
 def test_whatever_happens_the_promises_hold(seed: int) -> None:
     assert Chaos(seed, StorageCore).run() == []
 

@@ -6,6 +6,7 @@ import ast
 import platform
 import runpy
 from collections.abc import Iterator
+from functools import cache
 from importlib import import_module
 from pathlib import Path
 from types import ModuleType
@@ -78,7 +79,7 @@ def test_exceptions_say_what_belongs_to_their_class(compilable: set[str]) -> Non
     seen = set()
     for name in sorted(compilable):
         module = import_module(f"zmqim.{name[:-3].replace('/', '.')}")
-        for node in ast.parse((ROOT / "zmqim" / name).read_text()).body:
+        for node in _tree_of(name).body:
             if isinstance(node, ast.ClassDef) and _is_exception(module, node.name):
                 assert not list(_plain_attributes(node)), f"{name}: {node.name}"
                 seen.add(node.name)
@@ -90,7 +91,7 @@ def test_no_compiled_exception_has_an_interpreted_base(compilable: set[str]) -> 
     wrong = []
     for name in sorted(compilable):
         module = import_module(f"zmqim.{name[:-3].replace('/', '.')}")
-        for node in ast.parse((ROOT / "zmqim" / name).read_text()).body:
+        for node in _tree_of(name).body:
             if isinstance(node, ast.ClassDef) and _is_exception(module, node.name):
                 for base in getattr(module, node.name).__mro__[1:]:
                     place = base.__module__.removeprefix("zmqim.").replace(".", "/") + ".py"
@@ -104,7 +105,7 @@ def test_no_compiled_generator_yields_while_it_handles_an_exception(compilable: 
     wrong = [
         f"{name}:{node.lineno}"
         for name in sorted(compilable)
-        for handler in ast.walk(ast.parse((ROOT / "zmqim" / name).read_text()))
+        for handler in ast.walk(_tree_of(name))
         if isinstance(handler, ast.ExceptHandler)
         for node in ast.walk(handler)
         if isinstance(node, ast.Yield | ast.YieldFrom | ast.Await)
@@ -120,6 +121,11 @@ def test_exactly_what_can_be_compiled_is(compilable: set[str]) -> None:
     }
     in_c = {"wkproto/native_cipher.py"} if platform.machine() == "x86_64" else set()
     assert extensions == (compilable | in_c if is_compiled() else set())
+
+
+@cache
+def _tree_of(name: str) -> ast.Module:
+    return ast.parse((ROOT / "zmqim" / name).read_text())
 
 
 def _is_exception(module: ModuleType, name: str) -> bool:

@@ -19,7 +19,9 @@ BATCH_MS = 20
 WAIT_MS_MAX = 10_000
 SECRET = b"the first message"
 
-with_few_or_many_partitions = pytest.mark.parametrize("partitions", [1, 8])
+with_few_or_many_partitions = pytest.mark.parametrize(
+    "partitions", [1, pytest.param(8, marks=pytest.mark.slow)]
+)
 
 
 def with_secrets(partitions: int, sizes: Sizes = SIZES) -> Trio:
