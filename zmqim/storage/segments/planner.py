@@ -63,6 +63,8 @@ class Planner:
         """True if a further merge may begin in this check of all partitions."""
         self._last_merge_in = -1
         """The partition in which this storage began its last merge."""
+        self._last_merge_entry = (0, 0)
+        """(term, index) of the entry that began this merge."""
         self._erase_wait_ms = sizes.erase_wait_ms
         self._keep_ms = sizes.keep_ms
         self._day_ms = sizes.day_ms
@@ -83,7 +85,8 @@ class Planner:
         """
         self._watch_clock(now, agreed_ms)
         # A second merge would wait for the first one, and its partition could not seal meanwhile.
-        self._may_merge = not any(map(_leads_a_merge, self._partitions.values()))
+        is_merging = any(map(_leads_a_merge, self._partitions.values()))
+        self._may_merge = not is_merging and not self._is_merge_uncommitted()
         found: list[tuple[Partition, SegmentOperation]] = []
         for replica in in_turn(self._partitions, self._last_merge_in):
             operation = self._due(replica, wall_ms, agreed_ms)
@@ -106,6 +109,14 @@ class Planner:
                     del self._searches[partition]  # It has lost its place.
                     raise
         return None
+
+    def _is_merge_uncommitted(self) -> bool:
+        """Return True if the entry of the last merge still waits for the followers."""
+        replica = self._partitions.get(self._last_merge_in)
+        if replica is None or replica.duties is None:
+            return False
+        term, index = self._last_merge_entry
+        return replica.raft.term == term and replica.raft.applied < index
 
     def _watch_clock(self, now: int, agreed_ms: int) -> None:
         """Decide whether the wall clock counts as right. The first call counts as a jump."""
@@ -157,6 +168,7 @@ class Planner:
             if not self._may_merge:
                 return None
             self._may_merge, self._last_merge_in = False, replica.partition
+            self._last_merge_entry = (replica.raft.term, replica.raft.last + 1)
         return Merge(number, sources)
 
     def _retention(

@@ -8,6 +8,7 @@ import pytest
 from storage_trio import NAMES, ONE, THREE, TWO, Trio
 from storage_world import GROUP, message
 
+from zmqim.bus.replication import LOG_VERSION
 from zmqim.chat.operations import AddMembers, DeleteMessages, SendMessage
 from zmqim.ids import NodeName
 from zmqim.storage.sizes import Sizes
@@ -157,6 +158,30 @@ def test_a_request_does_not_wait_for_a_merge_that_cannot_begin() -> None:
     trio[leader].core.sealer.seal_all(trio.now)
     trio.until(lambda: not trio[leader].core.sealer.left())
     assert trio.group(leader).state.sealed.to_merge(SIZES.segment_bytes)
+
+
+def test_a_leader_begins_one_merge_at_a_time_although_its_followers_answer_late() -> None:
+    """Merges pile up while the leader does not know the version of a storage that is down."""
+    trio = with_secrets(2)
+    for name in NAMES:
+        trio.crash(name)
+    for name in (ONE, TWO):
+        trio.boot(name)
+    trio.until(lambda: trio.leads(ONE))
+    sealed = [one.state.sealed for one in trio[ONE].core.partitions.values()]
+    busy_until(trio, lambda: all(one.to_merge(SIZES.segment_bytes) for one in sealed))
+    trio.run(5_000)
+
+    trio.boot(THREE)
+    trio.until(lambda: trio[ONE].core.multi_raft.know_log(0, LOG_VERSION))
+    for name in (TWO, THREE):
+        trio.hold(name, ONE)
+    trio.run(4 * SIZES.seal_look_ms)
+    for name in (TWO, THREE):
+        trio.release(name, ONE)
+    trio.until(lambda: any(one.sealing.sources for one in sealed))
+    assert sum(bool(one.sealing.sources) for one in sealed) == 1
+    trio.until(lambda: not any(one.to_merge(SIZES.segment_bytes) for one in sealed))
 
 
 def test_a_request_to_seal_everything_leaves_no_haste_behind() -> None:
