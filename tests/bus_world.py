@@ -21,6 +21,7 @@ from zmqim.bus.keys import KeyReader, without_key
 from zmqim.bus.messages import DeliverAck, Message
 from zmqim.bus.peers.link_events import PeerDown, PeerUp, Received
 from zmqim.bus.sockets import Sockets
+from zmqim.errors import NotAdmitted
 from zmqim.ids import Incarnation, Milliseconds, NodeName, NodeUuid, WallMilliseconds
 from zmqim.ring.document import ring_of
 from zmqim.topology import Topology, parse
@@ -91,6 +92,18 @@ class BusWorld:
             self.turn()
             time.sleep(0.001)
         return time.monotonic() - begin
+
+    def refusal_of(self, endpoint: Endpoint) -> NotAdmitted:
+        """Run turns until `endpoint` says that its process must stop. Return the error."""
+        until = time.monotonic() + DEADLINE_S
+        while time.monotonic() < until:
+            self.turn()
+            try:
+                endpoint.turn(now_ms(), WallMilliseconds(0))
+            except NotAdmitted as error:
+                return error
+            time.sleep(0.001)
+        raise AssertionError(f"{endpoint.problems()} {endpoint.counters()}\n{self.describe()}")
 
     def describe(self) -> str:
         return "\n".join(

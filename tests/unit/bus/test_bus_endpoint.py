@@ -34,7 +34,7 @@ from zmqim.bus.messages import (
 )
 from zmqim.bus.peers.link_events import PeerDown, PeerUp, Received
 from zmqim.bus.sockets import FromDialed, Sent
-from zmqim.errors import EXIT_REFUSED, NotAdmitted, PortInUse
+from zmqim.errors import EXIT_REFUSED, PortInUse
 from zmqim.ids import ClusterId, Incarnation, Milliseconds, NodeName, NodeUuid, WallMilliseconds
 from zmqim.limits import ACK_DELAY_MS_MAX, LINK_SILENCE_MS_MAX, PEER_QUEUE_MESSAGES_MAX
 from zmqim.topology import parse
@@ -159,19 +159,6 @@ def test_commands_for_a_past_life_are_dropped_after_the_reconnect(world: BusWorl
     assert router.counters()["stale_frame"] == 2
 
 
-def refused(world: BusWorld, endpoint: Endpoint) -> NotAdmitted:
-    """Run turns until `endpoint` says that its process must stop. Return the error."""
-    until = time.monotonic() + bus_world.DEADLINE_S
-    while time.monotonic() < until:
-        world.turn()
-        try:
-            endpoint.turn(now_ms(), WallMilliseconds(0))
-        except NotAdmitted as error:
-            return error
-        time.sleep(0.001)
-    raise AssertionError(world.describe())
-
-
 def test_a_process_with_another_topology_stops_and_says_which_keys_differ(
     world: BusWorld,
 ) -> None:
@@ -180,7 +167,7 @@ def test_a_process_with_another_topology_stops_and_says_which_keys_differ(
     other = topology_text(port, more="partitions = 128")
     newcomer = bus_world.endpoint_of("gateway-1", parse(other, "other.toml"))
     try:
-        error = refused(world, newcomer)
+        error = world.refusal_of(newcomer)
     finally:
         newcomer.close()
     assert error.exit_code == EXIT_REFUSED
@@ -196,7 +183,7 @@ def test_a_process_of_another_cluster_is_refused(world: BusWorld) -> None:
     other = topology_text(port, cluster="somebody-else")
     newcomer = bus_world.endpoint_of("gateway-1", parse(other, "other.toml"))
     try:
-        error = refused(world, newcomer)
+        error = world.refusal_of(newcomer)
     finally:
         newcomer.close()
     assert "router-1 belongs to another cluster" in str(error)
@@ -225,7 +212,7 @@ def test_a_process_of_another_protocol_version_is_refused_and_named_with_both_nu
     router._warn = warnings.append
     newcomer = speaking(bus_world.endpoint_of("gateway-1", parse(text, "t")), 1)
     try:
-        error = refused(world, newcomer)
+        error = world.refusal_of(newcomer)
     finally:
         newcomer.close()
     to_do = "run the same version of zmqim on all hosts, and restart all processes together"
@@ -255,7 +242,7 @@ def test_a_process_stops_when_most_of_its_peers_speak_another_version_without_an
         endpoint._meet = lambda *_: None  # type: ignore[method-assign]
     newcomer = bus_world.endpoint_of("gateway-1", parse(text, "t"))
     try:
-        error = refused(world, newcomer)
+        error = world.refusal_of(newcomer)
         problems = newcomer.problems()
     finally:
         newcomer.close()

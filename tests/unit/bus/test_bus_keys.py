@@ -5,7 +5,6 @@ from __future__ import annotations
 import hmac
 import socket
 import threading
-import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, suppress
 from random import Random
@@ -13,17 +12,16 @@ from random import Random
 import bus_world
 import pytest
 import zmq
-from bus_world import BusWorld, now_ms, topology_text
+from bus_world import BusWorld, topology_text
 from zmq.utils import z85
 
 from tools.ports import free_port
-from zmqim.bus.endpoint import Endpoint
 from zmqim.bus.frames.envelope import Codec
 from zmqim.bus.keys import NO_KEY, without_key
 from zmqim.bus.messages import DeliverAck, Hello, Propose, RoutedItem
 from zmqim.bus.sockets import KeyRefused, Sockets
-from zmqim.errors import EXIT_REFUSED, NotAdmitted
-from zmqim.ids import Incarnation, NodeName, NodeUuid, WallMilliseconds
+from zmqim.errors import EXIT_REFUSED
+from zmqim.ids import Incarnation, NodeName, NodeUuid
 from zmqim.limits import BUS_KEY_ROUNDS, STRANGERS_MAX
 from zmqim.topology import parse
 
@@ -157,19 +155,6 @@ def test_with_a_key_nobody_on_the_way_can_read_a_payload(world: BusWorld, key: s
     assert [word in seen for word in (secret, b"gateway-1", b"zmqi")] == [key == NO_KEY] * 3
 
 
-def stopped(world: BusWorld, endpoint: Endpoint) -> NotAdmitted:
-    """Run turns until `endpoint` says that its process must stop. Return the error."""
-    until = time.monotonic() + bus_world.DEADLINE_S
-    while time.monotonic() < until:
-        world.turn()
-        try:
-            endpoint.turn(now_ms(), WallMilliseconds(0))
-        except NotAdmitted as error:
-            return error
-        time.sleep(0.001)
-    raise AssertionError(f"{endpoint.problems()} {endpoint.counters()}")
-
-
 @pytest.mark.promise("P10")
 @pytest.mark.parametrize(
     ("theirs", "its"), [(OLD, NEW), (OLD, NO_KEY), (NO_KEY, NEW)], ids=["other", "none", "only"]
@@ -186,7 +171,7 @@ def test_a_process_with_another_key_stops_and_says_why(
         "gateway-1", parse(text, "t"), keys=Keys(its), warn=told.append
     )
     try:
-        error = stopped(world, newcomer)
+        error = world.refusal_of(newcomer)
     finally:
         newcomer.close()
     assert error.exit_code == EXIT_REFUSED
@@ -219,7 +204,7 @@ def test_the_key_changes_process_by_process_while_messages_travel(
     world.close("gateway-1")
     late = bus_world.endpoint_of("gateway-1", parse(text, "t"), keys=Keys(old), warn=lambda _: None)
     try:
-        assert "different bus keys" in stopped(world, late).what
+        assert "different bus keys" in world.refusal_of(late).what
     finally:
         late.close()
 
