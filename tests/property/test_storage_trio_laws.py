@@ -18,7 +18,14 @@ SLOW_SEEDS = range(10, 40)
 @pytest.mark.promise("P4")
 @pytest.mark.promise("P6")
 @pytest.mark.parametrize(
-    "seed", [*QUICK_SEEDS, *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW_SEEDS)]
+    "seed",
+    [
+        *QUICK_SEEDS,
+        *(
+            pytest.param(seed, marks=[pytest.mark.slow, pytest.mark.compiled])
+            for seed in SLOW_SEEDS
+        ),
+    ],
 )
 def test_whatever_happens_the_promises_hold(seed: int) -> None:
     assert Chaos(seed, StorageCore).run() == []

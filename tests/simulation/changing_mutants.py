@@ -205,7 +205,7 @@ def a_replica_joins_while_messages_never_pause() -> str:
 
 class _FirstNoticeIsLost(_FromRest):
     """The only router dies while the notice of the first message is on its way. Then the leader of
-    this message loses its rows, and gets a snapshot before the router is back.
+    its partition loses its rows, and gets a snapshot before the router is back.
 
     Only the first message of a channel shows the loss. After a later message, a gateway would see
     the gap in the sequences, and would read the missed message from the log.

@@ -266,7 +266,15 @@ def test_a_leader_whose_clock_stays_a_year_ahead_removes_no_messages() -> None:
 
 @pytest.mark.promise("P7")
 @pytest.mark.parametrize(
-    "seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 6))]
+    "seed",
+    [
+        0,
+        1,
+        *(
+            pytest.param(seed, marks=[pytest.mark.slow, pytest.mark.compiled])
+            for seed in range(2, 6)
+        ),
+    ],
 )
 def test_storages_stay_alike_while_messages_are_deleted_and_end_and_storages_die(seed: int) -> None:
     random = Random(seed)

@@ -43,7 +43,9 @@ def message_rows(trio: Trio, name: NodeName) -> int:
     return sum(len(member.rows.scan(start, stop)) for start, stop in ranges)
 
 
-@pytest.mark.parametrize("partitions", [1, pytest.param(16, marks=pytest.mark.slow)])
+@pytest.mark.parametrize(
+    "partitions", [1, pytest.param(16, marks=[pytest.mark.slow, pytest.mark.compiled])]
+)
 def test_rows_do_not_pile_up(partitions: int) -> None:
     trio = with_groups(partitions)
     keep_busy(trio, 6_000)

@@ -21,7 +21,7 @@ WAIT_MS_MAX = 10_000
 SECRET = b"the first message"
 
 with_few_or_many_partitions = pytest.mark.parametrize(
-    "partitions", [1, pytest.param(8, marks=pytest.mark.slow)]
+    "partitions", [1, pytest.param(8, marks=[pytest.mark.slow, pytest.mark.compiled])]
 )
 
 
@@ -90,10 +90,11 @@ def test_small_segments_do_not_pile_up(partitions: int) -> None:
         assert len(trio[name].segments.files) < written // 2
 
 
-@with_few_or_many_partitions
+@pytest.mark.parametrize("partitions", [1, 8])
 def test_deleted_messages_leave_the_files_and_their_deletions_are_forgotten(
     partitions: int,
 ) -> None:
+    """With many partitions, this test also shows that the partitions take turns."""
     trio = with_secrets(partitions)
     delete_secrets(trio)
     states = [one.state for name in NAMES for one in trio[name].core.partitions.values()]
@@ -160,8 +161,11 @@ def test_a_request_does_not_wait_for_a_merge_that_cannot_begin() -> None:
     assert trio.group(leader).state.sealed.to_merge(SIZES.segment_bytes)
 
 
-def test_a_leader_begins_one_merge_at_a_time_although_its_followers_answer_late() -> None:
-    """Merges pile up while the leader does not know the version of a storage that is down."""
+def with_due_merges() -> Trio:
+    """Return storages of which ONE may begin a merge in each of two partitions at its next check.
+
+    The merges have piled up because ONE did not know the version of a storage that was down.
+    """
     trio = with_secrets(2)
     for name in NAMES:
         trio.crash(name)
@@ -171,17 +175,37 @@ def test_a_leader_begins_one_merge_at_a_time_although_its_followers_answer_late(
     sealed = [one.state.sealed for one in trio[ONE].core.partitions.values()]
     busy_until(trio, lambda: all(one.to_merge(SIZES.segment_bytes) for one in sealed))
     trio.run(5_000)
-
     trio.boot(THREE)
     trio.until(lambda: trio[ONE].core.multi_raft.know_log(0, LOG_VERSION))
+    return trio
+
+
+def test_a_leader_begins_one_merge_at_a_time_although_its_followers_answer_late() -> None:
+    trio = with_due_merges()
     for name in (TWO, THREE):
         trio.hold(name, ONE)
     trio.run(4 * SIZES.seal_look_ms)
-    for name in (TWO, THREE):
-        trio.release(name, ONE)
+    trio.heal()
+    sealed = [one.state.sealed for one in trio[ONE].core.partitions.values()]
     trio.until(lambda: any(one.sealing.sources for one in sealed))
     assert sum(bool(one.sealing.sources) for one in sealed) == 1
     trio.until(lambda: not any(one.to_merge(SIZES.segment_bytes) for one in sealed))
+
+
+def test_a_merge_that_was_never_committed_holds_back_no_later_merge() -> None:
+    """Another leader cuts off the log of partition 0, which then stays short."""
+    trio = with_due_merges()
+    trio.cut(ONE)
+    for number in range(100):
+        trio.put(ONE, message("ann", "g", f"lost-{number}"), 0)
+    trio.run(4 * SIZES.seal_look_ms)
+    trio.until(lambda: ONE not in (trio.leader(0), trio.leader(1)))
+    trio.run(3_000)
+    trio.heal()
+    trio.until(lambda: trio.leads(ONE))
+    for number in range(300):
+        trio.put(ONE, message("ann", "g", f"late-{number}", b"x" * 70), 1)
+    trio.until(lambda: bool(trio.group(ONE, 1).state.sealed.sealing.sources))
 
 
 def test_a_request_to_seal_everything_leaves_no_haste_behind() -> None:
