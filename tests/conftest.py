@@ -29,6 +29,8 @@ ClusterMaker = Callable[..., RunningCluster]
 MEMORY = Path("/dev/shm")
 MEMORY_BYTES_MIN = 1 << 30
 """Free memory for files that unit tests need at the same time, with some to spare."""
+WITH_SHARED_CLUSTER = ("tests/processes/", "tests/clients/", "tests/pages/")
+"""The folders whose tests use the shared cluster."""
 GC_THRESHOLDS = (50_000, 10, 10)
 """With Python's own thresholds, a worker spends a tenth of its time in the garbage collector."""
 
@@ -115,20 +117,22 @@ def tmp_path(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Path]:
 
 @pytest.fixture(scope="session")
 def shared_clusters() -> Iterator[list[RunningCluster]]:
-    """The clusters that the fixture `cluster` has started in this worker process. Only the last one
-    still runs."""
+    """The cluster that the fixture `cluster` has started in this worker process, if any."""
     started: list[RunningCluster] = []
     yield started
-    for running in started:
-        running.close()
+    _close_all(started)
+
+
+def _close_all(clusters: list[RunningCluster]) -> None:
+    while clusters:
+        clusters.pop().close()
 
 
 @pytest.fixture(scope="module", autouse=True)
 def _no_idle_cluster(request: pytest.FixtureRequest, shared_clusters: list[RunningCluster]) -> None:
     """Stop the shared cluster when the worker leaves the folders whose tests use the cluster."""
-    if not request.node.nodeid.startswith(dealing.WITH_CLUSTERS):
-        while shared_clusters:
-            shared_clusters.pop().close()
+    if not request.node.nodeid.startswith(WITH_SHARED_CLUSTER):
+        _close_all(shared_clusters)
 
 
 @pytest.fixture(scope="module")
@@ -142,8 +146,7 @@ def cluster(
     """
     if shared_clusters and shared_clusters[-1].is_untouched:
         return shared_clusters[-1]
-    for running in shared_clusters:
-        running.close()
+    _close_all(shared_clusters)
     shared_clusters.append(RunningCluster(tmp_path_factory.mktemp("cluster")))
     return shared_clusters[-1].up()
 

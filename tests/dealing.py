@@ -7,8 +7,6 @@ from xdist.scheduler import LoadFileScheduling
 LONGEST = "tests/processes/"
 """The folder with the longest files. They come first, so that at the end no worker has a long file
 while the others have nothing to do."""
-WITH_CLUSTERS = ("tests/processes/", "tests/clients/", "tests/pages/")
-"""The folders whose tests use the shared cluster."""
 ONE_BY_ONE = ("tests/simulation/", "tests/unit/storage/audit/test_damages_everywhere.py")
 """The tests in these places are distributed one by one. They share nothing, and a whole file would
 take one worker several minutes."""

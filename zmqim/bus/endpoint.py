@@ -51,7 +51,7 @@ from zmqim.bus.peers.link_events import (
     SayHello,
     Transmit,
 )
-from zmqim.bus.peers.links import Links, are_linked, dials
+from zmqim.bus.peers.links import Links, are_linked, dials, live_member
 from zmqim.bus.peers.strangers import (
     ANOTHER_CLUSTER,
     ANOTHER_KEY,
@@ -197,7 +197,7 @@ class Endpoint:
         self._topic = TOPICS[Role(identity.role)]
         self._links = Links(identity, home, others, _terms_of(topology, places, ring), now)
         self._membership = Membership(
-            _member(identity, home),
+            live_member(identity, home),
             ring.version,
             birth_hash_of(topology),
             random,
@@ -708,18 +708,3 @@ def _expected(places: Iterable[Place], heard: Iterable[Place]) -> list[Expected]
         Expected(one.name, one.role, one.host, one.address, one.pub_address, one.name in names)
         for one in places
     ]
-
-
-def _member(identity: Peer, home: Place) -> Member:
-    return Member(
-        name=identity.name,
-        role=identity.role,
-        host=home.host,
-        node_uuid=identity.node_uuid,
-        incarnation=identity.incarnation,
-        refute=0,
-        state=MemberState.ALIVE,
-        counter=0,
-        address=home.address,
-        pub_address=home.pub_address,
-    )

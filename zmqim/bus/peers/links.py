@@ -313,20 +313,8 @@ class Links:
     def member_of(self, name: NodeName) -> Member:
         """Return the process at the other end of a link, in the form that gossip uses."""
         link = self._links[name]
-        peer, place = link.peer, link.place
-        assert peer is not None
-        return Member(
-            name=peer.name,
-            role=peer.role,
-            host=place.host,
-            node_uuid=peer.node_uuid,
-            incarnation=peer.incarnation,
-            refute=0,
-            state=MemberState.ALIVE,
-            counter=0,
-            address=place.address,
-            pub_address=place.pub_address,
-        )
+        assert link.peer is not None
+        return live_member(link.peer, link.place)
 
     def is_forgotten(self, name: NodeName) -> bool:
         """Return True if the cluster has no process of this name any more, and no link to it."""
@@ -586,3 +574,19 @@ class Links:
         assert expected is not None
         if arrival.header != expected:
             self._stale(arrival)
+
+
+def live_member(peer: Peer, place: Place) -> Member:
+    """Return a process that is alive, in the form that gossip uses."""
+    return Member(
+        name=peer.name,
+        role=peer.role,
+        host=place.host,
+        node_uuid=peer.node_uuid,
+        incarnation=peer.incarnation,
+        refute=0,
+        state=MemberState.ALIVE,
+        counter=0,
+        address=place.address,
+        pub_address=place.pub_address,
+    )

@@ -143,13 +143,17 @@ def test_a_busy_follower_does_not_wait_for_a_leader_without_a_request() -> None:
     assert trio.group(TWO).state.deletions.count
 
 
-def test_a_request_does_not_wait_for_a_merge_that_cannot_begin() -> None:
+def restart_without_three(trio: Trio) -> None:
     """A new leader does not know the version of a storage that is down, so it begins no merge."""
-    trio = with_secrets(1)
     for name in NAMES:
         trio.crash(name)
     for name in (ONE, TWO):
         trio.boot(name)
+
+
+def test_a_request_does_not_wait_for_a_merge_that_cannot_begin() -> None:
+    trio = with_secrets(1)
+    restart_without_three(trio)
     trio.until(lambda: trio.leader() is not None)
     leader = trio.leader()
     assert leader not in (None, THREE)
@@ -162,15 +166,9 @@ def test_a_request_does_not_wait_for_a_merge_that_cannot_begin() -> None:
 
 
 def with_due_merges() -> Trio:
-    """Return storages of which ONE may begin a merge in each of two partitions at its next check.
-
-    The merges have piled up because ONE did not know the version of a storage that was down.
-    """
+    """Return storages of which ONE has a due merge in each of two partitions."""
     trio = with_secrets(2)
-    for name in NAMES:
-        trio.crash(name)
-    for name in (ONE, TWO):
-        trio.boot(name)
+    restart_without_three(trio)
     trio.until(lambda: trio.leads(ONE))
     sealed = [one.state.sealed for one in trio[ONE].core.partitions.values()]
     busy_until(trio, lambda: all(one.to_merge(SIZES.segment_bytes) for one in sealed))
