@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -12,7 +13,7 @@ from pathlib import Path
 import pytest
 from running_cluster import wait_for
 
-from tools.bench.compare import ratios_of, result_of
+from tools.bench.compare import ratios_of, result_of, show
 from tools.bench.parts.reports import checked
 from tools.bench.parts.servers import pids_of
 from zmqim.bench.sampling import usages_of
@@ -33,12 +34,36 @@ def report(per_second: float, **cores: float) -> dict[str, object]:
 
 
 def test_processor_time_counts_all_servers_but_not_the_load_generator() -> None:
-    quickstart = result_of([report(1_000.0, gateway_1=0.1, gateway_2=0.2, router_1=0.1, load_1=1)])
+    ours = report(1_000.0, gateway_1=0.1, gateway_2=0.2, router_1=0.1, load_1=1)
+    quickstart = result_of([ours])
     assert quickstart["processor_us"] == 400.0
     assert quickstart["processor_us_by_process"] == {"gateway": 300.0, "router": 100.0}
-    results = {"quickstart": quickstart, "other": result_of([report(500.0, node_1=0.5)])}
-    (ratio,) = ratios_of(results, {"quickstart": 1, "other": 1, "larger": 3})
+    reports = {"quickstart": {0: ours}, "other": {0: report(500.0, node_1=0.5)}}
+    (ratio,) = ratios_of(reports, {"quickstart": 1, "other": 1, "larger": 3})
     assert (ratio["against"], ratio["acknowledged"], ratio["processor"]) == ("other", 2.0, 2.5)
+
+
+@pytest.mark.parametrize(
+    ("other_rates", "cell"),
+    [
+        ({0: 1_000, 1: 1_000, 2: 1_000}, "2.00× (0.50 to 3.00)"),
+        ({1: 1_000, 2: 3_000}, "1.00× (1.00 to 2.00)"),
+        ({2: 1_000}, "2.00×"),
+        ({3: 1_000}, "2.00×"),
+    ],
+    ids=["all rounds", "the first round failed", "one common round", "no common round"],
+)
+def test_a_ratio_has_the_range_of_the_rounds_that_both_servers_finished(
+    other_rates: dict[int, int], cell: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    rates = {"quickstart": {0: 500, 1: 2_000, 2: 3_000}, "other": other_rates}
+    reports = {
+        name: {number: report(rate, node_1=0.3) for number, rate in by_round.items()}
+        for name, by_round in rates.items()
+    }
+    show({}, ratios_of(reports, {"quickstart": 1, "other": 1}))
+    last_line = capsys.readouterr().out.splitlines()[-1]
+    assert re.split(" {2,}", last_line)[:2] == ["quickstart against other", cell]
 
 
 def test_a_report_that_would_mislead_is_refused() -> None:

@@ -7,6 +7,7 @@ import os
 import signal
 import subprocess
 import sys
+import tomllib
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -38,10 +39,10 @@ def build_in(folder: Path, program: str) -> Path:
 
 
 @contextmanager
-def under_load(folder: Path, seconds: int) -> Iterator[subprocess.Popen[str]]:
+def under_load(folder: Path, *words: str, seconds: int) -> Iterator[subprocess.Popen[str]]:
     """Start the tool with its clusters in `folder`, and wait until both loads begin."""
     with subprocess.Popen(
-        [*COMMAND, str(ROOT), "--rounds=1", f"--seconds={seconds}"],
+        [*COMMAND, str(ROOT), "--rounds=1", f"--seconds={seconds}", *words],
         env=os.environ | {"TMPDIR": str(folder)},
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
@@ -100,10 +101,14 @@ def test_a_build_that_does_not_start_is_named(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_both_builds_are_measured() -> None:
-    done = run(str(ROOT), "--rounds=1", "--seconds=1")
-    assert done.returncode == 0, done.stderr
-    assert done.stdout.count(" of 1 rounds") == 2
+def test_both_builds_are_measured_and_only_one_gets_an_encrypted_bus(tmp_path: Path) -> None:
+    with under_load(tmp_path, "--encrypted-bus", seconds=3) as tool:
+        topologies = [tomllib.loads(file.read_text()) for file in tmp_path.glob("*/topology.toml")]
+        output, errors = tool.communicate(timeout=90)
+    assert tool.returncode == 0, errors
+    assert sorted(one.get("encrypt_bus", False) for one in topologies) == [False, True]
+    assert "this build with an encrypted bus ÷ the other build" in output
+    assert output.count(" of 1 rounds") == 2
 
 
 @pytest.mark.slow

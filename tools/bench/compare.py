@@ -23,7 +23,8 @@ Options:
 All servers get the same load from the same client: 100 connections with 4 messages in flight each,
 100 bytes, encrypted. The results are medians of all rounds. The processor time is the time of all
 server processes for one acknowledged message. In the last table, higher figures are better for
-zmqim.
+zmqim. Each ratio there compares two medians. The brackets behind the ratio show its lowest and its
+highest value in single rounds. If this range includes 1, the rounds disagree about the winner.
 
 `make compare COMPARE="--wukongim PATH"` compiles zmqim first. The exit code is 1 if a server could
 not be measured in a round, 2 if an option is wrong, and 130 after Ctrl-C, which prints the results
@@ -57,9 +58,13 @@ from tools.bench.parts.command_line import (
 )
 from tools.bench.parts.reports import cost_of, summary_of
 from tools.bench.parts.server_kinds import Run, start_skeleton, start_wukongim, start_zmqim
+from tools.bench.parts.servers import ENCRYPTED_BUS
 from zmqim.bench.plan import Plan, Shape
 from zmqim.errors import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_OK, EXIT_USAGE, ZmqimError
 from zmqim.version import version_text
+
+Rounds = dict[int, dict[str, Any]]
+"""The reports of one server, by the number of their round. A failed round has no report."""
 
 
 class Server(NamedTuple):
@@ -84,7 +89,7 @@ def main() -> int:
     if not servers:
         say(f"--only: no server's name contains {arguments['--only']!r}.")
         return EXIT_USAGE
-    reports: dict[str, list[dict[str, Any]]] = {}
+    reports: dict[str, Rounds] = {}
     code = EXIT_OK
     try:
         for number in range(int(arguments["--rounds"])):
@@ -92,7 +97,7 @@ def main() -> int:
                 say(f"round {number + 1} of {arguments['--rounds']}: {server.name}")
                 try:
                     for name, report in measured(server, full, arguments):
-                        reports.setdefault(name, []).append(report)
+                        reports.setdefault(name, {})[number] = report
                         say(f"  {name}: {summary_of(report)}")
                 except (ZmqimError, OSError, ExceptionGroup) as error:
                     say(f"  {server.name} could not be measured: {text_of(error)}")
@@ -100,8 +105,8 @@ def main() -> int:
     except KeyboardInterrupt:
         say("stopped")
         code = EXIT_INTERRUPTED
-    results = {name: result_of(found) for name, found in reports.items()}
-    ratios = ratios_of(results, {server.name: server.replicas for server in servers})
+    results = {name: result_of(list(found.values())) for name, found in reports.items()}
+    ratios = ratios_of(reports, {server.name: server.replicas for server in servers})
     if arguments["--json"]:
         print(json.dumps({"zmqim": version_text(), "results": results, "ratios": ratios}))
     else:
@@ -128,7 +133,7 @@ def servers_of(arguments: dict[str, Any]) -> list[Server]:
         for topology, replicas in (("quickstart", 1), ("three-storages", 3))
     ]
     if arguments["--encrypted-bus"]:
-        start = partial(start_zmqim, "three-storages", here, keys="encrypt_bus = true\n")
+        start = partial(start_zmqim, "three-storages", here, keys=ENCRYPTED_BUS)
         servers.append(Server("three-storages, encrypted bus", 3, start))
     if arguments["--wukongim"]:
         program = Path(arguments["--wukongim"]).resolve()
@@ -187,23 +192,33 @@ def result_of(reports: list[dict[str, Any]]) -> dict[str, Any]:
     }
 
 
-def ratios_of(results: dict[str, dict[str, Any]], replicas: dict[str, int]) -> list[dict[str, Any]]:
-    """Compare zmqim with each other server that has as many replicas. Higher ratios are better for
-    zmqim."""
+def ratios_of(reports: dict[str, Rounds], replicas: dict[str, int]) -> list[dict[str, Any]]:
+    """Compare zmqim with each other server that has as many replicas."""
     return [
-        {
-            "server": server,
-            "against": other,
-            "acknowledged": round(
-                results[server]["acknowledged_per_s"] / results[other]["acknowledged_per_s"], 2
-            ),
-            "processor": round(results[other]["processor_us"] / results[server]["processor_us"], 2),
-        }
+        {"server": server, "against": other, **compared(reports[server], reports[other])}
         for server in ("quickstart", "three-storages")
         for other in replicas
-        if server != other and {server, other} <= results.keys()
+        if server != other and {server, other} <= reports.keys()
         if replicas[server] == replicas[other]
     ]
+
+
+def compared(ours: Rounds, theirs: Rounds) -> dict[str, Any]:
+    """Return the ratios of the medians, and the ratios of each round that both servers finished."""
+    common = [number for number in ours if number in theirs]
+    return {
+        **advantage_of(list(ours.values()), list(theirs.values())),
+        "rounds": [advantage_of([ours[number]], [theirs[number]]) for number in common],
+    }
+
+
+def advantage_of(ours: list[dict[str, Any]], theirs: list[dict[str, Any]]) -> dict[str, float]:
+    """Divide the medians of two servers' reports. Higher ratios are better for `ours`."""
+    our, their = result_of(ours), result_of(theirs)
+    return {
+        "acknowledged": round(our["acknowledged_per_s"] / their["acknowledged_per_s"], 2),
+        "processor": round(their["processor_us"] / our["processor_us"], 2),
+    }
 
 
 def show(results: dict[str, dict[str, Any]], ratios: list[dict[str, Any]]) -> None:
@@ -219,10 +234,17 @@ def show(results: dict[str, dict[str, Any]], ratios: list[dict[str, Any]]) -> No
             f"{found['p50_ms']:9.1f}{found['p99_ms']:9.1f}{found['processor_us']:7.0f}  {parts}"
         )
     if ratios:
-        print(f"\n{'zmqim against other servers':54}{'messages/s':>12}{'processor time':>16}")
+        print(f"\n{'zmqim against other servers':54}{'messages/s':23}processor time")
     for ratio in ratios:
         pair = f"{ratio['server']} against {ratio['against']}"
-        print(f"{pair:54}{ratio['acknowledged']:11.2f}×{ratio['processor']:15.2f}×")
+        print(f"{pair:54}{cell_of(ratio, 'acknowledged'):23}{cell_of(ratio, 'processor')}")
+
+
+def cell_of(ratio: dict[str, Any], figure: str) -> str:
+    """Return a ratio as text, with its range if there are several rounds."""
+    text = f"{ratio[figure]:.2f}×"
+    values = [one[figure] for one in ratio["rounds"]]
+    return f"{text} ({min(values):.2f} to {max(values):.2f})" if len(values) > 1 else text
 
 
 if __name__ == "__main__":

@@ -7,12 +7,14 @@ Arguments:
   FOLDER  The other build, for example the folder `.compiled` from before a change.
 
 Options:
-  --one-storage  Measure quickstart instead of three-storages.
-  --rounds N     Number of times that both builds are started and measured [default: 8].
-  --seconds S    Measured time of each round [default: 10].
-  --warmup S     Time before each measurement, which does not count [default: 3].
-  --json         Print one line of JSON instead of a table.
-  -h --help      Show this.
+  --one-storage    Measure quickstart instead of three-storages.
+  --encrypted-bus  Encrypt the bus of this build, but not the bus of the other build. If FOLDER is
+                   this build too, the ratios show the cost of the encryption.
+  --rounds N       Number of times that both builds are started and measured [default: 8].
+  --seconds S      Measured time of each round [default: 10].
+  --warmup S       Time before each measurement, which does not count [default: 3].
+  --json           Print one line of JSON instead of a table.
+  -h --help        Show this.
 
 A change of the machine's speed hits both builds. So this command shows a difference of a few
 percent, which runs in turns hide. The two clusters share the machine, so only the ratios have a
@@ -50,6 +52,7 @@ from tools.bench.parts.command_line import (
 from tools.bench.parts.reports import FAULTS, checked, cost_of, summary_of
 from tools.bench.parts.server_kinds import no_syncs, quiet
 from tools.bench.parts.servers import (
+    ENCRYPTED_BUS,
     START_SECONDS_MAX,
     ZMQIM,
     address_of,
@@ -80,6 +83,8 @@ def main() -> int:
     # Both load generators run this build, so that only the servers differ.
     os.environ["PYTHONPATH"] = f"{folders[THIS]}:{ROOT}"
     topology = "quickstart" if arguments["--one-storage"] else "three-storages"
+    is_encrypted = arguments["--encrypted-bus"]
+    keys = {THIS: ENCRYPTED_BUS if is_encrypted else "", OTHER: ""}
     treat_signals_as_ctrl_c()
     builds: dict[str, str] = {}
     rounds: list[Round] = []
@@ -88,7 +93,7 @@ def main() -> int:
         builds = described(folders)
         for number in range(int(arguments["--rounds"])):
             say(f"round {number + 1} of {arguments['--rounds']}")
-            reports = measured(folders, topology, full_load_of(arguments))
+            reports = measured(folders, topology, keys, full_load_of(arguments))
             rounds.append(Round(reports[THIS], reports[OTHER]))
             for name in (THIS, OTHER):
                 say(f"  {name}: {summary_of(reports[name])}")
@@ -102,9 +107,9 @@ def main() -> int:
     ratios = ratios_of(rounds)
     if arguments["--json"]:
         found = {"builds": builds, "topology": topology, "rounds": len(rounds), "ratios": ratios}
-        print(json.dumps(found))
+        print(json.dumps(found | {"encrypted_bus": is_encrypted}))
     elif rounds:
-        show(topology, len(rounds), ratios)
+        show(topology, len(rounds), ratios, is_encrypted=is_encrypted)
     return code
 
 
@@ -146,14 +151,18 @@ def version_in(folder: Path) -> str:
     return done.stdout.strip()
 
 
-def measured(folders: dict[str, Path], topology: str, plan: Plan) -> dict[str, dict[str, Any]]:
-    """Start a cluster of each build, and return the report of each."""
+def measured(
+    folders: dict[str, Path], topology: str, keys: dict[str, str], plan: Plan
+) -> dict[str, dict[str, Any]]:
+    """Start a cluster of each build, and return the report of each. `keys` has further lines for
+    the topology of each build."""
     with ExitStack() as stack:
         clusters = {}
         for name, build in folders.items():
             folder = Path(stack.enter_context(TemporaryDirectory(prefix="zmqim-side-by-side-")))
+            text = keys[name] + on_free_ports(topology)
             with naming(name):
-                clusters[name] = start_cluster(on_free_ports(topology), str(build), stack, folder)
+                clusters[name] = start_cluster(text, str(build), stack, folder)
         return asyncio.run(loaded(clusters, plan))
 
 
@@ -205,9 +214,12 @@ def spread_of(values: list[float]) -> dict[str, float]:
     return {name: round(value, 3) for name, value in found.items()}
 
 
-def show(topology: str, rounds: int, ratios: dict[str, dict[str, float]]) -> None:
+def show(
+    topology: str, rounds: int, ratios: dict[str, dict[str, float]], *, is_encrypted: bool
+) -> None:
     """Print the ratios as a table."""
-    print(f"\n{topology}: this build ÷ the other build\n")
+    bus = " with an encrypted bus" if is_encrypted else ""
+    print(f"\n{topology}: this build{bus} ÷ the other build\n")
     print(f"{'':30}{'median':>8}{'lowest':>8}{'highest':>9}  this build was better")
     for name, found in ratios.items():
         print(

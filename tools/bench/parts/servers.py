@@ -23,6 +23,8 @@ STOP_SECONDS_MAX = 60.0
 PAUSE_SECONDS = 0.1
 LOG_LINES = 15
 """Number of lines that the error message shows of the log of a failed server."""
+ENCRYPTED_BUS = "encrypt_bus = true\n"
+"""The line that encrypts the bus. It must stand before the first table of a topology."""
 
 
 def on_free_ports(topology: str) -> str:
