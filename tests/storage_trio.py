@@ -28,7 +28,7 @@ from storage_world import (
 
 from zmqim.bus.effects import Peer, Send, View
 from zmqim.bus.messages import ItemKind, Message, Outcome, Propose, RoutedItem
-from zmqim.bus.replication import Leading
+from zmqim.bus.replication import Leading, VoteRequest
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES
@@ -128,6 +128,8 @@ class Trio:
         """Wires that lose all messages. Neither end notices this."""
         self.held_wires: set[Wire] = set()
         """Wires on which all messages wait."""
+        self.without_elections: set[int] = set()
+        """Partitions whose requests for votes are lost on all wires."""
         self.mends = False
         """True if the storages repair damaged parts of segments, as the auditor makes them do."""
         self.members: dict[NodeName, Member] = {}
@@ -297,6 +299,8 @@ class Trio:
         self.crash(name)
 
     def _put(self, name: NodeName, to: NodeName, message: Message, effect: Send) -> None:
+        if isinstance(message, VoteRequest) and message.partition in self.without_elections:
+            return
         if to not in self.members:
             self.members[name].sent.append(effect)
         elif self.members[to].is_alive and (name, to) not in self.cut_wires:

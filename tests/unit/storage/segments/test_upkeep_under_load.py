@@ -206,6 +206,22 @@ def test_a_merge_that_was_never_committed_holds_back_no_later_merge() -> None:
     trio.until(lambda: bool(trio.group(ONE, 1).state.sealed.sealing.sources))
 
 
+def test_a_merge_in_a_partition_without_a_leader_holds_back_no_other_merge() -> None:
+    """ONE steps down in partition 0 before the merge is committed. No new term begins there."""
+    trio = with_due_merges()
+    leaderless = trio.group(ONE, 0).raft
+    term = leaderless.term
+    trio.without_elections = {0, 1}
+    trio.cut(ONE)
+    trio.until(lambda: not leaderless.serving)
+    trio.without_elections = {0}
+    trio.heal()
+    trio.until(lambda: bool(trio.group(ONE, 1).state.sealed.sealing.sources))
+    assert trio.leader(1) == ONE
+    assert leaderless.term == term
+    assert leaderless.applied < leaderless.last
+
+
 def test_a_request_to_seal_everything_leaves_no_haste_behind() -> None:
     """The other two storages get the request too, although they lead no partition."""
     trio = with_secrets(1, SIZES._replace(seal_look_ms=1_000))
