@@ -30,6 +30,7 @@ GROUPS = {
     "storage": (
         "storage",
         "storage/partition",
+        "storage/requests",
         "storage/segments",
         "storage/snapshots",
         "storage/outbound",

@@ -44,7 +44,7 @@ from zmqim.gateway.plugin import (
     TracedMessage,
 )
 from zmqim.http_api.app import make_app
-from zmqim.storage.partition.items import check_change
+from zmqim.storage.requests.items import check_change
 from zmqim.telemetry.metrics import Metrics
 from zmqim.topology import parse
 

@@ -19,7 +19,7 @@ from zmqim.backup.folder import (
 from zmqim.backup.log.archive import Archive
 from zmqim.backup.log.log_file import LogInfo, LogRange, LogWriter
 from zmqim.backup.log.replay import backup_at
-from zmqim.backup.restore import restore
+from zmqim.backup.restoring.restore import restore
 from zmqim.backup.rows_file import RowsWriter
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason

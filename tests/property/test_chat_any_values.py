@@ -22,7 +22,7 @@ from zmqim.chat.operations import AppendEvent, Operation, SendMessage, SetToken,
 from zmqim.chat.queries import Query, Together, decode_query
 from zmqim.chat.results import EventAppended
 from zmqim.errors import WireError
-from zmqim.storage.partition.items import check_change, check_query
+from zmqim.storage.requests.items import check_change, check_query
 
 STEPS = 10_000
 GROUP = int(ChannelType.GROUP)

@@ -74,16 +74,16 @@ from typing import Any
 
 from rich.table import Table
 
-from zmqim.backup.adopt import adopt
 from zmqim.backup.create import create_backup, sentence_of_missing
 from zmqim.backup.folder import BackupSet, backup_set, manifests, name_in
-from zmqim.backup.gaps import Lost, sentence_of_lost
 from zmqim.backup.log.archive import Archive, LogReader, log_paths
 from zmqim.backup.log.follower import Follower, Progress
 from zmqim.backup.log.moment import parse_moment, text_of
 from zmqim.backup.log.replay import backup_at
 from zmqim.backup.remove import remove_backups
-from zmqim.backup.restore import Replay, restore
+from zmqim.backup.restoring.adopt import adopt
+from zmqim.backup.restoring.gaps import Lost, sentence_of_lost
+from zmqim.backup.restoring.restore import Replay, restore
 from zmqim.backup.verify import check_backup, check_log
 from zmqim.commands.parts.progress import ProgressLine, StatusLine, after_interruption
 from zmqim.commands.parts.tables import print_table

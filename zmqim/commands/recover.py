@@ -36,9 +36,9 @@ from typing import Any
 
 from rich.table import Table
 
-from zmqim.backup.adopt import answering
-from zmqim.backup.gaps import sentence_of_lost
-from zmqim.backup.recover import Recovered, Remains, recover, remains_of
+from zmqim.backup.restoring.adopt import answering
+from zmqim.backup.restoring.gaps import sentence_of_lost
+from zmqim.backup.restoring.recover import Recovered, Remains, recover, remains_of
 from zmqim.commands.parts.progress import ProgressLine, after_interruption
 from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_OK, UsageError

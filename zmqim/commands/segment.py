@@ -81,13 +81,13 @@ from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.node.cluster import running_cluster
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
-from zmqim.repair.damage import Damage
+from zmqim.repair.checks.damage import Damage
+from zmqim.repair.checks.verify import verify
 from zmqim.repair.folders import Place, partition_of_file, place_aside, places_of
 from zmqim.repair.healing import Outcome, Repairer
 from zmqim.repair.listing import Listed, copies_agree, list_segments
 from zmqim.repair.messages import Messages
 from zmqim.repair.records import SEQUENCE_MAX, ChannelName, Record, name_of, named, ranges_of
-from zmqim.repair.verify import verify
 from zmqim.store.folder.names import RESERVE_NAME
 
 SHOWN: Final = 50

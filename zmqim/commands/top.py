@@ -43,7 +43,7 @@ from zmqim.limits import MB
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.control import ask
 from zmqim.node.status.load_problems import Loads, loads_of
-from zmqim.storage.partition.busy_channels import BUSIEST
+from zmqim.storage.requests.busy_channels import BUSIEST
 
 PAUSE_S: Final = 2.0
 PROBLEMS_SHOWN: Final = 3

@@ -1,5 +1,6 @@
 """The HTTP API for backends, as a listener of the gateway (`http://`).
 
-`users`, `channels`, `messages`, `conversations` and `server` have the calls. `partitions` sends
-operations and queries to partitions. `document` makes the OpenAPI document.
+`users`, `channels`, `messages`, `conversations` and `server` have the calls, and `calls` has the
+parts that they share. `partitions` sends operations and queries to partitions. `document` makes the
+OpenAPI document.
 """

@@ -8,17 +8,17 @@ from typing import TYPE_CHECKING, Final
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.listeners.client_address import TrustedProxies
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.channels.routes import CHANNEL_ROUTES
 from zmqim.http_api.cluster.routes import CLUSTER_ROUTES
 from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.conversations.routes import CONVERSATION_ROUTES
 from zmqim.http_api.fast_path import DirectCalls, calls_of
 from zmqim.http_api.messages.routes import MESSAGE_ROUTES
-from zmqim.http_api.messages.stream_senders import StreamSenders
+from zmqim.http_api.messages.streams.senders import StreamSenders
 from zmqim.http_api.named_keys import NamedKeys
 from zmqim.http_api.partitions.json_cache import JsonCache
 from zmqim.http_api.partitions.requests import PartitionCalls
-from zmqim.http_api.problems import Problem
 from zmqim.http_api.server.bench import BENCH_ROUTES
 from zmqim.http_api.server.routes import SERVER_ROUTES
 from zmqim.http_api.users.routes import USER_ROUTES

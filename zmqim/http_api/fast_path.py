@@ -15,11 +15,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast, get_type_hints
 
 import msgspec
 
-from zmqim.http_api.body import BodyReader, bytes_of
+from zmqim.http_api.calls.body import BodyReader, bytes_of
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.query import QueryReader
+from zmqim.http_api.calls.route import BENCH_PATH, BODY, OPEN_PATHS, Reply, Route
 from zmqim.http_api.named_keys import Headers, NamedKeys, shown_key
-from zmqim.http_api.problems import Problem
-from zmqim.http_api.query import QueryReader
-from zmqim.http_api.route import BENCH_PATH, BODY, OPEN_PATHS, Reply, Route
 from zmqim.http_api.scopes import scope_of
 
 if TYPE_CHECKING:

@@ -21,13 +21,13 @@ from litestar.params import Dependency, Parameter
 from litestar.types import HTTPScope
 from msgspec import Meta
 
-from zmqim.http_api.dependencies import Given
+from zmqim.http_api.calls.dependencies import Given
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.route import BODY, Reply, Route
 from zmqim.http_api.document.openapi import openapi_config
 from zmqim.http_api.fast_path import check_key
 from zmqim.http_api.named_keys import NamedKeys
 from zmqim.http_api.not_built import instead_of
-from zmqim.http_api.problems import Problem, bad_request
-from zmqim.http_api.route import BODY, Reply, Route
 from zmqim.http_api.server.bench import BENCH_ROUTES
 
 _CONSTRAINTS: Final = ("ge", "le", "min_length", "max_length", "description")

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 import xxhash
 
-from zmqim.http_api.body import Headers, header
+from zmqim.http_api.calls.body import Headers, header
 from zmqim.http_api.page_files import page_files
 
 if TYPE_CHECKING:

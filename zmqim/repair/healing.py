@@ -21,12 +21,12 @@ from zmqim.node.cluster import Running
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
 from zmqim.node.status.summary import merged
-from zmqim.repair.damage import Damage, Progress
+from zmqim.repair.checks.damage import Damage, Progress
+from zmqim.repair.checks.segment_checks import check_segments
 from zmqim.repair.folders import Place, partition_of_file, segment_name_of
 from zmqim.repair.losses import Run
 from zmqim.repair.messages import Messages
 from zmqim.repair.records import Gap
-from zmqim.repair.segment_checks import check_segments
 from zmqim.repair.segment_file import opened
 from zmqim.ring.document import ring_of
 from zmqim.storage.segments.requested_check import CHECK_QUESTION

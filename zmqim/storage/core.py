@@ -65,14 +65,14 @@ from zmqim.storage.effects import Effect, WriteJournal, WriteState
 from zmqim.storage.follower_backlog import FollowerBacklog
 from zmqim.storage.outbound.dispatcher import Dispatcher
 from zmqim.storage.outbound.leader_hints import LeaderHints
-from zmqim.storage.partition.items import frames_of
 from zmqim.storage.partition.log_trimmer import LogTrimmer
 from zmqim.storage.partition.outbox import partition_of_request
 from zmqim.storage.partition.partition import Partition
-from zmqim.storage.partition.proposals import Proposals
 from zmqim.storage.partition.replica import Replica
 from zmqim.storage.partition.replicas import HeldReplicas
 from zmqim.storage.partition.row_buffer import RowBuffer
+from zmqim.storage.requests.items import frames_of
+from zmqim.storage.requests.proposals import Proposals
 from zmqim.storage.segments.mender import SegmentMender, Verdict
 from zmqim.storage.segments.sealer import Sealer
 from zmqim.storage.sizes import Sizes

@@ -44,8 +44,8 @@ from zmqim.storage.effects import (
     write_segment,
 )
 from zmqim.storage.event_log import EventLog
-from zmqim.storage.partition.busy_channels import BUSIEST
 from zmqim.storage.recovery import recover
+from zmqim.storage.requests.busy_channels import BUSIEST
 from zmqim.storage.segments.full_seal import FullSeal
 from zmqim.storage.segments.requested_check import RequestedCheck
 from zmqim.storage.sizes import Sizes

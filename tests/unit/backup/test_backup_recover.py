@@ -16,8 +16,8 @@ from storage_world import message
 from store_damage import flip_byte
 from stored_folder import TOPOLOGY, DiskWorld, fill
 
-from zmqim.backup.recover import Recovered, recover, remains_of
-from zmqim.backup.stopped import stopped_storage
+from zmqim.backup.restoring.recover import Recovered, recover, remains_of
+from zmqim.backup.restoring.stopped import stopped_storage
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import DELETED_FLAG, decode_send

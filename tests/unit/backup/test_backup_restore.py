@@ -24,8 +24,8 @@ from store_damage import flip_byte
 from zmqim.backup.folder import (
     backup_set,
 )
-from zmqim.backup.gaps import Lost
-from zmqim.backup.restore import restore, write_storages
+from zmqim.backup.restoring.gaps import Lost
+from zmqim.backup.restoring.restore import restore, write_storages
 from zmqim.backup.verify import check_backup
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import EventType, Reason

@@ -22,7 +22,7 @@ from zmqim.chat.results import ConversationsPage, HeadsPage, HeadView
 from zmqim.chat.views.conversation_list import head_wanted, read_to, unread_of
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX, PULL_BYTES_MAX
 from zmqim.ring.partitions import partition_of
-from zmqim.storage.partition.items import check_change
+from zmqim.storage.requests.items import check_change
 
 GROUP, PERSON, AGENT = ChannelType.GROUP, ChannelType.PERSON, ChannelType.AGENT
 

@@ -46,7 +46,7 @@ from zmqim.limits import (
     STREAM_SILENCE_MS_MAX,
     STREAMS_ENDED_MAX,
 )
-from zmqim.storage.partition.items import check_change
+from zmqim.storage.requests.items import check_change
 
 OPEN, DELTA, CLOSE, FINISH = EventType.OPEN, EventType.DELTA, EventType.CLOSE, EventType.FINISH
 

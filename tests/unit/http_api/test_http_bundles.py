@@ -15,9 +15,9 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.queries import HeadsQuery, HeadWanted, PartQuery, Together, decode_query
 from zmqim.chat.results import Answers, PackedHeads
 from zmqim.gateway.plugin import Answer, GatewayPort
+from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.bundles import ROUNDS_TOGETHER, BundleReader, RoutedQuery
 from zmqim.http_api.partitions.requests import PartitionCalls
-from zmqim.http_api.problems import Problem
 from zmqim.limits import HEADS_PER_QUERY_MAX
 
 

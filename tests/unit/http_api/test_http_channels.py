@@ -13,8 +13,8 @@ from zmqim.chat.notices import MembersNotice
 from zmqim.chat.operations import Operation, RemoveMembers
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import Done, MembersPage
+from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.requests import PartitionCalls
-from zmqim.http_api.problems import Problem
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 BAD_GROUPS = [{"channel_id": name, "channel_type": 2} for name in ("g#1", "a@b", " ", "", "g\n")]

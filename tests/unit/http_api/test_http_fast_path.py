@@ -17,9 +17,9 @@ from structlog.testing import capture_logs
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.http_api.app import make_app, problem_of
+from zmqim.http_api.calls.route import BENCH_PATH
 from zmqim.http_api.document.examples import EXAMPLES
 from zmqim.http_api.fast_path import has_key
-from zmqim.http_api.route import BENCH_PATH
 from zmqim.limits import HTTP_BODY_BYTES_MAX
 
 BODIES = {

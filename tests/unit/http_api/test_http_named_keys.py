@@ -16,9 +16,9 @@ from http_rig import KEY, HttpRig
 from zmqim.cli import main
 from zmqim.commands.parts.browser_link import new_link
 from zmqim.http_api import named_keys
+from zmqim.http_api.calls.route import OPEN_PATHS
 from zmqim.http_api.document.examples import EXAMPLES
 from zmqim.http_api.named_keys import PROBLEM_SOURCE, file_in, read_keys, text_of
-from zmqim.http_api.route import OPEN_PATHS
 from zmqim.http_api.scopes import POST_SCOPES, Scope, scope_of
 from zmqim.node.folders import DataFolder
 

@@ -9,9 +9,9 @@ import jsonschema_rs
 import pytest
 from http_rig import HttpRig
 
+from zmqim.http_api.calls.route import OPEN_PATHS
 from zmqim.http_api.document.examples import EXAMPLES
 from zmqim.http_api.document.field_words import FIELD_WORDS
-from zmqim.http_api.route import OPEN_PATHS
 
 Json = dict[str, Any]
 Calls = dict[str, Json]

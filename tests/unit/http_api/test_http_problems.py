@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 from http_rig import HttpRig
 
-from zmqim.http_api import problems
+from zmqim.http_api.calls import problems
+from zmqim.http_api.calls.problems import REFUSALS
 from zmqim.http_api.not_built import NOT_BUILT
-from zmqim.http_api.problems import REFUSALS
 from zmqim.limits import HTTP_BODY_BYTES_MAX
 
 ROOT = Path(__file__).parents[3]
@@ -62,7 +62,7 @@ def test_a_channel_type_above_255_is_refused(rig: HttpRig) -> None:
 
 def test_the_table_of_codes_has_every_code() -> None:
     given = {code for code, _ in REFUSALS.values()} | {problems.OTHER}
-    for module in Path(problems.__file__).parent.rglob("*.py"):
+    for module in (ROOT / "zmqim" / "http_api").rglob("*.py"):
         given |= set(re.findall(r'Problem\(\s*\d+,\s*"([a-z_]+)"', module.read_text()))
     table = (ROOT / "docs" / "HTTP.md").read_text()
     assert {code for code in given if f"`{code}`" not in table} == set()

@@ -12,7 +12,7 @@ import msgspec
 import pytest
 from http_rig import KEY, HttpRig
 
-from zmqim.http_api.body import BodyReader
+from zmqim.http_api.calls.body import BodyReader
 from zmqim.http_api.document.examples import EXAMPLES
 from zmqim.limits import HTTP_BODY_BYTES_MAX, PAYLOAD_BYTES_MAX
 

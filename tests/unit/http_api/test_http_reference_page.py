@@ -12,8 +12,8 @@ from urllib.parse import parse_qsl, urlsplit
 import pytest
 from http_rig import HttpRig
 
+from zmqim.http_api.calls.route import OPEN_PATHS
 from zmqim.http_api.document.examples import EXAMPLES
-from zmqim.http_api.route import OPEN_PATHS
 
 ADDRESS = "http://testserver.local"
 

@@ -15,8 +15,8 @@ from zmqim.chat.operations import SendMessage, SetUser
 from zmqim.chat.queries import Probe
 from zmqim.chat.results import Done, Sent
 from zmqim.gateway.plugin import Answer, GatewayPort
+from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.requests import PartitionCalls
-from zmqim.http_api.problems import Problem
 
 MESSAGE = SendMessage(2, "g", "ada", "n-17", b"hi")
 USER = SetUser("ada", False, False)

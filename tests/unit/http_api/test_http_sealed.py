@@ -12,9 +12,9 @@ from certificates import Authority
 from http_rig import KEY, TOPOLOGY, HttpRig
 
 from zmqim.bus.keys import NO_KEY
+from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.cluster.gateways import ask_one, ask_others
 from zmqim.http_api.listener import HttpListener
-from zmqim.http_api.problems import Problem
 from zmqim.topology import parse
 
 OLD, NEW = "1." + "o" * 40, "2." + "n" * 40

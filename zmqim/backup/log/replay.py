@@ -21,7 +21,7 @@ from msgspec.structs import replace
 from zmqim.backup.folder import TIME_FORMAT, BackupSet, Source, StoredPartition
 from zmqim.backup.log.archive import Archive, Base
 from zmqim.backup.log.moment import moment_of
-from zmqim.backup.restore import Replay
+from zmqim.backup.restoring.restore import Replay
 from zmqim.backup.rows_file import RowsWriter, read_rows
 from zmqim.backup.segment_file import open_segment
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, PREFIX_BYTES, Keys

@@ -11,6 +11,10 @@ from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.operations import ChangeList, SetUser, UpsertChannel
 from zmqim.chat.queries import ChannelQuery, ListQuery, OutboxQuery
 from zmqim.chat.results import ChannelRow, Done, MembersPage
+from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.route import Route, get, post
+from zmqim.http_api.calls.shapes import ChannelId, Ok, TypeOfChannel
 from zmqim.http_api.channels.shapes import (
     ChannelCreateRequest,
     ChannelKey,
@@ -19,7 +23,6 @@ from zmqim.http_api.channels.shapes import (
     ListRow,
     SubscribersRequest,
 )
-from zmqim.http_api.dependencies import GivenPartitions
 from zmqim.http_api.partitions.batches import (
     add_members,
     remove_all,
@@ -35,9 +38,6 @@ from zmqim.http_api.partitions.requests import (
     check_uid,
     check_uids,
 )
-from zmqim.http_api.problems import Problem, bad_request
-from zmqim.http_api.route import Route, get, post
-from zmqim.http_api.shapes import ChannelId, Ok, TypeOfChannel
 
 
 def upsert_of(data: ChannelRequest) -> UpsertChannel:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 from msgspec import Struct
 
-from zmqim.http_api.shapes import Flag, Text, TypeNumber, Uids
+from zmqim.http_api.calls.shapes import Flag, Text, TypeNumber, Uids
 from zmqim.json_reader import JsonObject
 
 

@@ -13,14 +13,14 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import MembersPage
+from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.problems import bad_request
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.channels.shapes import TemporaryRequest
-from zmqim.http_api.dependencies import GivenPartitions
 from zmqim.http_api.messages.shapes import SendRequest
 from zmqim.http_api.partitions.batches import add_members
 from zmqim.http_api.partitions.requests import PartitionCalls, check_members, check_uids
-from zmqim.http_api.problems import bad_request
-from zmqim.http_api.route import post
-from zmqim.http_api.shapes import Ok
 from zmqim.limits import SEND_UIDS_MAX
 
 TEMPORARY: Final = int(ChannelType.TEMPORARY)

@@ -5,10 +5,10 @@ from __future__ import annotations
 import msgspec
 
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.calls.dependencies import GivenPort
+from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.gateways import ask_others
 from zmqim.http_api.cluster.shapes import ClusterConnections, ConnectionsRequest, GatewayConnection
-from zmqim.http_api.dependencies import GivenPort
-from zmqim.http_api.route import post
 
 
 @post("/cluster/connections", status_code=200, tags=["cluster"])

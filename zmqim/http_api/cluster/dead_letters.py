@@ -14,6 +14,9 @@ import msgspec
 from zmqim.errors import ZmqimError
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.webhooks.letters import DeadLetters, all_letters
+from zmqim.http_api.calls.dependencies import GivenPort
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.gateways import ask_one, ask_others
 from zmqim.http_api.cluster.shapes import (
     DeadLetter,
@@ -22,9 +25,6 @@ from zmqim.http_api.cluster.shapes import (
     LetterRequest,
     LettersRequest,
 )
-from zmqim.http_api.dependencies import GivenPort
-from zmqim.http_api.problems import Problem
-from zmqim.http_api.route import post
 from zmqim.limits import DEAD_LETTERS_SHOWN_MAX, GATEWAY_ANSWER_MS, WEBHOOK_TIMEOUT_MS_MAX
 
 _LIST = "/cluster/dead_letters"

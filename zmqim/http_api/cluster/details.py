@@ -5,10 +5,10 @@ from __future__ import annotations
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.queries import ChannelQuery, MembersQuery, UserQuery
 from zmqim.chat.results import ChannelRow, MembersPage, UserRow
+from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.shapes import ChannelState, MembersRequest, UserKey, UserState
-from zmqim.http_api.dependencies import GivenPartitions
 from zmqim.http_api.partitions.requests import check_group, check_uid
-from zmqim.http_api.route import post
 
 
 @post("/cluster/user", status_code=200, tags=["cluster"])

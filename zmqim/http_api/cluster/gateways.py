@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 import msgspec
 
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.cluster.sealed import SEALED_PATH, Seal, SealedCall, keys_for_calls
-from zmqim.http_api.problems import Problem
 from zmqim.limits import GATEWAY_ANSWER_BYTES_MAX, GATEWAY_ANSWER_MS
 from zmqim.topology_values import ANY_ADDRESS, is_loopback
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from time import time_ns
 
 from zmqim.bus.effects import ProcessSeen
+from zmqim.http_api.calls.dependencies import GivenPort
+from zmqim.http_api.calls.route import get
 from zmqim.http_api.cluster.shapes import ClusterMetrics, ProcessMetrics
-from zmqim.http_api.dependencies import GivenPort
-from zmqim.http_api.route import get
 from zmqim.limits import MB
 
 

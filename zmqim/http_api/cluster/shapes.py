@@ -9,7 +9,7 @@ import msgspec
 from msgspec import Meta, Struct
 
 from zmqim.gateway.plugin import PushState
-from zmqim.http_api.shapes import Flag, MessageId, OptionalText, Text, TypeNumber
+from zmqim.http_api.calls.shapes import Flag, MessageId, OptionalText, Text, TypeNumber
 from zmqim.json_reader import JsonObject
 from zmqim.limits import CONNECTIONS_PAGE_MAX
 

@@ -6,9 +6,9 @@ import asyncio
 from typing import Any
 
 from zmqim.errors import ZmqimError
-from zmqim.http_api.dependencies import GivenPort
-from zmqim.http_api.problems import Problem
-from zmqim.http_api.route import get
+from zmqim.http_api.calls.dependencies import GivenPort
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.route import get
 
 
 @get("/cluster/status", tags=["cluster"])

@@ -21,6 +21,9 @@ from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import MessageRow, MessagesFound
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import GatewayPort, MessageTrace, TracedMessage
+from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.gateways import ask_others
 from zmqim.http_api.cluster.shapes import (
     GatewayPush,
@@ -30,10 +33,7 @@ from zmqim.http_api.cluster.shapes import (
     TraceRequest,
 )
 from zmqim.http_api.cluster.status import status_of
-from zmqim.http_api.dependencies import GivenPartitions, GivenPort
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by
-from zmqim.http_api.problems import Problem, bad_request
-from zmqim.http_api.route import post
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.ring.partitions import partition_of
 

@@ -14,18 +14,18 @@ from zmqim.chat.codes import Reason
 from zmqim.chat.operations import AcknowledgeCommands, BindCommands, NoteCommands
 from zmqim.chat.views.command_list import chosen, commands_wanted
 from zmqim.gateway.stored_message import StoredMessage, stored_message
+from zmqim.http_api.calls.dependencies import GivenDirectory
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.conversations.shapes import (
     CommandChannelRequest,
     CommandsAckRequest,
     CommandsRequest,
 )
-from zmqim.http_api.dependencies import GivenDirectory
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import channel_of, check_group, check_uid
-from zmqim.http_api.problems import Problem
-from zmqim.http_api.route import post
-from zmqim.http_api.shapes import Ok
 
 NOTED_TRIES = 5
 """Maximum number of tries of /message/sync to give numbers to new commands. A try fails if another

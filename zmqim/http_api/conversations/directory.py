@@ -35,9 +35,9 @@ from zmqim.chat.results import (
     PendingCommands,
     decode_head,
 )
+from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.partitions.bundles import BundleReader, PageT, RoutedQuery
 from zmqim.http_api.partitions.requests import PartitionCalls
-from zmqim.http_api.problems import Problem, bad_request
 from zmqim.ring.partitions import partition_of
 
 WantedT = TypeVar("WantedT", HeadWanted, CommandsWanted)

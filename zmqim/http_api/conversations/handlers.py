@@ -28,6 +28,10 @@ from zmqim.chat.views.conversation_list import (
     version_of,
 )
 from zmqim.gateway.stored_message import channel_shown
+from zmqim.http_api.calls.dependencies import GivenDirectory, GivenJsonCache, GivenPartitions
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.channels.shapes import ChannelKey
 from zmqim.http_api.conversations.directory import Directory, StoredRow, stored_row
 from zmqim.http_api.conversations.known_sequences import known_sequences
@@ -49,7 +53,6 @@ from zmqim.http_api.conversations.shapes import (
     SetUnreadRequest,
     UidRequest,
 )
-from zmqim.http_api.dependencies import GivenDirectory, GivenJsonCache, GivenPartitions
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.messages.history import page_of
 from zmqim.http_api.messages.shapes import SyncItem
@@ -60,9 +63,6 @@ from zmqim.http_api.partitions.json_cache import (
     answer_without_messages,
 )
 from zmqim.http_api.partitions.requests import channel_of, check_uid
-from zmqim.http_api.problems import Problem, bad_request
-from zmqim.http_api.route import post
-from zmqim.http_api.shapes import Ok
 from zmqim.ids import HLC_COUNTER_BITS
 
 _ORDER: Final = attrgetter("order")

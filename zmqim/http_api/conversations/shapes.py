@@ -8,8 +8,8 @@ import msgspec
 from msgspec import Meta, Struct
 
 from zmqim.gateway.stored_message import StoredMessage
+from zmqim.http_api.calls.shapes import Flag, SequenceNumber, Text, TypeNumber
 from zmqim.http_api.channels.shapes import ChannelKey
-from zmqim.http_api.shapes import Flag, SequenceNumber, Text, TypeNumber
 from zmqim.json_reader import AMOUNT, JsonObject
 from zmqim.limits import COMMANDS_SHOWN_MAX, CONVERSATIONS_SHOWN_MAX, RECENT_MESSAGES_MAX
 

@@ -12,7 +12,7 @@ from zmqim.http_api.cluster.examples import EXAMPLES as OF_THE_CLUSTER
 from zmqim.http_api.conversations.examples import EXAMPLES as OF_CONVERSATIONS
 from zmqim.http_api.document.example import Example
 from zmqim.http_api.messages.examples import EXAMPLES as OF_MESSAGES
-from zmqim.http_api.messages.stream_examples import EVENT_EXAMPLES
+from zmqim.http_api.messages.streams.examples import EVENT_EXAMPLES
 from zmqim.http_api.server.bench_examples import BENCH_EXAMPLES
 from zmqim.http_api.server.examples import EXAMPLES as OF_THE_SERVER
 from zmqim.http_api.users.examples import EXAMPLES as OF_USERS

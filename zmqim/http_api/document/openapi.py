@@ -15,10 +15,10 @@ from litestar.openapi.spec import Components, SecurityScheme
 from msgspec import Struct
 
 import zmqim
+from zmqim.http_api.calls.route import OPEN_PATHS
 from zmqim.http_api.document.examples import EXAMPLES
 from zmqim.http_api.document.field_words import FIELD_WORDS
 from zmqim.http_api.document.reference_page import reference_page, scope_sentence
-from zmqim.http_api.route import OPEN_PATHS
 from zmqim.http_api.scopes import scope_of
 
 Json = dict[str, Any]

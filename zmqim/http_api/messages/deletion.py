@@ -12,13 +12,13 @@ from zmqim.chat.operations import DeleteMessages, EraseUser
 from zmqim.chat.queries import ErasureQuery, MessagesBy
 from zmqim.chat.results import Erasure, MessagesFound
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.http_api.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.problems import bad_request
+from zmqim.http_api.calls.route import get, post
+from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.messages.shapes import ChannelClearRequest, MessageDeleteRequest
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import channel_read_by, check_uid
-from zmqim.http_api.problems import bad_request
-from zmqim.http_api.route import get, post
-from zmqim.http_api.shapes import Ok
 from zmqim.http_api.users.shapes import ErasureAnswer, Uid, UserRequest
 
 

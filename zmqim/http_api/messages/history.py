@@ -13,7 +13,10 @@ from zmqim import limits
 from zmqim.chat.machine.streams.views import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
 from zmqim.chat.queries import MessagesQuery
 from zmqim.gateway.stored_message import StoredMessage, channel_shown
-from zmqim.http_api.dependencies import GivenJsonCache, GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenJsonCache, GivenPartitions
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.route import get, post
+from zmqim.http_api.calls.shapes import ChannelId, LoginUid, TypeOfChannel
 from zmqim.http_api.messages.expiry import ShownPage, read_page, wall_clock_ms
 from zmqim.http_api.messages.shapes import (
     MaxSequenceAnswer,
@@ -27,9 +30,6 @@ from zmqim.http_api.messages.shapes import (
 )
 from zmqim.http_api.partitions.json_cache import JsonCache, with_streams
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, channel_read_by
-from zmqim.http_api.problems import Problem
-from zmqim.http_api.route import get, post
-from zmqim.http_api.shapes import ChannelId, LoginUid, TypeOfChannel
 
 LIMIT_DEFAULT: Final = 50
 """Number of messages on a page whose limit is 0."""

@@ -14,7 +14,10 @@ from zmqim.chat.machine.streams.views import WITH_SNAPSHOTS, size_of
 from zmqim.chat.queries import MessagesBy
 from zmqim.chat.results import MessageRow, MessagesFound, StreamView
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
-from zmqim.http_api.dependencies import GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.route import get, post
+from zmqim.http_api.calls.shapes import ChannelId, LoginUid, TypeOfChannel
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.messages.shapes import (
     ClientMsgNo,
@@ -24,9 +27,6 @@ from zmqim.http_api.messages.shapes import (
     NotThere,
 )
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by
-from zmqim.http_api.problems import Problem, bad_request
-from zmqim.http_api.route import get, post
-from zmqim.http_api.shapes import ChannelId, LoginUid, TypeOfChannel
 
 
 @post("/messages", status_code=200, tags=["messages"])

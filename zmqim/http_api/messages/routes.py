@@ -19,7 +19,7 @@ from zmqim.http_api.messages.history import (
 from zmqim.http_api.messages.look_up import message, message_by_client_msg_no, messages
 from zmqim.http_api.messages.send import send_message
 from zmqim.http_api.messages.send_batch import send_batch
-from zmqim.http_api.messages.streams import append_event, sync_events
+from zmqim.http_api.messages.streams.handlers import append_event, sync_events
 
 MESSAGE_ROUTES: Final = (
     send_message,

@@ -19,12 +19,12 @@ from zmqim.chat.codes import ChannelType, MessageFlag, Reason
 from zmqim.chat.operations import STREAM_SETTING, SendMessage
 from zmqim.chat.results import Rejected, Sent
 from zmqim.gateway.plugin import Draft, GatewayPort
+from zmqim.http_api.calls.dependencies import GivenPartitions, GivenStreamSenders
+from zmqim.http_api.calls.problems import bad_request, refused
+from zmqim.http_api.calls.route import post
 from zmqim.http_api.channels.temporary import TEMPORARY, make_list, uids_of
-from zmqim.http_api.dependencies import GivenPartitions, GivenStreamSenders
 from zmqim.http_api.messages.shapes import MessageHeader, SendAnswer, SendData, SendRequest
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, check_group, check_uid
-from zmqim.http_api.problems import bad_request, refused
-from zmqim.http_api.route import post
 
 _BY_APPLICATION: Final = "the application of [before_send] refused the message"
 _CLOSED: Final = frozenset((Reason.BANNED, Reason.DISBANDED))

@@ -19,12 +19,12 @@ from zmqim.chat.operations import SendMessage
 from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import Rejected
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.dependencies import GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.route import post
 from zmqim.http_api.messages.send import approved, commit, flags_of, payload_of, sender_of
 from zmqim.http_api.messages.shapes import SendBatchAnswer, SendBatchRequest
 from zmqim.http_api.partitions.requests import PartitionCalls, check_uid
-from zmqim.http_api.problems import Problem, bad_request
-from zmqim.http_api.route import post
 
 
 @post("/message/sendbatch", status_code=200, tags=["messages"])

@@ -8,7 +8,7 @@ import msgspec
 from msgspec import Meta, Struct, field
 
 from zmqim.gateway.stored_message import StoredMessage
-from zmqim.http_api.shapes import (
+from zmqim.http_api.calls.shapes import (
     Flag,
     MessageId,
     OptionalText,

@@ -16,8 +16,8 @@ from zmqim import limits
 from zmqim.chat.operations import AddMembers, ChangeList, RemoveMembers
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import MembersPage
+from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.requests import PartitionCalls
-from zmqim.http_api.problems import Problem
 
 REQUEST_ID_BYTES: Final = 16
 

@@ -13,8 +13,8 @@ from typing import Final, NamedTuple, TypeVar
 
 from zmqim.chat.queries import CommandsQuery, HeadsQuery, PartQuery, Together
 from zmqim.chat.results import Answers, CommandsPage, PackedHeads, decode_answer
+from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.requests import PartitionCalls
-from zmqim.http_api.problems import Problem
 from zmqim.limits import HEADS_PER_QUERY_MAX
 
 PageT = TypeVar("PageT", PackedHeads, CommandsPage)

@@ -24,7 +24,7 @@ from zmqim.chat.operations import AppendEvent, Operation, SendMessage
 from zmqim.chat.queries import Query
 from zmqim.chat.results import Done, Rejected, Result, decode_answer, decode_result
 from zmqim.gateway.plugin import Answer, GatewayPort
-from zmqim.http_api.problems import Problem, bad_request, refused
+from zmqim.http_api.calls.problems import Problem, bad_request, refused
 
 ResultT = TypeVar("ResultT", bound=Value)
 

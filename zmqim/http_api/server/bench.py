@@ -14,12 +14,12 @@ from typing import Final
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import Reason
+from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.problems import Problem, bad_request, refused
+from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.channels.handlers import upsert_of
-from zmqim.http_api.dependencies import GivenPartitions, GivenPort
 from zmqim.http_api.partitions.batches import add_members, remove_members
 from zmqim.http_api.partitions.requests import check_group, check_members, check_uid, check_uids
-from zmqim.http_api.problems import Problem, bad_request, refused
-from zmqim.http_api.route import get, post
 from zmqim.http_api.server.bench_shapes import (
     BenchAnswer,
     BenchCapabilities,

@@ -9,7 +9,7 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta, Struct
 
-from zmqim.http_api.shapes import Text
+from zmqim.http_api.calls.shapes import Text
 from zmqim.json_reader import JsonObject
 from zmqim.limits import CONNECTIONS_PAGE_MAX
 

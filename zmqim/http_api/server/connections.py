@@ -12,9 +12,10 @@ from typing import Final
 
 import zmqim
 from zmqim.gateway.plugin import GatewayPort, SessionRow
-from zmqim.http_api.dependencies import GivenPort
-from zmqim.http_api.problems import Problem, bad_request
-from zmqim.http_api.route import get, post
+from zmqim.http_api.calls.dependencies import GivenPort
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.route import get, post
+from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.server.connection_shapes import (
     ConnectionAnswer,
     ConnectionsAnswer,
@@ -29,7 +30,6 @@ from zmqim.http_api.server.connection_shapes import (
     VarzAnswer,
 )
 from zmqim.http_api.server.handlers import addresses_here
-from zmqim.http_api.shapes import Ok
 from zmqim.limits import CONNECTIONS_PAGE_MAX
 from zmqim.telemetry.memory import resident_bytes
 

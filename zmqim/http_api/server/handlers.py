@@ -8,11 +8,11 @@ import xxhash
 from msgspec import Meta
 
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.dependencies import GivenPort
-from zmqim.http_api.problems import Problem
-from zmqim.http_api.route import Reply, get, post
+from zmqim.http_api.calls.dependencies import GivenPort
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.route import Reply, get, post
+from zmqim.http_api.calls.shapes import Ok, Text
 from zmqim.http_api.server.shapes import HealthAnswer, Intranet, RouteAnswer, RouteGroup
-from zmqim.http_api.shapes import Ok, Text
 from zmqim.limits import HTTP_LIST_MAX
 from zmqim.topology_values import Gateway
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from zmqim.chat.operations import Unfollow
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.http_api.dependencies import GivenPartitions, GivenPort
-from zmqim.http_api.problems import bad_request
-from zmqim.http_api.route import post
+from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.problems import bad_request
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.server.shapes import WebhookForgetRequest
-from zmqim.http_api.shapes import Ok
 
 
 @post("/webhook/forget", status_code=200, tags=["system"])

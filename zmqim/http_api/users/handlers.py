@@ -13,12 +13,12 @@ from zmqim.chat.operations import ClearToken, SetToken
 from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import UserRow
 from zmqim.gateway.sessions.tokens import SALT_BYTES, token_hash
-from zmqim.http_api.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.problems import bad_request
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.calls.shapes import Ok, Text
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import PartitionCalls, check_uid
-from zmqim.http_api.problems import bad_request
-from zmqim.http_api.route import post
-from zmqim.http_api.shapes import Ok, Text
 from zmqim.http_api.users.shapes import DeviceQuitRequest, OnlineDevice, TokenRequest
 from zmqim.limits import HTTP_LIST_MAX
 

@@ -6,7 +6,7 @@ from typing import Annotated
 
 from msgspec import Meta, Struct, field
 
-from zmqim.http_api.shapes import Text
+from zmqim.http_api.calls.shapes import Text
 from zmqim.json_reader import JsonObject
 from zmqim.limits import SYSTEM_UIDS_MAX
 

@@ -11,12 +11,12 @@ from typing import Final
 from zmqim.chat.channels import SYSTEM_UIDS, route_key_of_channel
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import MembersPage
-from zmqim.http_api.dependencies import GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.problems import bad_request
+from zmqim.http_api.calls.route import get, post
+from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.partitions.batches import add_members, remove_members
 from zmqim.http_api.partitions.requests import PartitionCalls, check_uids
-from zmqim.http_api.problems import bad_request
-from zmqim.http_api.route import get, post
-from zmqim.http_api.shapes import Ok
 from zmqim.http_api.users.shapes import UidsRequest
 from zmqim.limits import SYSTEM_UIDS_MAX
 

@@ -15,8 +15,8 @@ from zmqim.raft.peers import NEVER
 from zmqim.ring.placement import Placement
 from zmqim.ring.routers import Servants
 from zmqim.storage.effects import Effect
-from zmqim.storage.partition.items import submits_of
 from zmqim.storage.partition.partition import Partition
+from zmqim.storage.requests.items import submits_of
 from zmqim.store.interface import JournalReader
 
 RECORD_MS: Final = 1_000

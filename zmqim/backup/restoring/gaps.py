@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from zmqim.backup.new_storages import NewPartition
+from zmqim.backup.restoring.new_storages import NewPartition
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.retention import Retention
 from zmqim.chat.machine.rows.message_body import (

@@ -49,10 +49,10 @@ from zmqim.limits import (
 )
 from zmqim.raft.groups import MultiRaft
 from zmqim.storage.partition.bundles import Bundle, Part
-from zmqim.storage.partition.busy_channels import BusyChannels
-from zmqim.storage.partition.items import check_change, check_message, check_query
 from zmqim.storage.partition.partition import Partition
-from zmqim.storage.partition.repeats import Repeats
+from zmqim.storage.requests.busy_channels import BusyChannels
+from zmqim.storage.requests.items import check_change, check_message, check_query
+from zmqim.storage.requests.repeats import Repeats
 from zmqim.store.interface import JournalReader
 from zmqim.telemetry.durations import Durations
 

@@ -25,8 +25,8 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from zmqim.backup.distribution import channel_key
-from zmqim.backup.new_storages import NewPartition, NewStorages
+from zmqim.backup.restoring.distribution import channel_key
+from zmqim.backup.restoring.new_storages import NewPartition, NewStorages
 from zmqim.chat.channels import named_in, person_channel_id, route_key_of_user
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.machine.channel_changes import derive_rule

@@ -6,7 +6,7 @@ from typing import Annotated, Any, Literal
 
 from msgspec import Meta, Struct
 
-from zmqim.http_api.shapes import Flag, OptionalText, SequenceNumber, Text, TypeNumber
+from zmqim.http_api.calls.shapes import Flag, OptionalText, SequenceNumber, Text, TypeNumber
 from zmqim.json_reader import AMOUNT, JsonObject
 from zmqim.limits import EVENTS_PAGE_MAX
 

@@ -44,7 +44,7 @@ from zmqim.limits import (
     READ_DEADLINE_MS,
 )
 from zmqim.storage.effects import WriteJournal
-from zmqim.storage.partition.repeats import Repeats
+from zmqim.storage.requests.repeats import Repeats
 
 
 def test_a_leader_serves_nothing_before_it_has_applied_its_no_op() -> None:
@@ -128,7 +128,7 @@ def test_a_full_disk_refuses_writes_serves_reads_and_heals() -> None:
 def test_writes_above_the_uncommitted_maximum_of_a_partition_get_busy(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("zmqim.storage.partition.proposals.UNCOMMITTED_PARTITION_BYTES_MAX", 300)
+    monkeypatch.setattr("zmqim.storage.requests.proposals.UNCOMMITTED_PARTITION_BYTES_MAX", 300)
     world = StorageWorld()
     world.add("g", "alice")
     sizes = (100, 200, 1)
@@ -171,7 +171,7 @@ def test_without_room_a_repeated_write_gets_its_first_result_and_nothing_is_writ
         assert [outcome.code for outcome in (*refused, unchanged)] == [refusal] * 3
         assert not [effect for effect in world.effects if not isinstance(effect, Send)]
         world.core.disk_state(world.now, False)
-        monkeypatch.setattr("zmqim.storage.partition.proposals.UNCOMMITTED_PARTITION_BYTES_MAX", 0)
+        monkeypatch.setattr("zmqim.storage.requests.proposals.UNCOMMITTED_PARTITION_BYTES_MAX", 0)
 
 
 def test_a_read_sees_the_write_before_it_in_the_same_frame() -> None:
@@ -491,7 +491,7 @@ def test_a_repeat_in_a_later_term_of_the_same_leader_is_proposed_again() -> None
 def test_only_the_last_writes_of_a_router_are_recognized_as_repeats(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("zmqim.storage.partition.repeats.REPEATS_KNOWN_MAX", 2)
+    monkeypatch.setattr("zmqim.storage.requests.repeats.REPEATS_KNOWN_MAX", 2)
     repeats = Repeats()
     items = [RoutedItem(1, number, 0, ItemKind.WRITE, b"") for number in range(3)]
     for at, item in enumerate(items, 1):

@@ -7,7 +7,7 @@ from typing import Annotated
 
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.conversations.directory import Directory
-from zmqim.http_api.messages.stream_senders import StreamSenders
+from zmqim.http_api.messages.streams.senders import StreamSenders
 from zmqim.http_api.partitions.json_cache import JsonCache
 from zmqim.http_api.partitions.requests import PartitionCalls
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from zmqim.chat.operations import SendMessage
-from zmqim.storage.partition import busy_channels
-from zmqim.storage.partition.busy_channels import COUNTING_MS, BusyChannels
+from zmqim.storage.requests import busy_channels
+from zmqim.storage.requests.busy_channels import COUNTING_MS, BusyChannels
 
 
 def message(channel: str) -> SendMessage:

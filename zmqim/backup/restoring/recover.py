@@ -20,10 +20,10 @@ from shutil import rmtree
 from typing import Final, NamedTuple
 
 from zmqim.backup.folder import FORMAT, TIME_FORMAT, Manifest, Source, StoredPartition
-from zmqim.backup.gaps import Lost
-from zmqim.backup.restore import Restored, write_storages
+from zmqim.backup.restoring.gaps import Lost
+from zmqim.backup.restoring.restore import Restored, write_storages
+from zmqim.backup.restoring.stopped import LogPlace, StoppedStorage, stopped_storage, time_of
 from zmqim.backup.rows_file import RowsWriter
-from zmqim.backup.stopped import LogPlace, StoppedStorage, stopped_storage, time_of
 from zmqim.errors import DamagedData, NotRunning, UsageError
 from zmqim.ids import NodeUuid
 from zmqim.meta.record import BirthRecord

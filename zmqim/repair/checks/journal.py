@@ -11,10 +11,10 @@ from zmqim.errors import DamagedData, WireError
 from zmqim.limits import MB
 from zmqim.raft.entry import decode_entry, follows
 from zmqim.raft.replica_meta import ReplicaMeta, ReplicaStatus
-from zmqim.repair.damage import Damage, Progress
+from zmqim.repair.checks.damage import Damage, Progress
+from zmqim.repair.checks.segment_checks import missing_segment
 from zmqim.repair.folders import Place
 from zmqim.repair.messages import Messages
-from zmqim.repair.segment_checks import missing_segment
 from zmqim.segments.layout import segment_name
 from zmqim.store.folder.damage import damaged
 from zmqim.store.folder.identity import cluster_of, read_birth

@@ -11,11 +11,11 @@ from pathlib import Path
 from shutil import rmtree
 from typing import Final, NamedTuple
 
-from zmqim.backup.agreement import Agreement
-from zmqim.backup.distribution import Distribution
 from zmqim.backup.folder import BackupSet, Source
-from zmqim.backup.gaps import Lost
-from zmqim.backup.new_storages import NewStorages
+from zmqim.backup.restoring.agreement import Agreement
+from zmqim.backup.restoring.distribution import Distribution
+from zmqim.backup.restoring.gaps import Lost
+from zmqim.backup.restoring.new_storages import NewStorages
 from zmqim.errors import AlreadyRunning, DamagedData, UsageError
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.node.folders import DataFolder, write_whole

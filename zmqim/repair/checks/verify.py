@@ -7,13 +7,13 @@ from itertools import chain
 from pathlib import Path
 
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES
-from zmqim.repair.damage import Damage, Progress
+from zmqim.repair.checks.damage import Damage, Progress
+from zmqim.repair.checks.journal import check_journal
+from zmqim.repair.checks.segment_checks import check_segments
 from zmqim.repair.folders import Place
-from zmqim.repair.journal import check_journal
 from zmqim.repair.messages import Messages
 from zmqim.repair.records import Gap
 from zmqim.repair.rows import record_gap
-from zmqim.repair.segment_checks import check_segments
 from zmqim.store.leveldb.manifest import tables_in_use
 from zmqim.store.leveldb.table_check import check_table
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from zmqim.errors import DamagedData
-from zmqim.repair.damage import Damage, Progress
+from zmqim.repair.checks.damage import Damage, Progress
 from zmqim.repair.folders import Place, partition_of_file, segment_name_of
 from zmqim.repair.losses import Run
 from zmqim.repair.messages import Messages

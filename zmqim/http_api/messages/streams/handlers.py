@@ -16,12 +16,14 @@ from zmqim.chat.queries import EventsQuery, MessagesBy
 from zmqim.chat.results import EventAppended, EventRefused, EventsPage, EventView, Rejected
 from zmqim.gateway.outbound.stream_events import STATUS_NAMES, TYPE_NAMES
 from zmqim.gateway.stored_message import MAIN_KEY
-from zmqim.http_api.dependencies import GivenPartitions, GivenStreamSenders
-from zmqim.http_api.messages.event_payloads import usual_payload
+from zmqim.http_api.calls.dependencies import GivenPartitions, GivenStreamSenders
+from zmqim.http_api.calls.problems import Problem, bad_request, refused
+from zmqim.http_api.calls.route import post
 from zmqim.http_api.messages.look_up import find_messages
 from zmqim.http_api.messages.send import sender_of
-from zmqim.http_api.messages.stream_senders import StreamSenders
-from zmqim.http_api.messages.stream_shapes import (
+from zmqim.http_api.messages.streams.event_payloads import usual_payload
+from zmqim.http_api.messages.streams.senders import StreamSenders
+from zmqim.http_api.messages.streams.shapes import (
     EventAnswer,
     EventDone,
     EventRequest,
@@ -31,8 +33,6 @@ from zmqim.http_api.messages.stream_shapes import (
     SyncedEvent,
 )
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_of
-from zmqim.http_api.problems import Problem, bad_request, refused
-from zmqim.http_api.route import post
 
 _NAMED_BY_SENDER: Final = frozenset((ChannelType.PERSON, ChannelType.AGENT))
 _TYPES: Final = {name: number for number, name in TYPE_NAMES.items()}

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, Final
 
 from zmqim.errors import WireError
-from zmqim.http_api.problems import bad_request, too_large
+from zmqim.http_api.calls.problems import bad_request, too_large
 from zmqim.json_reader import JsonReader
 from zmqim.limits import HTTP_BODY_BYTES_MAX
 

@@ -14,8 +14,8 @@ from typing import Final
 import msgspec
 
 from zmqim.backup.folder import Source, StoredFile
-from zmqim.backup.gaps import Lost, fill_gaps
-from zmqim.backup.new_storages import Logged, NewPartition, NewStorages
+from zmqim.backup.restoring.gaps import Lost, fill_gaps
+from zmqim.backup.restoring.new_storages import Logged, NewPartition, NewStorages
 from zmqim.backup.rows_file import damaged_file, read_rows
 from zmqim.backup.segment_file import open_segment
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
@@ -209,7 +209,7 @@ class Distribution:
         self._places[old16] = partition, chan16
         self.channels += not head.command
         self.messages += head.last_sequence
-        # `zmqim.backup.agreement` computes the rules of person channels again.
+        # `zmqim.backup.restoring.agreement` computes the rules of person channels again.
         partition.view.put(head_tag + chan16, _encode(msgspec.structs.replace(head, rules=[])))
 
     def _put_message(self, source: Source, old16: bytes, sequence: bytes, body: bytes) -> None:

@@ -1,0 +1,1 @@
+"""Calls about the streams of stored messages."""

@@ -1,0 +1,1 @@
+"""Checks the files of storages, and describes the damage: `zmqim segment verify`."""

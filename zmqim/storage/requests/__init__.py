@@ -1,0 +1,1 @@
+"""Requests of routers: a storage checks, proposes, counts and answers them."""
