@@ -1,5 +1,5 @@
-"""Fixtures and hooks for all tests. Tests in every folder can import the modules beside this file,
-for example `store_damage`."""
+"""Fixtures and hooks for all tests. pytest puts the folder of this file on the import path, so
+tests in every folder can import from `helpers`."""
 
 from __future__ import annotations
 
@@ -13,15 +13,14 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-import dealing
-import left_out
 import litestar.exceptions
 import pytest
-from chromium import Chromium
 from coverage import Coverage
+from helpers.hooks import dealing, left_out
+from helpers.hooks.measuring import Measuring
+from helpers.real.chromium import Chromium
+from helpers.real.running_cluster import RunningCluster
 from hypothesis import HealthCheck, settings
-from measuring import Measuring
-from running_cluster import RunningCluster
 
 from zmqim.version import is_compiled
 

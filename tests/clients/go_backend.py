@@ -12,9 +12,9 @@ import json
 from typing import Annotated, Any, TypeVar
 
 import msgspec
+from helpers.real.webhook_application import Application
 from http_calls import Api
 from msgspec import Meta, Struct
-from webhook_application import Application
 
 from zmqim.chat.channels import person_channel_id
 

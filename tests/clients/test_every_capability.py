@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 from easy_scenario import EasyScenario
+from helpers.real.running_cluster import RunningCluster
 from js_scenario import JsScenario
 from places import Place, topology_of
 from raw_scenario import RawScenario
-from running_cluster import RunningCluster
 
 pytestmark = [
     pytest.mark.timeout(300),

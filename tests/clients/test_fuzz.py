@@ -19,6 +19,7 @@ from random import Random
 from typing import Any
 
 import pytest
+from helpers.real.running_cluster import RunningCluster, wait_for
 from hostile import (
     BINARY,
     TEXT,
@@ -31,7 +32,6 @@ from hostile import (
 )
 from http_calls import Api
 from raw_client import RawClient, fresh, token_for
-from running_cluster import RunningCluster, wait_for
 
 from zmqim.wkproto.codec import ClientCodec
 from zmqim.wkproto.packets import Connack, Connect

@@ -19,10 +19,10 @@ from go_backend import (
     Backend,
     BackendWebhook,
 )
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.real.webhook_application import SECRET
 from http_calls import Api
 from raw_client import RawClient
-from running_cluster import RunningCluster, topology_text, wait_for
-from webhook_application import SECRET
 
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import MessageFlag

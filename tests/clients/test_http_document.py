@@ -12,8 +12,8 @@ from typing import Any
 
 import pytest
 import schemathesis
+from helpers.real.running_cluster import RunningCluster, topology_text
 from hypothesis import HealthCheck, Phase, given, settings
-from running_cluster import RunningCluster, topology_text
 from schemathesis import Case, GenerationMode
 from schemathesis.checks import not_a_server_error
 from schemathesis.schemas import APIOperation

@@ -12,9 +12,9 @@ from contextlib import ExitStack, suppress
 from typing import Any
 
 import pytest
+from helpers.real.running_cluster import wait_for
 from http_calls import Api
 from raw_client import WEB, RawClient, fresh, token_for
-from running_cluster import wait_for
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import ClientConnection, connect
 

@@ -13,8 +13,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from helpers.real.running_cluster import RunningCluster
 from http_calls import Api
-from running_cluster import RunningCluster
 
 from zmqim.topology import load
 

@@ -12,10 +12,10 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
-from certificates import Authority
+from helpers.real.certificates import Authority
+from helpers.real.running_cluster import RunningCluster, topology_text
 from http_calls import Api
 from raw_client import WEB, RawClient, fresh, token_for
-from running_cluster import RunningCluster, topology_text
 from test_wkproto_websocket import WebClient
 from websockets.sync.client import connect
 

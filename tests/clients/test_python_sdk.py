@@ -12,9 +12,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from helpers.real.running_cluster import topology_text, wait_for, zmqim
 from http_calls import Api
 from raw_client import WEB, RawClient, fresh, token_for
-from running_cluster import topology_text, wait_for, zmqim
 
 from zmqim.client import Client, Sent, text_payload
 from zmqim.errors import EXIT_NOT_RUNNING, EXIT_REFUSED, EXIT_USAGE, RefusedByServer

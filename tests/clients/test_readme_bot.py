@@ -9,8 +9,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+from helpers.real.running_cluster import RunningCluster, wait_for
 from http_calls import Api
-from running_cluster import RunningCluster, wait_for
 
 from zmqim.client import Client
 

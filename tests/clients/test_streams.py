@@ -8,9 +8,9 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from helpers.real.running_cluster import RunningCluster, topology_text
 from http_calls import Api
 from raw_client import RawClient, fresh, token_for
-from running_cluster import RunningCluster, topology_text
 from test_jsonrpc_websocket import JsonUser
 from websockets.sync.client import connect
 

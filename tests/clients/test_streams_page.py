@@ -8,9 +8,9 @@ import subprocess
 import sys
 from pathlib import Path
 
+from helpers.real.running_cluster import RunningCluster
 from http_calls import Api
 from raw_client import RawClient
-from running_cluster import RunningCluster
 
 from zmqim.wkproto.packets import Event, Recv
 

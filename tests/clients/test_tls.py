@@ -15,9 +15,9 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
-from certificates import DAY, Authority, replace_link
+from helpers.real.certificates import DAY, Authority, replace_link
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from raw_client import WEB, fresh
-from running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from sdk_user import CONNECTED, EASY, NEW, OLD, SdkUser, missing
 from test_easy_sdk import User
 from wukong_easy_sdk import WKIMEvent

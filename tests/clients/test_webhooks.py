@@ -11,10 +11,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.webhook_application import SECRET, Application, hooked
 from http_calls import Api
 from raw_client import APP, WEB, RawClient, token_for
-from running_cluster import RunningCluster, topology_text, wait_for, zmqim
-from webhook_application import SECRET, Application, hooked
 
 ClusterMaker = Callable[..., RunningCluster]
 SECONDS = 40.0

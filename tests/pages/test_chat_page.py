@@ -12,8 +12,8 @@ from typing import Any
 from urllib.request import Request, urlopen
 
 import pytest
-from chromium import Chromium, Page
-from running_cluster import RunningCluster, zmqim
+from helpers.real.chromium import Chromium, Page
+from helpers.real.running_cluster import RunningCluster, zmqim
 
 pytestmark = pytest.mark.needs_chromium
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from chromium import Chromium, NavigationError
-from running_cluster import RunningCluster
+from helpers.real.chromium import Chromium, NavigationError
+from helpers.real.running_cluster import RunningCluster
 
 pytestmark = pytest.mark.needs_chromium
 

@@ -11,9 +11,9 @@ from typing import Any
 from urllib.request import Request, urlopen
 
 import pytest
-from chromium import Chromium, Page
-from running_cluster import RunningCluster, topology_text, wait_for, zmqim
-from webhook_application import Application, hooked
+from helpers.real.chromium import Chromium, Page
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.webhook_application import Application, hooked
 
 from zmqim.gateway.webhooks.letters import letter_of, letters_of
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from chromium import Chromium
-from running_cluster import RunningCluster, zmqim
+from helpers.real.chromium import Chromium
+from helpers.real.running_cluster import RunningCluster, zmqim
 
 pytestmark = pytest.mark.needs_chromium
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from chromium import Chromium
-from running_cluster import RunningCluster
+from helpers.real.chromium import Chromium
+from helpers.real.running_cluster import RunningCluster
 
 pytestmark = pytest.mark.needs_chromium
 

@@ -14,9 +14,9 @@ from pathlib import Path
 from urllib.request import Request, urlopen
 
 import pytest
-from chromium import Chromium, Page
 from conftest import ClusterMaker
-from running_cluster import RunningCluster, wait_for
+from helpers.real.chromium import Chromium, Page
+from helpers.real.running_cluster import RunningCluster, wait_for
 
 from tools.ports import free_port, free_ports
 

@@ -20,10 +20,10 @@ from pathlib import Path
 
 import pytest
 from conftest import ClusterMaker
-from power_cut import PowerCutDisk
+from helpers.disks.power_cut import PowerCutDisk
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from prometheus_client import Metric
 from prometheus_client.parser import text_string_to_metric_families
-from running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 from tools.ports import free_port
 from zmqim.errors import NotRunning

@@ -9,9 +9,9 @@ import signal
 from pathlib import Path
 
 import pytest
-from chatting_people import ChattingPeople
 from conftest import ClusterMaker
-from running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.chatting_people import ChattingPeople
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 from tools.ports import free_ports
 from zmqim.client import BlockingBackend

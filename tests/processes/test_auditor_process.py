@@ -14,7 +14,7 @@ from threading import Event, Thread
 
 import pytest
 from conftest import ClusterMaker
-from running_cluster import RunningCluster, topology_text, wait_for
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 
 from zmqim.client import Client
 

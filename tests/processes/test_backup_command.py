@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 from conftest import ClusterMaker
-from running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
 from http_calls import Api

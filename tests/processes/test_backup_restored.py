@@ -15,7 +15,7 @@ from threading import Event, Thread
 from typing import Any, NamedTuple
 
 import pytest
-from running_cluster import RunningCluster, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, wait_for, zmqim
 from test_backup_follow import following, moment, wait_until
 
 from tools import released_folder

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from power_cut import PowerCutDisk
-from running_cluster import RunningCluster, topology_text, wait_for
+from helpers.disks.power_cut import PowerCutDisk
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 
 from zmqim.node.folders import is_paused
 

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 from conftest import ClusterMaker
-from running_cluster import topology_text
+from helpers.real.running_cluster import topology_text
 
 from zmqim.node.folders import DataFolder
 

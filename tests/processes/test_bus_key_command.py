@@ -11,7 +11,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 ClusterMaker = Callable[..., RunningCluster]
 

@@ -12,7 +12,7 @@ import time
 from collections.abc import Iterator
 
 import pytest
-from running_cluster import RunningCluster, zmqim
+from helpers.real.running_cluster import RunningCluster, zmqim
 
 SECONDS = 30.0
 

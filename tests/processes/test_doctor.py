@@ -6,7 +6,7 @@ import json
 from pathlib import Path
 
 from conftest import ClusterMaker
-from running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 
 def checks(*words: str) -> dict[str, dict[str, str]]:

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import IO
 
 import pytest
-from running_cluster import RunningCluster, topology_text
+from helpers.real.running_cluster import RunningCluster, topology_text
 
 from tools.ports import free_port, free_ports
 

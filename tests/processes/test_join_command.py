@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from conftest import ClusterMaker
-from running_cluster import RunningCluster, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, wait_for, zmqim
 
 from tools.ports import free_ports
 

@@ -12,10 +12,10 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
-from certificates import Authority
-from chatting_people import ChattingPeople
-from network_namespace import namespace
-from running_cluster import RunningCluster, wait_for
+from helpers.real.certificates import Authority
+from helpers.real.chatting_people import ChattingPeople
+from helpers.real.network_namespace import namespace
+from helpers.real.running_cluster import RunningCluster, wait_for
 
 sys.path.append(str(Path(__file__).parents[2]))
 from tools.chaos.network import Net

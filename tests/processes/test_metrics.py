@@ -15,9 +15,9 @@ from typing import Any
 import pytest
 import structlog
 from conftest import ClusterMaker
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from prometheus_client import Metric
 from prometheus_client.parser import text_string_to_metric_families
-from running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 from tools.ports import free_port
 from zmqim.node.cluster import running_cluster

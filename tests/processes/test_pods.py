@@ -16,7 +16,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from running_cluster import wait_for
+from helpers.real.running_cluster import wait_for
 
 from tools.chaos.network import Net
 from zmqim.render.kubernetes import files_for_kubernetes

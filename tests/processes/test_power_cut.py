@@ -16,8 +16,8 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from power_cut import PowerCutDisk
-from running_cluster import RunningCluster, topology_text, wait_for
+from helpers.disks.power_cut import PowerCutDisk
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 
 from zmqim.client import Client
 

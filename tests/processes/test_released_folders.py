@@ -16,9 +16,9 @@ from typing import Any
 from zlib import crc32
 
 import pytest
-from released_data import DATA, NAMES, unpack
-from running_cluster import RunningCluster, wait_for, zmqim
-from webhook_application import SECRET, Application
+from helpers.disks.released_data import DATA, NAMES, unpack
+from helpers.real.running_cluster import RunningCluster, wait_for, zmqim
+from helpers.real.webhook_application import SECRET, Application
 
 from tools.ports import free_ports
 from zmqim.client import Client

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 from conftest import ClusterMaker
-from running_cluster import RunningCluster, topology_text, wait_for
-from running_cluster import zmqim as run_zmqim
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.real.running_cluster import zmqim as run_zmqim
 from websockets.sync.client import connect
 
 import zmqim

@@ -12,8 +12,8 @@ from time import sleep
 
 import msgspec
 import pytest
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 from msgspec.structs import replace
-from running_cluster import RunningCluster, topology_text, wait_for
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "clients"))
 sys.path.append(str(Path(__file__).parents[2]))

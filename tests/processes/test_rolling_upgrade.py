@@ -6,10 +6,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from chatting_people import ChattingPeople
 from conftest import ClusterMaker
-from running_cluster import RunningCluster, topology_text, zmqim
-from two_builds import SOURCE, Installed, NoHistory, commit_before, export
+from helpers.real.chatting_people import ChattingPeople
+from helpers.real.running_cluster import RunningCluster, topology_text, zmqim
+from helpers.real.two_builds import SOURCE, Installed, NoHistory, commit_before, export
 
 OLDEST = "ed8725639a"
 """The oldest commit from which docs/OPERATING.md promises this."""

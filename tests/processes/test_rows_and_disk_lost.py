@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 sys.path.append(str(Path(__file__).parents[2]))
-from tools.chaos.disks import ROTTEN_SECONDS_MAX
+from tools.chaos.faults.disks import ROTTEN_SECONDS_MAX
 from tools.chaos.run import Options, run
 
 

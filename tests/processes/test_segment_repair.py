@@ -13,8 +13,8 @@ from threading import Timer
 from typing import Any
 
 import pytest
-from running_cluster import RunningCluster, topology_text, wait_for, zmqim
-from store_damage import flip_byte
+from helpers.disks.store_damage import flip_byte
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 from zmqim import limits
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK

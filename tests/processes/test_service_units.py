@@ -17,7 +17,7 @@ from pathlib import Path
 
 import pytest
 from clients.http_calls import Api
-from running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 from zmqim.render.systemd import files_for_systemd
 from zmqim.topology import parse

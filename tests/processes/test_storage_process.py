@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 from conftest import ClusterMaker
-from running_cluster import RunningCluster, topology_text, wait_for
-from store_damage import flip_byte, newest_log
+from helpers.disks.store_damage import flip_byte, newest_log
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 
 sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
 from http_calls import Api

@@ -10,9 +10,9 @@ import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-import plain_up
 import pytest
-from running_cluster import wait_for
+from helpers.real import plain_up
+from helpers.real.running_cluster import wait_for
 
 from zmqim import limits
 from zmqim.errors import AlreadyRunning

@@ -15,7 +15,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 from zmqim.ring.guarantee import guarantee
 from zmqim.topology import load

@@ -13,7 +13,7 @@ from urllib.parse import urlsplit
 import pytest
 from clients.http_calls import Api
 from conftest import ClusterMaker
-from running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from websockets.exceptions import ConnectionClosedOK
 from websockets.sync.client import connect
 

@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from urllib.parse import urlsplit
 
 import pytest
-from running_cluster import RunningCluster
+from helpers.real.running_cluster import RunningCluster
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import ClientConnection, connect
 

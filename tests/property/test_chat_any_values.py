@@ -12,7 +12,7 @@ from random import Random
 from typing import Any, get_args
 
 import pytest
-from chat_partition import Partition
+from helpers.cores.chat_partition import Partition
 from msgspec import inspect
 
 from zmqim.chat.codes import ChannelType, EventType

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 import pytest
-from chat_partition import Partition, PartitionMachine
-from examples import examples
+from helpers.cores.chat_partition import Partition, PartitionMachine
+from helpers.hooks.examples import examples
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import initialize, invariant, rule

@@ -11,8 +11,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 import pytest
-from chat_partition import Partition, PartitionMachine
-from examples import examples
+from helpers.cores.chat_partition import Partition, PartitionMachine
+from helpers.hooks.examples import examples
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import initialize, precondition, rule

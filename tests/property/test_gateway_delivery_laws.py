@@ -16,8 +16,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from examples import examples
-from gateway_rig import HLC, ORIGIN, Rig, delivery, group_message, recvs
+from helpers.cores.gateway_rig import HLC, ORIGIN, Rig, delivery, group_message, recvs
+from helpers.hooks.examples import examples
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule

@@ -14,11 +14,11 @@ from enum import Enum, auto
 from pathlib import Path
 
 import pytest
-from examples import examples
+from helpers.disks.store_damage import cut, newest_log
+from helpers.hooks.examples import examples
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
-from store_damage import cut, newest_log
 
 from zmqim.errors import DamagedData
 from zmqim.limits import KB, MB, TEST_WRITE_BUFFER_BYTES

@@ -6,7 +6,7 @@ from __future__ import annotations
 from random import Random
 
 import pytest
-from birth_world import BirthWorld
+from helpers.replication.birth_world import BirthWorld
 
 from zmqim.meta.birth import Phase
 

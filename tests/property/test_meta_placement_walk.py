@@ -5,7 +5,7 @@ from __future__ import annotations
 from random import Random
 
 import pytest
-from placement_world import PlacementWorld
+from helpers.replication.placement_world import PlacementWorld
 
 
 @pytest.mark.parametrize("seed", range(100))

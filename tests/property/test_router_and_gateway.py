@@ -8,15 +8,14 @@ from __future__ import annotations
 
 from collections import defaultdict, deque
 
-import gateway_rig
 import pytest
-import router_rig
-from examples import examples
-from gateway_rig import recvs
+from helpers.cores import gateway_rig, router_rig
+from helpers.cores.gateway_rig import recvs
+from helpers.cores.router_rig import GATEWAY_1, ROUTER, STORAGE_2, entry, message, notices
+from helpers.hooks.examples import examples
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, rule
-from router_rig import GATEWAY_1, ROUTER, STORAGE_2, entry, message, notices
 
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import Announce, Item, Message, NoticeAcks, Submit

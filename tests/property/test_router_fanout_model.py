@@ -12,11 +12,20 @@ from collections import deque
 from collections.abc import Callable
 
 import pytest
-from examples import examples
+from helpers.cores.router_rig import (
+    GATEWAY_1,
+    GATEWAY_2,
+    STORAGE_2,
+    Rig,
+    entry,
+    members,
+    message,
+    peer,
+)
+from helpers.hooks.examples import examples
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
-from router_rig import GATEWAY_1, GATEWAY_2, STORAGE_2, Rig, entry, members, message, peer
 
 from zmqim import limits
 from zmqim.bus.effects import Send

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from examples import examples
+from helpers.hooks.examples import examples
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule

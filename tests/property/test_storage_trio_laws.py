@@ -4,8 +4,8 @@ replicas have the same rows."""
 from __future__ import annotations
 
 import pytest
-from storage_chaos import Chaos
-from storage_trio import NAMES
+from helpers.cores.storage_chaos import Chaos
+from helpers.cores.storage_trio import NAMES
 
 from zmqim.storage.core import StorageCore
 

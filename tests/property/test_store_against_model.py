@@ -12,11 +12,11 @@ import tempfile
 from pathlib import Path
 from random import Random
 
-from examples import examples
+from helpers.disks.store_damage import cut, flip_byte
+from helpers.hooks.examples import examples
 from hypothesis import HealthCheck, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
-from store_damage import cut, flip_byte
 
 from zmqim.errors import DamagedData, UsageError
 from zmqim.limits import KB, TEST_WRITE_BUFFER_BYTES

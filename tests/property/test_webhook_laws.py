@@ -4,12 +4,12 @@ storages."""
 from __future__ import annotations
 
 import pytest
-from examples import examples
+from helpers.cores.storage_world import StorageWorld, ack_of, message, ring
+from helpers.cores.webhook_gateway import Gateway
+from helpers.hooks.examples import examples
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
-from storage_world import StorageWorld, ack_of, message, ring
-from webhook_gateway import Gateway
 
 from zmqim.chat.results import Sent
 from zmqim.limits import WEBHOOK_BOOK_MS

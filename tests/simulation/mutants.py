@@ -20,9 +20,9 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple, Protocol
 
-from storage_chaos import Chaos
-from storage_trio import ONE, THREE, TWO, Trio
-from storage_world import (
+from helpers.cores.storage_chaos import Chaos
+from helpers.cores.storage_trio import ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import (
     GROUP,
     StorageWorld,
     deny,
@@ -162,7 +162,7 @@ def broken(seed: int, cores: Cores) -> list[str]:
 
 
 class Schedules(NamedTuple):
-    """Searches in random schedules of three storages (tests/storage_chaos.py), with `count` seeds
+    """Searches in random schedules of three storages (`storage_chaos`), with `count` seeds
     from `first` on."""
 
     core: type[StorageCore]

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any, NamedTuple, Protocol
 
-from raft_rig import Rig, name_of
+from helpers.replication.raft_rig import Rig, name_of
 
 from zmqim.bus.replication import Append, AppendResult, GroupBody, VoteRequest, VoteResult
 from zmqim.raft import progress

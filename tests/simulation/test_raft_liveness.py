@@ -9,7 +9,7 @@ from __future__ import annotations
 from random import Random
 
 import pytest
-from raft_rig import WALL_MS, Rig, name_of
+from helpers.replication.raft_rig import WALL_MS, Rig, name_of
 
 from zmqim.limits import HAND_HOME_MS
 from zmqim.raft.config import GroupConfig, Place, Step, StepKind, StepRefused

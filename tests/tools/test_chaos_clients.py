@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import Any, cast
 
 sys.path.append(str(Path(__file__).parents[2]))
-from tools.chaos.person import Book, Connection, Person
-from tools.chaos.plan import ChannelPlan, GatewayAddress
+from tools.chaos.users.person import Book, Connection, Person
+from tools.chaos.users.plan import ChannelPlan, GatewayAddress
 from zmqim.sim.checks.history import Acknowledged
 from zmqim.wkproto.codec import ENTROPY_BYTES, ServerCodec
 from zmqim.wkproto.packets import (

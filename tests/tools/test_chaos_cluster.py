@@ -13,8 +13,8 @@ import pytest
 
 sys.path.append(str(Path(__file__).parents[2]))
 from tools.chaos.cluster import Cluster, NotInTime
-from tools.chaos.disks import damage_files, lose_disk
-from tools.chaos.rig import Rig
+from tools.chaos.faults.disks import damage_files, lose_disk
+from tools.chaos.faults.rig import Rig
 
 STORAGES = ("storage-1", "storage-2", "storage-3")
 

@@ -12,14 +12,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 sys.path.append(str(Path(__file__).parents[2]))
-from tools.chaos import damage as damages
-from tools.chaos.nemeses import NEMESES
+from tools.chaos.faults import damage as damages
+from tools.chaos.faults.nemeses import NEMESES
+from tools.chaos.faults.rig import Rig, Strike
 from tools.chaos.network import both_ways, bridge, isolate
-from tools.chaos.plan import GUESTS_FROM, channels_of, partition_of_channel
 from tools.chaos.replicas import Replica, differences, lags
-from tools.chaos.rig import Rig, Strike
 from tools.chaos.run import Options, chosen
 from tools.chaos.stalls import stalls_of
+from tools.chaos.users.plan import GUESTS_FROM, channels_of, partition_of_channel
 from tools.chaos.verdict import refused_for_good
 from zmqim.replicated.applied import Applied
 from zmqim.sim.checks.history import Acknowledged, Attempt, History, Refused, Seen, Sending

@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from running_cluster import wait_for
+from helpers.real.running_cluster import wait_for
 
 from tools.bench.compare import ratios_of, result_of, show
 from tools.bench.parts.reports import checked

@@ -10,8 +10,8 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from image_root import ImageRoot
-from running_cluster import wait_for
+from helpers.real.image_root import ImageRoot
+from helpers.real.running_cluster import wait_for
 
 ROOT = Path(__file__).parents[2]
 IMAGE_BYTES_MAX = 200_000_000

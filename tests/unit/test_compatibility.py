@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from http_rig import HttpRig
+from helpers.cores.http_rig import HttpRig
 
 ROOT = Path(__file__).parents[2]
 DOCUMENT = (ROOT / "docs" / "COMPATIBILITY.md").read_text()

@@ -5,8 +5,8 @@ keeps its promises: `python -m tools.chaos --help`.
 
     network   hosts as network namespaces, and cuts between them
     cluster   runs `zmqim up` on the hosts
-    load      the process of the clients, which records what it sends and gets
-    nemeses   the kinds of faults, with `disks` and `damage` for files and whole disks
+    users     the process of the clients, which records what it sends and gets
+    faults    the kinds of faults, also of files and whole disks
     replicas  reads the stores of all storages at the end
     verdict   checks the records of the clients and the replicas with `zmqim.sim.checks.promises`
     report    writes the result as JSON and as a table

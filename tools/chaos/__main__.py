@@ -42,7 +42,7 @@ from pathlib import Path
 from docopt import docopt
 from rich.console import Console
 
-from tools.chaos.nemeses import NEMESES
+from tools.chaos.faults.nemeses import NEMESES
 from tools.chaos.report import save, show
 from tools.chaos.run import Options, run
 

@@ -27,10 +27,10 @@ from statistics import median
 from docopt import docopt
 
 from tools.chaos.cluster import Cluster, NotInTime
-from tools.chaos.damage import rot, rot_partition
-from tools.chaos.disks import ROTTEN_SECONDS_MAX, empty, times_set_aside
+from tools.chaos.faults.damage import rot, rot_partition
+from tools.chaos.faults.disks import ROTTEN_SECONDS_MAX, empty, times_set_aside
+from tools.chaos.faults.rig import RECOVERY_SECONDS_MAX
 from tools.chaos.replicas import Replica, differences, read_storage
-from tools.chaos.rig import RECOVERY_SECONDS_MAX
 from zmqim.client import Client
 from zmqim.client.http import call
 from zmqim.client.messages import Message, Sent

@@ -12,8 +12,8 @@ import msgspec
 from rich.console import Console
 from rich.table import Table
 
+from tools.chaos.faults.rig import Rig
 from tools.chaos.replicas import Replica
-from tools.chaos.rig import Rig
 from tools.chaos.stalls import percentiles
 from tools.chaos.verdict import Verdict
 from zmqim.sim.checks.history import History

@@ -15,7 +15,6 @@ from typing import Any
 
 from msgspec import Struct
 
-from tools.chaos.clients import Clients
 from tools.chaos.cluster import (
     HOSTS,
     SMALL_BUFFERS_BYTES,
@@ -24,14 +23,15 @@ from tools.chaos.cluster import (
     clock_can_be_set,
     disk_can_be_small,
 )
-from tools.chaos.disks import MAJORITY_NEEDS
-from tools.chaos.nemeses import NEMESES
+from tools.chaos.faults.disks import MAJORITY_NEEDS
+from tools.chaos.faults.nemeses import NEMESES
+from tools.chaos.faults.rig import Rig, Trouble, now_us
 from tools.chaos.network import Net
-from tools.chaos.plan import GatewayAddress, partition_of_channel, plan_of
 from tools.chaos.replicas import Replica, lags, read_storage
 from tools.chaos.report import report_of
-from tools.chaos.rig import Rig, Trouble, now_us
 from tools.chaos.stalls import stalls_of
+from tools.chaos.users.clients import Clients
+from tools.chaos.users.plan import GatewayAddress, partition_of_channel, plan_of
 from tools.chaos.verdict import Verdict, deafen, judge, refused_for_good
 from zmqim.errors import ZmqimError
 from zmqim.limits import PARTITIONS_DEFAULT

@@ -17,7 +17,7 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Any
 
-from tools.chaos.rig import Strike
+from tools.chaos.faults.rig import Strike
 from zmqim.sim.checks.history import ChannelKey, History
 
 NEVER = 1 << 62

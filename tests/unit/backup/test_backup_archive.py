@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from old_cluster import ALL, OldCluster, write_backup
+from helpers.disks.old_cluster import ALL, OldCluster, write_backup
 
 from zmqim.backup.log.archive import Archive, Period
 from zmqim.backup.log.log_file import LogFile

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from old_cluster import OldCluster
-from running_cluster import topology_text
+from helpers.disks.old_cluster import OldCluster
+from helpers.real.running_cluster import topology_text
 
 from zmqim.backup.log import follower as follower_module
 from zmqim.backup.log.follower import Follower

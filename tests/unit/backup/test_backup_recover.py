@@ -12,9 +12,9 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from storage_world import message
-from store_damage import flip_byte
-from stored_folder import TOPOLOGY, DiskWorld, fill
+from helpers.cores.storage_world import message
+from helpers.disks.store_damage import flip_byte
+from helpers.disks.stored_folder import TOPOLOGY, DiskWorld, fill
 
 from zmqim.backup.restoring.recover import Recovered, recover, remains_of
 from zmqim.backup.restoring.stopped import stopped_storage

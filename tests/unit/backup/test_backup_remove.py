@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from store_damage import cut
+from helpers.disks.store_damage import cut
 
 from zmqim.backup.folder import (
     FORMAT,

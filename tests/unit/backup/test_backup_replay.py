@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from old_cluster import (
+from helpers.disks.old_cluster import (
     ALL,
     DELTA,
     GROUP,

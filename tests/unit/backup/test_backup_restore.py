@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from old_cluster import (
+from helpers.disks.old_cluster import (
     BOTH,
     DELTA,
     GROUP,
@@ -19,7 +19,7 @@ from old_cluster import (
     restored,
     write_backup,
 )
-from store_damage import flip_byte
+from helpers.disks.store_damage import flip_byte
 
 from zmqim.backup.folder import (
     backup_set,

@@ -13,7 +13,7 @@ import sys
 import termios
 
 import pytest
-from running_cluster import wait_for
+from helpers.real.running_cluster import wait_for
 
 from zmqim.bench.run import Worker
 from zmqim.bench.worker import Connected

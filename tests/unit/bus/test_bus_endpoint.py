@@ -9,10 +9,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from zlib import crc32
 
-import bus_world
 import pytest
 import zmq
-from bus_world import BusWorld, now_ms, topology_text
+from helpers.real import bus_world
+from helpers.real.bus_world import BusWorld, now_ms, topology_text
 
 from tools.ports import free_port
 from zmqim.bus.effects import Peer, Send, View
@@ -101,7 +101,7 @@ def test_after_goodbye_a_process_gets_no_messages(world: BusWorld) -> None:
 
 
 class Killed:
-    """`tests/bus_world.py` as a process that a test can kill."""
+    """`tests/helpers/real/bus_world.py` as a process that a test can kill."""
 
     def __init__(self, path: Path, name: str) -> None:
         command = [sys.executable, bus_world.__file__, str(path), name]

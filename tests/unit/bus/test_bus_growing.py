@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from bus_world import BusWorld, now_ms, topology_text
+from helpers.real.bus_world import BusWorld, now_ms, topology_text
 
 from tools.ports import free_port
 from zmqim.bus.messages import DeliverAck

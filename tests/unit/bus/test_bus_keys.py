@@ -9,10 +9,10 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, suppress
 from random import Random
 
-import bus_world
 import pytest
 import zmq
-from bus_world import BusWorld, topology_text
+from helpers.real import bus_world
+from helpers.real.bus_world import BusWorld, topology_text
 from zmq.utils import z85
 
 from tools.ports import free_port

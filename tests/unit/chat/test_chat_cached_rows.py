@@ -7,7 +7,7 @@ from typing import cast
 
 import msgspec
 import pytest
-from chat_partition import Partition
+from helpers.cores.chat_partition import Partition
 
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.machine.rows.keys import channel_digest

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from chat_partition import PARTITION, PARTITIONS, Partition
+from helpers.cores.chat_partition import PARTITION, PARTITIONS, Partition
 
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import EventType, Reason

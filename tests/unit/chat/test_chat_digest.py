@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import msgspec
 import pytest
-from chat_partition import Partition
-from storage_world import GROUP, message
+from helpers.cores.chat_partition import Partition
+from helpers.cores.storage_world import GROUP, message
 
 from zmqim.chat.machine.state import ChatState, read_applied
 from zmqim.chat.operations import AddMembers, Operation

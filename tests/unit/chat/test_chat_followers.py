@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from chat_partition import Partition
+from helpers.cores.chat_partition import Partition
 
 from zmqim.chat.codes import Reason
 from zmqim.chat.operations import Follow, FollowerMoved, Unfollow

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 import pytest
-from chat_partition import Partition
+from helpers.cores.chat_partition import Partition
 
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import ChannelType, MessageFlag

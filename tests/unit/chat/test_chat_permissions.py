@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import msgspec
 import pytest
-from chat_partition import Partition
+from helpers.cores.chat_partition import Partition
 
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import ChannelType, ListAction, ListName, MessageFlag, Reason, Stranger

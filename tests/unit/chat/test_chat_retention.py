@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from chat_partition import Partition
+from helpers.cores.chat_partition import Partition
 
 from zmqim.chat.codes import EventType, MessageFlag
 from zmqim.chat.operations import (

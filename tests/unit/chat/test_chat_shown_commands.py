@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import pairwise
 
 import pytest
-from chat_partition import Partition
+from helpers.cores.chat_partition import Partition
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -4,7 +4,7 @@ ids."""
 from __future__ import annotations
 
 import pytest
-from chat_partition import HLC, PARTITION, Partition
+from helpers.cores.chat_partition import HLC, PARTITION, Partition
 
 from zmqim.chat.channels import SYSTEM_UIDS, person_channel_id, route_key_of_channel
 from zmqim.chat.codes import ChannelType, ListAction, ListName, MessageFlag, Reason

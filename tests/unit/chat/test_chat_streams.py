@@ -6,7 +6,7 @@ from __future__ import annotations
 import json
 
 import pytest
-from chat_partition import Partition
+from helpers.cores.chat_partition import Partition
 
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import EventType, Reason, StreamStatus

@@ -6,7 +6,7 @@ import sys
 from typing import Any
 
 import pytest
-from replica_answers import NAMES, Answers, follows, leads, led_by_storage_1, voter
+from helpers.cores.replica_answers import NAMES, Answers, follows, leads, led_by_storage_1, voter
 from rich.console import Console
 from rich.table import Table
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from typing import Any, Final
 
 import pytest
-from http_rig import HttpRig
+from helpers.cores.http_rig import HttpRig
 
 PERSON, GROUP = 1, 2
 TEXT = {"type": 1, "content": "hi"}

@@ -4,7 +4,15 @@ message again with it (docs/adr/0010)."""
 from __future__ import annotations
 
 import pytest
-from gateway_rig import Rig, closed, queries, send_packet, submitted, to_client, user_row
+from helpers.cores.gateway_rig import (
+    Rig,
+    closed,
+    queries,
+    send_packet,
+    submitted,
+    to_client,
+    user_row,
+)
 
 from zmqim import limits
 from zmqim.bus.messages import Item, OutcomeCode

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from gateway_rig import ORIGIN, Rig, recvs
+from helpers.cores.gateway_rig import ORIGIN, Rig, recvs
 
 from zmqim.gateway.plugin import PushState, TracedMessage
 

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 from typing import cast
 
 import pytest
-from gateway_rig import HLC, Rig, connect_packet, send_packet
+from helpers.cores.gateway_rig import HLC, Rig, connect_packet, send_packet
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.codes import MessageFlag

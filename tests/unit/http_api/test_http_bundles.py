@@ -7,7 +7,7 @@ import asyncio
 from types import SimpleNamespace
 from typing import cast
 
-from chat_partition import Partition
+from helpers.cores.chat_partition import Partition
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.codes import ChannelType

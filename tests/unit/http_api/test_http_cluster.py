@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from http_rig import HttpRig
+from helpers.cores.http_rig import HttpRig
 
 from zmqim.errors import NotRunning
 from zmqim.gateway.webhooks.letters import letter_of, letters_of

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from http_rig import HttpRig
+from helpers.cores.http_rig import HttpRig
 
 from zmqim import limits
 

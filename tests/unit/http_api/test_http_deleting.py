@@ -6,8 +6,8 @@ from base64 import b64decode
 from collections.abc import Iterator
 
 import pytest
-from chat_partition import PARTITION, PARTITIONS
-from http_rig import HttpRig
+from helpers.cores.chat_partition import PARTITION, PARTITIONS
+from helpers.cores.http_rig import HttpRig
 
 from zmqim.chat.channels import route_key_of_user
 from zmqim.ring.partitions import partition_of

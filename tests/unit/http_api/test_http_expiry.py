@@ -6,7 +6,7 @@ import asyncio
 from typing import cast
 
 import pytest
-from chat_partition import HLC, Partition
+from helpers.cores.chat_partition import HLC, Partition
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.encoding import encode

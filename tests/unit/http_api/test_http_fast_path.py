@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any, cast
 
 import pytest
-from http_rig import KEY, HttpRig
+from helpers.cores.http_rig import KEY, HttpRig
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from litestar.types import HTTPScope, Scope

@@ -8,7 +8,7 @@ from typing import cast
 
 import msgspec
 import pytest
-from http_rig import HttpRig
+from helpers.cores.http_rig import HttpRig
 
 from zmqim import limits
 from zmqim.chat.channels import person_channel_id

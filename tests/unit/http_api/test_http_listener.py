@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from certificates import Authority
-from http_rig import KEY, HttpRig
+from helpers.cores.http_rig import KEY, HttpRig
+from helpers.real.certificates import Authority
 
 from zmqim import limits
 from zmqim.gateway.listeners import entrance

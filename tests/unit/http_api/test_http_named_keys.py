@@ -11,7 +11,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from http_rig import KEY, HttpRig
+from helpers.cores.http_rig import KEY, HttpRig
 
 from zmqim.cli import main
 from zmqim.commands.parts.browser_link import new_link

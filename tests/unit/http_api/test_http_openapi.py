@@ -7,7 +7,7 @@ from typing import Any, cast
 
 import jsonschema_rs
 import pytest
-from http_rig import HttpRig
+from helpers.cores.http_rig import HttpRig
 
 from zmqim.http_api.calls.route import OPEN_PATHS
 from zmqim.http_api.document.examples import EXAMPLES

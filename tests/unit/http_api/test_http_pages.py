@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from http_rig import KEY, HttpRig
+from helpers.cores.http_rig import KEY, HttpRig
 from litestar.testing import TestClient
 
 import zmqim

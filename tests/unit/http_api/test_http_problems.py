@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from http_rig import HttpRig
+from helpers.cores.http_rig import HttpRig
 
 from zmqim.http_api.calls import problems
 from zmqim.http_api.calls.problems import REFUSALS

@@ -10,7 +10,7 @@ from typing import Any, cast
 
 import msgspec
 import pytest
-from http_rig import KEY, HttpRig
+from helpers.cores.http_rig import KEY, HttpRig
 
 from zmqim.http_api.calls.body import BodyReader
 from zmqim.http_api.document.examples import EXAMPLES

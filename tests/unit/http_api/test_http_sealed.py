@@ -8,8 +8,8 @@ from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 
 import pytest
-from certificates import Authority
-from http_rig import KEY, TOPOLOGY, HttpRig
+from helpers.cores.http_rig import KEY, TOPOLOGY, HttpRig
+from helpers.real.certificates import Authority
 
 from zmqim.bus.keys import NO_KEY
 from zmqim.http_api.calls.problems import Problem

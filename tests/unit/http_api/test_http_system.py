@@ -7,8 +7,8 @@ from datetime import datetime
 from typing import Any
 
 import pytest
-from gateway_rig import closed
-from http_rig import KEY, HttpRig
+from helpers.cores.gateway_rig import closed
+from helpers.cores.http_rig import KEY, HttpRig
 
 from zmqim import __version__
 from zmqim.gateway.plugin import CloseReason

@@ -4,7 +4,7 @@ why a storage waits."""
 from __future__ import annotations
 
 import pytest
-from birth_world import CLUSTER, ring_for, shares_of
+from helpers.replication.birth_world import CLUSTER, ring_for, shares_of
 from msgspec.structs import replace
 
 from zmqim.bus.effects import Send

@@ -4,7 +4,7 @@ partitions may vote."""
 from __future__ import annotations
 
 import pytest
-from meta_group import MetaGroup
+from helpers.replication.meta_group import MetaGroup
 
 from zmqim.bus.effects import Send
 from zmqim.bus.replication import BootCode, BootRequest, BootResult

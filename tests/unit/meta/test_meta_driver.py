@@ -4,7 +4,7 @@ before repeats."""
 from __future__ import annotations
 
 import msgspec
-from meta_group import MetaGroup
+from helpers.replication.meta_group import MetaGroup
 
 from zmqim.bus.effects import Send
 from zmqim.bus.replication import (

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from meta_group import MetaGroup
+from helpers.replication.meta_group import MetaGroup
 from msgspec.structs import replace
 
 from zmqim.errors import UsageError

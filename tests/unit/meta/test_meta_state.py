@@ -6,7 +6,7 @@ import json
 
 import msgspec
 import pytest
-from meta_group import MetaGroup
+from helpers.replication.meta_group import MetaGroup
 
 from zmqim.errors import WireError
 from zmqim.ids import NodeName

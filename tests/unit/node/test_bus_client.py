@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from threading import Event
 
 import pytest
-from bus_world import BusWorld, topology_text
+from helpers.real.bus_world import BusWorld, topology_text
 
 from tools.ports import free_port
 from zmqim.bus.messages import Role

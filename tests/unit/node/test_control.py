@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from running_cluster import wait_for
+from helpers.real.running_cluster import wait_for
 
 from zmqim import limits
 from zmqim.errors import DeadlinePassed, NotRunning

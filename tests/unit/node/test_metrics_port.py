@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 import structlog
-from running_cluster import wait_for
+from helpers.real.running_cluster import wait_for
 
 from tools.ports import free_port
 from zmqim.node.folders import DataFolder

@@ -6,7 +6,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from replica_answers import NAMES, Answers, answers, follows, leads, led_by_storage_1, voter
+from helpers.cores.replica_answers import (
+    NAMES,
+    Answers,
+    answers,
+    follows,
+    leads,
+    led_by_storage_1,
+    voter,
+)
 
 from zmqim.node.status import partition_problems
 from zmqim.node.status.partition_problems import Surroundings, named

@@ -5,7 +5,15 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from replica_answers import NAMES, Answers, answers, follows, leads, led_by_storage_1, voter
+from helpers.cores.replica_answers import (
+    NAMES,
+    Answers,
+    answers,
+    follows,
+    leads,
+    led_by_storage_1,
+    voter,
+)
 
 from zmqim.node.status.partitions import Partition, Source, StorageShare, partitions_of, shares_of
 

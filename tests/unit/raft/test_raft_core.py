@@ -4,7 +4,7 @@ on disk before a message leaves."""
 from __future__ import annotations
 
 import pytest
-from raft_trio import (
+from helpers.replication.raft_trio import (
     WALL_MS,
     append,
     asks,

@@ -6,9 +6,9 @@ from random import Random
 from typing import Any
 
 import pytest
+from helpers.replication.raft_rig import WALL_MS, Rig, name_of
+from helpers.replication.raft_trio import append, asks, holds
 from msgspec.structs import replace
-from raft_rig import WALL_MS, Rig, name_of
-from raft_trio import append, asks, holds
 
 from zmqim.bus.replication import (
     Append,

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from msgspec.structs import replace
-from raft_trio import (
+from helpers.replication.raft_trio import (
     WALL_MS,
     append,
     asks,
@@ -21,6 +20,7 @@ from raft_trio import (
     to,
     turn,
 )
+from msgspec.structs import replace
 
 from zmqim.limits import APPEND_RETRY_MS, FAR_BEHIND_ENTRIES, QUORUM_SILENCE_MS
 from zmqim.raft.config import GroupConfig, Place, Step, StepKind, StepRefused

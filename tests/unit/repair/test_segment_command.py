@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import pytest
+from helpers.cores.storage_world import key_of, message
+from helpers.disks.store_damage import add_unfinished_table, cut, flip_byte, newest_log, tables
+from helpers.disks.stored_folder import TOPOLOGY, DiskWorld, fill
 from msgspec.structs import replace
-from storage_world import key_of, message
-from store_damage import add_unfinished_table, cut, flip_byte, newest_log, tables
-from stored_folder import TOPOLOGY, DiskWorld, fill
 
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import EventType, MessageFlag

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from router_rig import (
+from helpers.cores.router_rig import (
     GATEWAY_1,
     GATEWAY_2,
     ROUTER,

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from random import Random
 
 import pytest
-from segment_content import CHANNELS, Records, records_of, written
+from helpers.disks.segment_content import CHANNELS, Records, records_of, written
 
 from zmqim.errors import DamagedData
 from zmqim.segments.layout import HEADER, segment_name

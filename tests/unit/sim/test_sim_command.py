@@ -9,7 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from running_cluster import wait_for
+from helpers.real.running_cluster import wait_for
 
 from zmqim.sim import __main__ as command
 from zmqim.sim.run import Report, run

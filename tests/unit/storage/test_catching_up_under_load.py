@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from storage_trio import ONE, THREE, Trio
-from storage_world import GROUP, message
+from helpers.cores.storage_trio import ONE, THREE, Trio
+from helpers.cores.storage_world import GROUP, message
 
 from zmqim.chat.operations import AddMembers
 from zmqim.limits import (

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 
 import pytest
-from storage_trio import TWO, Trio
+from helpers.cores.storage_trio import TWO, Trio
 
 from zmqim.limits import (
     FOLLOWER_APPLY_BYTES,

@@ -6,9 +6,8 @@ from itertools import pairwise
 
 import msgspec
 import pytest
-from msgspec.structs import replace
-from storage_trio import NAMES, ONE, THREE, TWO, Trio, places
-from storage_world import (
+from helpers.cores.storage_trio import NAMES, ONE, THREE, TWO, Trio, places
+from helpers.cores.storage_world import (
     GROUP,
     PERSON,
     ROUTER,
@@ -23,6 +22,7 @@ from storage_world import (
     router_peer,
     user_key,
 )
+from msgspec.structs import replace
 
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import (

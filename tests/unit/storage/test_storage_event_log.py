@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from storage_trio import ONE, THREE, TWO, Trio
+from helpers.cores.storage_trio import ONE, THREE, TWO, Trio
 
 from zmqim.storage.event_log import EventLog, ReplicaEvent
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from storage_trio import NAMES, ONE, THREE, TWO, Trio
-from storage_world import ROUTER, StorageWorld, ack_of, message, ring, user_key
+from helpers.cores.storage_trio import NAMES, ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import ROUTER, StorageWorld, ack_of, message, ring, user_key
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.encoding import encode

@@ -10,8 +10,8 @@ from pathlib import Path
 import msgspec
 import pytest
 import structlog
-from storage_world import storage_peer, uuid_of
-from store_damage import cut, flip_byte, tables
+from helpers.cores.storage_world import storage_peer, uuid_of
+from helpers.disks.store_damage import cut, flip_byte, tables
 
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.errors import DamagedData, SetAside

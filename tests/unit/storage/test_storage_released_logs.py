@@ -11,7 +11,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from released_data import DATA, NAMES, unpack
+from helpers.disks.released_data import DATA, NAMES, unpack
 
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.rows.row_structs import User

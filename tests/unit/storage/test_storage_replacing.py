@@ -10,10 +10,9 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
-import storage_world
-from msgspec.structs import replace as replace_fields
-from storage_trio import NAMES, ONE, THREE, TWO, Trio
-from storage_world import (
+from helpers.cores import storage_world
+from helpers.cores.storage_trio import NAMES, ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import (
     ROUTER,
     StorageWorld,
     ack_of,
@@ -23,6 +22,7 @@ from storage_world import (
     storage_peer,
     uuid_of,
 )
+from msgspec.structs import replace as replace_fields
 
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import Message

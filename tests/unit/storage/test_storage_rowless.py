@@ -7,8 +7,8 @@ from collections.abc import Callable
 
 import msgspec
 import pytest
-from storage_trio import NAMES, ONE, THREE, TWO, Trio
-from storage_world import ROUTER, ack_of, message, record_of
+from helpers.cores.storage_trio import NAMES, ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import ROUTER, ack_of, message, record_of
 
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import Message

@@ -13,7 +13,7 @@ from time import perf_counter_ns
 
 import msgspec
 import pytest
-from storage_world import (
+from helpers.cores.storage_world import (
     STORAGE,
     WALL_MS,
     Steady,
@@ -22,7 +22,7 @@ from storage_world import (
     storage_peer,
     uuid_of,
 )
-from store_damage import cut, newest_log
+from helpers.disks.store_damage import cut, newest_log
 
 from zmqim.chat.results import Sent
 from zmqim.errors import DamagedData, DiskError, UsageError

@@ -5,7 +5,7 @@ from __future__ import annotations
 from copy import deepcopy
 
 import pytest
-from storage_trio import ONE, THREE, TWO, Trio
+from helpers.cores.storage_trio import ONE, THREE, TWO, Trio
 
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.operations import AddMembers

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import msgspec
-from storage_trio import NAMES, ONE, THREE, TWO, Trio
-from storage_world import record_of
+from helpers.cores.storage_trio import NAMES, ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import record_of
 
 from zmqim.ids import NodeName
 from zmqim.raft.config import Configs

@@ -10,7 +10,7 @@ from zlib import crc32
 
 import msgspec
 import pytest
-from store_damage import cut, flip_byte, in_another_process
+from helpers.disks.store_damage import cut, flip_byte, in_another_process
 
 from zmqim.errors import AlreadyRunning, DamagedData, UsageError
 from zmqim.ids import ClusterId, NodeUuid

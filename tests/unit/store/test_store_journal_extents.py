@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from store_opening import Opener, journal_opener
+from helpers.disks.store_opening import Opener, journal_opener
 
 from zmqim.errors import DamagedData, UsageError
 from zmqim.limits import MB

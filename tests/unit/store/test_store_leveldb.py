@@ -14,7 +14,7 @@ from zlib import crc32
 
 import plyvel
 import pytest
-from store_damage import cut, flip_byte, in_another_process, newest_log, tables
+from helpers.disks.store_damage import cut, flip_byte, in_another_process, newest_log, tables
 
 import zmqim
 from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError

@@ -16,7 +16,7 @@ from typing import Any
 
 import plyvel
 import pytest
-from store_damage import cut, flip_byte, in_another_process, newest_log, tables
+from helpers.disks.store_damage import cut, flip_byte, in_another_process, newest_log, tables
 
 SMALL_BUFFER = 64 * 1024
 TRY_TO_OPEN = """

@@ -6,8 +6,8 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from running_cluster import wait_for
-from store_damage import add_unfinished_table, tables
+from helpers.disks.store_damage import add_unfinished_table, tables
+from helpers.real.running_cluster import wait_for
 
 from zmqim.limits import KB, MB
 from zmqim.store.leveldb.database import LevelFolder, LevelOptions, create_level_folder

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from store_damage import cut, flip_byte
+from helpers.disks.store_damage import cut, flip_byte
 
 from zmqim.errors import DamagedData
 from zmqim.store.mark import SECTOR_BYTES, SLOTS_PER_SECTOR, DurableMark

@@ -20,8 +20,8 @@ from typing import Any
 
 import plyvel
 import pytest
-from power_cut import SECTOR_BYTES, PowerCutDisk
-from segment_content import records_of, written
+from helpers.disks.power_cut import SECTOR_BYTES, PowerCutDisk
+from helpers.disks.segment_content import records_of, written
 
 from zmqim.errors import DamagedData, DiskError, ZmqimError
 from zmqim.ids import ClusterId

@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 
 import pytest
-from store_damage import in_another_process
+from helpers.disks.store_damage import in_another_process
 
 from zmqim.errors import UsageError
 from zmqim.ids import ClusterId

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from store_damage import newest_log
+from helpers.disks.store_damage import newest_log
 
 from zmqim.errors import SegmentDamaged
 from zmqim.store.rows import open_rows

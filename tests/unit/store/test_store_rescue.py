@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from store_damage import flip_byte, in_another_process, tables
+from helpers.disks.store_damage import flip_byte, in_another_process, tables
 
 from zmqim.limits import TEST_WRITE_BUFFER_BYTES
 from zmqim.store.folder.names import ROWS_NAME

@@ -6,7 +6,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from store_damage import cut, flip_byte, tables
+from helpers.disks.store_damage import cut, flip_byte, tables
 
 from zmqim.errors import DamagedRange
 from zmqim.limits import KB, MB

@@ -9,7 +9,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from store_damage import flip_byte, tables
+from helpers.disks.store_damage import flip_byte, tables
 
 from zmqim.errors import DamagedData
 from zmqim.limits import KB, MB

@@ -4,7 +4,7 @@ behind."""
 from __future__ import annotations
 
 import pytest
-from gateway_rig import Rig, send_packet, submitted, to_client
+from helpers.cores.gateway_rig import Rig, send_packet, submitted, to_client
 from hypothesis import given
 from hypothesis import strategies as st
 

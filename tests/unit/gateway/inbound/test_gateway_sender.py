@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from gateway_rig import ORIGIN, Rig, closed, send_packet, submitted, to_client
+from helpers.cores.gateway_rig import ORIGIN, Rig, closed, send_packet, submitted, to_client
 
 from zmqim import limits
 from zmqim.bus.effects import Peer, Send

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from gateway_rig import Rig, submitted
+from helpers.cores.gateway_rig import Rig, submitted
 
 from zmqim.limits import WAVE_MS_MAX, WAVE_SENDS_MIN, WAVES_MAX
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from gateway_rig import Rig, delivery, recvs
+from helpers.cores.gateway_rig import Rig, delivery, recvs
 
 from zmqim import limits
 from zmqim.bus.messages import Item, OutcomeCode

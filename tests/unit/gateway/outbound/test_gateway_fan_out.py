@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from gateway_rig import (
+from helpers.cores.gateway_rig import (
     HLC,
     ORIGIN,
     SECONDS,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 
 import pytest
-from gateway_rig import Rig, delivery, to_client
+from helpers.cores.gateway_rig import Rig, delivery, to_client
 
 from zmqim import limits
 from zmqim.bus.effects import Send

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from gateway_rig import Rig, messages, queries, submitted
+from helpers.cores.gateway_rig import Rig, messages, queries, submitted
 
 from zmqim import limits
 from zmqim.bus.effects import Send

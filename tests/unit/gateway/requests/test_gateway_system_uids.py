@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from gateway_rig import SYSTEM_UIDS_QUERY, Rig, send_packet, submitted
+from helpers.cores.gateway_rig import SYSTEM_UIDS_QUERY, Rig, send_packet, submitted
 
 from zmqim import limits
 from zmqim.bus.messages import Item, OutcomeCode

@@ -3,7 +3,15 @@
 from __future__ import annotations
 
 import pytest
-from gateway_rig import Rig, closed, connect_packet, recvs, send_packet, submitted, to_client
+from helpers.cores.gateway_rig import (
+    Rig,
+    closed,
+    connect_packet,
+    recvs,
+    send_packet,
+    submitted,
+    to_client,
+)
 
 from zmqim.gateway.plugin import CloseReason, SessionRow
 from zmqim.gateway.sessions.listing import ORDERS

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from gateway_rig import Rig, connect_packet, messages, user_row
+from helpers.cores.gateway_rig import Rig, connect_packet, messages, user_row
 
 from zmqim import limits
 from zmqim.bus.effects import Peer, Send

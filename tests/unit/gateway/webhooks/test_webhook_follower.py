@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from typing import cast
 
 import pytest
-from storage_world import ack_of, message, private
-from webhook_gateway import OTHER, Gateway
+from helpers.cores.storage_world import ack_of, message, private
+from helpers.cores.webhook_gateway import OTHER, Gateway
 
 from zmqim.bus.messages import OnlineSession
 from zmqim.chat.channels import members_channel, route_key_of_channel

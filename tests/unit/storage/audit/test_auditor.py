@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 import structlog
-from storage_trio_on_disk import Silent
-from storage_world import (
+from helpers.cores.storage_trio_on_disk import Silent
+from helpers.cores.storage_world import (
     STORAGE,
     StorageWorld,
     ack_of,
@@ -21,7 +21,7 @@ from storage_world import (
     storage_peer,
     uuid_of,
 )
-from store_damage import add_unfinished_table, cut, flip_byte, newest_log, tables
+from helpers.disks.store_damage import add_unfinished_table, cut, flip_byte, newest_log, tables
 
 from zmqim.chat.machine.sealed import MERGED_TOGETHER
 from zmqim.chat.results import Sent

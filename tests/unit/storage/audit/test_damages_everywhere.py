@@ -17,8 +17,8 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from storage_trio import NAMES
-from storage_trio_on_disk import TrioOnDisk
+from helpers.cores.storage_trio import NAMES
+from helpers.cores.storage_trio_on_disk import TrioOnDisk
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.codes import ChannelType

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from storage_trio import ONE, TWO, ring_of_three
-from storage_world import (
+from helpers.cores.storage_trio import ONE, TWO, ring_of_three
+from helpers.cores.storage_world import (
     CLUSTER,
     ROUTER,
     STORAGE,

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import msgspec
 import pytest
-from storage_trio import NAMES, ONE, THREE, TWO, Trio
-from storage_world import (
+from helpers.cores.storage_trio import NAMES, ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import (
     GROUP,
     ROUTER,
     STORAGE,

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from storage_trio import ONE, THREE, TWO, Trio
-from storage_world import ROUTER, StorageWorld, key_of, message, result_of, ring
+from helpers.cores.storage_trio import ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import ROUTER, StorageWorld, key_of, message, result_of, ring
 
 from zmqim.bus.messages import ItemKind, Outcome, OutcomeCode
 from zmqim.chat.codes import ChannelType

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from storage_world import (
+from helpers.cores.storage_world import (
     WALL_MS,
     StorageWorld,
     key_of,

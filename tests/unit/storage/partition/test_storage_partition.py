@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from storage_trio import NAMES, ONE, THREE, TWO, Trio
-from storage_world import (
+from helpers.cores.storage_trio import NAMES, ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import (
     ROUTER,
     StorageWorld,
     ack_of,

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import msgspec
 import pytest
-from storage_trio import ONE, THREE, TWO, Trio, places
-from storage_world import (
+from helpers.cores.storage_trio import ONE, THREE, TWO, Trio, places
+from helpers.cores.storage_world import (
     GROUP,
     ROUTER,
     StorageWorld,

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from chat_partition import Partition
-from storage_world import GROUP, message
+from helpers.cores.chat_partition import Partition
+from helpers.cores.storage_world import GROUP, message
 
 from zmqim.chat.operations import AddMembers, EraseUser
 from zmqim.segments.writer import BLOCK_BYTES

@@ -6,8 +6,8 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from storage_trio import NAMES, ONE, THREE, TWO, Trio
-from storage_world import StorageWorld, message, result_of, ring
+from helpers.cores.storage_trio import NAMES, ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import StorageWorld, message, result_of, ring
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel

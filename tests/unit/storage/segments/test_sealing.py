@@ -5,8 +5,8 @@ from __future__ import annotations
 from random import Random
 
 import pytest
-from storage_trio import NAMES, ONE, THREE, TWO, Trio
-from storage_world import ROUTER, ack_of
+from helpers.cores.storage_trio import NAMES, ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import ROUTER, ack_of
 
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import OutcomeCode

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from storage_trio import NAMES, ONE, Trio
-from storage_world import GROUP, message
+from helpers.cores.storage_trio import NAMES, ONE, Trio
+from helpers.cores.storage_world import GROUP, message
 
 from zmqim.chat.operations import AddMembers
 from zmqim.ids import NodeName

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
-from storage_trio import NAMES, ONE, THREE, TWO, Trio
-from storage_world import GROUP, message
+from helpers.cores.storage_trio import NAMES, ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import GROUP, message
 
 from zmqim.bus.replication import LOG_VERSION
 from zmqim.chat.operations import AddMembers, DeleteMessages, SendMessage

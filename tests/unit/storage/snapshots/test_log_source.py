@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from storage_trio import ONE, THREE, TWO, Trio
-from storage_world import StorageWorld, ack_of, message, ring
+from helpers.cores.storage_trio import ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import StorageWorld, ack_of, message, ring
 
 from zmqim.limits import ARCHIVE_SILENCE_MS
 from zmqim.raft.entry import decode_entry, follows

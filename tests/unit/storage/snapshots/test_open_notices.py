@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from storage_trio import ONE, THREE, TWO, Trio
-from storage_world import ROUTER, ack_of, message
+from helpers.cores.storage_trio import ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import ROUTER, ack_of, message
 
 from zmqim.limits import OPEN_NOTICES_MS_MAX
 from zmqim.storage.sizes import Sizes

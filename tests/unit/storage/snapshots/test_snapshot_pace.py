@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from storage_trio import ONE, THREE, TWO, Trio
-from storage_world import ROUTER, ack_of, message
+from helpers.cores.storage_trio import ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import ROUTER, ack_of, message
 
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.operations import AddMembers

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from helpers.cores.storage_trio import ONE, TWO, Trio
+from helpers.cores.storage_world import ROUTER, ack_of, message
 from msgspec.msgpack import decode, encode
-from storage_trio import ONE, TWO, Trio
-from storage_world import ROUTER, ack_of, message
 
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES
 from zmqim.chat.operations import Follow, FollowerMoved

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 import pytest
-from storage_trio import NAMES, ONE, THREE, TWO, Trio
-from storage_world import GROUP, ROUTER, ack_of, message
+from helpers.cores.storage_trio import NAMES, ONE, THREE, TWO, Trio
+from helpers.cores.storage_world import GROUP, ROUTER, ack_of, message
 
 from zmqim.bus.replication import DigestReport, DigestWrong
 from zmqim.chat.machine.state import ChatState

@@ -8,8 +8,8 @@ from itertools import count
 
 import msgspec
 import pytest
-from storage_trio import ONE, THREE, TWO, Member, Trio
-from storage_world import ROUTER, ack_of, message
+from helpers.cores.storage_trio import ONE, THREE, TWO, Member, Trio
+from helpers.cores.storage_world import ROUTER, ack_of, message
 
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import Message

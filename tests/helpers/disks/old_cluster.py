@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from pathlib import Path
 
+from helpers.real.running_cluster import topology_text
 from msgspec.msgpack import decode
-from running_cluster import topology_text
 
 from zmqim.backup.folder import (
     FORMAT,

@@ -2,7 +2,7 @@
 
 As a program this file runs one process of that cluster, which a test can kill:
 
-    python tests/bus_world.py TOPOLOGY NAME
+    python tests/helpers/real/bus_world.py TOPOLOGY NAME
 """
 
 from __future__ import annotations

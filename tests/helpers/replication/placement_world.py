@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import TypeVar
 
-from meta_group import MetaGroup
+from helpers.replication.meta_group import MetaGroup
 
 from zmqim.bus.replication import (
     BootRequest,

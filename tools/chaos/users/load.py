@@ -1,5 +1,5 @@
-"""The process of the clients: ``python -m tools.chaos.load``. It reads a `Plan` as one line of JSON
-from stdin.
+"""The process of the clients: ``python -m tools.chaos.users.load``. It reads a `Plan` as one line
+of JSON from stdin.
 
 It registers the users and groups, and connects the users. Then it waits for two lines on stdin:
 
@@ -27,10 +27,10 @@ import aiohttp
 import msgspec
 import uvloop
 
-from tools.chaos.guests import keep_leaving
-from tools.chaos.person import Book, Person, now_us
-from tools.chaos.plan import GROUP, ChannelPlan, Plan
-from tools.chaos.reading import keep_reading, read_all
+from tools.chaos.users.guests import keep_leaving
+from tools.chaos.users.person import Book, Person, now_us
+from tools.chaos.users.plan import GROUP, ChannelPlan, Plan
+from tools.chaos.users.reading import keep_reading, read_all
 from zmqim.bench.prepare import REQUESTS_AT_ONCE
 
 TICK_SECONDS = 0.002

@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from random import Random
 
 import msgspec
-from storage_trio import NAMES, Trio
-from storage_world import GROUP, ROUTER, ack_of, message, notices_in, result_of
+from helpers.cores.storage_trio import NAMES, Trio
+from helpers.cores.storage_world import GROUP, ROUTER, ack_of, message, notices_in, result_of
 
 from zmqim.bus.messages import OutcomeCode, RoutedItem
 from zmqim.chat.notices import MessageNotice, Notice

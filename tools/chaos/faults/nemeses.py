@@ -15,15 +15,15 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from tools.chaos.disks import (
+from tools.chaos.faults.disks import (
     damage_files,
     lose_disk,
     rot_journal,
     rot_rows,
     rot_rows_and_lose_disk,
 )
+from tools.chaos.faults.rig import RECOVERY_SECONDS_MAX, Rig
 from tools.chaos.network import Link, both_ways, bridge, isolate
-from tools.chaos.rig import RECOVERY_SECONDS_MAX, Rig
 from zmqim.errors import EXIT_ALREADY_RUNNING
 
 PAUSE_SECONDS_MIN = 0.1

@@ -7,8 +7,6 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-import plain_process
-
 from zmqim.ids import NodeName
 from zmqim.node.folders import DataFolder
 from zmqim.node.supervising.supervisor import Supervisor
@@ -40,7 +38,12 @@ class Printer:
 
 def supervisor_of(data: DataFolder) -> Supervisor:
     def command(process: Process) -> list[str]:
-        return [sys.executable, str(Path(plain_process.__file__)), process.name, str(data.path)]
+        return [
+            sys.executable,
+            str(Path(__file__).with_name("plain_process.py")),
+            process.name,
+            str(data.path),
+        ]
 
     return Supervisor(
         parse(TOPOLOGY, "plain.toml").processes(),

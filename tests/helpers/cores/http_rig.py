@@ -17,8 +17,8 @@ from types import SimpleNamespace, TracebackType
 from typing import Any, cast
 
 import structlog
-from chat_partition import HLC, Partition
-from gateway_rig import Rig
+from helpers.cores.chat_partition import HLC, Partition
+from helpers.cores.gateway_rig import Rig
 from httpx import Response
 from litestar.testing import TestClient
 from litestar.types import Receive, Scope, Send

@@ -16,15 +16,15 @@ from functools import cache
 from importlib.util import find_spec
 from pathlib import Path
 
-import chromium
 import pytest
-from power_cut import PowerCutDisk
+from helpers.disks.power_cut import PowerCutDisk
+from helpers.real import chromium
 
-sys.path.append(str(Path(__file__).parents[1]))
+sys.path.append(str(Path(__file__).parents[3]))
 from tools.chaos.cluster import clock_can_be_set
 
 STRICT_VARIABLE = "ZMQIM_NOTHING_LEFT_OUT"
-CLIENTS = Path(__file__).parent / "clients"
+CLIENTS = Path(__file__).parents[2] / "clients"
 
 
 def apply(items: list[pytest.Item]) -> None:

@@ -14,7 +14,7 @@ import subprocess
 from functools import cache
 from pathlib import Path
 
-SOURCE = Path(__file__).parents[1]
+SOURCE = Path(__file__).parents[3]
 PACKAGE = "zmqim"
 PARTS = (PACKAGE, "topology")
 """The folders that a build needs. `topology` has the files to which zmqim/topologies links."""

@@ -12,8 +12,8 @@ import asyncio
 
 import aiohttp
 
-from tools.chaos.person import Book, now_us
-from tools.chaos.plan import GROUP, GUESTS_FROM, ChannelPlan, Plan
+from tools.chaos.users.person import Book, now_us
+from tools.chaos.users.plan import GROUP, GUESTS_FROM, ChannelPlan, Plan
 from zmqim.sim.checks.history import Absence
 
 ABSENCES_MAX = 40

@@ -14,8 +14,8 @@ from typing import Any
 
 import aiohttp
 
-from tools.chaos.person import Book, now_us
-from tools.chaos.plan import ChannelPlan, GatewayAddress, Plan
+from tools.chaos.users.person import Book, now_us
+from tools.chaos.users.plan import ChannelPlan, GatewayAddress, Plan
 from zmqim.sim.checks.history import ChannelKey, History, Pull, Seen, SessionKey
 
 PAGE = 1_000

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from itertools import combinations
 from random import Random
 
-from storage_world import (
+from helpers.cores.storage_world import (
     ROUTER,
     WALL_MS,
     be_born,

@@ -1,4 +1,4 @@
-"""A gateway with a webhook over the storage core of tests/storage_world.py, without any socket."""
+"""A gateway with a webhook over the storage core of `storage_world`, without any socket."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import json
 from collections.abc import Callable, Sequence
 from typing import Any, cast
 
-from storage_world import StorageWorld, ring
+from helpers.cores.storage_world import StorageWorld, ring
 
 from zmqim.bus.effects import View
 from zmqim.bus.messages import OnlineSession, OutcomeCode

@@ -12,8 +12,8 @@ import shutil
 import signal
 
 from tools.chaos.cluster import Cluster, NotInTime
-from tools.chaos.damage import Damage, damage, message_in_table, rot, rot_partition
-from tools.chaos.rig import RECOVERY_SECONDS_MAX, REPLICATION_SECONDS_MAX, Rig
+from tools.chaos.faults.damage import Damage, damage, message_in_table, rot, rot_partition
+from tools.chaos.faults.rig import RECOVERY_SECONDS_MAX, REPLICATION_SECONDS_MAX, Rig
 
 MAJORITY_NEEDS = 3
 """Minimum number of voters with which a partition survives the loss of one."""

@@ -1,6 +1,6 @@
 """A storage core over the memory stores, with effects performed as the shell performs them.
 
-Here it is alone: every partition has one voter. tests/storage_trio.py joins three of them.
+Here it is alone: every partition has one voter. `storage_trio` joins three of them.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Three storages like those of tests/storage_trio.py, on real files. Each has an auditor, and
+"""Three storages like those of `storage_trio`, on real files. Each has an auditor, and
 starts and recovers as a process does."""
 
 from __future__ import annotations
@@ -9,8 +9,8 @@ from dataclasses import replace
 from pathlib import Path
 
 import structlog
-from storage_trio import NAMES, Member, Trio
-from storage_world import CLUSTER, record_of, storage_peer, uuid_of
+from helpers.cores.storage_trio import NAMES, Member, Trio
+from helpers.cores.storage_world import CLUSTER, record_of, storage_peer, uuid_of
 
 from zmqim.bus.effects import Peer
 from zmqim.errors import DamagedData, SetAside

@@ -20,7 +20,7 @@ from functools import partial
 from random import Random
 from typing import cast
 
-from tools.chaos.plan import PERSON, ChannelPlan, GatewayAddress
+from tools.chaos.users.plan import PERSON, ChannelPlan, GatewayAddress
 from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.errors import WireError

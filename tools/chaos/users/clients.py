@@ -1,4 +1,4 @@
-"""Start the process of the clients (`tools.chaos.load`), and exchange lines with it."""
+"""Start the process of the clients (`tools.chaos.users.load`), and exchange lines with it."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from typing import Any
 import msgspec
 
 from tools.chaos.cluster import NotInTime
-from tools.chaos.plan import Plan
+from tools.chaos.users.plan import Plan
 from zmqim.sim.checks.history import History
 
 READY_SECONDS_MAX = 120.0
 DONE_SECONDS_MAX = 900.0
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[3]
 
 
 class Clients:
@@ -33,7 +33,7 @@ class Clients:
         # The tools lie beside the package: what is compiled stands before both.
         paths = filter(None, [os.environ.get("PYTHONPATH"), str(ROOT)])
         self._process = subprocess.Popen(
-            [*inside, sys.executable, "-P", "-m", "tools.chaos.load"],
+            [*inside, sys.executable, "-P", "-m", "tools.chaos.users.load"],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             cwd=ROOT,

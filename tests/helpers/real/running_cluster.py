@@ -33,7 +33,7 @@ from pathlib import Path
 from typing import Any
 
 import orjson
-from forked_commands import PYTHONPATH, ForkedCommands
+from helpers.real.forked_commands import PYTHONPATH, ForkedCommands
 
 from tools.ports import free_ports
 from zmqim.commands.status import settled

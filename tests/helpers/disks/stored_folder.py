@@ -9,7 +9,7 @@ import os
 from pathlib import Path
 from typing import Any
 
-from storage_world import STORAGE, StorageWorld, message
+from helpers.cores.storage_world import STORAGE, StorageWorld, message
 
 from zmqim.bus.effects import Send
 from zmqim.chat.results import Sent

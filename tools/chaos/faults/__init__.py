@@ -1,0 +1,1 @@
+"""The faults of a run: of processes, networks, disks and files."""
