@@ -23,8 +23,9 @@ Options:
 All servers get the same load from the same client: 100 connections with 4 messages in flight each,
 100 bytes, encrypted. The results are medians of all rounds. The processor time is the time of all
 server processes for one acknowledged message. In the last table, higher figures are better for
-zmqim. Each ratio there compares two medians. The brackets behind the ratio show its lowest and its
-highest value in single rounds. If this range includes 1, the rounds disagree about the winner.
+zmqim. Each ratio there compares two medians. If both servers finished at least two rounds,
+brackets show the lowest and the highest ratio of a single round. If this range includes 1, the
+rounds disagree about the winner.
 
 `make compare COMPARE="--wukongim PATH"` compiles zmqim first. The exit code is 1 if a server could
 not be measured in a round, 2 if an option is wrong, and 130 after Ctrl-C, which prints the results
@@ -234,7 +235,8 @@ def show(results: dict[str, dict[str, Any]], ratios: list[dict[str, Any]]) -> No
             f"{found['p50_ms']:9.1f}{found['p99_ms']:9.1f}{found['processor_us']:7.0f}  {parts}"
         )
     if ratios:
-        print(f"\n{'zmqim against other servers':54}{'messages/s':23}processor time")
+        title = "zmqim against other servers (higher is better)"
+        print(f"\n{title:54}{'messages/s':23}processor time")
     for ratio in ratios:
         pair = f"{ratio['server']} against {ratio['against']}"
         print(f"{pair:54}{cell_of(ratio, 'acknowledged'):23}{cell_of(ratio, 'processor')}")

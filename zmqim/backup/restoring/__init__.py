@@ -1,1 +1,1 @@
-"""Starts a cluster from saved data: a backup, a copied folder, or the storages that are left."""
+"""Prepares data folders from a backup, a copied folder, or the storages that are left."""
