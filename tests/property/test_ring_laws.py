@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections import Counter
 
-from hypothesis import given, settings
+import pytest
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from zmqim.ids import NodeName, PartitionId
@@ -30,6 +31,10 @@ def clusters(draw: st.DrawFn, *, alike: bool = False) -> list[Share]:
         Share(NodeName(name), name if alike else draw(zones), 1 if alike else draw(weights))
         for name in names
     ]
+
+
+def equal_storages(*names: str) -> list[Share]:
+    return [Share(NodeName(name), name, 1) for name in names]
 
 
 def moved(before: Placement, after: Placement) -> int:
@@ -103,6 +108,7 @@ def test_a_storage_that_joins_takes_its_share_and_nothing_else_moves(
 
 
 @given(clusters(alike=True), PARTITIONS, REPLICAS, st.integers(0, 7))
+@example(equal_storages("a-0", "a-00", "a-1", "b-0", "x-0", "x-2"), 64, 4, 0)
 def test_a_storage_that_goes_leaves_its_share_and_little_else_moves(
     shares: list[Share], partitions: int, replicas: int, which: int
 ) -> None:
@@ -116,6 +122,15 @@ def test_a_storage_that_goes_leaves_its_share_and_little_else_moves(
     assert left <= moved(before, after) <= left + 2
     numbers = [replicas_of(after)[share.name] for share in rest]
     assert max(numbers) - min(numbers) <= 1
+
+
+@pytest.mark.parametrize("count", range(4, 9))
+def test_in_a_usual_cluster_only_the_replicas_of_a_leaving_storage_move(count: int) -> None:
+    shares = equal_storages(*(f"storage-{number + 1}" for number in range(count)))
+    before = placed(32, 3, shares)
+    for gone in shares:
+        after = rebalanced(before, 3, [share for share in shares if share != gone])
+        assert moved(before, after) == replicas_of(before)[gone.name]
 
 
 @given(clusters(), PARTITIONS, REPLICAS)

@@ -1,6 +1,6 @@
 """Choose the storages that own each partition, and the storage that leads it.
 
-`rebalanced` changes a placement as little as possible so that it fits the present storages.
+`rebalanced` moves few replicas so that a placement fits the present storages.
 `placed` adds the storages one by one in the order of their names, where storage-10 comes
 after storage-9. So if storages with equal weights and zones of their own get one more whose
 name comes last, only the replicas that this storage takes move. With other weights or zones,
@@ -36,11 +36,15 @@ class Share(NamedTuple):
 
 
 def placed(partitions: int, replicas: int, shares: Iterable[Share]) -> Placement:
-    """Return the placement for a new cluster."""
+    """Return the placement for a new cluster.
+
+    Each process computes this placement from the topology until the cluster has a layout. So all
+    versions of zmqim must return the same placement.
+    """
     ordered = sorted(shares, key=lambda share: _natural(share.name))
     placement: Placement = ((),) * partitions
     for count in range(1, len(ordered) + 1):
-        placement = rebalanced(placement, replicas, ordered[:count])
+        placement = rebalanced(placement, replicas, ordered[:count], spares_old_owners=False)
     return placement
 
 
@@ -49,13 +53,23 @@ def changed(previous: Placement, replicas: int, shares: Iterable[Share]) -> Plac
     return rebalanced(previous, replicas, sorted(shares, key=lambda share: _natural(share.name)))
 
 
-def rebalanced(previous: Placement, replicas: int, shares: Sequence[Share]) -> Placement:
-    """Return `previous`, changed as little as possible to fit exactly the storages in `shares`."""
+def rebalanced(
+    previous: Placement, replicas: int, shares: Sequence[Share], *, spares_old_owners: bool = True
+) -> Placement:
+    """Return `previous`, changed to fit exactly the storages in `shares`.
+
+    With `spares_old_owners`, the new replicas level the counts first. A new replica needs a copy
+    wherever it goes, but each move of an old replica adds a copy.
+    """
     weights = {share.name: share.weight for share in shares}
     zones = {share.name: share.zone for share in shares}
     assert len(weights) == len(shares), "two storages of one name"
     owners = _Owners(previous, min(replicas, len(shares)), weights, zones)
     owners.fill()
+    if spares_old_owners:
+        owners.spared = dict(enumerate(previous))
+        _level(owners)
+        owners.spared = {}
     _level(owners)
     leaders = _Leaders(previous, owners, weights)
     _level(leaders)
@@ -121,6 +135,8 @@ class _Owners(_Shape):
         seats = partitions * replicas
         quota = quotas(seats, weights, caps, zones, self.zone_most * partitions)
         super().__init__(partitions, {name: quota[name] for name in weights})
+        self.spared: dict[int, tuple[NodeName, ...]] = {}
+        """By partition: the owners that must keep their replica."""
         self.of: list[set[NodeName]] = [set() for _ in previous]
         for partition, names in enumerate(previous):
             for name in names:
@@ -149,6 +165,8 @@ class _Owners(_Shape):
                 self.count[name] += 1
 
     def gives(self, partition: int, source: NodeName, target: NodeName) -> bool:
+        if source in self.spared.get(partition, ()):
+            return False
         return source in self.of[partition] and self._fits(partition, target, source)
 
     def givers(self, partition: int) -> Iterable[NodeName]:
