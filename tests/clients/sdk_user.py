@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import json
 import queue
-import shutil
 import subprocess
 import threading
 import time
@@ -19,16 +18,6 @@ CONNECTED, DISCONNECTED, REFUSED, KICKED = 1, 0, 3, 4
 """Connection states of the SDK."""
 OLD, NEW, EASY = "1.0.4", "1.3.5", "easy"
 """Two versions of `wukongimjssdk`, and `easyjssdk`. package.json installs all of them."""
-PACKAGES = ("wukongimjssdk", "wukongimjssdk-1.0.4", "easyjssdk")
-
-
-def missing() -> str:
-    """Return a sentence about what is missing to run the SDKs, or an empty string."""
-    if shutil.which("node") is None:
-        return "Node.js is not installed"
-    if not all((FOLDER / "node_modules" / package).is_dir() for package in PACKAGES):
-        return "run `npm install` in tests/clients"
-    return ""
 
 
 class SdkUser:

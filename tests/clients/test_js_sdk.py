@@ -14,12 +14,9 @@ from typing import Any
 import pytest
 from http_calls import Api
 from raw_client import WEB, fresh, token_for
-from sdk_user import CONNECTED, DISCONNECTED, EASY, KICKED, NEW, OLD, REFUSED, SdkUser, missing
+from sdk_user import CONNECTED, DISCONNECTED, EASY, KICKED, NEW, OLD, REFUSED, SdkUser
 
-pytestmark = [
-    pytest.mark.needs_node,
-    pytest.mark.skipif(bool(missing()), reason=missing() or "nothing is missing"),
-]
+pytestmark = pytest.mark.needs_node
 PERSON, GROUP, DATA = 1, 2, 7
 NOT_ALLOWED = 11
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import queue
-import shutil
 import subprocess
 import threading
 import time
@@ -21,13 +20,7 @@ from zmqim.topology import load
 HERE = Path(__file__).parent
 DEADLINE_S = 20.0
 
-pytestmark = [
-    pytest.mark.needs_node,
-    pytest.mark.skipif(shutil.which("node") is None, reason="Node.js is not installed"),
-    pytest.mark.skipif(
-        not (HERE / "node_modules" / "zeromq").is_dir(), reason="npm ci in tests/clients is missing"
-    ),
-]
+pytestmark = pytest.mark.needs_node
 
 
 class NodeGateway:

@@ -18,7 +18,7 @@ import pytest
 from helpers.real.certificates import DAY, Authority, replace_link
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from raw_client import WEB, fresh
-from sdk_user import CONNECTED, EASY, NEW, OLD, SdkUser, missing
+from sdk_user import CONNECTED, EASY, NEW, OLD, SdkUser
 from test_easy_sdk import User
 from wukong_easy_sdk import WKIMEvent
 
@@ -139,7 +139,6 @@ def test_the_python_easy_sdk_chats_over_wss(trusting: SecureCluster) -> None:
 
 
 @pytest.mark.needs_node
-@pytest.mark.skipif(bool(missing()), reason=missing() or "nothing is missing")
 @pytest.mark.parametrize("sdk", [OLD, NEW, EASY])
 def test_the_javascript_sdks_chat_over_wss(
     trusting: SecureCluster, tmp_path: Path, sdk: str

@@ -209,7 +209,7 @@ def compared(ours: Rounds, theirs: Rounds) -> dict[str, Any]:
     common = [number for number in ours if number in theirs]
     return {
         **advantage_of(list(ours.values()), list(theirs.values())),
-        "rounds": [advantage_of([ours[number]], [theirs[number]]) for number in common],
+        "by_round": [advantage_of([ours[number]], [theirs[number]]) for number in common],
     }
 
 
@@ -245,7 +245,7 @@ def show(results: dict[str, dict[str, Any]], ratios: list[dict[str, Any]]) -> No
 def cell_of(ratio: dict[str, Any], figure: str) -> str:
     """Return a ratio as text, with its range if there are several rounds."""
     text = f"{ratio[figure]:.2f}×"
-    values = [one[figure] for one in ratio["rounds"]]
+    values = [one[figure] for one in ratio["by_round"]]
     return f"{text} ({min(values):.2f} to {max(values):.2f})" if len(values) > 1 else text
 
 

@@ -84,7 +84,6 @@ def main() -> int:
     os.environ["PYTHONPATH"] = f"{folders[THIS]}:{ROOT}"
     topology = "quickstart" if arguments["--one-storage"] else "three-storages"
     is_encrypted = arguments["--encrypted-bus"]
-    keys = {THIS: ENCRYPTED_BUS if is_encrypted else "", OTHER: ""}
     treat_signals_as_ctrl_c()
     builds: dict[str, str] = {}
     rounds: list[Round] = []
@@ -93,7 +92,9 @@ def main() -> int:
         builds = described(folders)
         for number in range(int(arguments["--rounds"])):
             say(f"round {number + 1} of {arguments['--rounds']}")
-            reports = measured(folders, topology, keys, full_load_of(arguments))
+            reports = measured(
+                folders, topology, full_load_of(arguments), is_encrypted=is_encrypted
+            )
             rounds.append(Round(reports[THIS], reports[OTHER]))
             for name in (THIS, OTHER):
                 say(f"  {name}: {summary_of(reports[name])}")
@@ -152,15 +153,17 @@ def version_in(folder: Path) -> str:
 
 
 def measured(
-    folders: dict[str, Path], topology: str, keys: dict[str, str], plan: Plan
+    folders: dict[str, Path], topology: str, plan: Plan, *, is_encrypted: bool
 ) -> dict[str, dict[str, Any]]:
-    """Start a cluster of each build, and return the report of each. `keys` has further lines for
-    the topology of each build."""
+    """Start a cluster of each build, and return the report of each. With `is_encrypted`, this build
+    gets an encrypted bus."""
     with ExitStack() as stack:
         clusters = {}
         for name, build in folders.items():
             folder = Path(stack.enter_context(TemporaryDirectory(prefix="zmqim-side-by-side-")))
-            text = keys[name] + on_free_ports(topology)
+            text = on_free_ports(topology)
+            if is_encrypted and name == THIS:
+                text = ENCRYPTED_BUS + text
             with naming(name):
                 clusters[name] = start_cluster(text, str(build), stack, folder)
         return asyncio.run(loaded(clusters, plan))

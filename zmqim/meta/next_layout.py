@@ -1,8 +1,8 @@
 """Compute the next layout of a cluster from a changed topology file.
 
-The next placement differs little from the present one (`zmqim.ring.placement`). A
-storage that the new file does not name stays in the layout as a leaving one, until it has given all
-its replicas away. Processes keep their bus addresses.
+The next placement differs little from the present one (`zmqim.ring.placement`). A storage that the
+new file does not name stays in the layout as a leaving one, until it has given all its replicas
+away. Processes keep their bus addresses.
 """
 
 from __future__ import annotations

@@ -7,6 +7,7 @@ run.
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 import subprocess
@@ -112,7 +113,9 @@ def promtool_is_here() -> bool:
 
 def node_is_here() -> bool:
     """Return True if Node.js and the modules that tools/setup.sh installs are here."""
-    return shutil.which("node") is not None and (CLIENTS / "node_modules").is_dir()
+    packages = json.loads((CLIENTS / "package.json").read_text())["dependencies"]
+    is_installed = all((CLIENTS / "node_modules" / name).is_dir() for name in packages)
+    return shutil.which("node") is not None and is_installed
 
 
 def schemas_are_here() -> bool:
