@@ -173,17 +173,19 @@ def test_without_a_good_copy_the_readable_messages_are_saved(
     size = path.stat().st_size
     flip_byte(path, size // 2)
     damaged = path.read_bytes()
-    names = {one.name for one in path.parent.iterdir()}
+    # The storage can still be sealing, and then it renames its temporary file.
+    finished = set(path.parent.glob("*.segment"))
+    saved = path.with_name(path.name + ".salvaged.jsonl")
     (planned,) = segment(cluster, "repair", "--dry-run", code=EXIT_DATA_DAMAGED)
     assert planned["outcome"] == "can salvage"
-    assert {one.name for one in path.parent.iterdir()} >= names
+    assert set(path.parent.iterdir()) >= finished
+    assert not saved.exists()
     assert path.read_bytes() == damaged
     (done,) = segment(cluster, "repair", code=EXIT_DATA_DAMAGED)
     assert done["outcome"] == "salvaged"
     status = zmqim("status", "--check", "--data", str(cluster.data))
     assert (status.returncode, path.name in status.stdout) == (1, True), status.stdout
-    saved = path.with_name(path.name + ".salvaged.jsonl")
-    assert {one.name for one in path.parent.iterdir()} >= {*names, saved.name}
+    assert set(path.parent.iterdir()) >= {*finished, saved}
     assert path.read_bytes() == damaged
     sequences = {json.loads(line)["message_seq"] for line in saved.read_text().splitlines()}
     ((first, last),) = ((one["first"], one["last"]) for one in done["messages"])
