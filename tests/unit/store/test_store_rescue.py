@@ -34,7 +34,6 @@ def watch(event, arguments):
 
 sys.addaudithook(watch)
 rescue.finish()
-left = 100  # With coverage, the process renames a file at its end.
 print("done")
 """
 
