@@ -48,4 +48,3 @@ def test_after_a_pause_only_the_unit_test_itself_is_measured(tmp_path: Path) -> 
     data = CoverageData(tmp_path / ".coverage")
     data.read()
     assert {Path(name).name for name in data.measured_files()} == {"used_by_unit.py"}
-    data.close()
