@@ -1,8 +1,8 @@
 """A whole cluster on a disk that forgets what was not synced: acknowledged messages survive.
 
 Clients write all the time. At some change of some file the power fails, for all processes at once;
-they are ended with kill -9, the disk forgets, and `zmqim up` is called again. ZMQIM_POWER_CUTS says
-how often (`make soak`: 50).
+they are ended with kill -9, the disk forgets, and `zmqim up` is called again. In each second round,
+the power also fails during this start. ZMQIM_POWER_CUTS is the number of rounds (`make soak`: 50).
 """
 
 from __future__ import annotations
@@ -32,6 +32,8 @@ ROUND_MESSAGES = 60
 """Acknowledged between two cuts, at least."""
 STEPS_MAX = 400
 """Changes on the disk from then until the power fails, at most."""
+START_STEPS_MAX = 2_000
+"""A start with more changes has other work than the storages, and few cuts would hit a storage."""
 PERSON, GROUP = 1, 2
 PAGE = 1_000
 
@@ -129,17 +131,14 @@ def check(api: Api, acknowledged: dict[Channel, dict[str, int]]) -> None:
         assert len(found) == len(set(found)), f"{channel}: a message is there twice"
 
 
-def fail_and_forget(cluster: RunningCluster, disk: PowerCutDisk, random: Random) -> None:
-    """The power fails soon, everybody dies, the disk forgets; now and then again while starting."""
-    for while_starting in (False, True):
-        if while_starting:
-            if random.random() < 0.7:
-                break
-            cluster.up(wait=False)
-        disk.fail_after(random.randint(1, STEPS_MAX))
-        wait_for(lambda: disk.is_off, 30, "the power fails")
-        cluster.kill_all()
-        disk.cut(random.randrange(2**32))
+def fail_and_forget(
+    cluster: RunningCluster, disk: PowerCutDisk, random: Random, steps_max: int
+) -> None:
+    """The power fails within `steps_max` changes, all processes die, and the disk forgets."""
+    disk.fail_after(random.randint(1, steps_max))
+    wait_for(lambda: disk.is_off, 30, "the power fails")
+    cluster.kill_all()
+    disk.cut(random.randrange(2**32))
 
 
 @pytest.fixture
@@ -192,6 +191,8 @@ def test_a_power_cut_takes_nothing_that_was_acknowledged(
 ) -> None:
     cuts, text = TOPOLOGIES[name]
     cluster = cluster_on(text()).up()
+    start_steps = disk.steps
+    assert start_steps < START_STEPS_MAX
     random = Random(f"{name} {CUTS}")
     api = Api(cluster.http, cluster.api_key)
     users = [f"writer-{number}" for number in range(WRITERS)]
@@ -202,10 +203,13 @@ def test_a_power_cut_takes_nothing_that_was_acknowledged(
         clients = [Client(f"tcp://{cluster.tcp}", user, tokens[user]) for user in users]
         await asyncio.gather(*(client.connect() for client in clients))
         writers = Writers(clients)
-        for _ in range(cuts):
+        for number in range(cuts):
             writers.going.set()
             await writers.wait_for(writers.count + ROUND_MESSAGES)
-            await asyncio.to_thread(fail_and_forget, cluster, disk, random)
+            await asyncio.to_thread(fail_and_forget, cluster, disk, random, STEPS_MAX)
+            if number % 2 == 0:
+                cluster.up(wait=False)
+                await asyncio.to_thread(fail_and_forget, cluster, disk, random, start_steps)
             writers.going.clear()
             told = {channel: dict(texts) for channel, texts in writers.acknowledged.items()}
             await asyncio.to_thread(cluster.up)

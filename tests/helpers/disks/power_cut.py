@@ -44,6 +44,10 @@ ORDERS = "user.power"
 FORGET_ALL = -1
 BLOCK_BYTES = 4096
 FREE_BLOCKS = 4 * 2**30 // BLOCK_BYTES
+MODULE_COPY_SUFFIX = ".modules"
+"""The disk refuses folders with this suffix, so processes run without a copy of their modules
+(`zmqim/node/build_copy.py`). These copies take two thousand changes before the first storage
+starts. A power cut in a start would then never hit a storage."""
 MOUNT_OPTIONS = {
     "foreground": True,
     "nothreads": True,
@@ -311,6 +315,8 @@ class PowerCutFiles:
         self._tree.add(path, mode)
 
     def mkdir(self, path: str, mode: int) -> None:
+        if path.endswith(MODULE_COPY_SUFFIX):
+            raise OSError(errno.EPERM, path)
         self._tree.step()
         self._tree.add(path, None)
 
