@@ -14,6 +14,8 @@ from typing import Any, Self
 
 FOLDER = Path(__file__).parent
 DEADLINE_SECONDS = 15.0
+START_SECONDS_MAX = 60.0
+"""Node.js needs much processor time to start, and shares the cores with other tests."""
 CONNECTED, DISCONNECTED, REFUSED, KICKED = 1, 0, 3, 4
 """Connection states of the SDK."""
 OLD, NEW, EASY = "1.0.4", "1.3.5", "easy"
@@ -37,7 +39,11 @@ class SdkUser:
         self._events: queue.Queue[dict[str, Any]] = queue.Queue()
         self._reader = threading.Thread(target=self._read, daemon=True)
         self._reader.start()
-        self.expect("ready")
+        try:
+            self.expect("ready", START_SECONDS_MAX)
+        except BaseException:
+            self._close()
+            raise
 
     def __enter__(self) -> Self:
         return self
@@ -48,6 +54,9 @@ class SdkUser:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
+        self._close()
+
+    def _close(self) -> None:
         self._process.kill()
         self._process.wait()
         self._reader.join()
