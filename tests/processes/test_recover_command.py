@@ -8,6 +8,7 @@ import shutil
 import socket
 import subprocess
 import sys
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -92,6 +93,17 @@ def refusal(cluster: RunningCluster, *words: str) -> str:
     return done.stderr
 
 
+def copy_while_running(source: Path, target: Path) -> None:
+    """Copy a data folder without its sockets. A storage may rename or remove a file meanwhile."""
+
+    def copy_if_present(file: str, new_file: str) -> None:
+        with suppress(FileNotFoundError):
+            shutil.copy2(file, new_file)
+
+    sockets = shutil.ignore_patterns("*.sock")
+    shutil.copytree(source, target, ignore=sockets, copy_function=copy_if_present)
+
+
 def names_in(folder: Path) -> list[tuple[str, int, int]]:
     """Return each file of the storages with its inode and its time."""
     return sorted(
@@ -157,7 +169,7 @@ def test_an_adopted_copy_has_everything_and_the_original_must_not_run(tmp_path: 
 
     try:
         sent = send(Api(original.http, original.api_key), 30)
-        shutil.copytree(original.data, copy.data, ignore=shutil.ignore_patterns("*.sock"))
+        copy_while_running(original.data, copy.data)
         assert "while the cluster ran" in adopt()
         shutil.rmtree(copy.data)
         original.down()
