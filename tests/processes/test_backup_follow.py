@@ -150,9 +150,9 @@ def test_killed_followers_and_storages_leave_no_gap(
     chat("four")
     with following(cluster, folder):
         cluster.kill("storage-1")
-        wait_until(folder, before)  # The command would end if it found no cluster at its start.
         chat("five", "six")
         api.done("/message/delete", channel_id="team", channel_type=GROUP, message_seqs=[1])
+        wait_until(folder, before)  # The command would end if it found no cluster at its start.
         cluster.down()
         cluster.up()
         chat("seven")
