@@ -1,8 +1,8 @@
 """A whole cluster on a disk that forgets what was not synced: acknowledged messages survive.
 
 Clients write all the time. At some change of some file the power fails, for all processes at once;
-they are ended with kill -9, the disk forgets, and `zmqim up` is called again. In each second round,
-the power also fails during this start. ZMQIM_POWER_CUTS is the number of rounds (`make soak`: 50).
+they are ended with kill -9, the disk forgets, and `zmqim up` is called again. The power fails once
+more during this start. ZMQIM_POWER_CUTS is the number of such rounds (`make soak`: 50).
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from random import Random
 
 import pytest
 from helpers.disks.power_cut import PowerCutDisk
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.real.running_cluster import UP_SECONDS_MAX, RunningCluster, topology_text, wait_for
 
 from zmqim.client import Client
 
@@ -34,6 +34,8 @@ STEPS_MAX = 400
 """Changes on the disk from then until the power fails, at most."""
 START_STEPS_MAX = 2_000
 """A start with more changes has other work than the storages, and few cuts would hit a storage."""
+CUT_SECONDS_MAX = UP_SECONDS_MAX + 30
+"""The changes before a cut may need a whole start, and clients that connect again."""
 PERSON, GROUP = 1, 2
 PAGE = 1_000
 
@@ -136,7 +138,7 @@ def fail_and_forget(
 ) -> None:
     """The power fails within `steps_max` changes, all processes die, and the disk forgets."""
     disk.fail_after(random.randint(1, steps_max))
-    wait_for(lambda: disk.is_off, 30, "the power fails")
+    wait_for(lambda: disk.is_off, CUT_SECONDS_MAX, "the power fails")
     cluster.kill_all()
     disk.cut(random.randrange(2**32))
 
@@ -203,13 +205,12 @@ def test_a_power_cut_takes_nothing_that_was_acknowledged(
         clients = [Client(f"tcp://{cluster.tcp}", user, tokens[user]) for user in users]
         await asyncio.gather(*(client.connect() for client in clients))
         writers = Writers(clients)
-        for number in range(cuts):
+        for _ in range(cuts):
             writers.going.set()
             await writers.wait_for(writers.count + ROUND_MESSAGES)
             await asyncio.to_thread(fail_and_forget, cluster, disk, random, STEPS_MAX)
-            if number % 2 == 0:
-                cluster.up(wait=False)
-                await asyncio.to_thread(fail_and_forget, cluster, disk, random, start_steps)
+            cluster.up(wait=False)
+            await asyncio.to_thread(fail_and_forget, cluster, disk, random, start_steps)
             writers.going.clear()
             told = {channel: dict(texts) for channel, texts in writers.acknowledged.items()}
             await asyncio.to_thread(cluster.up)

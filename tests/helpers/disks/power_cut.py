@@ -46,8 +46,8 @@ BLOCK_BYTES = 4096
 FREE_BLOCKS = 4 * 2**30 // BLOCK_BYTES
 MODULE_COPY_SUFFIX = ".modules"
 """The disk refuses folders with this suffix, so processes run without a copy of their modules
-(`zmqim/node/build_copy.py`). These copies take two thousand changes before the first storage
-starts. A power cut in a start would then never hit a storage."""
+(`zmqim/node/build_copy.py`). The supervisor's copy takes over a thousand changes before the first
+storage starts. So few power cuts in a start would hit a storage."""
 MOUNT_OPTIONS = {
     "foreground": True,
     "nothreads": True,
