@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from random import Random
 
 import pytest
 from hypothesis import example, given, settings
@@ -65,10 +66,10 @@ def test_owners_are_distinct_and_in_as_many_zones_as_there_are(
 
 @given(clusters(), PARTITIONS, REPLICAS, st.randoms(use_true_random=False))
 def test_the_order_in_which_storages_are_named_does_not_matter(
-    shares: list[Share], partitions: int, replicas: int, random: object
+    shares: list[Share], partitions: int, replicas: int, random: Random
 ) -> None:
     shuffled = list(shares)
-    random.shuffle(shuffled)  # type: ignore[attr-defined]
+    random.shuffle(shuffled)
     assert placed(partitions, replicas, shuffled) == placed(partitions, replicas, shares)
 
 

@@ -1,4 +1,4 @@
-"""What `make coverage` measures: unit tests, but no other tests and no processes of a test."""
+"""`make coverage` measures a unit test, but no client test and no process that a test starts."""
 
 from __future__ import annotations
 
