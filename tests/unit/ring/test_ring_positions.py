@@ -84,6 +84,17 @@ def test_known_placements_stay() -> None:
     )
 
 
+def test_a_known_placement_with_seven_replicas_stays() -> None:
+    """The last zone forces new replicas in the other zones. So `spares_old_owners` would change the
+    result. The released version gave this placement."""
+    storages = enumerate(zip("acbbaacbcd", (10, 1, 3, 10, 3, 10, 1, 10, 1, 2), strict=True), 1)
+    shares = [Share(NodeName(f"s{number}"), zone, weight) for number, (zone, weight) in storages]
+    assert placed(2, 7, shares) == (
+        ("s1", "s10", "s9", "s2", "s8", "s6", "s4"),
+        ("s4", "s1", "s8", "s6", "s2", "s10", "s7"),
+    )
+
+
 def test_a_storage_with_twice_the_weight_leads_twice_as_much() -> None:
     given = leaders([1, 2, 1])
     assert [given.count(name) for name in ("s1", "s2", "s3")] == [2, 4, 2]
