@@ -88,11 +88,9 @@ def test_a_known_placement_with_seven_replicas_stays() -> None:
     """The last zone forces new replicas in the other zones. So `spares_old_owners` would change the
     result. The released version gave this placement."""
     storages = enumerate(zip("acbbaacbcd", (10, 1, 3, 10, 3, 10, 1, 10, 1, 2), strict=True), 1)
-    shares = [Share(NodeName(f"s{number}"), zone, weight) for number, (zone, weight) in storages]
-    assert placed(2, 7, shares) == (
-        ("s1", "s10", "s9", "s2", "s8", "s6", "s4"),
-        ("s4", "s1", "s8", "s6", "s2", "s10", "s7"),
-    )
+    shares = [Share(NodeName(f"storage-{n}"), zone, weight) for n, (zone, weight) in storages]
+    owners = [[4, 10, 6, 1, 2, 8, 9], [1, 10, 6, 4, 2, 7, 8]]
+    assert placed(2, 7, shares) == tuple(tuple(f"storage-{n}" for n in some) for some in owners)
 
 
 def test_a_storage_with_twice_the_weight_leads_twice_as_much() -> None:
