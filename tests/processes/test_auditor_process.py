@@ -78,13 +78,6 @@ def is_whole(cluster: RunningCluster) -> bool:
     )
 
 
-def leaders_are_home(cluster: RunningCluster) -> bool:
-    found = cluster.status()
-    return all(one["leader"] for one in found["partitions"]) and not any(
-        one["leads_away"] for one in found["storages"]
-    )
-
-
 async def push_to_group(cluster: RunningCluster, api: Api, text: str) -> None:
     """Send a message to the group, and wait until its member gets the push."""
     api.done("/user/token", uid="ann", token="secret")
@@ -129,7 +122,7 @@ def test_the_auditor_finds_a_flipped_byte_and_the_storage_heals_while_clients_ch
     heal("state/*.ldb")
     # A leader that returns home reads its log for open pushes, and would find the byte before the
     # auditor. A new push comes only after that read.
-    wait_for(lambda: leaders_are_home(cluster), 60, "all leaders are at home")
+    cluster.wait_for_home_leaders()
     texts.append("the leader is back")
     asyncio.run(push_to_group(cluster, api, texts[-1]))
     heal("raft/g*[0-9]/*.ldb")

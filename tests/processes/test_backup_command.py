@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 from conftest import ClusterMaker
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
 
 sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
 from http_calls import Api
@@ -128,16 +128,7 @@ def two_hosts(folder: Path) -> str:
     key.write_text("k" * 40)
     extra = f'api_key_file = "{key}"\npartitions = 8\n'
     text = topology_text(gateways=1, storages=2, extra=extra)
-    for host in ("left", "right"):
-        text += f'[[host]]\nname = "{host}"\naddress = "127.0.0.1"\n'
-    for name, host in (
-        ("gateway-1", "left"),
-        ("router-1", "left"),
-        ("storage-1", "left"),
-        ("storage-2", "right"),
-    ):
-        text = text.replace(f'"{name}"\n', f'"{name}"\nhost = "{host}"\n')
-    return text
+    return on_hosts(text, left=["gateway-1", "router-1", "storage-1"], right=["storage-2"])
 
 
 def test_each_host_backs_up_its_partitions_and_gets_its_folder_again(

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
 
 ClusterMaker = Callable[..., RunningCluster]
 
@@ -24,11 +24,7 @@ def two_hosts(folder: Path, extra: str = "") -> str:
     """Return a topology whose storage is on the host `right`, and everything else on `left`."""
     (folder / "key").write_text("k" * 40)
     text = topology_text(extra=f'api_key_file = "{folder / "key"}"\n{extra}')
-    for host in ("left", "right"):
-        text += f'[[host]]\nname = "{host}"\naddress = "127.0.0.1"\n'
-    for name, host in (("gateway-1", "left"), ("router-1", "left"), ("storage-1", "right")):
-        text = text.replace(f'"{name}"\n', f'"{name}"\nhost = "{host}"\n')
-    return text
+    return on_hosts(text, left=["gateway-1", "router-1"], right=["storage-1"])
 
 
 def load(running: RunningCluster, seconds: int) -> subprocess.Popen[str]:

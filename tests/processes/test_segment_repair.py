@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 from helpers.disks.store_damage import flip_byte
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
 
 from zmqim import limits
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK
@@ -118,7 +118,7 @@ def test_sealing_gives_the_space_back_and_keeps_every_message(new_cluster: Any) 
     sealed(cluster, 3)
     before = history(cluster)
     done = segment(cluster, "seal")
-    assert done["storages"] == list(STORAGES)
+    assert (done["storages"], done["not_sealed"]) == (list(STORAGES), [])
     assert done["bytes_after"] < done["bytes_before"] / 2
     assert sum(one["messages"] for one in segment(cluster, "list")) == 3 * COUNT
     assert history(cluster) == before
@@ -128,6 +128,49 @@ def test_sealing_gives_the_space_back_and_keeps_every_message(new_cluster: Any) 
         "/channel/messagesync", login_uid="ann", channel_id="g", channel_type=2, limit=1
     )
     assert [one["message_seq"] for one in page["messages"]] == [COUNT + 1]
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(300)
+def test_sealing_names_the_leaders_on_other_hosts(new_cluster: Any, tmp_path: Path) -> None:
+    (tmp_path / "key").write_text("k" * 40)
+    extra = f'api_key_file = "{tmp_path / "key"}"\npartitions = 8'
+    text = on_hosts(
+        topology_text(storages=3, replicas=3, extra=extra),
+        left=["gateway-1", "router-1", "storage-1"],
+        right=["storage-2", "storage-3"],
+    )
+    right = new_cluster(text, "right").up(wait=False)
+    left = new_cluster(text, "left").up()
+    left.wait_for_home_leaders()
+    api = Api(left.http, "k" * 40)
+
+    def send_to_all_partitions() -> None:
+        for number in range(64):
+            api.sent("ann", f"friend-{number}", "hello")
+
+    def said_on_left() -> str:
+        return zmqim("segment", "seal", "--data", str(left.data), timeout=120).stdout
+
+    def messages_on_left() -> int:
+        return sum(one["messages"] for one in segment(left, "list"))
+
+    assert said_on_left().startswith("All messages are in segments"), "nothing is stored"
+    send_to_all_partitions()
+    not_sealed = segment(left, "seal")["not_sealed"]
+    assert messages_on_left() < 64
+    assert {one["leader"] for one in not_sealed} == {"storage-2", "storage-3"}
+    said = said_on_left()
+    assert said.startswith("Not all partitions are sealed, on storage-1")
+    assert "led by storage-2\n" in said
+
+    segment(right, "seal")
+    assert said_on_left().startswith("All messages are in segments")
+    assert messages_on_left() == 64
+
+    send_to_all_partitions()
+    right.down()
+    assert "partitions without a leader" in said_on_left()
 
 
 def test_sealing_waits_for_a_storage_that_stalls(new_cluster: Any) -> None:

@@ -27,7 +27,8 @@ Options:
                      "last"}]}]}; show: a list of messages as in /channel/messagesync;
                      repair: a list of damages as in verify, each with "outcome" (healed, salvaged,
                      left, can heal or can salvage) and "text"; seal: {"storages": [...],
-                     "bytes_before", "bytes_after"}, the sizes without the reserve.
+                     "bytes_before", "bytes_after", "not_sealed": [{"partition", "leader"}]}, the
+                     sizes without the reserve.
   -h --help          Show this.
 
 A storage moves old messages into segments, which are files that never change. So you can read them
@@ -46,7 +47,8 @@ readable messages beside the damaged file, names the other messages, and changes
 
 `seal` moves all messages into segments now, and frees the disk space of old rows and log entries.
 Storages do this by themselves, but later. Use it before you copy data folders, or when space is
-short. On a cluster with several hosts, run it on each host, at the same time.
+short. On a cluster with several hosts, run it on each host, at the same time. Only the leader of a
+partition can begin the work. So the command names the leaders whose partitions are not done.
 
 A person channel has both uids as its name: ann@bob. The commands (sync_once) of a channel have the
 name of the channel with ____cmd at its end.
@@ -58,7 +60,7 @@ more.
 from __future__ import annotations
 
 import sys
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import closing
 from datetime import UTC, datetime
@@ -88,6 +90,7 @@ from zmqim.repair.healing import Outcome, Repairer
 from zmqim.repair.listing import Listed, copies_agree, list_segments
 from zmqim.repair.messages import Messages
 from zmqim.repair.records import SEQUENCE_MAX, ChannelName, Record, name_of, named, ranges_of
+from zmqim.ring.guarantee import counted
 from zmqim.store.folder.names import RESERVE_NAME
 
 SHOWN: Final = 50
@@ -300,7 +303,7 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
     shown_at = monotonic()
     while left:
         sleep(SEAL_LOOK_SECONDS)
-        states = {name: ask_storage(name, "sealing") for name in names}
+        states: dict[str, Any] = {name: ask_storage(name, "sealing") for name in names}
         left = [name for name, state in states.items() if not state["is_done"]]
         if left and monotonic() >= shown_at:
             shown_at += SEAL_SHOWN_SECONDS
@@ -310,13 +313,29 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
                 what = f"{count} partitions left" if count else state["step"]
                 print(f"{name}: {what}", file=sys.stderr, flush=True)
     after = sum(_stored_bytes(place) for place in places)
+    # A storage of an earlier version does not report `undone`.
+    undone = dict(sorted(pair for state in states.values() for pair in state.get("undone", [])))
     if arguments["--json"]:
         facts = {"storages": names, "bytes_before": before, "bytes_after": after}
-        print(orjson.dumps(facts).decode())
+        not_sealed = [{"partition": number, "leader": name} for number, name in undone.items()]
+        print(orjson.dumps(facts | {"not_sealed": not_sealed}).decode())
+        return EXIT_OK
+    sizes = f"{before / 1e6:,.1f} MB before, {after / 1e6:,.1f} MB now"
+    if undone:
+        print(f"Not all partitions are sealed, on {', '.join(names)}: {sizes}.")
+        _print_leaders(Counter(undone.values()))
     else:
-        sizes = f"{before / 1e6:,.1f} MB before, {after / 1e6:,.1f} MB now"
         print(f"All messages are in segments, on {', '.join(names)}: {sizes}.")
     return EXIT_OK
+
+
+def _print_leaders(counts: Counter[str]) -> None:
+    """Print who leads the partitions that are not sealed, and what the operator can do."""
+    for leader, count in sorted(counts.items()):
+        state = f"led by {leader}" if leader else "without a leader (see `zmqim status`)"
+        print(f"  {counted(count, 'partition')} {state}")
+    print("Only a leader can begin to seal. Run this command on all hosts at the same time.")
+    print("While clients send, the newest messages can still stay outside of the segments.")
 
 
 def _stored_bytes(place: Place) -> int:

@@ -86,6 +86,15 @@ def topology_text(
     return text
 
 
+def on_hosts(text: str, **hosts: list[str]) -> str:
+    """Return the topology `text` with these hosts. Each host has the names of its processes."""
+    for host, names in hosts.items():
+        text += f'[[host]]\nname = "{host}"\naddress = "127.0.0.1"\n'
+        for name in names:
+            text = text.replace(f'"{name}"\n', f'"{name}"\nhost = "{host}"\n')
+    return text
+
+
 def zmqim(
     *words: str, timeout: float = 60.0, cwd: Path | None = None, api_key: str = ""
 ) -> subprocess.CompletedProcess[str]:
@@ -246,6 +255,16 @@ class RunningCluster:
 
         wait_for(is_everybody_alive, seconds, "everybody alive")
         self._killed.clear()
+
+    def wait_for_home_leaders(self) -> None:
+        """Wait until each partition has its home leader. Then the leaders no longer change."""
+
+        def are_all_at_home() -> bool:
+            found = self.status()
+            has_leaders = all(one["leader"] for one in found["partitions"])
+            return has_leaders and not any(one["leads_away"] for one in found["storages"])
+
+        wait_for(are_all_at_home, 60, "all leaders are at home")
 
     def output(self) -> str:
         """Return the output of `up` so far."""

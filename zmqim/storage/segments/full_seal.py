@@ -30,11 +30,15 @@ class FullSeal:
         self._stores = stores
         self._step = Step.DONE
         self._next_at = 0
+        self._undone: list[tuple[int, str]] = []
+        """The partitions that were not done when the step MESSAGES ended, each with the name of
+        its leader. The name is empty if the partition had no leader."""
 
     def begin(self, now: int) -> None:
         """Begin with all messages that are stored now."""
         self._core.sealer.seal_all(now)
         self._step = Step.MESSAGES
+        self._undone = []
         self._next_at = now + SETTLED_MS
 
     def state(self) -> dict[str, object]:
@@ -42,6 +46,7 @@ class FullSeal:
             "step": self._step.value,
             "partitions_left": self._core.sealer.left(),
             "is_done": self._step is Step.DONE,
+            "undone": self._undone,
         }
 
     def go_on(self, now: int) -> bool:
@@ -52,6 +57,8 @@ class FullSeal:
             if self._core.sealer.left():
                 self._next_at = now + SETTLED_MS
             elif now >= self._next_at:
+                leader_of = self._core.multi_raft.leader_of
+                self._undone = [(one, leader_of(one)) for one in self._core.sealer.undone()]
                 self._core.trim_logs()
                 self._step = Step.SPACE
                 self._next_at = now + SETTLED_MS

@@ -55,6 +55,19 @@ class SealRequest:
                 count += 1
         return count
 
+    def undone(self) -> list[int]:
+        """Return the partitions that have messages and are not done.
+
+        When `left` is 0, these partitions have no leader, or their leader has not begun the work.
+        """
+        return [
+            number
+            for number, stamp in self._stamps.items()
+            if (replica := self._partitions.get(number)) is not None
+            and (replica.state.applied.last_message_id or _is_behind(replica, stamp))
+            and not self._is_done(replica, stamp)
+        ]
+
     def forget_done(self) -> None:
         """Forget the partitions that are done."""
         for number, stamp in list(self._stamps.items()):

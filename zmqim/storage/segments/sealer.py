@@ -124,6 +124,10 @@ class Sealer:
         """Return the number of partitions in which `seal_all` still has something to do."""
         return self._request.left()
 
+    def undone(self) -> list[int]:
+        """Return the partitions that still have work of `seal_all`, here or at their leader."""
+        return self._request.undone()
+
     # ---- the leader ------------------------------------------------------------------------------
 
     def propose(self, now: int, wall_ms: int, *, can_log: bool) -> list[Partition]:
