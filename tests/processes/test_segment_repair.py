@@ -8,8 +8,10 @@ import json
 import os
 import signal
 import sys
+from itertools import count
 from pathlib import Path
 from threading import Timer
+from time import sleep
 from typing import Any
 
 import pytest
@@ -17,6 +19,7 @@ from helpers.disks.store_damage import flip_byte
 from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
 
 from zmqim import limits
+from zmqim.cli import main
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK
 from zmqim.node.control import ask
 from zmqim.repair.segment_file import opened
@@ -171,6 +174,24 @@ def test_sealing_names_the_leaders_on_other_hosts(new_cluster: Any, tmp_path: Pa
     send_to_all_partitions()
     right.down()
     assert "partitions without a leader" in said_on_left()
+
+
+def test_sealing_asks_a_storage_again_after_its_restart(
+    new_cluster: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster = new_cluster(topology_text(extra=LIMITS)).up()
+    pauses = count()
+
+    def restart_in_the_first_pause(seconds: float) -> None:
+        if next(pauses) == 0:
+            cluster.kill("storage-1")
+            cluster.wait_alive()
+            Api(cluster.http, cluster.api_key).sent("ann", "bob", "hello")
+        sleep(seconds)
+
+    monkeypatch.setattr("zmqim.commands.segment.sleep", restart_in_the_first_pause)
+    assert main(["segment", "seal", "--data", str(cluster.data)]) == EXIT_OK
+    assert [one["messages"] for one in segment(cluster, "list")] == [1]
 
 
 def test_sealing_waits_for_a_storage_that_stalls(new_cluster: Any) -> None:

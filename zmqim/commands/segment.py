@@ -305,6 +305,9 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
         sleep(SEAL_LOOK_SECONDS)
         states: dict[str, Any] = {name: ask_storage(name, "sealing") for name in names}
         left = [name for name, state in states.items() if not state["is_done"]]
+        for name in left:
+            if states[name].get("needs_request"):  # The storage has restarted.
+                ask_storage(name, "seal")
         if left and monotonic() >= shown_at:
             shown_at += SEAL_SHOWN_SECONDS
             for name in left:

@@ -17,6 +17,7 @@ after their leader."""
 class Step(Enum):
     """The steps. The value is shown to the operator."""
 
+    NO_REQUEST = "this process got no request"
     MESSAGES = "messages move into segments"
     SPACE = "the space of old rows and log entries is given back"
     DONE = "done"
@@ -28,7 +29,7 @@ class FullSeal:
     def __init__(self, core: StorageCore, stores: Stores) -> None:
         self._core = core
         self._stores = stores
-        self._step = Step.DONE
+        self._step = Step.NO_REQUEST
         self._next_at = 0
         self._undone: list[tuple[int, str]] = []
         """The partitions that were not done when the step MESSAGES ended, each with the name of
@@ -45,14 +46,13 @@ class FullSeal:
         return {
             "step": self._step.value,
             "partitions_left": self._core.sealer.left(),
+            "needs_request": self._step is Step.NO_REQUEST,
             "is_done": self._step is Step.DONE,
             "undone": self._undone,
         }
 
     def go_on(self, now: int) -> bool:
         """Do the next short step, if it is time. Return True if the core needs a turn."""
-        if self._step is Step.DONE:
-            return False
         if self._step is Step.MESSAGES:
             if self._core.sealer.left():
                 self._next_at = now + SETTLED_MS
@@ -63,6 +63,6 @@ class FullSeal:
                 self._step = Step.SPACE
                 self._next_at = now + SETTLED_MS
                 return True
-        elif now >= self._next_at and self._stores.shrink():
+        elif self._step is Step.SPACE and now >= self._next_at and self._stores.shrink():
             self._step = Step.DONE
         return False
