@@ -13,6 +13,8 @@ import pytest
 from conftest import ClusterMaker
 from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
 
+from zmqim.limits import FAR_BEHIND_ENTRIES
+
 sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
 from http_calls import Api
 
@@ -163,6 +165,31 @@ def test_each_host_backs_up_its_partitions_and_gets_its_folder_again(
         assert api.history("bob", group, channel_type=2) == [(1, f"to {group}")]
     now = api.done("/conversation/sync", uid="bob", version=0, msg_count=1)
     assert [one["channel_id"] for one in now] == [one["channel_id"] for one in conversations]
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(300)
+def test_a_host_that_catches_up_makes_no_backup_without_the_missed_messages(
+    new_cluster: ClusterMaker, tmp_path: Path
+) -> None:
+    (tmp_path / "key").write_text("k" * 40)
+    extra = f'api_key_file = "{tmp_path / "key"}"\npartitions = 1\n'
+    text = on_hosts(
+        topology_text(storages=3, replicas=3, extra=extra),
+        left=["gateway-1", "router-1", "storage-1", "storage-2"],
+        right=["storage-3"],
+    )
+    right = new_cluster(text, "right").up(wait=False)
+    api = Api(new_cluster(text, "left").up().http, "k" * 40)
+    api.sent("ann", "g", "first", channel_type=2)
+    right.down()
+    missed = 2 * FAR_BEHIND_ENTRIES  # So the leader sends these messages slowly.
+    for number in range(missed):
+        api.sent("ann", "g", f"missed {number}", channel_type=2)
+    right.up(wait=False)
+    words = "backup", "create", str(tmp_path / "backups"), "--data", str(right.data)
+    wait_for(lambda: zmqim(*words).returncode == 0, 200, "a backup")
+    assert backup("verify", tmp_path / "backups")["messages"] == 1 + missed
 
 
 def test_a_copy_of_a_stopped_cluster_goes_on_after_it_was_adopted(

@@ -1,7 +1,7 @@
 """Makes a backup of the partitions that the storages of this host have, while clients chat.
 
-1. Every storage of this host opens a snapshot of its rows. If no snapshot of a partition is up to
-   date, all storages open new ones.
+1. Every storage of this host opens a snapshot of its rows. If no snapshot of a partition has all
+   acknowledged entries (`zmqim.backup.acknowledged`), all storages open new snapshots.
 2. For each partition one storage sends its rows.
 3. The segments that the folder does not have yet are copied.
 4. The manifest is written.
@@ -20,6 +20,7 @@ from typing import Any, Final, NamedTuple
 
 import msgspec
 
+from zmqim.backup.acknowledged import ask_ends
 from zmqim.backup.folder import (
     FORMAT,
     LOCKS,
@@ -162,8 +163,8 @@ class _Backup:
         """Make the backup. If this fails, the next backup uses the segments that were copied."""
         name = ""
         try:
-            held = self._open()
             moment = datetime.now(UTC)
+            held = self._open()
             name = name_of(moment, self._running.host)
             while (self._folder / (name + SUFFIX)).exists():
                 name = name_of(moment := moment + timedelta(seconds=1), self._running.host)
@@ -225,8 +226,10 @@ class _Backup:
     def _open(self) -> dict[int, _Held]:
         """Open a snapshot on each storage, and choose the storage for each partition."""
         deadline = time.monotonic() + OPENING_SECONDS_MAX
-        wanted = self._positions()
+        wanted: dict[int, int] = {}
         while True:
+            if not self._expected() <= wanted.keys():
+                wanted = ask_ends(self._running) | wanted
             opened = self._open_once(deadline)
             chosen = _chosen(opened, wanted)
             if self._expected() <= chosen.keys() or time.monotonic() > deadline:
@@ -238,19 +241,10 @@ class _Backup:
         if not chosen:
             raise NotRunning(
                 "No storage of this host can give its partitions.",
-                hint="See `zmqim status`: the partitions need a leader.",
+                hint="See `zmqim status`: the partitions need a leader, and the storages of this"
+                " host must not be behind.",
             )
         return chosen
-
-    def _positions(self) -> dict[int, int]:
-        """Return the last applied log index of each partition. The backup must reach this entry."""
-        found: dict[int, int] = {}
-        for storage in self._storages:
-            with suppress(NotRunning, DeadlinePassed):
-                for group in self._running.status(storage).get("partitions", ()):
-                    if isinstance(group["id"], int):
-                        found[group["id"]] = max(found.get(group["id"], 0), group["applied"])
-        return found
 
     def _open_once(self, deadline: float) -> dict[str, dict[int, Mapping[str, Any]]]:
         """Return the partitions in the new snapshot of each storage that answers."""
@@ -399,7 +393,7 @@ def _chosen(
     chosen: dict[int, _Held] = {}
     for storage in sorted(opened, key=lambda one: (-len(opened[one]), one)):
         for number, facts in opened[storage].items():
-            if number not in chosen and facts["applied"] >= wanted.get(number, 0):
+            if number not in chosen and number in wanted and facts["applied"] >= wanted[number]:
                 chosen[number] = _Held(storage, facts)
     return dict(sorted(chosen.items()))
 

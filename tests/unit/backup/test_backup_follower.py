@@ -5,12 +5,14 @@ from __future__ import annotations
 import threading
 from base64 import b64encode
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from helpers.disks.old_cluster import OldCluster
-from helpers.real.running_cluster import topology_text
+from helpers.real.running_cluster import on_hosts, topology_text
 
+from zmqim.backup.log import confirmed_times
 from zmqim.backup.log import follower as follower_module
 from zmqim.backup.log.follower import Follower
 from zmqim.chat.operations import EraseUser
@@ -82,9 +84,10 @@ def test_a_storage_of_an_earlier_version_is_named_and_one_that_starts_is_awaited
         follower.close()
 
 
-def test_the_archive_is_complete_although_entries_arrive_while_it_reads(
-    running: Running, storage: OldStorage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+@pytest.fixture
+def old(storage: OldStorage, monkeypatch: pytest.MonkeyPatch) -> OldCluster:
+    """A cluster whose log `storage` gives. A new entry arrives with each page."""
+
     def no_backup(*_: object, **__: object) -> None:
         raise NotRunning("This storage only gives its log.")
 
@@ -102,11 +105,37 @@ def test_the_archive_is_complete_although_entries_arrive_while_it_reads(
     storage.control.add("log", state)
     storage.control.add_about("log-page", page)
     storage.control.add_about("log-kept", lambda _: {})
+    return old
+
+
+def test_the_archive_is_complete_although_entries_arrive_while_it_reads(
+    running: Running, old: OldCluster, tmp_path: Path
+) -> None:
     follower = Follower(lambda: running, tmp_path / "backups", 0, lambda _: None)
     try:
         for _ in range(3):
             old.apply(0, EraseUser("ann"))
             until_ms = old.now_ms
             assert follower.look().until_ms == until_ms
+    finally:
+        follower.close()
+
+
+def test_the_archive_is_not_complete_while_a_leader_on_another_host_has_more(
+    running: Running, old: OldCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    running.folder.topology.write_text(
+        on_hosts(topology_text(), here=["storage-1"], there=["gateway-1", "router-1"])
+    )
+    here = replace(running, host="here")
+    leader_end = len(old.logs[0]) + 5
+    monkeypatch.setattr(confirmed_times, "ask_ends", lambda _: {0: leader_end})
+    follower = Follower(lambda: here, tmp_path / "backups", 0, lambda _: None)
+    try:
+        old.apply(0, EraseUser("ann"))
+        assert follower.look().until_ms == 0
+        while len(old.logs[0]) < leader_end:
+            old.apply(0, EraseUser("ann"))
+        assert 0 < follower.look().until_ms <= old.now_ms
     finally:
         follower.close()

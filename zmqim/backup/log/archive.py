@@ -260,7 +260,9 @@ class Archive:
     def until(self, manifest: Manifest) -> int | None:
         """Return the time up to which every moment after this backup can be restored, or None if
         there is no such moment."""
-        at_ms = round(manifest.at.timestamp()) * 1_000
+        # A backup that waited for a storage has entries from after its time.
+        newest_ms = max([one.clock for one in manifest.partitions], default=0) >> HLC_COUNTER_BITS
+        at_ms = max(round(manifest.at.timestamp()), newest_ms // 1_000) * 1_000
         for period in self.periods:
             if period.start_ms < at_ms + 1_000 <= period.end_ms:
                 return period.end_ms

@@ -34,6 +34,7 @@ from zmqim.backup.create import (
 )
 from zmqim.backup.folder import LOCKS, LOG, manifests
 from zmqim.backup.log.archive import History, LogReader
+from zmqim.backup.log.confirmed_times import ConfirmedTimes
 from zmqim.backup.log.log_file import (
     SUFFIX,
     UNTIL,
@@ -157,6 +158,7 @@ class Follower:
         self._storages = storages_of(self._running, topology)
         self._partition_count = topology.partitions
         self._birth = birth_of(self._running, self._storages)
+        self._confirmed = ConfirmedTimes(self._running)
         self._is_away = False
         history = History(self._birth, self._partition_count)
         log = LogReader([self._folder])
@@ -207,6 +209,7 @@ class Follower:
         self._look_for_gaps(states)
         if states:
             self._tell()
+            self._confirmed.look()
         for partition, holders in states.items():
             self._take(partition, holders)
         file, size = "", 0
@@ -290,7 +293,8 @@ class Follower:
             self._add(partition, entries)
         # The storage may have given later entries too.
         if next_index - 1 <= state.last <= after:
-            self._until[partition] = max(self._until[partition], state.until_ms)
+            until_ms = self._confirmed.until(partition, after, state.until_ms)
+            self._until[partition] = max(self._until[partition], until_ms)
 
     def _add(self, partition: int, entries: list[bytes]) -> None:
         index, chain = self._read[partition]
