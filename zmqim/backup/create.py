@@ -23,7 +23,6 @@ import msgspec
 from zmqim.backup.acknowledged import ask_ends
 from zmqim.backup.folder import (
     FORMAT,
-    LOCKS,
     ROWS,
     SEGMENTS,
     SUFFIX,
@@ -36,6 +35,7 @@ from zmqim.backup.folder import (
     manifests,
     write_manifest,
 )
+from zmqim.backup.locks import Waiting, lock_for_backup
 from zmqim.backup.rows_file import Row, RowsWriter
 from zmqim.backup.segment_file import copy_segment
 from zmqim.errors import DamagedData, DeadlinePassed, NotRunning, UsageError, ZmqimError
@@ -45,7 +45,7 @@ from zmqim.node.control import ask
 from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import ranges
 from zmqim.storage.segments.requested_check import HELD_QUESTION
-from zmqim.store.folder.files import FileLock, create_folder
+from zmqim.store.folder.files import create_folder
 from zmqim.store.folder.identity import read_birth
 from zmqim.store.folder.names import SEGMENTS_NAME
 from zmqim.topology import Storage, Topology
@@ -93,16 +93,15 @@ class Created(NamedTuple):
     """Partitions that belong on this host and are not in the backup."""
 
 
-def create_backup(running: Running, folder: Path, progress: Progress, *, with_key: bool) -> Created:
+def create_backup(
+    running: Running, folder: Path, progress: Progress, waiting: Waiting, *, with_key: bool
+) -> Created:
     """Make a backup of the running cluster in `folder`."""
     topology = running.topology()
     check_place(running, folder, topology)
     create_folder(folder)
-    lock = FileLock(folder / f"{running.host or topology.cluster}{LOCKS}", folder)
-    try:
+    with lock_for_backup(folder, running.host or topology.cluster, waiting):
         return _Backup(running, topology, folder, progress).make(with_key=with_key)
-    finally:
-        lock.release()
 
 
 def check_place(running: Running, folder: Path, topology: Topology) -> None:
@@ -361,7 +360,7 @@ class _Backup:
         faults = []
         for source in sources:
             try:
-                copy_segment(source, target, self._copied_some)
+                copy_segment(source, target, self._copied_some, self._running.host)
             except DamagedData as fault:
                 faults.append(fault)
             else:

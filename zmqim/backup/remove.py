@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection
-from contextlib import ExitStack
 from pathlib import Path
 from shutil import rmtree
 from typing import NamedTuple
 
-from zmqim.backup.folder import LOCKS, ROWS, SEGMENTS, SUFFIX, Manifest, manifests, name_in
+from zmqim.backup.folder import ROWS, SEGMENTS, SUFFIX, Manifest, manifests, name_in
+from zmqim.backup.locks import Waiting, lock_for_removal
 from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.log_file import LogFile
 from zmqim.errors import DamagedData, UsageError
-from zmqim.store.folder.files import FileLock, disk_errors, sync_folder
+from zmqim.store.folder.files import disk_errors, sync_folder
 
 
 class Removed(NamedTuple):
@@ -39,15 +39,16 @@ def older_than(found: Collection[Manifest], keep: int) -> list[str]:
     return names
 
 
-def remove_backups(folder: Path, names: Collection[str], keep: int | None) -> Removed:
+def remove_backups(
+    folder: Path, names: Collection[str], keep: int | None, waiting: Waiting = lambda: None
+) -> Removed:
     """Remove the backups `names`, or with `keep` all except the newest `keep` ones of each host.
 
     All segments and log files stay while another backup has a damaged manifest, because that backup
-    may need them. Raise `AlreadyRunning` while a backup is being made.
+    may need them. Wait while a backup is being made.
     """
-    with ExitStack() as held:
-        for path in sorted(folder.glob("*" + LOCKS)):
-            held.callback(FileLock(path, folder).release)
+    manifests(folder)  # This refuses a wrong folder before a lock is created in it.
+    with lock_for_removal(folder, waiting):
         found, damaged = manifests(folder)
         chosen = list(dict.fromkeys(names)) if keep is None else older_than(found, keep)
         unknown = sorted(set(chosen) - {one.name for one in found} - set(map(name_in, damaged)))

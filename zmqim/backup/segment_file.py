@@ -38,13 +38,14 @@ def open_segment(
         yield Segment(str(named), read, size, cache or BlockCache(0))
 
 
-def copy_segment(source: Path, target: Path, progress: Callable[[int], None]) -> None:
+def copy_segment(source: Path, target: Path, progress: Callable[[int], None], host: str) -> None:
     """Copy a segment, check the copy, and make it durable.
 
+    Other hosts may copy the same segment at the same time, so each has its own temporary file.
     Raise `DamagedData` if the source is damaged.
     """
     create_folder(target.parent)
-    temporary = target.with_name(target.name + TEMPORARY_SUFFIX)
+    temporary = target.with_name(f"{target.name}.{host}{TEMPORARY_SUFFIX}")
     try:
         with opened(source) as old, disk_errors(target), open(temporary, "wb") as new:
             while part := _read_next(old, source):

@@ -54,7 +54,7 @@ partitions and hosts than the old one. Then `zmqim up TOPOLOGY --data FOLDER` st
 
 `remove` also removes the segments and the parts of the archived log that no other backup needs. If
 another backup has a damaged manifest, these all stay, and the exit code is 6. Then remove the
-damaged backup by its name.
+damaged backup by its name. `remove` and `create` wait for each other, for an hour at most.
 
 `adopt` allows a cluster with one storage to run on a plain copy of its data folder. Make the copy
 while the cluster is stopped, and never start the original again.
@@ -65,7 +65,9 @@ from __future__ import annotations
 import json
 import os
 import signal
+import sys
 from collections.abc import Callable, Mapping
+from functools import cache
 from pathlib import Path
 from threading import Event
 from time import time
@@ -110,6 +112,7 @@ _NO_GOOD_COPY = (
 _NOT_MADE = (
     "No backup was made. Run the command again: it copies only the segments that are missing."
 )
+_WAITING = "Another `zmqim backup` uses this folder. Waiting for its end ..."
 _NO_MOMENT = "With --at, all segments must be whole. Restore a backup without --at."
 _EVERY_MAX = 3_600
 """Maximum for --every. The storages keep their logs for this time."""
@@ -143,6 +146,7 @@ def _create(arguments: Mapping[str, Any]) -> int:
                 running_cluster(arguments["--data"]),
                 folder,
                 line.add,
+                _saying_once(_WAITING),
                 with_key=arguments["--with-key"],
             )
         finally:
@@ -363,7 +367,9 @@ def _remove(arguments: Mapping[str, Any]) -> int:
     if keep is not None and (not keep.isdecimal() or int(keep) < 1):
         raise UsageError(f"--keep {keep!r} is no number above 0.")
     count = None if keep is None else int(keep)
-    removed = remove_backups(_path(arguments["DIR"]), arguments["NAME"], count)
+    removed = remove_backups(
+        _path(arguments["DIR"]), arguments["NAME"], count, _saying_once(_WAITING)
+    )
     if arguments["--json"]:
         print(json.dumps({"removed": removed.names, "bytes": removed.bytes}))
     else:
@@ -387,6 +393,11 @@ def _adopt(arguments: Mapping[str, Any]) -> int:
     name = adopt(DataFolder(arguments["--data"]), is_forced=arguments["--force"])
     print(f"{name} can start on this copy now. Never start the original again.")
     return EXIT_OK
+
+
+def _saying_once(sentence: str) -> Callable[[], None]:
+    """Return a function that prints the sentence on stderr at its first call."""
+    return cache(lambda: print(sentence, file=sys.stderr, flush=True))
 
 
 def _chosen(arguments: Mapping[str, Any]) -> BackupSet:

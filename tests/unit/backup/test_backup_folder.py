@@ -8,6 +8,7 @@ from io import BytesIO
 from pathlib import Path
 
 import pytest
+from helpers.disks.old_cluster import OldCluster, write_segment
 
 from zmqim.backup import segment_file
 from zmqim.backup.folder import (
@@ -117,9 +118,18 @@ def test_a_damaged_segment_is_named_and_not_its_copy(tmp_path: Path) -> None:
     source, target = tmp_path / "source.segment", tmp_path / "backups" / "copy.segment"
     source.write_bytes(bytes(500))
     with pytest.raises(DamagedData, match=f"{source} does not begin") as caught:
-        copy_segment(source, target, lambda size: None)
+        copy_segment(source, target, lambda size: None, "")
     assert caught.value.path == str(source)
     assert list(target.parent.iterdir()) == []
+
+
+def test_two_hosts_copy_the_same_segment_at_the_same_time(tmp_path: Path) -> None:
+    state = OldCluster().states[0]
+    source = tmp_path / write_segment(tmp_path, state).file
+    target = tmp_path / "backups" / source.name
+    copy_segment(source, target, lambda _: copy_segment(source, target, lambda _: None, "b"), "a")
+    assert target.read_bytes() == source.read_bytes()
+    assert list(target.parent.iterdir()) == [target]
 
 
 def test_a_bad_sector_in_a_segment_is_damage_of_the_source(
@@ -133,7 +143,7 @@ def test_a_bad_sector_in_a_segment_is_damage_of_the_source(
 
     monkeypatch.setattr(segment_file, "opened", lambda path: BadSector())
     with pytest.raises(DamagedData, match=f"{source} cannot be read") as caught:
-        copy_segment(source, target, lambda size: None)
+        copy_segment(source, target, lambda size: None, "")
     assert caught.value.path == str(source)
     assert list(target.parent.iterdir()) == []
 

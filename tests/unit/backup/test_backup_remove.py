@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from helpers.disks.store_damage import cut
 
+from zmqim.backup import locks
 from zmqim.backup.folder import (
     FORMAT,
     Manifest,
@@ -15,10 +16,10 @@ from zmqim.backup.folder import (
     manifests,
     write_manifest,
 )
+from zmqim.backup.locks import lock_for_backup, lock_for_removal
 from zmqim.backup.remove import remove_backups
 from zmqim.cli import main
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, AlreadyRunning, UsageError
-from zmqim.store.folder.files import FileLock
 
 
 def make(folder: Path, name: str, host: str, *segments: str) -> None:
@@ -66,13 +67,51 @@ def test_a_named_backup_is_removed(folder: Path) -> None:
         remove_backups(folder, ["a-2"], None)
 
 
-def test_nothing_is_removed_while_a_backup_is_made(folder: Path) -> None:
+def must_not_wait() -> None:
+    pytest.fail("the command waits")
+
+
+def test_a_removal_waits_while_a_backup_is_made(folder: Path) -> None:
     before = left(folder)
-    lock = FileLock(folder / "host.lock", folder)
-    with pytest.raises(AlreadyRunning):
+    backup = lock_for_backup(folder, "b", must_not_wait)
+
+    def end_the_backup() -> None:
+        assert left(folder) == before
+        lock_for_backup(folder, "a", must_not_wait).close()  # A removal that waits holds no lock.
+        backup.close()
+
+    assert remove_backups(folder, [], 1, end_the_backup).names == ["a-2", "a-1"]
+
+
+def test_the_wait_of_a_removal_ends(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(locks, "WAIT_SECONDS_MAX", 0)
+    before = left(folder)
+    with (
+        lock_for_backup(folder, "b", must_not_wait),
+        pytest.raises(AlreadyRunning, match="Another command has used"),
+    ):
         remove_backups(folder, [], 1)
-    lock.release()
     assert left(folder) == before
+
+
+def test_the_first_backup_of_a_host_waits_for_a_removal(folder: Path) -> None:
+    removal = lock_for_removal(folder, must_not_wait)
+    waits = []
+
+    def end_the_removal() -> None:
+        waits.append(True)
+        removal.close()
+
+    with lock_for_backup(folder, "new", end_the_removal):
+        assert waits
+        with pytest.raises(AlreadyRunning, match="This host already makes a backup"):
+            lock_for_backup(folder, "new", must_not_wait)
+
+
+def test_a_folder_without_backups_gets_no_lock(tmp_path: Path) -> None:
+    with pytest.raises(UsageError, match="has no backup"):
+        remove_backups(tmp_path, [], 1)
+    assert list(tmp_path.iterdir()) == []
 
 
 def test_all_segments_stay_until_a_damaged_backup_is_removed(

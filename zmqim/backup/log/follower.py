@@ -391,7 +391,12 @@ class Follower:
             if self._lacks_backup():
                 self._say("Making a backup, from which the archived log goes on.")
                 self._backup = self._maker.submit(
-                    create_backup, self._running, self._folder, self._copied, with_key=False
+                    create_backup,
+                    self._running,
+                    self._folder,
+                    lambda _: self._check_stop(),
+                    self._check_stop,
+                    with_key=False,
                 )
 
     def _lacks_backup(self) -> bool:
@@ -406,7 +411,7 @@ class Follower:
                     newest[one.id] = max(newest.get(one.id, 0), one.applied)
         return any(newest.get(one, -1) < first - 1 for one, first in self._firsts.items())
 
-    def _copied(self, size: int) -> None:
+    def _check_stop(self) -> None:
         """End the backup if this `Follower` must stop."""
         if self._is_stopping:
             raise _Stopped("The backup was interrupted.")

@@ -1,0 +1,72 @@
+"""The locks of a folder of backups, which the hosts of a cluster may share.
+
+Each host holds its own lock while it makes a backup. A removal needs the locks of all hosts,
+because a new backup uses files that no manifest names yet. A removal also holds the *gate*, and a
+backup passes the gate before it takes its lock. So no host begins its first backup unnoticed.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterable
+from contextlib import ExitStack, suppress
+from pathlib import Path
+from typing import Final
+
+from zmqim.backup.folder import LOCKS
+from zmqim.errors import AlreadyRunning
+from zmqim.store.folder.files import FileLock
+
+WAIT_SECONDS_MAX: Final = 3_600
+"""Maximum time for which a command waits for other commands. When reached: the command fails."""
+_LOOK_SECONDS: Final = 0.2
+_GATE: Final = LOCKS
+"""The name of the gate. Each host has a name, so no host has this lock."""
+
+Waiting = Callable[[], None]
+"""A function that is called again and again while a command waits."""
+
+
+def lock_for_backup(folder: Path, host: str, waiting: Waiting) -> ExitStack:
+    """Wait until no removal runs, and return the lock of the host.
+
+    Raise `AlreadyRunning` if this host already makes a backup in the folder.
+    """
+    with _awaited(folder, waiting, lambda: ()):
+        try:
+            return _locked(folder, [folder / f"{host}{LOCKS}"])
+        except AlreadyRunning:
+            raise AlreadyRunning(
+                f"This host already makes a backup in {folder}.",
+                hint="Wait for its end. `zmqim backup follow` also makes backups.",
+            ) from None
+
+
+def lock_for_removal(folder: Path, waiting: Waiting) -> ExitStack:
+    """Wait until no backup is being made and no other removal runs, and return all locks."""
+    return _awaited(folder, waiting, lambda: folder.glob(f"?*{LOCKS}"))
+
+
+def _awaited(folder: Path, waiting: Waiting, others: Callable[[], Iterable[Path]]) -> ExitStack:
+    """Return the gate together with the locks `others`. Hold none of them while waiting."""
+    deadline = time.monotonic() + WAIT_SECONDS_MAX
+    while True:
+        with suppress(AlreadyRunning), _locked(folder, [folder / _GATE]) as held:
+            held.enter_context(_locked(folder, others()))
+            return held.pop_all()
+        if time.monotonic() >= deadline:
+            raise AlreadyRunning(
+                f"Another command has used {folder} for {WAIT_SECONDS_MAX // 60} minutes.",
+                hint="Look for `zmqim backup` on all hosts that share this folder. Then run this"
+                " command again.",
+            )
+        waiting()
+        time.sleep(_LOOK_SECONDS)
+
+
+def _locked(folder: Path, paths: Iterable[Path]) -> ExitStack:
+    """Return all these locks, or raise `AlreadyRunning` and hold none."""
+    with ExitStack() as held:
+        for path in paths:
+            held.callback(FileLock(path, folder).release)
+        return held.pop_all()
