@@ -148,7 +148,8 @@ def test_each_host_backs_up_its_partitions_and_gets_its_folder_again(
     first = backup("create", one, "--data", left.data)
     assert (len(first["missing"]), first["failed"]) == (4, [])
     assert backup("verify", one, code=6)["missing"] == first["missing"]
-    assert len(backup("create", two, "--data", right.data)["missing"]) == 4
+    second = backup("create", two, "--data", right.data)
+    assert len(second["missing"]) == 4
     assert backup("verify", one, "--also", two)["messages"] == 12
     conversations = api.done("/conversation/sync", uid="bob", version=0, msg_count=1)
     for running in (left, right):
@@ -158,6 +159,12 @@ def test_each_host_backs_up_its_partitions_and_gets_its_folder_again(
     left, right = new_cluster(text, "left"), new_cluster(text, "right")
     restored = backup("restore", one, left.topology, "--data", left.data, "--also", two)
     assert [one["host"] for one in restored["folders"]] == ["left", "right"]
+    other = {"name": first["name"], "time": first["time"], "partitions": second["missing"]}
+    assert (restored["name"], restored["other_backups"]) == (second["name"], [other])
+    words = one, left.topology, "--data", tmp_path / "again", "--also", two
+    said = zmqim("backup", "restore", *map(str, words)).stdout
+    assert f"come from backup {first['name']}, as of {first['time']}." in said
+    assert f"`zmqim up {left.topology} --host HOST" in said
     shutil.copytree(left.data / "storage-2", right.data / "storage-2")
     right.up(wait=False)
     api = Api(left.up().http, "k" * 40)

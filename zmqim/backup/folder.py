@@ -15,7 +15,7 @@ backups of the cluster.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime
 from hashlib import sha256
 from pathlib import Path
@@ -120,6 +120,14 @@ class BackupSet(NamedTuple):
     sources: list[Source]
     missing: list[int]
 
+    def others(self) -> list[tuple[Manifest, list[int]]]:
+        """Return each backup except `main` that gives partitions, with their numbers."""
+        found: dict[str, tuple[Manifest, list[int]]] = {}
+        for _, manifest, partition in self.sources:
+            if manifest.name != self.main.name:
+                found.setdefault(manifest.name, (manifest, []))[1].append(partition.id)
+        return [found[name] for name in sorted(found)]
+
 
 def check_folder(folder: Path) -> None:
     """Raise `UsageError` if the folder has anything but backups and `lost+found`."""
@@ -191,40 +199,47 @@ def name_in(error: DamagedData) -> str:
     return Path(error.path).name.removesuffix(SUFFIX)
 
 
-def backup_set(folders: Iterable[Path], name: str = "") -> BackupSet:
-    """Return the partitions of the backup `name`, or of the newest one in the first folder.
+def all_manifests(folders: Iterable[Path]) -> tuple[list[tuple[Path, Manifest]], list[DamagedData]]:
+    """Return the same as `manifests` for several folders. Each backup comes with its folder."""
+    found: list[tuple[Path, Manifest]] = []
+    damaged: list[DamagedData] = []
+    for folder in folders:
+        some, errors = manifests(folder)
+        found += [(folder, one) for one in some]
+        damaged += errors
+    return sorted(found, key=lambda one: (one[1].time, one[1].name), reverse=True), damaged
+
+
+def backup_set(folders: Sequence[Path], name: str = "") -> BackupSet:
+    """Return the partitions of the backup `name`, or of the newest backup. The first folder decides
+    which cluster is meant.
 
     A missing partition comes from the backup of the same cluster that is closest in time. Raise
     `DamagedData` if a damaged manifest hides the wanted backup or a missing partition.
     """
-    known = [(folder, *manifests(folder)) for folder in folders]
-    folder, found, damaged = known[0]
-    mains = [one for one in found if name in ("", one.name)]
-    newest = mains[0].name if mains else ""
+    found, damaged = all_manifests(folders)
+    birth = next((one.birth for folder, one in found if folder == folders[0]), None)
+    mains = [
+        (folder, one) for folder, one in found if (one.name == name if name else one.birth == birth)
+    ]
+    newest = mains[0][1].name if mains else ""
     for error in damaged:
         # Names begin with the time.
-        if name_in(error) == name or (not name and name_in(error) > newest):
+        if name_in(error) > newest and name in ("", name_in(error)):
             raise error
     if not mains:
         raise UsageError(
-            f"{folder} has no backup {name!r}.", hint=f"`zmqim backup list {folder}` shows them."
+            f"{folders[0]} has no backup {name!r}.",
+            hint=f"`zmqim backup list {folders[0]}` shows them.",
         )
-    main = mains[0]
+    folder, main = mains[0]
     sources = {one.id: Source(folder, main, one) for one in main.partitions}
-    others = [
-        (abs(one.at - main.at), number, one)
-        for number, (_, some, _) in enumerate(known)
-        for one in some
-        if one.birth == main.birth
-    ]
-    for _, number, other in sorted(others, key=lambda one: one[:2]):
-        for partition in other.partitions:
-            sources.setdefault(partition.id, Source(known[number][0], other, partition))
+    for folder, other in sorted(found, key=lambda one: abs(one[1].at - main.at)):
+        for partition in other.partitions if other.birth == main.birth else ():
+            sources.setdefault(partition.id, Source(folder, other, partition))
     missing = [number for number in range(main.partition_count) if number not in sources]
-    if missing:
-        for _, _, errors in known:
-            if errors:
-                raise errors[0]
+    if missing and damaged:
+        raise damaged[0]
     return BackupSet(main, [sources[number] for number in sorted(sources)], missing)
 
 

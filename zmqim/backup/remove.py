@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from pathlib import Path
 from shutil import rmtree
 from typing import NamedTuple
@@ -12,8 +12,9 @@ from zmqim.backup.folder import ROWS, SEGMENTS, SUFFIX, Manifest, manifests, nam
 from zmqim.backup.locks import Waiting, lock_for_removal
 from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.log_file import LogFile
-from zmqim.errors import DamagedData, UsageError
+from zmqim.errors import DamagedData, TopologyError, UsageError
 from zmqim.store.folder.files import disk_errors, sync_folder
+from zmqim.topology import read_learned
 
 
 class Removed(NamedTuple):
@@ -23,6 +24,8 @@ class Removed(NamedTuple):
     bytes: int
     damaged: list[DamagedData]
     """The damaged manifests that are left. Because of them, all segments and log files stay."""
+    of_gone_hosts: list[str]
+    """The backups that are left although their hosts make no more backups."""
 
 
 def older_than(found: Collection[Manifest], keep: int) -> list[str]:
@@ -37,6 +40,21 @@ def older_than(found: Collection[Manifest], keep: int) -> list[str]:
         if kept[one.host] > keep:
             names.append(one.name)
     return names
+
+
+def of_gone_hosts(found: Sequence[Manifest]) -> list[str]:
+    """Return the names of the backups whose host has no storage in the newest backup's topology.
+
+    No newer backup of such a host will come, so `older_than` keeps these backups for ever.
+    `found` must begin with the newest backup.
+    """
+    if not found:
+        return []
+    try:
+        hosts = {found[0].host, *[one.host for one in read_learned(found[0].topology).storages]}
+    except TopologyError:
+        return []  # Another version of zmqim wrote the topology.
+    return [one.name for one in found if one.host not in hosts]
 
 
 def remove_backups(
@@ -58,6 +76,7 @@ def remove_backups(
                 hint=f"`zmqim backup list {folder}` shows them.",
             )
         left = [error for error in damaged if name_in(error) not in chosen]
+        kept = [one for one in found if one.name not in chosen]
         with disk_errors(folder):
             for name in chosen:
                 (folder / (name + SUFFIX)).unlink()
@@ -69,9 +88,8 @@ def remove_backups(
                     size += sum(path.stat().st_size for path in rows.iterdir())
                     rmtree(rows)
             if not left:
-                kept = [one for one in found if one.name not in chosen]
                 size += _remove_segments(folder, kept) + _remove_log(folder, kept)
-    return Removed(chosen, size, left)
+    return Removed(chosen, size, left, of_gone_hosts(kept))
 
 
 def _remove_segments(folder: Path, kept: Collection[Manifest]) -> int:

@@ -28,10 +28,12 @@ Options:
                  "segments_copied", "segments_shared", "bytes_copied"}; follow: a line {"until",
                  "file", "bytes"} for each file, and {"event"} for each sentence; list: [{"name",
                  "cluster", "host", "time", "zmqim", "partitions", "missing", "bytes", "until"}];
-                 verify: {"name", "time", "messages", "channels", "missing", "damaged":
-                 [{"partition", "file", "what"}]}; restore: {"name", "time", "messages", "channels",
-                 "lost": [{"channel_id", "channel_type", "commands", "first", "last"}], "folders":
-                 [{"storage", "host", "folder"}]}; remove: {"removed": [name], "bytes"}.
+                 verify: {"name", "time", "messages", "channels", "missing", "other_backups":
+                 [{"name", "time", "partitions"}], "damaged": [{"partition", "file", "what"}]};
+                 restore: {"name", "time", "messages", "channels", "other_backups", "lost":
+                 [{"channel_id", "channel_type", "commands", "first", "last"}], "folders":
+                 [{"storage", "host", "folder"}]}; remove: {"removed": [name], "bytes",
+                 "of_gone_hosts": [name]}.
   -h --help      Show this.
 
 `create` works while clients chat. Old messages are in files that are called segments. All backups
@@ -46,8 +48,8 @@ of several hosts, run it on each host that has storages.
 
 A backup is not encrypted: everybody who can read DIR can read all messages.
 
-`verify` needs no cluster. It also checks the archived log. Its exit code is 6 if something is
-damaged or missing.
+`verify` needs no cluster. It checks the files that `restore` would take, and the archived log. Its
+exit code is 6 if something is damaged or missing.
 
 `restore` writes the data folder of a new cluster. TOPOLOGY may have other storages, replicas,
 partitions and hosts than the old one. Then `zmqim up TOPOLOGY --data FOLDER` starts the cluster.
@@ -77,7 +79,7 @@ from typing import Any
 from rich.table import Table
 
 from zmqim.backup.create import create_backup, sentence_of_missing
-from zmqim.backup.folder import BackupSet, backup_set, manifests, name_in
+from zmqim.backup.folder import BackupSet, all_manifests, backup_set, name_in
 from zmqim.backup.log.archive import Archive, LogReader, log_paths
 from zmqim.backup.log.follower import Follower, Progress
 from zmqim.backup.log.moment import parse_moment, text_of
@@ -87,6 +89,7 @@ from zmqim.backup.restoring.adopt import adopt
 from zmqim.backup.restoring.gaps import Lost, sentence_of_lost
 from zmqim.backup.restoring.restore import Replay, restore
 from zmqim.backup.verify import check_backup, check_log
+from zmqim.commands.parts.first_start import print_first_start
 from zmqim.commands.parts.progress import ProgressLine, StatusLine, after_interruption
 from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_FAILED, EXIT_OK, DamagedData, UsageError
@@ -230,8 +233,8 @@ def _sentence_of_progress(progress: Progress) -> str:
 
 
 def _list(arguments: Mapping[str, Any]) -> int:
-    folder = _path(arguments["DIR"])
-    found, damaged = manifests(folder)
+    backups, damaged = all_manifests(_folders(arguments))
+    found = [one for _, one in backups]
     archive = Archive(_folders(arguments))
     untils = [archive.until(one) for one in found]
     rows = [
@@ -287,6 +290,7 @@ def _verify(arguments: Mapping[str, Any]) -> int:
             "messages": checked.messages,
             "channels": checked.channels,
             "missing": found.missing,
+            "other_backups": _facts_of_others(found),
             "damaged": [damage._asdict() for damage in (*checked.damages, *log_damages)],
         }
         print(json.dumps(facts))
@@ -298,6 +302,7 @@ def _verify(arguments: Mapping[str, Any]) -> int:
         print(_NEW_COPY)
     if found.missing:
         print(_sentence_of_gaps(found))
+    _print_others(found)
     print(
         f"Backup {found.main.name}: {checked.messages:,} messages in {checked.channels:,} channels,"
         f" {'whole' if is_whole else 'NOT whole'}."
@@ -344,6 +349,7 @@ def _restore(arguments: Mapping[str, Any]) -> int:
             "time": moment,
             **restored._asdict(),
             "lost": [one._asdict() for one in lost or ()],
+            "other_backups": [] if replay else _facts_of_others(found),
             "folders": folders,
         }
         print(json.dumps(facts))
@@ -352,13 +358,11 @@ def _restore(arguments: Mapping[str, Any]) -> int:
         f"{restored.messages:,} messages in {restored.channels:,} channels are restored as of"
         f" {moment}."
     )
+    if replay is None:  # The archived log brings all partitions to the same moment.
+        _print_others(found)
     for one_lost in lost or ():
         print(sentence_of_lost(one_lost))
-    if len(topology.hosts) > 1:
-        print("Before the first start, move each folder into the data folder of its host:")
-        for one in topology.storages:
-            print(f"  {one.host}: {data.path / one.name}")
-    print(f"Start the cluster with `zmqim up {arguments['TOPOLOGY']} --data {data.path}`.")
+    print_first_start(topology, arguments["TOPOLOGY"], data.path)
     return EXIT_OK
 
 
@@ -371,7 +375,8 @@ def _remove(arguments: Mapping[str, Any]) -> int:
         _path(arguments["DIR"]), arguments["NAME"], count, _saying_once(_WAITING)
     )
     if arguments["--json"]:
-        print(json.dumps({"removed": removed.names, "bytes": removed.bytes}))
+        facts = {"removed": removed.names, "bytes": removed.bytes}
+        print(json.dumps(facts | {"of_gone_hosts": removed.of_gone_hosts}))
     else:
         for name in removed.names:
             print(f"removed: {name}")
@@ -379,6 +384,10 @@ def _remove(arguments: Mapping[str, Any]) -> int:
             print(f"{removed.bytes / _MB:,.1f} MB are free again.")
         else:
             print("No backup is old enough to be removed.")
+        if removed.of_gone_hosts:
+            print("--keep never removes the last backups of hosts that have left the cluster.")
+            words = " ".join([arguments["DIR"], *removed.of_gone_hosts])
+            print(f"When you no longer need them, run `zmqim backup remove {words}`.")
     if removed.damaged:
         error = removed.damaged[0]
         raise DamagedData(
@@ -437,6 +446,19 @@ def _size_of(found: BackupSet) -> int:
         for source in found.sources
         for stored in (source.partition.rows, *source.partition.segments)
     )
+
+
+def _facts_of_others(found: BackupSet) -> list[dict[str, object]]:
+    return [
+        {"name": one.name, "time": one.time, "partitions": numbers}
+        for one, numbers in found.others()
+    ]
+
+
+def _print_others(found: BackupSet) -> None:
+    """Print the partitions that come from other backups, which have other times."""
+    for one, numbers in found.others():
+        print(f"Partitions {ranges(numbers)} come from backup {one.name}, as of {one.time}.")
 
 
 def _sentence_of_gaps(found: BackupSet) -> str:

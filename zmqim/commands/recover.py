@@ -39,6 +39,7 @@ from rich.table import Table
 from zmqim.backup.restoring.adopt import answering
 from zmqim.backup.restoring.gaps import sentence_of_lost
 from zmqim.backup.restoring.recover import Recovered, Remains, recover, remains_of
+from zmqim.commands.parts.first_start import print_first_start
 from zmqim.commands.parts.progress import ProgressLine, after_interruption
 from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_OK, UsageError
@@ -215,9 +216,5 @@ def _tell(recovered: Recovered, topology: Topology, data: DataFolder, given: str
     print(f"The new cluster has {content.messages:,} messages in {content.channels:,} channels.")
     for lost in recovered.lost:
         print(sentence_of_lost(lost))
-    if len(topology.hosts) > 1:
-        print("Before the first start, move each folder into the data folder of its host:")
-        for one in topology.storages:
-            print(f"  {one.host}: {data.path / one.name}")
-    print(f"Start it with `zmqim up {given or 'TOPOLOGY'} --data {data.path}`.")
+    print_first_start(topology, given or "TOPOLOGY", data.path)
     print(f"The old data is in {recovered.aside}. Remove it when all is well.")

@@ -23,6 +23,7 @@ from zmqim.backup.folder import (
 )
 from zmqim.backup.rows_file import RowsWriter, read_rows
 from zmqim.backup.segment_file import copy_segment
+from zmqim.cli import main
 from zmqim.errors import DamagedData, UsageError
 
 ROWS = [(b"C%04d" % number, b"body" * number) for number in range(3_000)]
@@ -56,6 +57,25 @@ def test_a_restore_takes_missing_partitions_from_the_closest_backup_of_another_h
     assert names == [(0, "a-2"), (1, "a-2"), (2, "b-2"), (3, "b-1")]
     found = backup_set([one, two], "a-1")
     assert {source.manifest.name for source in found.sources} == {"a-1", "b-1"}
+    assert [(one.name, numbers) for one, numbers in found.others()] == [("b-1", [2, 3])]
+
+
+def test_the_backups_in_all_folders_count(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    one, two = tmp_path / "one", tmp_path / "two"
+    for folder, found in (
+        (one, manifest("a-1", "2026-01-01T04:00:00Z", 0, 1, 2, 3)),
+        (two, manifest("b-1", "2026-01-01T03:00:00Z", 0, 1, 2, 3)),
+        (two, manifest("b-2", "2026-01-02T04:00:00Z", 0, 1, 2, 3)),
+    ):
+        folder.mkdir(exist_ok=True)
+        write_manifest(folder, found)
+    for name, taken in (("", "b-2"), ("b-1", "b-1")):
+        sources = backup_set([one, two], name).sources
+        assert {(source.folder, source.manifest.name) for source in sources} == {(two, taken)}
+    assert main(["backup", "list", str(one), "--also", str(two), "--json"]) == 0
+    assert [row["name"] for row in json.loads(capsys.readouterr().out)] == ["b-2", "a-1", "b-1"]
 
 
 def test_a_changed_manifest_is_damaged(tmp_path: Path) -> None:

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from helpers.disks.store_damage import cut
+from helpers.real.running_cluster import on_hosts, topology_text
 
 from zmqim.backup import locks
 from zmqim.backup.folder import (
@@ -22,7 +23,7 @@ from zmqim.cli import main
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, AlreadyRunning, UsageError
 
 
-def make(folder: Path, name: str, host: str, *segments: str) -> None:
+def make(folder: Path, name: str, host: str, *segments: str, topology: str = "") -> None:
     """Write a backup of one partition with these segments."""
     rows = folder / "rows" / name / "0000.rows"
     rows.parent.mkdir(parents=True)
@@ -33,7 +34,8 @@ def make(folder: Path, name: str, host: str, *segments: str) -> None:
         (folder / one.file).write_bytes(b"segment")
     partition = StoredPartition(0, "", 1, 1, 1, StoredFile(f"rows/{name}/0000.rows", 4, ""), files)
     time = f"2026-01-0{name[-1]}T00:00:00Z"
-    write_manifest(folder, Manifest(FORMAT, name, "", "", "", host, "", time, 1, [partition], ""))
+    manifest = Manifest(FORMAT, name, "", "", "", host, "", time, 1, [partition], topology)
+    write_manifest(folder, manifest)
 
 
 @pytest.fixture
@@ -55,9 +57,21 @@ def left(folder: Path) -> tuple[set[str], set[str], set[str]]:
 def test_the_newest_backups_of_each_host_stay(folder: Path) -> None:
     (folder / "segments" / "0000" / "unfinished.tmp").write_bytes(b"part")
     removed = remove_backups(folder, [], 2)
-    assert removed == (["a-1"], 4 + 7 + 4, [])
+    assert removed == (["a-1"], 4 + 7 + 4, [], [])
     kept = {"a-2", "a-3", "b-1"}
     assert left(folder) == (kept, kept, {"s2", "s3", "s9"})
+
+
+def test_the_backups_of_a_removed_host_are_named(
+    folder: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    text = on_hosts(
+        topology_text(storages=2), a=["storage-1"], c=["gateway-1", "router-1", "storage-2"]
+    )
+    make(folder, "c-4", "c", "s3", topology=text)
+    assert main(["backup", "remove", str(folder), "--keep", "1"]) == EXIT_OK
+    assert f"run `zmqim backup remove {folder} b-1`" in capsys.readouterr().out
+    assert left(folder)[0] == {"a-3", "b-1", "c-4"}
 
 
 def test_a_named_backup_is_removed(folder: Path) -> None:

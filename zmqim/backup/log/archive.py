@@ -19,7 +19,7 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import astuple
 
-from zmqim.backup.folder import LOG, TIME_LENGTH, Manifest, Source, manifests
+from zmqim.backup.folder import LOG, TIME_LENGTH, Manifest, Source, all_manifests
 from zmqim.backup.log.log_file import SUFFIX, UNTIL, LogFile, LogRange
 from zmqim.backup.log.moment import text_of
 from zmqim.errors import DamagedData, UsageError
@@ -243,10 +243,8 @@ class Archive:
         self.log = LogReader(folders)
         self.histories: list[History] = []
         """The histories of this cluster, the one with the newest backup first."""
-        backups = [(folder, one) for folder in folders for one in manifests(folder)[0]]
-        backups.sort(key=lambda one: one[1].time, reverse=True)
         histories: dict[str, History] = {}
-        for folder, manifest in backups:
+        for folder, manifest in all_manifests(folders)[0]:
             history = histories.get(manifest.birth)
             if history is None:
                 history = History(manifest.birth, manifest.partition_count)
