@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from conftest import ClusterMaker
 from helpers.real.chatting_people import ChattingPeople
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
 
 from tools.ports import free_ports
 from zmqim.client import BlockingBackend
@@ -268,3 +268,31 @@ def test_undo_works_while_a_gateway_still_has_its_old_port(
     undone = zmqim("apply", "--undo", *words, timeout=APPLY_SECONDS_MAX)
     assert undone.returncode == 0, undone.stderr
     cluster.wait_alive()
+
+
+@pytest.mark.timeout(200)
+def test_the_command_names_the_processes_of_other_hosts_that_it_does_not_wait_for(
+    new_cluster: ClusterMaker, tmp_path: Path
+) -> None:
+    (tmp_path / "key").write_text("k" * 40)
+    text = on_hosts(
+        topology_text(gateways=2, extra=f'api_key_file = "{tmp_path / "key"}"\npartitions = 2'),
+        left=["gateway-1", "router-1", "storage-1"],
+        right=["gateway-2"],
+    )
+    new_cluster(text, "right").up(wait=False)
+    left = new_cluster(text, "left").up()
+    left.wait_alive()
+    text = f"replace_after = 5\n{text}"
+    assert apply(left, text).endswith("\nDone.\n"), "no process restarts"
+
+    text = text.replace("[limits]\n", "[limits]\nsends_per_second = 5\n")
+    others = [
+        "Other hosts follow the last change by themselves. This command does not check them:",
+        "  right restarts gateway-2, beginning about 30 s after the change",
+        "A restart takes some seconds. Then run `zmqim status` on each of these hosts.",
+    ]
+    assert apply(left, text).splitlines()[1:] == ["Done on left.", *others]
+    again = apply(left, text).splitlines()
+    assert again == ["Nothing to change: the cluster already has this topology.", *others]
+    assert json.loads(apply(left, text, "--yes", "--json"))["changes"] == []

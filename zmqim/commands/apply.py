@@ -17,11 +17,13 @@ Options:
 
 TOPOLOGY is the whole file with your changes: storages, routers and gateways that come or go, other
 replicas, weights, zones, listeners, limits, webhooks or days of retention. The command shows what
-these changes mean and asks. Then it shows the progress until all is done. The work is done by the
-cluster: it goes on if you interrupt the command, and after the restart of any process. If a new
-host must join first, the command says how, and ends. If the change makes a process of this host
-fail, the command says why, and ends with exit code 1. With an unchanged file it shows the rest of
-the last change.
+these changes mean and asks. Then it shows the progress until all replicas have moved and this host
+is done. It names the processes that other hosts start or restart, but does not wait for them.
+
+The work is done by the cluster: it goes on if you interrupt the command, and after the restart of
+any process. If a new host must join first, the command says how, and ends. If the change makes a
+process of this host fail, the command says why, and ends with exit code 1. With an unchanged file
+it shows the rest of the last change.
 """
 
 from __future__ import annotations
@@ -39,7 +41,12 @@ from zmqim.commands.parts.change_checks import (
     check_routers,
     check_this_host,
 )
-from zmqim.commands.parts.change_progress import LOOK_SECONDS, ChangeProgress, topology_before
+from zmqim.commands.parts.change_progress import (
+    LOOK_SECONDS,
+    ChangeProgress,
+    about_other_hosts,
+    topology_before,
+)
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, UsageError, ZmqimError
 from zmqim.ids import NodeName
 from zmqim.meta.next_layout import next_topology, paused
@@ -78,7 +85,8 @@ def run(arguments: Mapping[str, Any]) -> int:
         for sentence in plan:
             print(sentence)
         if not is_changed:
-            print("Nothing to change: the cluster fits this topology.")
+            fits = "already has" if about_other_hosts(present, running.host) else "fits"
+            print(f"Nothing to change: the cluster {fits} this topology.")
         elif arguments["--dry-run"] and not plan:
             print(f"The moves of replicas would {'pause' if arguments['--pause'] else 'go on'}.")
     if arguments["--dry-run"]:
@@ -137,6 +145,9 @@ def _show_rest(running: Running, present: Topology, *, is_quiet: bool) -> None:
     with running.bus() as bus:
         progress = ChangeProgress(running, bus, present.version, is_quiet=is_quiet)
         if not progress.has_rest():
+            if not is_quiet:
+                for line in about_other_hosts(present, running.host):
+                    print(line)
             return
         is_paused = present.layout.is_paused
         if not is_quiet:

@@ -24,7 +24,8 @@ gateway with the webhook. The cluster need not run.
 letter is dropped. Otherwise it stays.
 
 `forget` removes the position that the cluster keeps for a webhook. Use it after you removed the
-webhook from the topology.
+webhook from the topology, and the gateways of all hosts have restarted. A gateway that still runs
+with the webhook stores the position again.
 
 The exit code is 8 if an application did not accept an event. docs/WEBHOOKS.md has more.
 """

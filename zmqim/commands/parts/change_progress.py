@@ -11,8 +11,9 @@ from itertools import count
 from typing import Any
 
 from zmqim.errors import NotRunning, ZmqimError
+from zmqim.limits import HOST_TURN_MS
 from zmqim.node.bus_client import BusClient
-from zmqim.node.changes.process_changes import host_changes
+from zmqim.node.changes.process_changes import host_changes, hosts_before
 from zmqim.node.cluster import Running
 from zmqim.node.supervising.supervision import Condition
 from zmqim.topology import Topology, read_learned, without_layout
@@ -32,6 +33,31 @@ def topology_before(present: Topology) -> Topology:
     return read_learned(layout.before) if layout is not None and layout.before else present
 
 
+def about_other_hosts(present: Topology, here: str) -> list[str]:
+    """Return lines about the processes that the last change starts or restarts on other hosts.
+
+    Only the supervisor of a host knows whether its processes have the new settings.
+    """
+    before, after = topology_before(present), without_layout(present)
+    lines = []
+    for host in [one.name for one in after.hosts if here and one.name != here]:
+        changes = host_changes(before, after, host)
+        if changes.started:
+            lines.append(f"  {host} starts {', '.join(one.name for one in changes.started)}")
+        if changes.restarted:
+            seconds = hosts_before(before, after, host) * HOST_TURN_MS // 1_000
+            when = f"about {seconds} s" if seconds else "right"
+            names = ", ".join(changes.restarted)
+            lines.append(f"  {host} restarts {names}, beginning {when} after the change")
+    if not lines:
+        return []
+    return [
+        "Other hosts follow the last change by themselves. This command does not check them:",
+        *lines,
+        "A restart takes some seconds. Then run `zmqim status` on each of these hosts.",
+    ]
+
+
 def moves_in(answers: Iterable[Mapping[str, Any]], version: int) -> tuple[int | None, str]:
     """Return the number of replicas that must still move, and what the first one waits for.
 
@@ -49,7 +75,7 @@ def moves_in(answers: Iterable[Mapping[str, Any]], version: int) -> tuple[int | 
 
 
 class ChangeProgress:
-    """Shows the progress of a change until it is done."""
+    """Shows the progress of a change until the replicas have moved and this host is done."""
 
     def __init__(self, running: Running, bus: BusClient, version: int, *, is_quiet: bool) -> None:
         self._running = running
@@ -70,7 +96,7 @@ class ChangeProgress:
         return is_leaving or bool(self._moves()[0])
 
     def watch(self) -> None:
-        """Return when nothing is left to do. Raise the same error as `has_rest`."""
+        """Return when nothing is left to do here. Raise the same error as `has_rest`."""
         try:
             for looks in count():
                 left = self._left()
@@ -84,7 +110,9 @@ class ChangeProgress:
             raise
         self._clear()
         if not self._is_quiet:
-            print("Done.")
+            host = self._running.host
+            others = about_other_hosts(self._running.topology(), host)
+            print(f"Done on {host}." if others else "Done.", *others, sep="\n")
 
     def _left(self) -> str:
         """Return what is left to do; empty if everything is done."""
