@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import json
 import secrets
+import shutil
 import subprocess
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -180,6 +181,13 @@ def test_what_is_refused_becomes_a_dead_letter_that_can_be_shown_replayed_and_dr
     first, second = _letters(cluster)
     assert (first["event"], first["why"]) == ("msg.notify", "HTTP status 422")
     assert first["letter"].startswith("gateway-1/im/")
+    for words in (["list"], ["drop", "--all"]):
+        wrong = zmqim("webhooks", *words, "--data", str(cluster.data.parent))
+        assert (wrong.returncode, wrong.stdout) == (3, "")
+        assert "is not the data folder of a cluster" in wrong.stderr
+    shutil.copytree(folder, tmp_path / "copy" / folder.relative_to(cluster.data))
+    copied = zmqim("webhooks", "list", "--json", "--data", str(tmp_path / "copy"))
+    assert json.loads(copied.stdout) == [first, second]
     shown = json.loads(_webhooks(cluster, "show", first["letter"], "--json").stdout)
     assert base64.b64decode(shown["body"][0]["payload"]) == b"nobody wants it"
     application.status = 500

@@ -161,6 +161,7 @@ def _add(data: DataFolder, name: str, scopes: tuple[Scope, ...]) -> None:
 
 def _list(data: DataFolder, *, as_json: bool) -> None:
     """Print the named keys without their hashes."""
+    data.check_exists()
     keys = [key for key in keys_in(file_in(data.path)) if key.is_valid]
     if as_json:
         rows = [

@@ -73,11 +73,9 @@ def run(arguments: Mapping[str, Any]) -> int:
         print(f"The cluster has forgotten webhook {name}.")
         return EXIT_OK
     data = DataFolder(arguments["--data"])
-    if not data.path.is_dir():
-        raise NotRunning(
-            f"There is no data folder {str(data.path)!r}.", hint="Name the data folder with --data."
-        )
     found = list(_find(data))
+    if not found:  # A copy of a gateway's folder has dead letters, but no keys beside it.
+        data.check_exists()
     if arguments["list"]:
         return _list(found, for_machines=arguments["--json"])
     chosen = found if arguments["--all"] else [_one(found, one) for one in arguments["LETTER"]]

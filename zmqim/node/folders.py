@@ -51,6 +51,15 @@ class DataFolder:
         self.recovering = self.path / ".recovering"
         """Exists while `zmqim recover` replaces the folders of the storages."""
 
+    def check_exists(self) -> None:
+        """Raise NotRunning if this is not a data folder. Each data folder has a folder for keys,
+        even before its first start."""
+        if not self.secrets.is_dir():
+            raise NotRunning(
+                f"{str(self.path)!r} is not the data folder of a cluster.",
+                hint="Name the right folder with --data. `zmqim up` creates the folder.",
+            )
+
     def check_restored(self) -> None:
         """Raise UsageError if a restore or a recovery of this folder is not finished."""
         if self.recovering.exists():

@@ -87,3 +87,21 @@ def test_a_key_that_never_expires_does_not_look_revoked(
     capsys.readouterr()
     assert main(["keys", "list", "--data", str(tmp_path)]) == 0
     assert "you revoke it" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("command", ["keys list", "keys bus use", "keys bus forget"])
+def test_a_wrong_data_folder_is_refused(
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    command: str,
+) -> None:
+    monkeypatch.delenv("ZMQIM_BUS_KEY", raising=False)
+    data = DataFolder(tmp_path / "data")
+    data.create_secrets()
+    for wrong in (tmp_path, tmp_path / "typo"):
+        assert main([*command.split(), "--data", str(wrong)]) == 3
+        assert "is not the data folder of a cluster" in capsys.readouterr().err
+    is_bus = "bus" in command
+    assert main([*command.split(), "--data", str(data.path)]) == (2 if is_bus else 0)
+    assert ("There is no bus key" in capsys.readouterr().err) == is_bus

@@ -44,8 +44,9 @@ def run(arguments: Mapping[str, Any], data: DataFolder) -> None:
     if arguments["new"]:
         keys, done = _with_new_key(data, stored)
     elif len(stored) < 2:
+        data.check_exists()
         raise UsageError(
-            "There is only one bus key, so there is nothing to change.",
+            f"There is {'only one' if stored else 'no'} bus key, so there is nothing to change.",
             hint="`zmqim keys bus new` adds a key.",
         )
     elif arguments["use"]:

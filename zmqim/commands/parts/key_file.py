@@ -12,7 +12,7 @@ from pathlib import Path
 
 import msgspec
 
-from zmqim.errors import DamagedData, NotRunning, UsageError
+from zmqim.errors import DamagedData, UsageError
 from zmqim.http_api.named_keys import NamedKey, file_in, hash_of, read_keys, text_of
 from zmqim.http_api.scopes import Scope
 from zmqim.limits import NAMED_KEYS_MAX
@@ -45,11 +45,7 @@ def add_key(
 @contextmanager
 def changing_keys(data: DataFolder) -> Iterator[Path]:
     """Yield the file with the named keys. Other commands that change it wait meanwhile."""
-    if not data.secrets.is_dir():
-        raise NotRunning(
-            f"{str(data.path)!r} is not the data folder of a cluster.",
-            hint="Name the right folder with --data. `zmqim up` creates the folder.",
-        )
+    data.check_exists()
     fd = os.open(data.secrets, os.O_RDONLY | os.O_DIRECTORY)
     try:
         fcntl.flock(fd, fcntl.LOCK_EX)
