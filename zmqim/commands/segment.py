@@ -39,6 +39,8 @@ command ends. Only `repair` and `seal` change stored data.
 `list` shows each segment. "copies" says whether the storages of this host have the same messages in
 it. `verify` reads everything and names each damaged file with the messages that it should have.
 `export` writes a JSON object for each message on stdout, with the fields of /channel/messagesync.
+`show` and `export` read only storages of this host, and say so if only other storages have a
+partition that they need.
 
 `repair` can replace a damaged segment while the cluster runs. If other storages can have a good
 copy, the storage sets its damaged file aside, restarts, and gets the segment again. The command
@@ -85,12 +87,14 @@ from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
 from zmqim.repair.checks.damage import Damage
 from zmqim.repair.checks.verify import verify
+from zmqim.repair.elsewhere import Elsewhere
 from zmqim.repair.folders import Place, partition_of_file, place_aside, places_of
 from zmqim.repair.healing import Outcome, Repairer
 from zmqim.repair.listing import Listed, copies_agree, list_segments
 from zmqim.repair.messages import Messages
 from zmqim.repair.records import SEQUENCE_MAX, ChannelName, Record, name_of, named, ranges_of
 from zmqim.ring.guarantee import counted
+from zmqim.ring.partitions import ranges
 from zmqim.store.folder.names import RESERVE_NAME
 
 SHOWN: Final = 50
@@ -127,6 +131,10 @@ def _places(arguments: Mapping[str, Any]) -> list[Place]:
     if arguments["--folder"]:
         return [place_aside(arguments["--folder"])]
     return places_of(arguments["--data"], arguments["--storage"])
+
+
+def _elsewhere(places: list[Place], arguments: Mapping[str, Any]) -> Elsewhere:
+    return Elsewhere(None if arguments["--folder"] else DataFolder(arguments["--data"]), places)
 
 
 # ---- list ----------------------------------------------------------------------------------------
@@ -283,6 +291,10 @@ def _repair(places: list[Place], arguments: Mapping[str, Any]) -> int:
             {**_damage_facts(one.damage), "outcome": one.outcome, "text": one.text} for one in done
         ]
         print(orjson.dumps(facts).decode())
+    elif others := _elsewhere(places, arguments).storages:
+        if not done:
+            print(f"No segment is damaged on {', '.join(place.name for place in places)}.")
+        print(f"Not checked: {', '.join(others)}. Run the command on the host of each storage.")
     elif not done:
         print("No segment is damaged.")
     is_whole = all(one.outcome is Outcome.HEALED for one in done)
@@ -357,7 +369,8 @@ def _show(places: list[Place], arguments: Mapping[str, Any]) -> int:
         found = deque(records, None if arguments["--from"] else SHOWN)
         if not found:
             has_range = arguments["--from"] or arguments["--to"]
-            return _tell_nothing(name, messages, _CHECK_RANGE if has_range else _CHECK_NAME)
+            hint = _CHECK_RANGE if has_range else _CHECK_NAME
+            return _tell_nothing(name, messages, _elsewhere(places, arguments), hint)
         if arguments["--json"]:
             print(_encode([messages.shown(*one) for one in found]).decode())
         else:
@@ -401,8 +414,16 @@ def _export(places: list[Place], arguments: Mapping[str, Any]) -> int:
             write(_encode(messages.shown(partition, record)) + b"\n")
             line.add(len(record.body))
         line.clear()
+        elsewhere = _elsewhere(places, arguments)
         if channel and is_empty:
-            return _tell_nothing(name, messages, _CHECK_NAME)
+            return _tell_nothing(name, messages, elsewhere, _CHECK_NAME)
+        if not channel and elsewhere.partitions:
+            print(
+                "This export lacks the partitions that only other storages have:"
+                f" {ranges(elsewhere.partitions)}. Run the command on the hosts of"
+                f" {', '.join(elsewhere.storages)} too.",
+                file=sys.stderr,
+            )
         return _tell_missing(messages)
 
 
@@ -418,9 +439,9 @@ def _all(messages: Messages) -> Iterator[_Found]:
 
 def _of_channel(messages: Messages, name: ChannelName, first: int, last: int) -> Iterator[_Found]:
     for partition in messages.partitions():
-        ranges = ranges_of(name, first, last)
+        keys = ranges_of(name, first, last)
         is_here = False
-        for record in chain.from_iterable(messages.read(partition, *one) for one in ranges):
+        for record in chain.from_iterable(messages.read(partition, *one) for one in keys):
             if name_of(record) == name:
                 is_here = True
                 yield partition, record
@@ -431,14 +452,18 @@ def _of_channel(messages: Messages, name: ChannelName, first: int, last: int) ->
             return
 
 
-def _tell_nothing(name: ChannelName, messages: Messages, hint: str) -> int:
+def _tell_nothing(name: ChannelName, messages: Messages, elsewhere: Elsewhere, hint: str) -> int:
     """Tell the operator that no message was found. If damage can be the reason, print the damage
-    and return the exit code. Otherwise raise `UsageError` with `hint`."""
+    and return the exit code. Otherwise raise `UsageError` with the storages that have the
+    channel, or with `hint`."""
     what = f"No message of {name} can be read here."
+    if storages := elsewhere.storages_of(name):
+        what += f" Only other storages have its partition: {', '.join(storages)}."
+        hint = "Run the command for one of these storages, on its host."
     if messages.gaps or messages.unopened:
         print(what, file=sys.stderr)
         return _tell_missing(messages)
-    if messages.running:
+    if messages.running and not storages:
         hint += " The newest messages are in rows, which only a stopped storage shows."
     raise UsageError(what, hint=hint)
 

@@ -13,23 +13,27 @@ import pytest
 from helpers.cores.storage_world import key_of, message
 from helpers.disks.store_damage import add_unfinished_table, cut, flip_byte, newest_log, tables
 from helpers.disks.stored_folder import TOPOLOGY, DiskWorld, fill
+from helpers.real.running_cluster import on_hosts
 from msgspec.structs import replace
 
-from zmqim.chat.channels import person_channel_id
+from zmqim.chat.channels import person_channel_id, route_key_of_channel
 from zmqim.chat.codes import EventType, MessageFlag
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.operations import STREAM_SETTING, AppendEvent, DeleteMessages
 from zmqim.chat.results import EventAppended, Sent
 from zmqim.cli import main
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_NOT_RUNNING, EXIT_OK, EXIT_USAGE
+from zmqim.node.folders import DataFolder
 from zmqim.raft.entry import decode_entry
 from zmqim.replicated.applied import decode_applied
+from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import partition_of
 from zmqim.store.folder.files import FileLock
 from zmqim.store.folder.names import LOCK_NAME
 from zmqim.store.interface import Extent, JournalBatch
 from zmqim.store.journal import open_journal
 from zmqim.store.rows import open_rows
+from zmqim.topology import read_learned
 
 COUNT = 205
 """Number of messages in each channel. The last five are only in rows."""
@@ -452,3 +456,36 @@ def test_a_storage_that_joined_the_cluster_later_can_have_a_good_copy(
     (damage,) = segment("repair", "--dry-run", "--json").json
     assert damage["outcome"] == "left"
     assert "Other storages can have a good copy" in damage["text"]
+
+
+def test_the_commands_name_what_only_other_storages_have(data: Path, segment: Command) -> None:
+    folder = DataFolder(data)
+    folder.create()
+    for whole in (TOPOLOGY, "damaged"):
+        folder.topology.write_text(whole)
+        assert segment("export").err == ""
+        assert segment("repair").out == "No segment is damaged.\n"
+
+    text = on_hosts(
+        TOPOLOGY + '[[storage]]\nname = "storage-2"\n',
+        left=["gateway-1", "router-1", "storage-1"],
+        right=["storage-2"],
+    )
+    folder.topology.write_text(text)
+    absent = ring_of(read_learned(text)).placement.index(("storage-2",))
+    done = segment("export")
+    assert done.code == EXIT_OK
+    assert f"only other storages have: {absent}. Run the command on the hosts of" in done.err
+    assert segment("export", "--folder", str(data / "storage-1")).err == ""
+    assert segment("export", "--channel", "g").err == ""
+    names = {partition_of(route_key_of_channel(2, name), 2): name for name in "stuvwxyz"}
+    for words in (["show"], ["export", "--channel"]):
+        done = segment(*words, names[absent])
+        assert done.code == EXIT_USAGE
+        assert "Only other storages have its partition: storage-2 on right." in done.err
+        assert "Check the name" not in done.err
+        assert "Check the name" in segment(*words, names[1 - absent]).err
+    assert segment("repair").out.splitlines() == [
+        "No segment is damaged on storage-1.",
+        "Not checked: storage-2. Run the command on the host of each storage.",
+    ]
