@@ -99,6 +99,24 @@ def test_only_the_processes_whose_settings_change_restart() -> None:
     assert changes(proxied).restarted == (NodeName("gateway-1"),)
 
 
+def test_the_plan_says_to_replay_dead_letters_before_a_gateway_loses_its_webhook() -> None:
+    webhook = '{ url = "webhook://127.0.0.1:9000/im", name = "im", secret_env = "SECRET" }'
+    text = TEXT + GATEWAY.format(2).replace('"]', f'", {webhook}]')
+    before = parse(text, "before.toml")
+
+    def plan_to(after: str) -> list[str]:
+        return plan_of(before, next_topology(before, after), 0)
+
+    advice = (
+        "gateway-2 loses webhook im: if it has dead letters, first run `zmqim webhooks replay` on"
+        " its host; after the change you cannot replay them"
+    )
+    assert plan_to(TEXT) == ["gateway-2 leaves", advice]
+    assert advice in plan_to(text.replace('"im"', '"renamed"'))
+    assert advice not in plan_to(text.replace(":9000", ":9001"))
+    assert plan_to(text.replace(GATEWAY.format(1), "")) == ["gateway-1 leaves"]
+
+
 def test_routers_and_gateways_come_and_go() -> None:
     text = TEXT.replace(ROUTER.format(1), ROUTER.format(2)) + GATEWAY.format(2)
     assert plan(text) == [

@@ -39,6 +39,7 @@ def plan_of(before: Topology, after: Topology, replica_bytes: int) -> list[str]:
         *_storage_changes(before, after, replica_bytes),
         *_other_changes(before, after),
         *_process_changes(before, after),
+        *_lost_webhooks(before, after),
     ]
 
 
@@ -169,3 +170,23 @@ def _process_changes(before: Topology, after: Topology) -> Iterator[str]:
         how = "" if len(restarted) == 1 else ", one after the other"
         verb = "restarts" if len(restarted) == 1 else "restart"
         yield f"{', '.join(restarted)} {verb} with the changed settings{how}"
+
+
+def _lost_webhooks(before: Topology, after: Topology) -> Iterator[str]:
+    kept = _webhooks(after)
+    for gateway, webhook in _webhooks(before):
+        if (gateway, webhook) not in kept:
+            yield (
+                f"{gateway} loses webhook {webhook}: if it has dead letters, first run `zmqim"
+                " webhooks replay` on its host; after the change you cannot replay them"
+            )
+
+
+def _webhooks(topology: Topology) -> list[tuple[NodeName, str]]:
+    """Return the name of the gateway and the name of the webhook, for each webhook of a gateway."""
+    return [
+        (gateway.name, dict(listener.settings)["name"])
+        for gateway in topology.gateways
+        for listener in gateway.listeners
+        if listener.connects
+    ]
