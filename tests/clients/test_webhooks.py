@@ -257,6 +257,8 @@ def test_a_webhook_that_left_the_topology_is_forgotten(
     cluster.up()
     api = Api(cluster.http, cluster.api_key)
     assert _webhooks(cluster, "forget", "im").stdout == ("The cluster has forgotten webhook im.\n")
+    for name in ("im", "typo"):
+        assert f"knows no webhook {name!r}" in _webhooks(cluster, "forget", name).stdout
     api.sent("ada", "bob", "while nobody follows")
     cluster.down()
     cluster.topology.write_text(hooked(tmp_path, application, text))

@@ -321,7 +321,10 @@ class FollowerMoved(Value, tag=61, frozen=True):
 
 
 class Unfollow(Value, tag=62, frozen=True):
-    """Remove the follower `name` (`Follow`). Result: `Done`."""
+    """Remove the follower `name` (`Follow`).
+
+    Result: `Done` with the index of this entry, or with 0 for an unknown follower.
+    """
 
     name: str
 

@@ -69,8 +69,11 @@ def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     if arguments["forget"]:
         name = arguments["NAME"]
-        asyncio.run(access_of(arguments).ask("/webhook/forget", {"name": name}))
-        print(f"The cluster has forgotten webhook {name}.")
+        answer = asyncio.run(access_of(arguments).ask("/webhook/forget", {"name": name}))
+        if answer.get("was_known", True):  # A gateway of an earlier version does not say.
+            print(f"The cluster has forgotten webhook {name}.")
+        else:
+            print(f"The cluster knows no webhook {name!r}: it is forgotten already, or misspelled.")
         return EXIT_OK
     data = DataFolder(arguments["--data"])
     found = list(_find(data))

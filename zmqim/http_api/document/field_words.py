@@ -282,6 +282,7 @@ FIELD_WORDS: Final = {
     "version of the client's protocol, or of the server.",
     "visibility": "`private`: only the sender of the message sees the lane, and readers with "
     "include_private.",
+    "was_known": "false: the cluster had no position of a webhook with this name.",
     "webhook": "Name of the webhook in the topology.",
     "why": "Reason why the application did not accept the event.",
     "ws_addr": "ws:// address of WKProto over WebSocket. Empty: the gateway has no such listener.",

@@ -35,7 +35,9 @@ _ROUTE: Final = {
 
 EXAMPLES: Final[dict[str, Example]] = {
     "POST /webhook/forget": Example(
-        {"name": "old-app"}, DONE, "The cluster stores nothing more for this webhook."
+        {"name": "old-app"},
+        {"status": 200, "was_known": True},
+        "The cluster stores nothing more for this webhook.",
     ),
     "GET /route": Example({"uid": "ada"}, _ROUTE, "The addresses for this user."),
     "POST /route/batch": Example(

@@ -45,3 +45,10 @@ class WebhookForgetRequest(JsonObject):
     """Body of /webhook/forget."""
 
     name: Annotated[str, Meta(min_length=1, max_length=32)]
+
+
+class WebhookForgetAnswer(Struct):
+    """Answer of /webhook/forget."""
+
+    status: int
+    was_known: bool

@@ -7,14 +7,13 @@ from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
-from zmqim.http_api.calls.shapes import Ok
-from zmqim.http_api.server.shapes import WebhookForgetRequest
+from zmqim.http_api.server.shapes import WebhookForgetAnswer, WebhookForgetRequest
 
 
 @post("/webhook/forget", status_code=200, tags=["system"])
 async def forget_webhook(
     data: WebhookForgetRequest, partitions: GivenPartitions, port: GivenPort
-) -> Ok:
+) -> WebhookForgetAnswer:
     """Stop keeping messages for a webhook that you removed from the topology. If you add a webhook
     with this name later, it starts with new messages."""
     topology = port.context.topology
@@ -24,6 +23,6 @@ async def forget_webhook(
                 f"webhook {data.name[:64]!r} is still in the topology",
                 "remove it there, and restart the gateways first",
             )
-    for key in keys_of_partitions(topology.partitions).values():
-        await partitions.write(key, Unfollow(data.name))
-    return Ok()
+    keys = keys_of_partitions(topology.partitions).values()
+    results = [await partitions.write(key, Unfollow(data.name)) for key in keys]
+    return WebhookForgetAnswer(200, was_known=any(done.log_index for done in results))
