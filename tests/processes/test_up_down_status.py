@@ -15,7 +15,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
 
 from zmqim.ring.guarantee import guarantee
 from zmqim.topology import load
@@ -477,3 +477,24 @@ def test_status_works_from_another_folder_by_data_option(
         check=True,
     )
     assert json.loads(done.stdout)["cluster"] == "test"
+
+
+def test_with_several_hosts_the_verdict_says_which_host_looked(
+    new_cluster: ClusterMaker, tmp_path: Path
+) -> None:
+    (tmp_path / "key").write_text("k" * 40)
+    text = on_hosts(
+        topology_text(extra=f'api_key_file = "{tmp_path / "key"}"\npartitions = 2'),
+        left=["router-1", "storage-1"],
+        right=["gateway-1"],
+    )
+    new_cluster(text, "right").up(wait=False)
+    left = new_cluster(text, "left").up()
+    left.wait_alive()
+    data = "--data", str(left.data)
+    assert zmqim("status", "--check", *data).stdout == (
+        "Nothing is wrong with test, as far as left sees. Gateways and routers of other hosts"
+        " report their problems only there.\n"
+    )
+    for words in (["top", "--once"], ["doctor"]):
+        assert "nothing is wrong, as far as left sees" in zmqim(*words, *data).stdout

@@ -33,7 +33,7 @@ from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.folders import DataFolder
 from zmqim.node.machine_checks import Check, check_machine
-from zmqim.node.status.summary import version_notes
+from zmqim.node.status.summary import reservation, version_notes
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, find, load
 from zmqim.version import build_text
 
@@ -90,7 +90,7 @@ def _check_running(cluster: Running) -> list[Check]:
         *_hosts(cluster, topology),
         Check(
             "cluster",
-            f"{len(problems)} problems" if problems else "nothing is wrong",
+            f"{len(problems)} problems" if problems else f"nothing is wrong{reservation(found)}",
             f"`zmqim status` shows problems, the first one: {problems[0]}" if problems else "",
         ),
     ]

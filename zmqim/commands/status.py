@@ -25,6 +25,7 @@ the state is what the processes of this host see by gossip.
 A partition is fully replicated if it has as many voters as the topology wants, and each of them
 stores new entries and lacks fewer than 1,000 old ones. The command also asks the storages of other
 hosts. If one does not answer, a note names the partitions of which this host knows too little.
+Gateways and routers report their problems only on their own host, so run --check on every host.
 
 docs/OPERATING.md explains each problem and what to do.
 
@@ -50,7 +51,7 @@ from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.limits import LEADERLESS_MS
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.status.partitions import META
-from zmqim.node.status.summary import SEEN_DIFFERENTLY
+from zmqim.node.status.summary import SEEN_DIFFERENTLY, reservation
 from zmqim.ring.partitions import ranges
 
 WATCH_PAUSE_S = 1.0
@@ -120,13 +121,15 @@ def settled(cluster: Running) -> dict[str, Any]:
 def _check(cluster: Running) -> int:
     """Print the problems that last longer than LEADERLESS_MS, and return the exit code."""
     deadline = time.monotonic() + LEADERLESS_MS / 1000
-    while (problems := ask_all(cluster)["problems"]) and time.monotonic() < deadline:
+    while (found := ask_all(cluster))["problems"] and time.monotonic() < deadline:
         time.sleep(PAUSE_S)
-    for problem in problems:
+    for problem in found["problems"]:
         print(f"Problem: {problem}")
-    if problems:
+    if found["problems"]:
         return EXIT_FAILED
-    print(f"Nothing is wrong with {cluster.cluster}.")
+    words = reservation(found)
+    why = " Gateways and routers of other hosts report their problems only there." if words else ""
+    print(f"Nothing is wrong with {cluster.cluster}{words}.{why}")
     return EXIT_OK
 
 

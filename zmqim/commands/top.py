@@ -6,7 +6,7 @@ Usage:
 Options:
   --data DIR  The data folder of the cluster [default: zmqim-data].
   --once      Measure for two seconds, print the result and end.
-  --json      The same for programs: {"cluster", "problems": ["…"],
+  --json      The same for programs: {"cluster", "host", "problems": ["…"],
               "messages_per_second", "pushes_per_second", "sessions",
               "latency_p50_ms", "latency_p99_ms": of the slowest gateway,
               "processes": [{"name", "role", "host", "state", "messages_per_second",
@@ -43,6 +43,7 @@ from zmqim.limits import MB
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.control import ask
 from zmqim.node.status.load_problems import Loads, loads_of
+from zmqim.node.status.summary import reservation
 from zmqim.storage.requests.busy_channels import BUSIEST
 
 PAUSE_S: Final = 2.0
@@ -88,6 +89,7 @@ class Meter:
         gateways = [row for row in rows if row["role"] == "gateway"]
         return {
             "cluster": found["cluster"],
+            "host": found["host"],
             "problems": found["problems"],
             "messages_per_second": round(sum(row["messages_per_second"] for row in gateways), 1),
             "pushes_per_second": round(sum(row["pushes_per_second"] for row in gateways), 1),
@@ -214,7 +216,7 @@ def shown(found: Mapping[str, Any], width: int, height: int | None = None) -> Gr
 def _verdict(found: Mapping[str, Any]) -> Text:
     count = len(found["problems"])
     if not count:
-        return Text(f"{found['cluster']}: nothing is wrong", style="green")
+        return Text(f"{found['cluster']}: nothing is wrong{reservation(found)}", style="green")
     return Text(f"{found['cluster']}: {count} problem{'s' if count > 1 else ''}", style="bold red")
 
 

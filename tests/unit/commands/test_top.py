@@ -23,6 +23,7 @@ def row(name: str, state: str = "alive", **load: int) -> dict[str, Any]:
 def found(processes: int = 7) -> dict[str, Any]:
     return {
         "cluster": "shop",
+        "host": "h",
         "problems": [f"gateway-{number} is down: " + "x" * 90 for number in range(5)],
         "messages_per_second": 812.4,
         "pushes_per_second": 4_000.0,
@@ -61,6 +62,13 @@ def test_a_dead_process_comes_first_and_names_are_shown_as_they_are() -> None:
     first = next(number for number, line in enumerate(screen) if line.startswith("process"))
     assert screen[first + 1].startswith("gateway-6")
     assert any(line.startswith("[red]0[red]0") for line in screen)
+
+
+@pytest.mark.parametrize(("other", "words"), [("h", ""), ("far", ", as far as h sees")])
+def test_with_several_hosts_the_verdict_names_the_host_that_looked(other: str, words: str) -> None:
+    calm = {**found(), "problems": []}
+    calm["processes"][0]["host"] = other
+    assert str(shown(calm, 80).renderables[0]) == f"shop: nothing is wrong{words}"
 
 
 def test_a_rate_is_that_of_the_time_between_two_readings() -> None:

@@ -101,6 +101,15 @@ def merged(
     }
 
 
+def reservation(found: Mapping[str, Any]) -> str:
+    """Return the words that follow "nothing is wrong"; empty if this is the only host. Gateways and
+    routers report their problems only on their own host."""
+    host = found["host"]
+    if not host or all(row["host"] == host for row in found["processes"]):
+        return ""
+    return f", as far as {host} sees"
+
+
 def seen_alive(answers: Mapping[str, Mapping[str, Any]]) -> set[str]:
     """Return the processes that are alive in the view of most processes in `answers`."""
     return {name for name, seen in _views(answers).items() if _most_seen(seen) == "alive"}
