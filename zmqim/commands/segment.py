@@ -117,7 +117,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     if arguments["list"]:
         return _list(places, for_machines=arguments["--json"])
     if arguments["verify"]:
-        return _verify(places, for_machines=arguments["--json"])
+        return _verify(places, _elsewhere(places, arguments), for_machines=arguments["--json"])
     if arguments["show"]:
         return _show(places, arguments)
     if arguments["repair"]:
@@ -195,7 +195,7 @@ def _print_segments(rows: list[dict[str, Any]]) -> None:
 # ---- verify --------------------------------------------------------------------------------------
 
 
-def _verify(places: list[Place], *, for_machines: bool) -> int:
+def _verify(places: list[Place], elsewhere: Elsewhere, *, for_machines: bool) -> int:
     line = ProgressLine("checked", _size_of(places))
     damages: list[Damage] = []
     with closing(Messages(places)) as messages:
@@ -215,6 +215,8 @@ def _verify(places: list[Place], *, for_machines: bool) -> int:
         }
         print(orjson.dumps(found).decode())
         return EXIT_DATA_DAMAGED if damages else EXIT_OK
+    if elsewhere.storages:
+        _print_not_checked(elsewhere.storages)
     if running:
         print(f"Only segments were checked of {', '.join(running)}: rows need a stopped storage.")
     if any(damage.path.suffix == ".segment" for damage in damages):
@@ -223,6 +225,10 @@ def _verify(places: list[Place], *, for_machines: bool) -> int:
     files = "1 file is" if count == 1 else f"{count} files are"
     print(f"{files} damaged." if damages else f"Everything is whole: {line.done / 1e6:,.1f} MB.")
     return EXIT_DATA_DAMAGED if damages else EXIT_OK
+
+
+def _print_not_checked(storages: Iterable[str]) -> None:
+    print(f"Not checked: {', '.join(storages)}. Run the command on the host of each storage.")
 
 
 def _size_of(places: Iterable[Place]) -> int:
@@ -294,7 +300,7 @@ def _repair(places: list[Place], arguments: Mapping[str, Any]) -> int:
     elif others := _elsewhere(places, arguments).storages:
         if not done:
             print(f"No segment is damaged on {', '.join(place.name for place in places)}.")
-        print(f"Not checked: {', '.join(others)}. Run the command on the host of each storage.")
+        _print_not_checked(others)
     elif not done:
         print("No segment is damaged.")
     is_whole = all(one.outcome is Outcome.HEALED for one in done)

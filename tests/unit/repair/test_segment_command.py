@@ -485,6 +485,7 @@ def test_the_commands_name_what_only_other_storages_have(data: Path, segment: Co
         assert "Only other storages have its partition: storage-2 on right." in done.err
         assert "Check the name" not in done.err
         assert "Check the name" in segment(*words, names[1 - absent]).err
+    assert segment("verify").out.startswith("Not checked: storage-2.")
     assert segment("repair").out.splitlines() == [
         "No segment is damaged on storage-1.",
         "Not checked: storage-2. Run the command on the host of each storage.",
