@@ -432,9 +432,16 @@ def _chosen_moment(
     if at_ms is None:
         newest = backup_set(_folders(arguments))
         at_ms = archive.latest()
-        if at_ms is None or newest.main.at.timestamp() * 1_000 > at_ms:
+        oldest = min([one.manifest.at for one in newest.sources], default=newest.main.at)
+        if at_ms is None or (not newest.missing and oldest.timestamp() * 1_000 > at_ms):
             line.total = _size_of(newest)
             return newest, None, newest.main.time
+        if newest.main.at.timestamp() * 1_000 > at_ms:
+            print(
+                f"Backup {newest.main.name} is newer than the archived log, but lacks partitions"
+                f" {ranges(newest.main.missing)}. So this is a restore of the archived log.",
+                file=sys.stderr,
+            )
     found, replay = backup_at(archive, at_ms, line.add)
     line.total = 2 * _size_of(found)
     return found, replay, text_of(at_ms)

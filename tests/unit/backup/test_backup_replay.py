@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
@@ -13,11 +14,15 @@ from helpers.disks.old_cluster import (
     ROWS,
     SEGMENTS,
     OldCluster,
+    new_topology,
     restored,
     write_backup,
 )
+from msgspec.structs import replace
 
+from zmqim.backup.folder import manifests, write_manifest
 from zmqim.backup.log.archive import Archive
+from zmqim.backup.log.moment import text_of
 from zmqim.backup.log.replay import backup_at
 from zmqim.backup.rows_file import read_rows
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
@@ -34,6 +39,7 @@ from zmqim.chat.operations import (
     RemoveMembers,
     SetToken,
 )
+from zmqim.cli import main
 from zmqim.replicated.view import Row
 from zmqim.storage.snapshots.backup import TAGS
 
@@ -157,3 +163,27 @@ def test_a_webhook_gets_what_it_had_not_confirmed_at_the_moment(tmp_path: Path) 
     behind = {name: last - (state.followers.position(name) or 0) for name in ("early", "late")}
     assert behind["late"] == 2, "one message, and the last entry, which has no payload"
     assert behind["early"] >= 4
+
+
+def test_latest_takes_the_log_unless_all_partitions_have_a_newer_backup(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    folder, old = tmp_path / "backups", OldCluster()
+    write_backup(folder, old.save(folder, *ALL))
+    talk(old, "archived")
+    old.archive(folder, "1")
+    new_topology(tmp_path, 2, 1)
+    (first,) = manifests(folder)[0]
+
+    def time_of_latest(name: str, *partitions: int) -> str:
+        """Add a backup that is a day newer than the log. Return the time that is restored."""
+        saved = old.save(folder, *partitions, name=name)
+        write_manifest(
+            folder, replace(first, name=name, time="2026-01-02T04:00:00Z", partitions=saved)
+        )
+        words = str(folder), str(tmp_path / "topology.toml"), "--data", str(tmp_path / name)
+        assert main(["backup", "restore", *words, "--at", "latest", "--json"]) == 0
+        return str(json.loads(capsys.readouterr().out)["time"])
+
+    assert time_of_latest("left", *ALL[:4]) == text_of(old.now_ms)
+    assert time_of_latest("right", *ALL[4:]) == "2026-01-02T04:00:00Z"
