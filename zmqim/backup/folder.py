@@ -23,7 +23,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from zmqim.errors import DamagedData, UsageError
+from zmqim.errors import DamagedData, DiskError, UsageError
 from zmqim.store.folder.files import disk_errors, write_file
 from zmqim.store.folder.names import TEMPORARY_SUFFIX
 
@@ -191,6 +191,9 @@ def manifests(folder: Path) -> tuple[list[Manifest], list[DamagedData]]:
             found.append(read_manifest(path))
         except DamagedData as error:
             damaged.append(error)
+        except DiskError:
+            if path.exists():  # Otherwise `zmqim backup remove` has just removed the backup.
+                raise
     return sorted(found, key=lambda one: (one.time, one.name), reverse=True), damaged
 
 

@@ -8,7 +8,7 @@ backup passes the gate before it takes its lock. So no host begins its first bac
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Final
@@ -32,7 +32,7 @@ def lock_for_backup(folder: Path, host: str, waiting: Waiting) -> ExitStack:
 
     Raise `AlreadyRunning` if this host already makes a backup in the folder.
     """
-    with _awaited(folder, waiting, lambda: ()):
+    with _awaited(folder, waiting, lambda: [folder / _GATE]):
         try:
             return _locked(folder, [folder / f"{host}{LOCKS}"])
         except AlreadyRunning:
@@ -44,16 +44,21 @@ def lock_for_backup(folder: Path, host: str, waiting: Waiting) -> ExitStack:
 
 def lock_for_removal(folder: Path, waiting: Waiting) -> ExitStack:
     """Wait until no backup is being made and no other removal runs, and return all locks."""
-    return _awaited(folder, waiting, lambda: folder.glob(f"?*{LOCKS}"))
+
+    def paths() -> Iterator[Path]:
+        # A removal creates no lock, because it may run as another user than the backups.
+        yield from folder.glob(_GATE)
+        yield from folder.glob(f"?*{LOCKS}")
+
+    return _awaited(folder, waiting, paths)
 
 
-def _awaited(folder: Path, waiting: Waiting, others: Callable[[], Iterable[Path]]) -> ExitStack:
-    """Return the gate together with the locks `others`. Hold none of them while waiting."""
+def _awaited(folder: Path, waiting: Waiting, paths: Callable[[], Iterable[Path]]) -> ExitStack:
+    """Return the locks that `paths` names. Hold none of them while waiting."""
     deadline = time.monotonic() + WAIT_SECONDS_MAX
     while True:
-        with suppress(AlreadyRunning), _locked(folder, [folder / _GATE]) as held:
-            held.enter_context(_locked(folder, others()))
-            return held.pop_all()
+        with suppress(AlreadyRunning):
+            return _locked(folder, paths())
         if time.monotonic() >= deadline:
             raise AlreadyRunning(
                 f"Another command has used {folder} for {WAIT_SECONDS_MAX // 60} minutes.",

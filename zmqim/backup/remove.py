@@ -65,7 +65,6 @@ def remove_backups(
     All segments and log files stay while another backup has a damaged manifest, because that backup
     may need them. Wait while a backup is being made.
     """
-    manifests(folder)  # This refuses a wrong folder before a lock is created in it.
     with lock_for_removal(folder, waiting):
         found, damaged = manifests(folder)
         chosen = list(dict.fromkeys(names)) if keep is None else older_than(found, keep)

@@ -386,6 +386,7 @@ def _remove(arguments: Mapping[str, Any]) -> int:
             print("No backup is old enough to be removed.")
         if removed.of_gone_hosts:
             print("--keep never removes the last backups of hosts that have left the cluster.")
+            print("The archived log after these backups stays too.")
             words = " ".join([arguments["DIR"], *removed.of_gone_hosts])
             print(f"When you no longer need them, run `zmqim backup remove {words}`.")
     if removed.damaged:

@@ -15,6 +15,7 @@ from zmqim.backup.folder import (
     StoredFile,
     StoredPartition,
     manifests,
+    read_manifest,
     write_manifest,
 )
 from zmqim.backup.locks import lock_for_backup, lock_for_removal
@@ -109,6 +110,7 @@ def test_the_wait_of_a_removal_ends(folder: Path, monkeypatch: pytest.MonkeyPatc
 
 
 def test_the_first_backup_of_a_host_waits_for_a_removal(folder: Path) -> None:
+    lock_for_backup(folder, "a", must_not_wait).close()
     removal = lock_for_removal(folder, must_not_wait)
     waits = []
 
@@ -122,10 +124,22 @@ def test_the_first_backup_of_a_host_waits_for_a_removal(folder: Path) -> None:
             lock_for_backup(folder, "new", must_not_wait)
 
 
-def test_a_folder_without_backups_gets_no_lock(tmp_path: Path) -> None:
+def test_a_removal_creates_no_lock(folder: Path) -> None:
+    remove_backups(folder, [], 1)
+    assert list(folder.glob("*.lock")) == []
     with pytest.raises(UsageError, match="has no backup"):
-        remove_backups(tmp_path, [], 1)
-    assert list(tmp_path.iterdir()) == []
+        remove_backups(folder / "nowhere", [], 1)
+
+
+def test_a_backup_can_be_removed_while_another_command_lists_the_backups(
+    folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def read_and_remove(path: Path) -> Manifest:
+        (folder / "a-2.backup.json").unlink(missing_ok=True)
+        return read_manifest(path)
+
+    monkeypatch.setattr("zmqim.backup.folder.read_manifest", read_and_remove)
+    assert left(folder)[0] == {"a-1", "a-3", "b-1"}
 
 
 def test_all_segments_stay_until_a_damaged_backup_is_removed(
