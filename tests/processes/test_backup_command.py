@@ -6,6 +6,8 @@ import json
 import shutil
 import subprocess
 import sys
+import time
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -13,7 +15,10 @@ import pytest
 from conftest import ClusterMaker
 from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
 
+from zmqim.backup import create
+from zmqim.backup.acknowledged import ask_ends
 from zmqim.limits import FAR_BEHIND_ENTRIES
+from zmqim.node.cluster import Running, running_cluster
 
 sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
 from http_calls import Api
@@ -197,6 +202,24 @@ def test_a_host_that_catches_up_makes_no_backup_without_the_missed_messages(
     words = "backup", "create", str(tmp_path / "backups"), "--data", str(right.data)
     wait_for(lambda: zmqim(*words).returncode == 0, 200, "a backup")
     assert backup("verify", tmp_path / "backups")["messages"] == 1 + missed
+
+
+def test_a_backup_that_had_to_wait_gets_a_later_time(
+    cluster: RunningCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ends_of_wait: list[datetime] = []
+
+    def ask_late_at_first(running: Running) -> dict[int, int]:
+        if not ends_of_wait:
+            time.sleep(1.1)  # The time of a backup has whole seconds.
+            ends_of_wait.append(datetime.now(UTC).replace(microsecond=0))
+        return ask_ends(running)
+
+    monkeypatch.setattr(create, "LATE_SECONDS", 1.0)
+    monkeypatch.setattr(create, "ask_ends", ask_late_at_first)
+    running, folder = running_cluster(cluster.data), tmp_path / "backups"
+    made = create.create_backup(running, folder, lambda _: None, lambda: None, with_key=False)
+    assert made.manifest.at >= ends_of_wait[0]
 
 
 def test_a_copy_of_a_stopped_cluster_goes_on_after_it_was_adopted(

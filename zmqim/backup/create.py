@@ -54,6 +54,9 @@ from zmqim.version import version_text
 OPENING_SECONDS_MAX: Final = 20.0
 """Maximum time until there is an up-to-date snapshot of each partition. When reached: partitions
 without such a snapshot are not backed up."""
+LATE_SECONDS: Final = 3.0
+"""Time after which snapshots count as late, because a storage had to catch up. Late snapshots have
+many changes from after the time of the backup. So the backup begins once more."""
 TRIES_MAX: Final = 5
 """Maximum number of times that the rows of a partition are read, if the storage does not answer in
 time. When reached: the backup fails."""
@@ -164,6 +167,10 @@ class _Backup:
         try:
             moment = datetime.now(UTC)
             held = self._open()
+            has_waited = datetime.now(UTC) - moment > timedelta(seconds=LATE_SECONDS)
+            if has_waited and self._expected() <= held.keys():
+                moment = datetime.now(UTC)
+                held = self._open()
             name = name_of(moment, self._running.host)
             while (self._folder / (name + SUFFIX)).exists():
                 name = name_of(moment := moment + timedelta(seconds=1), self._running.host)
@@ -302,8 +309,8 @@ class _Backup:
             answer = self._ask(storage, f"{question} {number}")
             if "error" in answer:
                 raise NotRunning(
-                    f"{storage} closed the backup of partition {number}: it was restarted, or it"
-                    " waited for too long.",
+                    f"{storage} closed the backup of partition {number}: it was restarted, it"
+                    " waited for too long, or another backup began on this host.",
                     hint="Run `zmqim backup create` again. It goes on with what is there.",
                 )
             packed = b64decode(answer["rows"])

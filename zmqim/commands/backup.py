@@ -168,7 +168,8 @@ def _create(arguments: Mapping[str, Any]) -> int:
         }
         print(json.dumps(facts))
         return EXIT_FAILED if made.failed else EXIT_OK
-    print(f"Backup {manifest.name} has everything up to {manifest.time}.")
+    what = "only some partitions" if made.failed else "everything"
+    print(f"Backup {manifest.name} has {what} up to {manifest.time}.")
     print(
         f"{made.copied_bytes / _MB:,.1f} MB are new: the rows, and {made.copied} of"
         f" {made.copied + made.shared} segments."
