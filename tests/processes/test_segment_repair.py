@@ -20,7 +20,7 @@ from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text
 
 from zmqim import limits
 from zmqim.cli import main
-from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK
+from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_NOT_RUNNING, EXIT_OK
 from zmqim.node.control import ask
 from zmqim.repair.segment_file import opened
 from zmqim.storage.segments.requested_check import CHECK_QUESTION
@@ -182,16 +182,24 @@ def test_sealing_asks_a_storage_again_after_its_restart(
     cluster = new_cluster(topology_text(extra=LIMITS)).up()
     pauses = count()
 
-    def restart_in_the_first_pause(seconds: float) -> None:
-        if next(pauses) == 0:
+    def restart_between_the_questions(seconds: float) -> None:
+        pause = next(pauses)
+        if pause == 0:
+            os.kill(cluster.pid("supervisor"), signal.SIGSTOP)  # So the next question fails.
             cluster.kill("storage-1")
+        elif pause == 1:
+            os.kill(cluster.pid("supervisor"), signal.SIGCONT)
             cluster.wait_alive()
             Api(cluster.http, cluster.api_key).sent("ann", "bob", "hello")
         sleep(seconds)
 
-    monkeypatch.setattr("zmqim.commands.segment.sleep", restart_in_the_first_pause)
-    assert main(["segment", "seal", "--data", str(cluster.data)]) == EXIT_OK
+    monkeypatch.setattr("zmqim.commands.segment.sleep", restart_between_the_questions)
+    words = ["segment", "seal", "--data", str(cluster.data)]
+    assert main(words) == EXIT_OK
     assert [one["messages"] for one in segment(cluster, "list")] == [1]
+
+    monkeypatch.setattr("zmqim.commands.segment.sleep", lambda _: cluster.down())
+    assert main(words) == EXIT_NOT_RUNNING
 
 
 def test_sealing_waits_for_a_storage_that_stalls(new_cluster: Any) -> None:

@@ -64,7 +64,7 @@ from __future__ import annotations
 import sys
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Mapping
-from contextlib import closing
+from contextlib import closing, suppress
 from datetime import UTC, datetime
 from functools import partial
 from itertools import chain
@@ -80,7 +80,7 @@ from rich.text import Text
 from zmqim import limits
 from zmqim.commands.parts.progress import ProgressLine
 from zmqim.commands.parts.tables import print_table
-from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, UsageError
+from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, NotRunning, UsageError
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.node.cluster import running_cluster
 from zmqim.node.control import ask
@@ -93,7 +93,6 @@ from zmqim.repair.healing import Outcome, Repairer
 from zmqim.repair.listing import Listed, copies_agree, list_segments
 from zmqim.repair.messages import Messages
 from zmqim.repair.records import SEQUENCE_MAX, ChannelName, Record, name_of, named, ranges_of
-from zmqim.ring.guarantee import counted
 from zmqim.ring.partitions import ranges
 from zmqim.store.folder.names import RESERVE_NAME
 
@@ -314,18 +313,14 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
     data = DataFolder(arguments["--data"])
     names = [place.name for place in places]
     before = sum(_stored_bytes(place) for place in places)
-    ask_storage = partial(ask, data.run, wait_ms=limits.SEAL_ANSWER_MS)
     for name in names:
-        ask_storage(name, "seal")
+        ask(data.run, name, "seal", wait_ms=limits.SEAL_ANSWER_MS)
     left = names
     shown_at = monotonic()
     while left:
         sleep(SEAL_LOOK_SECONDS)
-        states: dict[str, Any] = {name: ask_storage(name, "sealing") for name in names}
+        states = {name: _seal_state(data, name) for name in names}
         left = [name for name, state in states.items() if not state["is_done"]]
-        for name in left:
-            if states[name].get("needs_request"):  # The storage has restarted.
-                ask_storage(name, "seal")
         if left and monotonic() >= shown_at:
             shown_at += SEAL_SHOWN_SECONDS
             for name in left:
@@ -350,13 +345,34 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
     return EXIT_OK
 
 
+def _seal_state(data: DataFolder, name: str) -> Mapping[str, Any]:
+    """Return the progress of a storage. If the storage restarts, wait for it and ask it again.
+
+    Raise `NotRunning` if the cluster stops, or if the storage is not back within SEAL_ANSWER_MS.
+    """
+    ask_storage = partial(ask, data.run, name, wait_ms=limits.SEAL_ANSWER_MS)
+    deadline = monotonic() + limits.SEAL_ANSWER_MS / 1_000
+    while monotonic() < deadline and data.locked():
+        with suppress(NotRunning):
+            state = ask_storage("sealing")
+            if state.get("needs_request"):
+                state = ask_storage("seal")
+            if "error" not in state:  # A storage that is just starting does not know the question.
+                return state
+        sleep(SEAL_LOOK_SECONDS)
+    raise NotRunning(
+        f"{name} has ended before all its messages were sealed.",
+        hint="See `zmqim status`, then run this command again.",
+    )
+
+
 def _print_leaders(counts: Counter[str]) -> None:
     """Print who leads the partitions that are not sealed, and what the operator can do."""
     for leader, count in sorted(counts.items()):
         state = f"led by {leader}" if leader else "without a leader (see `zmqim status`)"
-        print(f"  {counted(count, 'partition')} {state}")
-    print("Only a leader can begin to seal. Run this command on all hosts at the same time.")
-    print("While clients send, the newest messages can still stay outside of the segments.")
+        print(f"  {count} partition{'' if count == 1 else 's'} {state}")
+    print("Only a leader can begin to seal, so this command must run on all hosts together.")
+    print("If it did, only the newest messages are left, or a leader is still at work.")
 
 
 def _stored_bytes(place: Place) -> int:
