@@ -26,6 +26,7 @@ from zmqim.errors import AlreadyRunning, DamagedData, DiskError, NotRunning, Usa
 from zmqim.limits import MB
 from zmqim.meta.record import born
 from zmqim.node.folders import DataFolder
+from zmqim.raft.config import GroupConfig, Place
 from zmqim.raft.replica_meta import ReplicaStatus
 from zmqim.replicated.view import RowView
 from zmqim.ring.document import ring_of
@@ -129,8 +130,8 @@ def test_the_storage_with_the_newest_log_gives_a_partition(tmp_path: Path) -> No
     assert sorted(one.name for one in done.aside.iterdir()) == [NAME, "storage-2"]
 
 
-def test_a_replica_that_cannot_be_read_does_not_count_towards_a_majority(tmp_path: Path) -> None:
-    """Two of three storages are left, and one of them has lost its rows of partition 0."""
+def two_of_three(tmp_path: Path) -> Topology:
+    """Write a new cluster with three replicas, whose storage-3 is lost."""
     topology = replace(topology_of(tmp_path), replicas=3)
     storages = tuple([replace(topology.storages[0], name=f"storage-{n}") for n in (1, 2, 3)])
     topology = replace(topology, storages=storages)
@@ -145,6 +146,29 @@ def test_a_replica_that_cannot_be_read_does_not_count_towards_a_majority(tmp_pat
         create_stores(tmp_path / name, node.node_uuid, topology, record)
         node.lock.release()
     shutil.rmtree(tmp_path / "storage-3")
+    return topology
+
+
+def test_the_lost_storages_are_the_last_voters_and_not_the_first(tmp_path: Path) -> None:
+    topology = two_of_three(tmp_path)
+    shutil.rmtree(tmp_path / "storage-2")
+    with remains_of(DataFolder(tmp_path)) as remains:
+        assert remains.missing == ["storage-2", "storage-3"]
+        configs = remains.storages[0].configs
+    stores = open_stores(tmp_path / NAME, topology)
+    for number, loaded in stores.journal.load().items():
+        kept = [one for one in configs[number].voters if one.name != "storage-3"]
+        config = GroupConfig((*kept, Place(99, "storage-4", bytes(16))))
+        meta = msgspec.structs.replace(meta_of(number, loaded), configs=((0, config),))
+        stores.write_journal(JournalBatch(replica_metas={number: meta.encode()}))
+    stores.close()
+    with remains_of(DataFolder(tmp_path)) as remains:
+        assert remains.missing == ["storage-2", "storage-4"]
+
+
+def test_a_replica_that_cannot_be_read_does_not_count_towards_a_majority(tmp_path: Path) -> None:
+    """Two of three storages are left, and one of them has lost its rows of partition 0."""
+    topology = two_of_three(tmp_path)
     stores = open_stores(tmp_path / "storage-2", topology)
     meta = meta_of(0, stores.journal.load()[0])
     rowless = msgspec.structs.replace(meta, status=ReplicaStatus.ROWLESS)

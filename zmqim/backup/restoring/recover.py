@@ -62,7 +62,7 @@ class Remains(NamedTuple):
     storages: list[StoppedStorage]
     partitions: list[Left]
     missing: list[str]
-    """The storages in the birth record that are not here."""
+    """The storages of the cluster that are not here."""
     faults: list[str]
     is_majority: bool
     """True if every group has a majority of its replicas here, so that `zmqim up` can
@@ -130,10 +130,22 @@ def _compared(storages: list[StoppedStorage], faults: list[str]) -> Remains:
         record,
         storages,
         partitions,
-        sorted(set(record.node_uuids) - names),
+        sorted(_storages_of_cluster(storages) - names),
         faults,
         all(_has_majority(storages, number, disks) for number in range(len(record.genesis))),
     )
+
+
+def _storages_of_cluster(storages: list[StoppedStorage]) -> set[str]:
+    """Return the storages that vote in a group, as far as any log here says.
+
+    If no log here knows the voters of a partition, the storages of the birth record count too.
+    """
+    record = storages[0].record
+    configs = [config for storage in storages for config in storage.configs.values()]
+    names = {place.name for config in configs for place in config.voters}
+    known = {number for storage in storages for number in storage.configs}
+    return names if known.issuperset(range(record.partitions)) else names | set(record.node_uuids)
 
 
 def _has_majority(storages: list[StoppedStorage], number: int, disks: set[NodeUuid]) -> bool:
