@@ -185,10 +185,10 @@ def test_sealing_asks_a_storage_again_after_its_restart(
     def restart_between_the_questions(seconds: float) -> None:
         pause = next(pauses)
         if pause == 0:
-            os.kill(cluster.pid("supervisor"), signal.SIGSTOP)  # So the next question fails.
+            cluster.process.send_signal(signal.SIGSTOP)  # So the next question fails.
             cluster.kill("storage-1")
         elif pause == 1:
-            os.kill(cluster.pid("supervisor"), signal.SIGCONT)
+            cluster.process.send_signal(signal.SIGCONT)
             cluster.wait_alive()
             Api(cluster.http, cluster.api_key).sent("ann", "bob", "hello")
         sleep(seconds)
