@@ -273,11 +273,14 @@ PRESENCE_TTL_MS = 3 * PRESENCE_DIGEST_MS
 """Maximum time without a digest from a gateway. When reached: the router drops the gateway's
 sessions."""
 PRESENCE_SETTLE_MS_MIN = 1_000
-"""Minimum time from the start of a router to its first delivery, for the gateways to report their
-sessions."""
+"""Minimum time from the start of a router to its first login and delivery, for the gateways to
+report their sessions."""
 PRESENCE_SETTLE_MS_MAX = 3_000
 """Maximum time for which a new router waits for the sessions of all gateways. When reached: it
-delivers to the sessions that it knows."""
+begins with the sessions that it knows."""
+EARLY_REQUESTS_MAX = 10_000
+"""Maximum number of logins and questions about online users that a new router keeps until it knows
+all sessions. When reached: the router drops further ones, and the gateways retry them."""
 LARGE_CHANNEL_UP_COUNT = 200
 """Maximum number of members of a channel without fan-out lists."""
 LARGE_CHANNEL_DOWN_COUNT = 150

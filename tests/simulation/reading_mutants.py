@@ -204,11 +204,11 @@ READING_MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "events pushed again after a fault",
         "I-18 Heard",
-        Seeds(Cores(gateway=PushesEventsAgain), 61, 4),
+        Seeds(Cores(gateway=PushesEventsAgain), 8, 4),
     ),
     Mutant("the last word forgotten", "I-18 ", _seeds(ForgetsTheLastWord, 3)),
-    Mutant("read positions go back", "I-15 ", _seeds(MovesPositionsBack, 60), is_slow=True),
-    Mutant("marks outlive reading", "I-15 ", _seeds(KeepsMarks, 92), is_slow=True),
+    Mutant("read positions go back", "I-15 ", _seeds(MovesPositionsBack, 8), is_slow=True),
+    Mutant("marks outlive reading", "I-15 ", _seeds(KeepsMarks, 49), is_slow=True),
     Mutant("own messages do not count as seen", "I-15 ", _seeds(CountsOwnMessages, 3)),
     Mutant("commands skipped", "I-19 ", _seeds(SkipsCommands, 3)),
     Mutant(

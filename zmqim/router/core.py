@@ -1,9 +1,10 @@
 """The router's core: events in, effects out (zmqim/bus/effects.py).
 
 The router stores nothing. After a start it learns the sessions from the gateways and the
-unacknowledged notices from the leaders. The fan-out begins when all gateways have reported their
-sessions, or after PRESENCE_SETTLE_MS_MAX. Otherwise the router would acknowledge notices that
-nobody received.
+unacknowledged notices from the leaders. The router is *settled* when all gateways have reported
+their sessions, or after PRESENCE_SETTLE_MS_MAX. Only then does the fan-out begin. Otherwise the
+router would acknowledge notices that nobody received. Logins wait too
+(`zmqim.router.early_requests`).
 """
 
 from __future__ import annotations
@@ -42,6 +43,7 @@ from zmqim.ids import Milliseconds, NodeName, PartitionId
 from zmqim.limits import PRESENCE_SETTLE_MS_MAX, PRESENCE_SETTLE_MS_MIN
 from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import partition_of
+from zmqim.router.early_requests import EarlyRequests
 from zmqim.router.fanout import Fanout
 from zmqim.router.fanout_lists import Plans
 from zmqim.router.presence import KICK_TEXT, Displaced, Presence
@@ -69,7 +71,8 @@ class RouterCore:
         self._view = View((), (), ())
         self._started: Milliseconds | None = None
         self._settle_at: Milliseconds | None = None
-        """Time of the next check whether the fan-out may begin, or None if no check is due."""
+        """Time of the next check whether the router is settled, or None if no check is due."""
+        self._early = EarlyRequests()
         self._sends: list[Send] = []
         self.kicks = 0
         self.strays = 0
@@ -86,6 +89,7 @@ class RouterCore:
         """Register a process whose link is up."""
         self._start(now)
         name = peer.name
+        self._early.forget(name)
         known = self._peers.get(name)
         if known is not None and known.role == Role.GATEWAY:
             if known != peer:
@@ -103,6 +107,7 @@ class RouterCore:
         """Note that a link is down."""
         self._start(now)
         self._linked.pop(name, None)
+        self._early.forget(name)
         self.routing.peer_down(name)
         peer = self._peers.get(name)
         if peer is not None and peer.role == Role.GATEWAY:
@@ -166,6 +171,8 @@ class RouterCore:
         match message:
             case DeliverAck():
                 self.fanout.acknowledged(source, message.frame)
+            case Login() | OnlineQuery() if self._settle_at is not None:
+                self._early.add(source, message)
             case Login():
                 login_no, displaced = self.presence.login(now, source, message.entry)
                 self._sends.append(Send(source, LoginAck(message.request, login_no)))
@@ -173,6 +180,7 @@ class RouterCore:
             case Announce():
                 self.presence.announce(now, source, message.entries)
             case Withdraw():
+                self._early.withdraw(source, message.sessions)
                 self.presence.withdraw(source, message.sessions)
             case PresenceDigest():
                 differing = self.presence.differing(now, source, message.shards)
@@ -219,7 +227,7 @@ class RouterCore:
 
     def turn(self, now: Milliseconds) -> list[Send]:
         """End the turn and return its messages, in batches for each process."""
-        self._begin_fanout_if_settled(now)
+        self._begin_if_settled(now)
         moved = self.routing.take_moved()
         for partition in moved:
             self.fanout.leader_moved(now, partition)
@@ -246,7 +254,7 @@ class RouterCore:
         times = (self.presence.next_due(), self.fanout.next_wake(), self._settle_at)
         return min((time for time in times if time is not None), default=None)
 
-    def _begin_fanout_if_settled(self, now: Milliseconds) -> None:
+    def _begin_if_settled(self, now: Milliseconds) -> None:
         if self._started is None or self._settle_at is None:
             return
         age = now - self._started
@@ -259,6 +267,8 @@ class RouterCore:
             gateways and all(self.presence.is_settled(name) for name in gateways)
         ):
             self._settle_at = None
+            for source, request in self._early.take():
+                self._receive_from_gateway(now, source, request)
             self.fanout.release(now)
 
     # Questions of the shell ----------------------------------------------------------------------

@@ -33,7 +33,7 @@ from zmqim.bus.messages import (
 from zmqim.bus.presence import entry_hash
 from zmqim.chat.channels import route_key_of_user
 from zmqim.ids import NodeName
-from zmqim.limits import PRESENCE_TTL_MS
+from zmqim.limits import PRESENCE_SETTLE_MS_MAX, PRESENCE_SETTLE_MS_MIN, PRESENCE_TTL_MS
 from zmqim.ring.partitions import partition_of
 from zmqim.router.presence import CONFLICT_AGE_MS, FRESH_MS, KICK_TEXT
 
@@ -62,6 +62,34 @@ def test_the_first_login_gets_number_one_and_a_repetition_the_same() -> None:
     assert rig.say(GATEWAY_1, login) == [Send(GATEWAY_1, LoginAck(5, 1))]
     assert rig.say(GATEWAY_1, login) == [Send(GATEWAY_1, LoginAck(5, 1))]
     assert online(rig, "ann", "bob") == [("ann", 0)]
+
+
+def test_a_new_router_admits_nobody_and_answers_nothing_before_it_knows_all_sessions() -> None:
+    rig = Rig(settled=False)
+    login = Login(5, entry(1, "ann", level=1, login_no=0))
+    assert rig.say(GATEWAY_1, PresenceDigest([]), login, OnlineQuery(6, ["bob"]), login) == []
+    assert rig.wait(PRESENCE_SETTLE_MS_MIN) == []
+    older = [entry(7, "ann", level=1), entry(8, "bob")]
+    admitted, kick, answer = rig.say(GATEWAY_2, Announce(older), digest_of(older))
+    assert admitted == Send(GATEWAY_1, LoginAck(5, 2))
+    assert kick == Send(GATEWAY_2, Kick([7], 12, KICK_TEXT))
+    assert isinstance(answer.message, OnlineAnswer)
+    assert [one.uid for one in answer.message.sessions] == ["bob"]
+
+
+def test_a_new_router_forgets_the_waiting_logins_of_ended_sessions() -> None:
+    rig = Rig(settled=False)
+    rig.say(GATEWAY_1, Login(5, entry(1, "ann")), Login(6, entry(2, "bob")), Withdraw([1]))
+    rig.say(GATEWAY_2, Login(5, entry(1, "cid")), OnlineQuery(6, ["bob"]))
+    rig.core.peer_down(rig.now, GATEWAY_2)
+    assert rig.wait(PRESENCE_SETTLE_MS_MAX) == [Send(GATEWAY_1, LoginAck(6, 1))]
+
+
+def test_a_new_router_keeps_only_some_logins(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("zmqim.router.early_requests.EARLY_REQUESTS_MAX", 1)
+    rig = Rig(settled=False)
+    rig.say(GATEWAY_1, Login(5, entry(1, "ann")), Login(6, entry(2, "bob")))
+    assert rig.wait(PRESENCE_SETTLE_MS_MAX) == [Send(GATEWAY_1, LoginAck(5, 1))]
 
 
 def test_open_sessions_are_returned_in_the_order_of_the_uids() -> None:
