@@ -291,6 +291,7 @@ class _Remembered:
     def __init__(self, rows: RowStore) -> None:
         self._rows = rows
         self.snapshot = rows.snapshot
+        self.size_of = rows.size_of
         self.duplicates: dict[bytes, bytes | None] = {}
 
     def get(self, key: bytes) -> bytes | None:
@@ -817,7 +818,7 @@ MUTANTS: tuple[Mutant, ...] = (
         is_slow=True,
     ),
     Mutant(
-        "dedup kept in memory only", "I-3 ", _seeds(RemembersDuplicatesInMemory, 3), is_slow=True
+        "dedup kept in memory only", "I-3 ", _seeds(RemembersDuplicatesInMemory, 13), is_slow=True
     ),
     Mutant("sequence from a counter in memory", "I-1 ", _seeds(CountsInMemory, 3)),
     Mutant(

@@ -603,7 +603,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "no prev_term and no chain check",
-        "committed entry 2 is another one",
+        "2 has rows of another entry 2",
         Explored(
             patches=(
                 Patch(Log, "holds", holds_anything),
