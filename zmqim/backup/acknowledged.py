@@ -18,13 +18,12 @@ from zmqim.storage.cluster.status import GroupStatus
 
 def ask_ends(running: Running) -> dict[int, int]:
     """Ask all storages, and return the same as `acknowledged_ends`."""
-    storages = running.topology().storages
-    answers = running.storages_elsewhere([one.name for one in storages])
-    for storage in storages:
-        if running.host and storage.host != running.host:
-            continue
-        with suppress(NotRunning, DeadlinePassed):
-            answers[storage.name] = running.status(storage.name)
+    topology = running.topology()
+    answers = running.storages_elsewhere([one.name for one in topology.storages])
+    for process in topology.processes(running.host):
+        if process in topology.storages:
+            with suppress(NotRunning, DeadlinePassed):
+                answers[process.name] = running.status(process.name)
     return acknowledged_ends(answers)
 
 

@@ -154,6 +154,9 @@ class _Backup:
         self._folder = folder
         self._progress = progress
         self._storages = storages_of(running, topology)
+        ring = ring_of(topology)
+        self._expected = {number for one in self._storages for number in ring.held_by(one)}
+        """The partitions that belong on this host."""
         self._copied = self._shared = self._copied_bytes = 0
         self._began = time.monotonic()
         self._rows_bytes = 0
@@ -168,7 +171,7 @@ class _Backup:
             moment = datetime.now(UTC)
             held = self._open()
             has_waited = datetime.now(UTC) - moment > timedelta(seconds=LATE_SECONDS)
-            if has_waited and self._expected() <= held.keys():
+            if has_waited and self._expected <= held.keys():
                 moment = datetime.now(UTC)
                 held = self._open()
             name = name_of(moment, self._running.host)
@@ -201,7 +204,7 @@ class _Backup:
             raise
         finally:
             self._end(self._storages)
-        failed = [number for number in manifest.missing if number in self._expected()]
+        failed = [number for number in manifest.missing if number in self._expected]
         return Created(manifest, self._copied, self._shared, self._copied_bytes, failed)
 
     def _manifest(
@@ -223,10 +226,6 @@ class _Backup:
             running.api_key() if with_key else "",
         )
 
-    def _expected(self) -> set[int]:
-        ring = ring_of(self._topology)
-        return {number for storage in self._storages for number in ring.held_by(storage)}
-
     # ---- snapshots -------------------------------------------------------------------------------
 
     def _open(self) -> dict[int, _Held]:
@@ -234,11 +233,11 @@ class _Backup:
         deadline = time.monotonic() + OPENING_SECONDS_MAX
         wanted: dict[int, int] = {}
         while True:
-            if not self._expected() <= wanted.keys():
+            if not self._expected <= wanted.keys():
                 wanted = ask_ends(self._running) | wanted
             opened = self._open_once(deadline)
             chosen = _chosen(opened, wanted)
-            if self._expected() <= chosen.keys() or time.monotonic() > deadline:
+            if self._expected <= chosen.keys() or time.monotonic() > deadline:
                 break
             time.sleep(10 * _LOOK_SECONDS)
         used = {one.storage for one in chosen.values()}

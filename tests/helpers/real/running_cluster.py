@@ -35,6 +35,7 @@ from typing import Any
 import orjson
 from helpers.real.forked_commands import PYTHONPATH, ForkedCommands
 
+from tools.bench.parts.servers import has_home_leaders
 from tools.ports import free_ports
 from zmqim.commands.status import settled
 from zmqim.node.cluster import running_cluster as cluster_on
@@ -258,13 +259,8 @@ class RunningCluster:
 
     def wait_for_home_leaders(self) -> None:
         """Wait until each partition has its home leader. Then the leaders no longer change."""
-
-        def are_all_at_home() -> bool:
-            found = self.status()
-            has_leaders = all(one["leader"] for one in found["partitions"])
-            return has_leaders and not any(one["leads_away"] for one in found["storages"])
-
-        wait_for(are_all_at_home, 60, "all leaders are at home")
+        cluster = cluster_on(self.data)
+        wait_for(lambda: has_home_leaders(cluster), 60, "all leaders are at home")
 
     def output(self) -> str:
         """Return the output of `up` so far."""

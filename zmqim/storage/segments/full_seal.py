@@ -39,7 +39,6 @@ class FullSeal:
         """Begin with all messages that are stored now."""
         self._core.sealer.seal_all(now)
         self._step = Step.MESSAGES
-        self._undone = []
         self._next_at = now + SETTLED_MS
 
     def state(self) -> dict[str, object]:
