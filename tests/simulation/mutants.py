@@ -17,6 +17,7 @@ from __future__ import annotations
 import sys
 from collections import deque
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple, Protocol
 
@@ -53,8 +54,9 @@ from zmqim.raft.groups import NEVER
 from zmqim.replicated.applied import read_applied
 from zmqim.replicated.view import RowView, digest_of
 from zmqim.segments.layout import segment_name
+from zmqim.sim.cluster.faults import CALM, Plan, draw
 from zmqim.sim.cluster.nodes import Cores
-from zmqim.sim.run import Report, Simulation
+from zmqim.sim.run import Simulation
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import Effect, KeepSegments, WriteJournal, WriteState
@@ -69,6 +71,7 @@ TAG = slice(6, 7)
 (zmqim/chat/machine/rows/keys.py)."""
 MISCOUNTED = 40
 """Log index of the entry that a mutant applies with another result."""
+HUNTED_SEEDS = 60
 ALIKE_US_MAX = 10 * SECOND
 """Maximum time from the end of the faults until all replicas have applied everything."""
 
@@ -135,30 +138,55 @@ class Watched(Simulation):
 
 
 class Seeds(NamedTuple):
-    """Searches in runs of the simulated cluster, with `count` seeds from `first` on."""
+    """Searches in runs of the simulated cluster. `shape` changes the plan of each seed, so that
+    many seeds meet the mutant's case. One lucky seed would not survive a change of the product."""
 
     cores: Cores
-    first: int = 0
-    count: int = 10
+    shape: Callable[[Plan], Plan]
 
     def run(self, rule: str) -> Caught | None:
         """Return the first violation that begins with `rule`, with its seed."""
-        for seed in range(self.first, self.first + self.count):
-            for violation in broken(seed, self.cores):
+        for seed in range(HUNTED_SEEDS):
+            for violation in self.broken(seed):
                 if violation.startswith(rule):
                     return Caught(violation, f"seed {seed}")
         return None
 
+    def broken(self, seed: int) -> list[str]:
+        """Return the violations of a run. If the run ends with an error, return the error."""
+        try:
+            report = Watched(seed, self.cores, drawn=lambda random: self.shape(draw(random))).run()
+        except Exception as error:
+            if isinstance(error, MemoryError):
+                raise
+            return [f"{type(error).__name__}: {error}"]
+        return list(report.violations)
 
-def broken(seed: int, cores: Cores) -> list[str]:
-    """Return the violations of a run. If the run ends with an error, return the error instead."""
-    try:
-        report: Report = Watched(seed, cores).run()
-    except Exception as error:
-        if isinstance(error, MemoryError):
-            raise
-        return [f"{type(error).__name__}: {error}"]
-    return list(report.violations)
+
+def with_faults(plan: Plan, *faults: str) -> Plan:
+    """Return a plan with many faults of these kinds, and no others."""
+    return replace(plan, faults=faults, fault_pause_ms=(300, 900), weather=CALM, big_group=False)
+
+
+def crashing(plan: Plan) -> Plan:
+    """Return a plan in which the only storage often dies in the middle of a turn."""
+    sizes = plan.sizes._replace(rows_wait_ms=0)
+    alone = replace(plan, storages=1, replicas=1, sizes=sizes)
+    return with_faults(alone, "crash_in_turn", "kill_storage")
+
+
+def crashing_with_short_logs(plan: Plan) -> Plan:
+    """Return a plan in which the only storage often dies, and needs its rows afterwards."""
+    return replace(crashing(plan), short_logs=True)
+
+
+def busy(plan: Plan) -> Plan:
+    """Return a plan without faults, with long logs on three replicas that write their rows late."""
+    sizes = plan.sizes._replace(rows_wait_ms=400)
+    manners = replace(plan.manners, think_ms=(20, 150))
+    return with_faults(
+        replace(plan, storages=3, replicas=3, partitions=2, sizes=sizes, manners=manners)
+    )
 
 
 class Schedules(NamedTuple):
@@ -203,14 +231,13 @@ class Mutant(NamedTuple):
     """A fault. The sentence of the rule that must find it begins with `rule`.
 
     `equivalent` is set if the change does no harm. It says what prevents the harm, and the search
-    must find nothing. `is_slow` is true if the search takes seconds. Then only `make soak` runs it.
+    must find nothing.
     """
 
     name: str
     rule: str
     hunt: Hunt
     equivalent: str = ""
-    is_slow: bool = False
 
 
 # ---- what leaves before which write --------------------------------------------------------------
@@ -643,6 +670,23 @@ def only_voter_dies_writing(core: type[StorageCore]) -> str:
     return "acknowledged and lost" if told and not again.duplicate else ""
 
 
+def only_voter_dies_after_its_first_rows(core: type[StorageCore]) -> str:
+    """Kill the only voter after its first write of rows since a message."""
+    world = StorageWorld(core_class=core)
+    world.add("g", "alice")
+    one = message("alice", "g", "1")
+    world.receive(Propose([world.item(key_of(one), ItemKind.WRITE, encode(one))]))
+    effects: list[Effect] = []
+    while not (writes := [n for n, each in enumerate(effects) if isinstance(each, WriteState)]):
+        world.perform(effects)
+        effects = world.core.turn(world.now, world.wall_ms)
+        world.now += Sizes().rows_wait_ms
+    world.perform(effects[: writes[0] + 1])
+    world.restart()
+    (again,) = world.send(one)
+    return "" if isinstance(again, Sent) and again.duplicate else "acknowledged and lost"
+
+
 def follower_dies_writing(core: type[StorageCore]) -> str:
     """Cut off one follower, and kill the other one during its journal write. Then kill the
     leader."""
@@ -768,8 +812,8 @@ DAMAGED = "DamagedData: partition"
 """The error of a storage that refuses to open its own data."""
 
 
-def _seeds(core: type[StorageCore], first: int, count: int = 10) -> Seeds:
-    return Seeds(Cores(storage=core), first, count)
+def _seeds(core: type[StorageCore], shape: Callable[[Plan], Plan] = crashing) -> Seeds:
+    return Seeds(Cores(storage=core), shape)
 
 
 MUTANTS: tuple[Mutant, ...] = (
@@ -806,21 +850,22 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "replaced files removed before the rows are stored",
         "AssertionError: stored rows need removed files",
-        _seeds(RemovesReplacedFilesEarly, 21),
+        _seeds(RemovesReplacedFilesEarly, busy),
     ),
-    Mutant("journal unsynced", DAMAGED, _seeds(SyncsNoJournal, 3)),
-    Mutant("state batch unsynced", "I-1 ", _seeds(SyncsNoRows, 6), is_slow=True),
-    Mutant("Applied written before its rows", "I-1 ", _seeds(WritesAppliedFirst, 42), is_slow=True),
+    Mutant("journal unsynced", DAMAGED, _seeds(SyncsNoJournal)),
     Mutant(
-        "a message applied otherwise",
-        "I-13 storage-",
-        _seeds(AppliesAMessageOtherwise, 2),
-        is_slow=True,
+        "state batch unsynced",
+        "RowsDamaged: partition",
+        _seeds(SyncsNoRows, crashing_with_short_logs),
     ),
     Mutant(
-        "dedup kept in memory only", "I-3 ", _seeds(RemembersDuplicatesInMemory, 13), is_slow=True
+        "Applied written before its rows",
+        "acknowledged and lost",
+        Directed(only_voter_dies_after_its_first_rows, WritesAppliedFirst),
     ),
-    Mutant("sequence from a counter in memory", "I-1 ", _seeds(CountsInMemory, 3)),
+    Mutant("a message applied otherwise", "I-13 storage-", _seeds(AppliesAMessageOtherwise, busy)),
+    Mutant("dedup kept in memory only", "I-3 ", _seeds(RemembersDuplicatesInMemory)),
+    Mutant("sequence from a counter in memory", "I-1 ", _seeds(CountsInMemory)),
     Mutant(
         "applied on one disk only",
         "acknowledged and lost",

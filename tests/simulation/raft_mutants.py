@@ -93,14 +93,13 @@ class Mutant(NamedTuple):
     """A fault. The sentence of the rule that must find it begins with `rule`.
 
     `equivalent` is set if the change does no harm. It says what prevents the harm, and the search
-    must find nothing. `is_slow` is true if the search takes seconds. Then only `make soak` runs it.
+    must find nothing.
     """
 
     name: str
     rule: str
     hunt: Hunt
     equivalent: str = ""
-    is_slow: bool = False
 
 
 @contextmanager
@@ -586,7 +585,6 @@ MUTANTS: tuple[Mutant, ...] = (
                 *("3: arrives: VoteRequest", "1: arrives: VoteResult"),
             ),
         ),
-        is_slow=True,
     ),
     Mutant(
         "truncate to commit instead of conflict point",
@@ -611,7 +609,6 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
             schedule=(*_THREE_AHEAD, *_OTHER_LEADER),
         ),
-        is_slow=True,
     ),
     Mutant(
         "serve before NO-OP applied",
@@ -776,7 +773,6 @@ MUTANTS: tuple[Mutant, ...] = (
             patches=(Patch(Log, "holds", holds_anything),),
             schedule=(*_THREE_AHEAD, *_OTHER_LEADER),
         ),
-        is_slow=True,
     ),
     Mutant(
         "no chain check of entries",
@@ -788,7 +784,6 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         equivalent="the entry before them was compared with its chain, and a leader's log is whole;"
         " the check is for what no leader sends",
-        is_slow=True,
     ),
     Mutant(
         "stale leader answers reads",

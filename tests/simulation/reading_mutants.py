@@ -7,11 +7,12 @@ readers (`zmqim.sim.users.audience`), for example 3 and 4, 60 to 63, and 91 to 9
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Iterable
 from typing import Any
 
 from msgspec.structs import replace
-from mutants import Mutant, Seeds
+from mutants import Mutant, Seeds, with_faults
 
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.conversations import Conversations
@@ -28,6 +29,7 @@ from zmqim.chat.results import EventAppended, EventRefused
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.outbound.command_acks import CommandAcks
 from zmqim.gateway.outbound.stream_events import Events
+from zmqim.sim.cluster.faults import Plan
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.storage.core import StorageCore
 
@@ -194,32 +196,37 @@ class PushesEventsAgain(GatewayCore):
         self._fan_out._events.__class__ = _ForgetfulEvents
 
 
-def _seeds(core: type[StorageCore], first: int, count: int = 4) -> Seeds:
-    return Seeds(Cores(storage=core), first, count)
+def _reading(plan: Plan) -> Plan:
+    """Return a plan with readers and without faults."""
+    return with_faults(dataclasses.replace(plan, readers=True))
+
+
+def _reading_through_faults(plan: Plan) -> Plan:
+    """Return a plan with readers, in which requests and notices are often repeated."""
+    return with_faults(_reading(plan), "kill_router", "reset")
+
+
+def _seeds(core: type[StorageCore]) -> Seeds:
+    return Seeds(Cores(storage=core), _reading)
 
 
 READING_MUTANTS: tuple[Mutant, ...] = (
-    Mutant("event ids not known again", "I-18 ", _seeds(AppendsAnEventAgain, 92), is_slow=True),
-    Mutant("events pushed under another number", "I-18 Heard", _seeds(PushesUnderTheNextNumber, 3)),
+    Mutant("event ids not known again", "I-18 ", _seeds(AppendsAnEventAgain)),
+    Mutant("events pushed under another number", "I-18 Heard", _seeds(PushesUnderTheNextNumber)),
     Mutant(
         "events pushed again after a fault",
         "I-18 Heard",
-        Seeds(Cores(gateway=PushesEventsAgain), 8, 4),
+        Seeds(Cores(gateway=PushesEventsAgain), _reading_through_faults),
     ),
-    Mutant("the last word forgotten", "I-18 ", _seeds(ForgetsTheLastWord, 3)),
-    Mutant("read positions go back", "I-15 ", _seeds(MovesPositionsBack, 8), is_slow=True),
-    Mutant("marks outlive reading", "I-15 ", _seeds(KeepsMarks, 49), is_slow=True),
-    Mutant("own messages do not count as seen", "I-15 ", _seeds(CountsOwnMessages, 3)),
-    Mutant("commands skipped", "I-19 ", _seeds(SkipsCommands, 3)),
-    Mutant(
-        "an acknowledged command shown again",
-        "I-19 ",
-        _seeds(ForgetsAnAcknowledgement, 3),
-        is_slow=True,
-    ),
+    Mutant("the last word forgotten", "I-18 ", _seeds(ForgetsTheLastWord)),
+    Mutant("read positions go back", "I-15 ", _seeds(MovesPositionsBack)),
+    Mutant("marks outlive reading", "I-15 ", _seeds(KeepsMarks)),
+    Mutant("own messages do not count as seen", "I-15 ", _seeds(CountsOwnMessages)),
+    Mutant("commands skipped", "I-19 ", _seeds(SkipsCommands)),
+    Mutant("an acknowledged command shown again", "I-19 ", _seeds(ForgetsAnAcknowledgement)),
     Mutant(
         "a device's acknowledgement not stored",
         "I-19 ",
-        Seeds(Cores(gateway=StoresNoRecvacks), 3, 2),
+        Seeds(Cores(gateway=StoresNoRecvacks), _reading),
     ),
 )

@@ -9,7 +9,7 @@ from collections import deque
 
 import pytest
 from changing_mutants import MUTANTS
-from chosen import KEPT_CHANGING
+from kept_seeds import KEPT_CHANGING
 from raft_mutants import Directed, Mutant
 
 from zmqim.errors import DamagedData

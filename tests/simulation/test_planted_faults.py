@@ -6,16 +6,16 @@ no switch for them.
 
 from __future__ import annotations
 
+import dataclasses
 import inspect
 from types import ModuleType
 
-import chosen
 import msgspec
 import mutants
 import pytest
 import reading_mutants
 from msgspec.structs import replace
-from mutants import MUTANTS, Directed, Mutant
+from mutants import MUTANTS, Directed, Mutant, Seeds, with_faults
 from reading_mutants import READING_MUTANTS
 
 from zmqim.bus.effects import Send
@@ -26,12 +26,10 @@ from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.effects import Effect as GatewayEffect
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.router.core import RouterCore
+from zmqim.sim.cluster.faults import Plan
+from zmqim.sim.cluster.network import Weather
 from zmqim.sim.cluster.nodes import Cores
-from zmqim.sim.run import run
 from zmqim.storage.core import StorageCore
-
-SEEDS = 100
-ALL_MUTANTS = (*MUTANTS, *READING_MUTANTS)
 
 
 class TellsNoDigests(GatewayCore):
@@ -68,31 +66,34 @@ def _forgetting(item: NoticeItem) -> NoticeItem | None:
     return NoticeItem(item.index, encode(notice))
 
 
-@pytest.mark.slow
-@pytest.mark.timeout(600)
-@pytest.mark.parametrize(
-    ("cores", "numbers"),
-    [
-        pytest.param(
-            Cores(gateway=TellsNoDigests),
-            {"I-17"},
-            id="presence without digest",
-            marks=pytest.mark.soak,
-        ),
-        pytest.param(Cores(router=NeverHearsOfRemovals), {"I-11"}, id="removals not heard"),
-    ],
+def _losing_frames(plan: Plan) -> Plan:
+    """Return a plan with several routers, in which clients often connect and frames get lost."""
+    manners = dataclasses.replace(plan.manners, cut=0.2)
+    return dataclasses.replace(
+        with_faults(plan), routers=3, manners=manners, weather=Weather(drop=0.05)
+    )
+
+
+def _removing(plan: Plan) -> Plan:
+    """Return a plan without faults in which a member leaves a group."""
+    return dataclasses.replace(with_faults(plan), fickle=True)
+
+
+ALL_MUTANTS = (
+    *MUTANTS,
+    *READING_MUTANTS,
+    Mutant(
+        "presence without digest",
+        "I-17 everyone is connected, and presence agrees",
+        Seeds(Cores(gateway=TellsNoDigests), _losing_frames),
+    ),
+    Mutant("removals not heard", "I-11 ", Seeds(Cores(router=NeverHearsOfRemovals), _removing)),
 )
-def test_a_planted_fault_is_found(cores: Cores, numbers: set[str]) -> None:
-    for seed in range(SEEDS):
-        found = {violation.split()[0] for violation in run(seed, cores).violations}
-        if numbers <= found:
-            return
-    pytest.fail(f"no seed of {SEEDS} found it")
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(600)
-@pytest.mark.parametrize("mutant", chosen.mutants(ALL_MUTANTS))
+@pytest.mark.parametrize("mutant", ALL_MUTANTS, ids=lambda mutant: mutant.name)
 def test_a_mutant_is_found_by_its_rule(mutant: Mutant) -> None:
     caught = mutant.hunt.run(mutant.rule)
     if mutant.equivalent:

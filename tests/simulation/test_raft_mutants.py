@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import chosen
 import pytest
 from raft_mutants import MUTANTS, NARROW, Directed, Explored, Mutant
 
 
-@pytest.mark.parametrize("mutant", chosen.mutants(MUTANTS))
+@pytest.mark.parametrize("mutant", MUTANTS, ids=lambda mutant: mutant.name)
 def test_a_mutant_is_caught_by_the_rule_that_is_there_for_it(mutant: Mutant) -> None:
     caught = mutant.hunt.run()
     if mutant.equivalent:

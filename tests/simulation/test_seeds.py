@@ -10,7 +10,7 @@ import subprocess
 import sys
 
 import pytest
-from chosen import KEPT
+from kept_seeds import KEPT
 
 from zmqim.sim.run import run
 

@@ -6,7 +6,7 @@ To repeat a failure: ``python -m zmqim.sim --small --seeds 1 --first SEED``.
 from __future__ import annotations
 
 import pytest
-from chosen import KEPT_SMALL
+from kept_seeds import KEPT_SMALL
 
 from zmqim.sim.run import run
 

@@ -109,8 +109,7 @@ class Teller:
         added.number = result.sequence
         if self._random.random() < REPEATED:
             again = yield from writing(self._key, lambda: self._as_new_call(event))
-            assert isinstance(again, EventAppended), again
-            added.repeated = again.sequence
+            added.repeated = again.sequence if isinstance(again, EventAppended) else -1
 
     def _as_new_call(self, event: AppendEvent) -> AppendEvent:
         return replace(event, request_id=self._random.randbytes(16))
