@@ -273,8 +273,8 @@ PRESENCE_TTL_MS = 3 * PRESENCE_DIGEST_MS
 """Maximum time without a digest from a gateway. When reached: the router drops the gateway's
 sessions."""
 PRESENCE_SETTLE_MS_MIN = 1_000
-"""Minimum time from the start of a router to its first login and delivery, for the gateways to
-report their sessions."""
+"""Minimum time from the start of a router to its first delivery, for the gateways to report their
+sessions."""
 PRESENCE_SETTLE_MS_MAX = 3_000
 """Maximum time for which a new router waits for the sessions of all gateways. When reached: it
 begins with the sessions that it knows."""

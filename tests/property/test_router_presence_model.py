@@ -28,7 +28,7 @@ entries = st.builds(
     device_flag=st.integers(0, 1),
     device_level=st.integers(0, 1),
     device_id=st.sampled_from(["x", "y"]),
-    login_no=st.integers(1, 4),
+    login_no=st.integers(0, 4),
 )
 
 
@@ -78,8 +78,9 @@ class PresenceModel(RuleBasedStateMachine):
         if same is not None and _who(same) == _who(one):
             assert (number, displaced) == (same.login_no, [])
             return
-        assert number == max(numbers, default=0) + 1
-        assert (gateway, one.session) not in [(who[0], who[1]) for who in displaced]
+        assert number == (one.login_no or max(numbers, default=0) + 1)
+        if number > max(numbers, default=0):
+            assert (gateway, one.session) not in [(who[0], who[1]) for who in displaced]
         self.held[gateway][one.session] = structs.replace(one, login_no=number)
 
     @rule(gateway=gateways, session=sessions)

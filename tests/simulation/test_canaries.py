@@ -27,6 +27,7 @@ from zmqim.sim.checks.history import (
     Sending,
     Session,
     Shown,
+    SignIn,
     Taken,
     Told,
     Viewed,
@@ -353,6 +354,11 @@ def remove_a_voter_too_early(history: History) -> None:
     history.thinned.append("group 3 has 2 voters, and never needed less than 3")
 
 
+def end_the_later_login(history: History) -> None:
+    history.sign_ins.append(SignIn("ada", "old phone", 1 * SECOND, answered=2 * SECOND))
+    history.sign_ins.append(SignIn("ada", "new phone", 3 * SECOND, 4 * SECOND, kicked=5 * SECOND))
+
+
 CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-1", lose_an_acknowledged_message),
     ("I-1", store_other_bytes),
@@ -406,6 +412,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-20", read_a_deleted_message),
     ("I-20", push_a_deleted_message),
     ("I-21", remove_a_voter_too_early),
+    ("I-22", end_the_later_login),
 ]
 
 

@@ -33,7 +33,7 @@ SOAK_SEEDS = range(7, 210)
     ],
 )
 def test_the_promises_hold_while_the_cluster_changes(seed: int) -> None:
-    report = run(seed, changing=True)
+    report = run(seed, world="changing")
     again = f"python -m zmqim.sim --changing --seeds 1 --first {seed}"
     assert not report.violations, f"{report}\nagain: {again}"
 
@@ -57,11 +57,11 @@ class KeepsMarksOfRemovedLogs(StorageCore):
 def test_a_planted_fault_in_the_removal_of_a_replica_is_found() -> None:
     cores = Cores(storage=KeepsMarksOfRemovedLogs)
     with pytest.raises((DamagedData, AssertionError), match=r"was synced to|below its mark"):
-        deque((run(seed, cores, changing=True) for seed in range(4, 40)), maxlen=0)
+        deque((run(seed, cores, world="changing") for seed in range(4, 40)), maxlen=0)
 
 
 def test_the_seeds_change_the_cluster() -> None:
-    assert run(1, changing=True).changes > 0
+    assert run(1, world="changing").changes > 0
 
 
 @pytest.mark.slow

@@ -32,7 +32,7 @@ SOAK_SEEDS = range(8, 100)
     ],
 )
 def test_the_promises_hold_while_messages_are_deleted(seed: int) -> None:
-    report = run(seed, deletes=True)
+    report = run(seed, world="deletes")
     again = f"python -m zmqim.sim --deletes --seeds 1 --first {seed}"
     assert not report.violations, f"{report}\nagain: {again}"
 
@@ -52,5 +52,5 @@ class ShowsDeletedContent(StorageCore):
 
 
 def test_content_that_comes_back_after_its_deletion_is_noticed() -> None:
-    report = run(3, Cores(storage=ShowsDeletedContent), deletes=True)
+    report = run(3, Cores(storage=ShowsDeletedContent), world="deletes")
     assert {violation.split()[0] for violation in report.violations} == {"I-20"}

@@ -49,6 +49,6 @@ def test_a_census_with_only_64_bits_is_found(monkeypatch: pytest.MonkeyPatch) ->
 @pytest.mark.promise("P12")
 @pytest.mark.timeout(4 * 3_600)
 def test_a_thousand_processes_on_a_hundred_hosts_keep_the_promises() -> None:
-    report = run(1, large=True)
+    report = run(1, world="large")
     again = "python -m zmqim.sim --large --seeds 1 --first 1"
     assert not report.violations, f"{report}\nagain: {again}"

@@ -56,9 +56,9 @@ def test_the_seeds_do_real_work() -> None:
 
 
 def test_the_same_seed_is_the_same_run() -> None:
-    first = run(3, small=True)
-    assert run(3, small=True) == first
-    assert run(6, small=True).fingerprint != first.fingerprint
+    first = run(3, world="small")
+    assert run(3, world="small") == first
+    assert run(6, world="small").fingerprint != first.fingerprint
 
 
 @pytest.mark.slow

@@ -31,6 +31,6 @@ SOAK_SEEDS = {*range(40, 200)} - KEPT_SMALL
     ],
 )
 def test_the_promises_hold_in_the_small_world(seed: int) -> None:
-    report = run(seed, small=True)
+    report = run(seed, world="small")
     again = f"python -m zmqim.sim --small --seeds 1 --first {seed}"
     assert not report.violations, f"{report}\nagain: {again}"

@@ -427,9 +427,10 @@ class PresenceEntry(Body, frozen=True):
 
 
 class Login(Body, frozen=True):
-    """A request to admit a session, for the router that numbers the user's logins.
+    """A request to admit a session, for the router that owns the user's partition.
 
-    The answer is a `LoginAck`.
+    The entry has the `login_no` of the `UserRow`. If that is 0, the router chooses a number. The
+    answer is a `LoginAck`.
     """
 
     request: int
@@ -437,7 +438,7 @@ class Login(Body, frozen=True):
 
 
 class LoginAck(Body, frozen=True):
-    """The router admitted the session and gave it the login number `login_no`.
+    """The router admitted the session with the login number `login_no`.
 
     If the session replaces earlier sessions, their gateways get a `Kick`.
     """

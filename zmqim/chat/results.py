@@ -50,6 +50,9 @@ class UserRow(Value, tag=4, frozen=True):
     version: int = 0
     """Log index of the last change of the person's bans or tokens."""
     allow_stranger: bool = True
+    login_no: int = 0
+    """The number for a login with this answer. A later answer has a higher number. Storages of
+    earlier builds send 0."""
 
 
 class Erasure(Value, tag=25, frozen=True):

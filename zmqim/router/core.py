@@ -3,7 +3,7 @@
 The router stores nothing. After a start it learns the sessions from the gateways and the
 unacknowledged notices from the leaders. The router is *settled* when all gateways have reported
 their sessions, or after PRESENCE_SETTLE_MS_MAX. Only then does the fan-out begin. Otherwise the
-router would acknowledge notices that nobody received. Logins wait too
+router would acknowledge notices that nobody received. Some requests wait too
 (`zmqim.router.early_requests`).
 """
 
@@ -43,7 +43,7 @@ from zmqim.ids import Milliseconds, NodeName, PartitionId
 from zmqim.limits import PRESENCE_SETTLE_MS_MAX, PRESENCE_SETTLE_MS_MIN
 from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import partition_of
-from zmqim.router.early_requests import EarlyRequests
+from zmqim.router.early_requests import EarlyRequests, must_wait
 from zmqim.router.fanout import Fanout
 from zmqim.router.fanout_lists import Plans
 from zmqim.router.presence import KICK_TEXT, Displaced, Presence
@@ -171,14 +171,14 @@ class RouterCore:
         match message:
             case DeliverAck():
                 self.fanout.acknowledged(source, message.frame)
-            case Login() | OnlineQuery() if self._settle_at is not None:
+            case Login() | OnlineQuery() if self._settle_at is not None and must_wait(message):
                 self._early.add(source, message)
             case Login():
                 login_no, displaced = self.presence.login(now, source, message.entry)
                 self._sends.append(Send(source, LoginAck(message.request, login_no)))
                 self._kick(displaced)
             case Announce():
-                self.presence.announce(now, source, message.entries)
+                self._kick(self.presence.announce(now, source, message.entries))
             case Withdraw():
                 self._early.withdraw(source, message.sessions)
                 self.presence.withdraw(source, message.sessions)
@@ -187,7 +187,9 @@ class RouterCore:
                 if differing:
                     self._sends.append(Send(source, PresenceDiffers(differing)))
             case PresenceShard():
-                self.presence.replace_shard(now, source, message.partition, message.entries)
+                self._kick(
+                    self.presence.replace_shard(now, source, message.partition, message.entries)
+                )
             case OnlineQuery():
                 sessions = self.presence.sessions_of(message.uids, self.fanout.is_linked)
                 self._sends.append(Send(source, OnlineAnswer(message.request, sessions)))

@@ -1,7 +1,7 @@
-"""Logins and questions about online users that reach a new router before it knows all sessions.
+"""Requests that reach a new router before it knows all sessions, and that must wait.
 
-An early login would get a number that an older session already has, so the router could end the
-wrong session. An early answer would lack users who are online.
+An early answer about online users would lack some of them. A login without a number would get a
+number that an older session already has, so the router could end the wrong session.
 """
 
 from __future__ import annotations
@@ -11,6 +11,11 @@ from collections.abc import Iterable
 from zmqim.bus.messages import Login, OnlineQuery
 from zmqim.ids import NodeName
 from zmqim.limits import EARLY_REQUESTS_MAX
+
+
+def must_wait(request: Login | OnlineQuery) -> bool:
+    """Return True if the router needs all sessions to answer a request."""
+    return not (isinstance(request, Login) and request.entry.login_no)
 
 
 class EarlyRequests:

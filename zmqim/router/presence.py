@@ -18,8 +18,8 @@ from zmqim.limits import LINK_SILENCE_MS_MAX, PRESENCE_DIGEST_MS, PRESENCE_TTL_M
 
 KICK_TEXT: Final = "signed in on another device"
 CONFLICT_AGE_MS: Final = PRESENCE_DIGEST_MS + 1_000
-"""Time after which the router asks a gateway to close a session that should have ended. Two routers
-can both admit a session while they disagree on which of them numbers a user's logins."""
+"""Time after which the router asks a gateway to close a session that should have ended. The router
+that admitted the later login may not know the session, or may not reach its gateway."""
 FRESH_MS: Final = LINK_SILENCE_MS_MAX
 """Time for which a new session stays even if the gateway's next report lacks it. The gateway may
 have sent the report before the login."""
@@ -148,8 +148,8 @@ class Presence:
         same = known.entries.get(entry.session)
         if same is not None and _is_repeat(same, entry):
             return same.login_no, []
-        numbers = [other.login_no for _, other in self._logins((entry.uid, entry.device_flag))]
-        login_no = max(numbers, default=0) + 1
+        device = (entry.uid, entry.device_flag)
+        login_no = entry.login_no or self._guess_login_no(device)
         self._put(
             gateway,
             PresenceEntry(
@@ -162,19 +162,28 @@ class Presence:
             ),
         )
         known.fresh[entry.session] = now
-        device = (entry.uid, entry.device_flag)
         self._check_later(now, device)
         # Displaced sessions stay in the table until their gateways withdraw them.
         return login_no, self._displaced(device)
 
+    def _guess_login_no(self, device: Device) -> int:
+        """Return a number for a login that has none, because its gateway or storage is older. The
+        number is too low if this router lacks a session of the device."""
+        return max([entry.login_no for _, entry in self._logins(device)], default=0) + 1
+
     def announce(
         self, now: Milliseconds, gateway: NodeName, entries: Sequence[PresenceEntry]
-    ) -> None:
-        """Add sessions that a gateway announced or reported."""
+    ) -> list[Displaced]:
+        """Add sessions that a gateway announced or reported. Return the sessions that `login`
+        would have displaced, if this router had known the new entries then."""
         self._known(now, gateway)
+        displaced: list[Displaced] = []
         for entry in entries:
             self._put(gateway, entry)
-            self._check_later(now, (entry.uid, entry.device_flag))
+            device = (entry.uid, entry.device_flag)
+            if self._check_later(now, device) and self._has_fresh_login(device):
+                displaced += self._displaced(device)
+        return displaced
 
     def withdraw(self, gateway: NodeName, sessions: Sequence[int]) -> None:
         """Remove sessions that ended."""
@@ -215,8 +224,9 @@ class Presence:
         gateway: NodeName,
         partition: int,
         entries: Sequence[PresenceEntry],
-    ) -> None:
-        """Replace the sessions of one gateway in one partition. Newly admitted sessions stay."""
+    ) -> list[Displaced]:
+        """Replace the sessions of one gateway in one partition. Newly admitted sessions stay.
+        Return the displaced sessions, as `announce` does."""
         known = self._known(now, gateway)
         told = {entry.session for entry in entries}
         shard = known.shards.get(partition)
@@ -224,10 +234,10 @@ class Presence:
             for session in sorted(shard.sessions - told):
                 if now - known.fresh.get(session, now - FRESH_MS) >= FRESH_MS:
                     self._remove(gateway, session)
-        self.announce(now, gateway, entries)
         if known.awaited:
             known.awaited.discard(partition)
             known.synced = not known.awaited
+        return self.announce(now, gateway, entries)
 
     # Timeouts ------------------------------------------------------------------------------------
 
@@ -334,13 +344,22 @@ class Presence:
                 later_masters.add(entry.device_id)
         return displaced
 
-    def _check_later(self, now: Milliseconds, device: Device) -> None:
+    def _has_fresh_login(self, device: Device) -> bool:
+        return any(
+            session in self._gateways[gateway].fresh
+            for (gateway, session), _ in self._logins(device)
+        )
+
+    def _check_later(self, now: Milliseconds, device: Device) -> bool:
+        """Let `due` look at a device that has a displaced session. Return True if that is new."""
         if (
             len(self.places[device[0]]) > 1
             and device not in self._conflicts
             and self._displaced(device)
         ):
             self._conflicts[device] = now
+            return True
+        return False
 
 
 def _is_repeat(held: PresenceEntry, entry: PresenceEntry) -> bool:

@@ -12,6 +12,7 @@ Options:
   --changing   Let storages join and leave, and change the number of replicas.
   --large      Simulate 1,000 processes on 100 hosts, which takes long.
   --deletes    Let an application delete messages, clear channels and erase a user.
+  --logins     Let people sign in on one new phone after the other.
   --jobs N     Number of seeds that run at the same time, in a process each [default: 1].
   --held FILE  Skip the seeds that FILE lists as passed, and add those that pass now. Remove FILE
                when the code changes.
@@ -35,13 +36,14 @@ from typing import TextIO
 
 from docopt import docopt
 
+from zmqim.sim.cluster.faults import WORLDS
 from zmqim.sim.run import Report, attempt
 
 
 def main(words: Sequence[str] | None = None) -> int:
     """Run the seeds that the arguments name, and return the exit code."""
     found = docopt(__doc__, argv=None if words is None else list(words))
-    worlds = [name for name in ("small", "changing", "large", "deletes") if found[f"--{name}"]]
+    worlds = [name for name in WORLDS if name and found[f"--{name}"]]
     world = f"{worlds[0]} " if worlds else ""
     try:
         first, count, jobs = (int(found[name]) for name in ("--first", "--seeds", "--jobs"))

@@ -28,17 +28,7 @@ from zmqim.sim.checks.history import Gauge, History
 from zmqim.sim.checks.moves import MoveWatcher
 from zmqim.sim.checks.promises import check
 from zmqim.sim.cluster.disk import Disk
-from zmqim.sim.cluster.faults import (
-    CALM,
-    Nemesis,
-    Plan,
-    draw,
-    draw_changing,
-    draw_deleting,
-    draw_large,
-    draw_small,
-    is_whole,
-)
+from zmqim.sim.cluster.faults import CALM, WORLDS, Nemesis, Plan, draw, is_whole
 from zmqim.sim.cluster.network import Network
 from zmqim.sim.cluster.nodes import (
     Cluster,
@@ -58,6 +48,7 @@ from zmqim.sim.users.channels import Channels, make_channels
 from zmqim.sim.users.clients import Client
 from zmqim.sim.users.connections import seen_in
 from zmqim.sim.users.deleting import Deleter
+from zmqim.sim.users.phone_changers import PhoneChanger
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.topology import parse
 from zmqim.topology_values import Topology
@@ -141,20 +132,11 @@ class Report:
 
 
 def run(
-    seed: int,
-    cores: Cores | None = None,
-    plan: Plan | None = None,
-    *,
-    small: bool = False,
-    changing: bool = False,
-    large: bool = False,
-    deletes: bool = False,
+    seed: int, cores: Cores | None = None, plan: Plan | None = None, *, world: str = ""
 ) -> Report:
-    """Run a seed and return its report. The seed draws a plan, unless `plan` is given. With
-    `small`, the plan is for a small cluster. With `deletes`, messages are deleted."""
-    drawn = draw_small if small else draw_changing if changing else draw
-    drawn = draw_deleting if deletes else draw_large if large else drawn
-    simulation = Simulation(seed, cores or Cores(), plan, drawn)
+    """Run a seed and return its report. The seed draws a plan for one of the WORLDS, unless `plan`
+    is given."""
+    simulation = Simulation(seed, cores or Cores(), plan, WORLDS[world])
     try:
         return simulation.run()
     except BaseException as error:
@@ -163,16 +145,10 @@ def run(
 
 
 def attempt(seed: int, world: str) -> Report:
-    """Run a seed of a `world` such as "small"; the usual one has no name. An exception counts as a
-    violation, so that the other seeds still run."""
+    """Run a seed of one of the WORLDS. An exception counts as a violation, so that the other seeds
+    still run."""
     try:
-        return run(
-            seed,
-            small=world == "small",
-            changing=world == "changing",
-            large=world == "large",
-            deletes=world == "deletes",
-        )
+        return run(seed, world=world)
     except FAULTS:
         return Report(seed, "none", (format_exc(),), 0, 0, 0, 0, 0, 0, ())
 
@@ -210,6 +186,7 @@ class Simulation:
         self.channels: Channels = {}
         self.audience: Audience | None = None
         self.deleter: Deleter | None = None
+        self.phone_changers: list[PhoneChanger] = []
         self.operator = Operator(
             self.world,
             self.storages,
@@ -349,6 +326,10 @@ class Simulation:
                 list(self.channels),
                 self.cluster.ring.partitions,
             )
+        self.phone_changers = [
+            PhoneChanger(self.world, self.history, self.gateways, self.backend, f"p{number}")
+            for number in range(self.plan.phone_changers)
+        ]
         self._must("setup calls are answered", SETUP_US_MAX, lambda: not self.backend.waiting)
         self.backend.posts = [
             (uid, channel) for channel, members in self.channels.items() for uid in members
@@ -403,6 +384,8 @@ class Simulation:
             self.audience.live()
         if self.deleter is not None:
             self.deleter.live()
+        for person in self.phone_changers:
+            person.live()
         self.nemesis.start()
         self.operator.start()
         if self.watcher is not None:
@@ -420,6 +403,8 @@ class Simulation:
             self.deleter.is_quiet = True
         for client in self.clients:
             client.is_quiet = True
+        for person in self.phone_changers:
+            person.is_quiet = True
         self.world.run_until(self.world.now + BOOTED_US)
         self._must("everyone lives", SETUP_US_MAX, self._all_run)
         if self.operator.done:
@@ -440,6 +425,11 @@ class Simulation:
             "everyone is connected, and presence agrees with the truth",
             PRESENCE_US_MAX,
             lambda: all(one.is_open for one in self._present()) and self._presence_is_right(),
+        )
+        self._must(
+            "each person keeps only one phone",
+            PRESENCE_US_MAX,
+            lambda: all(person.connections <= 1 for person in self.phone_changers),
         )
         self._must("every group is whole", WHOLE_US_MAX, lambda: is_whole(self.storages))
         self.history.healed = self.world.now

@@ -50,13 +50,17 @@ def digest_of(entries: list[PresenceEntry]) -> PresenceDigest:
     return PresenceDigest([ShardDigest(key, *value) for key, value in shards.items()])
 
 
+def unnumbered(request: int, session: int, uid: str) -> Login:
+    return Login(request, entry(session, uid, login_no=0))
+
+
 def online(rig: Rig, *uids: str) -> list[tuple[str, int]]:
     (send,) = rig.say(GATEWAY_2, OnlineQuery(1, list(uids)))
     assert isinstance(send.message, OnlineAnswer)
     return [(one.uid, one.device_flag) for one in send.message.sessions]
 
 
-def test_the_first_login_gets_number_one_and_a_repetition_the_same() -> None:
+def test_the_first_login_without_a_number_gets_number_one_and_a_repetition_the_same() -> None:
     rig = Rig()
     login = Login(5, entry(1, "ann", login_no=0))
     assert rig.say(GATEWAY_1, login) == [Send(GATEWAY_1, LoginAck(5, 1))]
@@ -64,7 +68,9 @@ def test_the_first_login_gets_number_one_and_a_repetition_the_same() -> None:
     assert online(rig, "ann", "bob") == [("ann", 0)]
 
 
-def test_a_new_router_admits_nobody_and_answers_nothing_before_it_knows_all_sessions() -> None:
+def test_a_new_router_numbers_no_login_and_names_nobody_online_before_it_knows_all_sessions() -> (
+    None
+):
     rig = Rig(settled=False)
     login = Login(5, entry(1, "ann", level=1, login_no=0))
     assert rig.say(GATEWAY_1, PresenceDigest([]), login, OnlineQuery(6, ["bob"]), login) == []
@@ -77,10 +83,33 @@ def test_a_new_router_admits_nobody_and_answers_nothing_before_it_knows_all_sess
     assert [one.uid for one in answer.message.sessions] == ["bob"]
 
 
+@pytest.mark.promise("P13")
+@pytest.mark.parametrize("is_announced", [True, False])
+def test_a_new_router_admits_a_login_at_once_and_ends_an_older_session_when_it_hears_of_it(
+    is_announced: bool,
+) -> None:
+    rig = Rig(settled=False)
+    login = Login(5, entry(1, "ann", level=1, login_no=20))
+    assert rig.say(GATEWAY_1, login) == [Send(GATEWAY_1, LoginAck(5, 20))]
+    older = [entry(7, "ann", level=1, login_no=10)]
+    report = Announce(older) if is_announced else PresenceShard(shard_of("ann"), older)
+    assert rig.say(GATEWAY_2, report) == [Send(GATEWAY_2, Kick([7], 12, KICK_TEXT))]
+
+
+@pytest.mark.promise("P13")
+def test_a_login_that_arrives_late_does_not_end_a_later_session() -> None:
+    rig = Rig()
+    rig.say(GATEWAY_2, Announce([entry(7, "ann", level=1, login_no=20)]))
+    assert rig.say(GATEWAY_1, Login(5, entry(1, "ann", level=1, login_no=10))) == [
+        Send(GATEWAY_1, LoginAck(5, 10)),
+        Send(GATEWAY_1, Kick([1], 12, KICK_TEXT)),
+    ]
+
+
 def test_a_new_router_forgets_the_waiting_logins_of_ended_sessions() -> None:
     rig = Rig(settled=False)
-    rig.say(GATEWAY_1, Login(5, entry(1, "ann")), Login(6, entry(2, "bob")), Withdraw([1]))
-    rig.say(GATEWAY_2, Login(5, entry(1, "cid")), OnlineQuery(6, ["bob"]))
+    rig.say(GATEWAY_1, unnumbered(5, 1, "ann"), unnumbered(6, 2, "bob"), Withdraw([1]))
+    rig.say(GATEWAY_2, unnumbered(5, 1, "cid"), OnlineQuery(6, ["bob"]))
     rig.core.peer_down(rig.now, GATEWAY_2)
     assert rig.wait(PRESENCE_SETTLE_MS_MAX) == [Send(GATEWAY_1, LoginAck(6, 1))]
 
@@ -88,7 +117,7 @@ def test_a_new_router_forgets_the_waiting_logins_of_ended_sessions() -> None:
 def test_a_new_router_keeps_only_some_logins(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("zmqim.router.early_requests.EARLY_REQUESTS_MAX", 1)
     rig = Rig(settled=False)
-    rig.say(GATEWAY_1, Login(5, entry(1, "ann")), Login(6, entry(2, "bob")))
+    rig.say(GATEWAY_1, unnumbered(5, 1, "ann"), unnumbered(6, 2, "bob"))
     assert rig.wait(PRESENCE_SETTLE_MS_MAX) == [Send(GATEWAY_1, LoginAck(5, 1))]
 
 
@@ -125,9 +154,9 @@ def test_which_sessions_a_login_ends(
     flag, level, device = held
     rig.say(GATEWAY_1, Login(1, entry(1, "ann", flag=flag, level=level, device=device)))
     flag, level, device = new
-    sends = rig.say(GATEWAY_2, Login(2, entry(1, "ann", flag=flag, level=level, device=device)))
-    number = 2 if held[0] == new[0] else 1
-    expected = [Send(GATEWAY_2, LoginAck(2, number))]
+    later = entry(1, "ann", flag=flag, level=level, device=device, login_no=7)
+    sends = rig.say(GATEWAY_2, Login(2, later))
+    expected = [Send(GATEWAY_2, LoginAck(2, 7))]
     if kick is not None:
         expected.append(Send(GATEWAY_1, Kick([1], *kick)))
     assert sends == expected
@@ -144,7 +173,7 @@ def test_a_kick_that_had_no_effect_is_repeated_until_the_session_is_withdrawn() 
     rig = Rig()
     rig.say(GATEWAY_1, Login(1, entry(1, "ann", level=1)))
     rig.core.peer_down(rig.now, GATEWAY_1)
-    assert rig.say(GATEWAY_2, Login(2, entry(1, "ann", level=1, device="x"))) == [
+    assert rig.say(GATEWAY_2, Login(2, entry(1, "ann", level=1, device="x", login_no=2))) == [
         Send(GATEWAY_2, LoginAck(2, 2))
     ]
     rig.core.peer_up(rig.now, peer(GATEWAY_1))

@@ -1,8 +1,8 @@
 """Logins of sessions, from CONNECT to CONNACK.
 
-The gateway compares the token with the user's row. Then it asks a router to admit the session: the
-*owner* of the user's *shard*, which is all sessions of the users in one partition. The owner ends
-older sessions that a new session replaces.
+The gateway compares the token with the user's row. The row comes with the number of the login. Then
+the gateway asks a router to admit the session: the *owner* of the user's *shard*, which is all
+sessions of the users in one partition. The owner ends older sessions that a new session replaces.
 
 The SDKs never reconnect after a CONNACK with a refusal. So if a later try may succeed, for example
 because a leader is missing, the gateway closes the connection without a CONNACK
@@ -34,7 +34,7 @@ from zmqim.wkproto.packets import Connack, Connect
 
 
 class _PendingLogin:
-    """A login that waits for its login number from the router that owns the user's shard."""
+    """A login that waits for the answer of the router that owns the user's shard."""
 
     __slots__ = ("entry", "partition", "request", "retry_at", "router", "session")
 
@@ -153,16 +153,16 @@ class Logins:
             session.device_level = row.device_level
             session.user_version = row.version
             session.phase = Phase.ADMITTING
-            self._log_in(now, session)
+            self._log_in(now, session, row.login_no)
 
-    def _log_in(self, now: int, session: Session) -> None:
+    def _log_in(self, now: int, session: Session, login_no: int) -> None:
         entry = PresenceEntry(
             session.number,
             session.uid,
             session.device_flag,
             session.device_level,
             session.device_id,
-            0,
+            login_no,
         )
         partition = self._routers.partition_of(route_key_of_user(session.uid))
         login = _PendingLogin(self._numbers.take(), session, entry, partition)

@@ -112,6 +112,19 @@ class Session(NamedTuple):
     closed: int
 
 
+@dataclass
+class SignIn:
+    """A login of a master device, as the device saw it. `answered` is the time of the CONNACK, or
+    of the end of a connection without a CONNACK. `kicked` is the time of the DISCONNECT. Both are 0
+    until then."""
+
+    uid: str
+    device: str
+    began: int
+    answered: int = 0
+    kicked: int = 0
+
+
 class Pull(NamedTuple):
     """A page of a channel's history that a client read, upwards from `start`."""
 
@@ -175,7 +188,7 @@ class Added:
     """An event that an application sent for the stream of a message.
 
     `number` is the number of the event in the answer, and `repeated` the number in the answer to a
-    repetition. Both are 0 without such an answer.
+    repetition. Both are 0 without such an answer. `repeated` is -1 if the repetition was refused.
     """
 
     event_id: str
@@ -281,6 +294,7 @@ class History:
     pushes: list[Push] = field(default_factory=list)
     received: list[Received] = field(default_factory=list)
     sessions: list[Session] = field(default_factory=list)
+    sign_ins: list[SignIn] = field(default_factory=list)
     pulls: list[Pull] = field(default_factory=list)
     absences: list[Absence] = field(default_factory=list)
     gauges: list[Gauge] = field(default_factory=list)

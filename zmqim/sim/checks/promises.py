@@ -21,6 +21,7 @@ from zmqim.sim.checks.history import (
     Sending,
     SessionKey,
 )
+from zmqim.sim.checks.logins import later_login_wins
 from zmqim.sim.checks.reading import (
     commands_are_shown_until_taken,
     counted_as_the_formula_says,
@@ -316,6 +317,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-19": commands_are_shown_until_taken,
     "I-20": deleted_is_gone,
     "I-21": moves_keep_the_copies,
+    "I-22": later_login_wins,
 }
 
 

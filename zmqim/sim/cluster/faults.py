@@ -85,6 +85,8 @@ class Plan:
     deletes: bool = False
     """True if an application deletes messages, clears channels and erases a user. Some of these
     plans also keep messages for a short time only."""
+    phone_changers: int = 0
+    """Number of people who sign in on one new phone after the other."""
 
     @property
     def processes(self) -> int:
@@ -194,6 +196,27 @@ def draw_deleting(random: Random) -> Plan:
     faults = tuple([fault for fault in plan.faults if fault != "clock"])
     return replace(plan, sizes=sizes, faults=faults, skew_ms=0, safety_us=2 * KEEP_MS * MS)
 
+
+def draw_logins(random: Random) -> Plan:
+    """Return a random plan in which logins compete, at several gateways."""
+    return replace(
+        draw_small(random),
+        gateways=random.choice((2, 3)),
+        routers=random.choice((1, 2, 3)),
+        readers=False,
+        phone_changers=30,
+    )
+
+
+WORLDS: dict[str, Callable[[Random], Plan]] = {
+    "": draw,
+    "small": draw_small,
+    "changing": draw_changing,
+    "large": draw_large,
+    "deletes": draw_deleting,
+    "logins": draw_logins,
+}
+"""The kinds of runs, each with the function that draws its plans. The usual kind has no name."""
 
 KEEP_MS = 18_000
 """Time after which messages end in some runs. A gateway retries a message for 15 s. If messages

@@ -14,6 +14,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
+from msgspec.structs import replace
+
 from zmqim.bus.messages import ItemKind, NoticeItem, Outcome, OutcomeCode, RoutedItem
 from zmqim.bus.replication import SEGMENTS_LOG_VERSION
 from zmqim.chat.codes import Reason
@@ -38,7 +40,7 @@ from zmqim.chat.queries import (
     Together,
     decode_query,
 )
-from zmqim.chat.results import Done, Rejected, Sent
+from zmqim.chat.results import Done, Rejected, Sent, UserRow
 from zmqim.errors import SegmentDamaged, WireError
 from zmqim.ids import HLC_COUNTER_BITS, NodeName
 from zmqim.limits import (
@@ -52,6 +54,7 @@ from zmqim.storage.partition.bundles import Bundle, Part
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.requests.busy_channels import BusyChannels
 from zmqim.storage.requests.items import check_change, check_message, check_query
+from zmqim.storage.requests.login_numbers import LoginNumbers
 from zmqim.storage.requests.repeats import Repeats
 from zmqim.store.interface import JournalReader
 from zmqim.telemetry.durations import Durations
@@ -91,6 +94,7 @@ class Proposals:
         self._multi_raft = multi_raft
         self._journal = journal
         self._transient_ids = TransientIds()
+        self._login_numbers = LoginNumbers()
         self._uncommitted = 0
         self._busy: set[int] = set()
         """Partitions that refused a write in this turn, because too many bytes wait to be
@@ -209,13 +213,15 @@ class Proposals:
         """Return the answer to a query, or b"" if it needs a damaged part of a segment."""
         self.counters["reads"] += 1
         try:
-            result = encode(answer(replica.state, query))
+            result = answer(replica.state, query)
         except SegmentDamaged as fault:
             self.damages.append(fault)
             return b""
         if isinstance(query, ConversationsQuery | HeadsQuery):
             replica.note_clock_read(wall_ms)
-        return result
+        elif isinstance(result, UserRow):
+            result = replace(result, login_no=self._login_numbers.take(replica.raft.term))
+        return encode(result)
 
     def _read_at_once(self, replica: Partition, wall_ms: int, query: Query) -> bytes:
         result = self._read(replica, wall_ms, query)

@@ -1,0 +1,75 @@
+"""People who sign in on one new phone after the other. Each login must end the earlier session."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from zmqim.chat.codes import Reason
+from zmqim.sim.checks.history import History, SignIn
+from zmqim.sim.cluster.nodes import GatewayNode
+from zmqim.sim.users.backend import Backend
+from zmqim.sim.users.clients import VERSION
+from zmqim.sim.users.connections import Link
+from zmqim.sim.world import MS, World
+from zmqim.wkproto.packets import Connack, Connect, Disconnect, FromServer
+
+DEVICE_FLAG = 0
+PAUSE_MS = (100, 9_000)
+"""Time between two logins of a person. Many pauses are long, because the next login hides that the
+wrong session ended."""
+
+
+class PhoneChanger:
+    """One person. The phones send no messages, and never connect a second time."""
+
+    def __init__(
+        self,
+        world: World,
+        history: History,
+        gateways: Sequence[GatewayNode],
+        backend: Backend,
+        uid: str,
+    ) -> None:
+        self.uid = uid
+        self.history = history
+        self.is_quiet = False
+        self._world = world
+        self._random = world.fork()
+        self._gateways = gateways
+        self._token = f"token-{uid}"
+        self._phones = 0
+        self._open: dict[Link, SignIn] = {}
+        backend.set_token(uid, DEVICE_FLAG, self._token)
+
+    @property
+    def connections(self) -> int:
+        """Number of phones that are connected."""
+        return len(self._open)
+
+    def live(self) -> None:
+        """Sign in on a new phone now, and again after each pause."""
+        if self.is_quiet:
+            return
+        self._world.after(self._random.randint(*PAUSE_MS) * MS, self.live)
+        link = Link(self._world, self._random, self._random.choice(self._gateways), self)
+        if link.is_open:
+            self._phones += 1
+            phone = f"phone-{self._phones}"
+            self._open[link] = SignIn(self.uid, phone, self._world.now)
+            self.history.sign_ins.append(self._open[link])
+            link.send(Connect(VERSION, DEVICE_FLAG, phone, self.uid, self._token, 0, ""))
+
+    def take(self, link: Link, packets: Sequence[FromServer]) -> None:
+        """Note the answer to a CONNECT, and a DISCONNECT."""
+        sign_in = self._open[link]
+        for packet in packets:
+            if isinstance(packet, Connack):
+                assert packet.reason == Reason.SUCCESS, f"{sign_in} got {packet}"
+                sign_in.answered = self._world.now
+            elif isinstance(packet, Disconnect):
+                sign_in.kicked = self._world.now
+
+    def lost(self, link: Link) -> None:
+        """Note that the gateway closed a connection."""
+        sign_in = self._open.pop(link)
+        sign_in.answered = sign_in.answered or self._world.now
