@@ -278,6 +278,21 @@ sessions."""
 PRESENCE_SETTLE_MS_MAX = 3_000
 """Maximum time for which a new router waits for the sessions of all gateways. When reached: it
 begins with the sessions that it knows."""
+GATEWAY_AWAY_MS_MAX = PRESENCE_TTL_MS
+"""Maximum time for which a router keeps the sessions of a gateway without a link, with their dirty
+marks and bans. When reached: the router forgets them."""
+CUT_OFF_MS = 20_000
+"""Maximum time without an answer of any leader, for a gateway that has lost a router. When reached:
+the gateway closes its sessions, so that their clients connect again and read the history."""
+REACH_RISE_MS = 2_000
+"""Time for which a router must reach further gateways before it reports them."""
+REACH_REPORT_MS = 250
+"""Minimum time between two reports of a router's reach."""
+RECHECKS_AT_ONCE_MAX = 200
+"""Maximum number of unanswered reads with which a gateway checks open sessions again. When reached:
+the other sessions wait."""
+RECHECK_PAUSE_MS = 100
+"""Pause between two batches of these reads. So 50,000 sessions take 25 s."""
 EARLY_REQUESTS_MAX = 10_000
 """Maximum number of logins and questions about online users that a new router keeps until it knows
 all sessions. When reached: the router drops further ones, and the gateways retry them."""
@@ -854,6 +869,8 @@ assert SESSION_SENDS_PENDING_MAX < JSONRPC_REQUESTS_OPEN_MAX
 assert SEND_DEADLINE_MS < CLIENT_SENDACK_MS_MAX
 assert SEND_DEADLINE_MS < CLIENT_API_MS_MAX
 assert SEND_DEADLINE_MS < SEND_BATCH_MS_MAX
+# A gateway that is cut off closes its sessions before the routers forget them.
+assert 2 * SYSTEM_UIDS_READ_MS < CUT_OFF_MS < GATEWAY_AWAY_MS_MAX - SYSTEM_UIDS_READ_MS
 # The gateway does not close a client that pings.
 assert CLIENT_PING_MS + CLIENT_PONG_MS_MAX < IDLE_MS_MAX
 assert UNACKED_PUSHES_MAX < LAGGING_MESSAGES_MAX

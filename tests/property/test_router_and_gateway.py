@@ -20,8 +20,8 @@ from hypothesis.stateful import RuleBasedStateMachine, rule
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import Announce, Item, Message, NoticeAcks, Submit
 from zmqim.chat.notices import MessageNotice, Notice, UserNotice
-from zmqim.chat.queries import MessagesQuery, decode_query
-from zmqim.chat.results import MessageRow, MessagesPage
+from zmqim.chat.queries import MessagesQuery, UserQuery, decode_query
+from zmqim.chat.results import Done, MessageRow, MessagesPage
 from zmqim.router import credits
 
 PARTITION = 3
@@ -91,7 +91,8 @@ class RefusingBus(RuleBasedStateMachine):
     def from_router(self, sends: list[Send]) -> None:
         for send in sends:
             if isinstance(send.message, NoticeAcks):
-                self.acked = send.message.items[-1].index
+                for ack in send.message.items:
+                    self.acked = ack.index
             elif send.to == GATEWAY_1:
                 if self.is_refused():
                     self.router.core.undeliverable(self.router.now, GATEWAY_1, send.message)
@@ -121,7 +122,11 @@ class RefusingBus(RuleBasedStateMachine):
 
     def answer(self, item: Item) -> None:
         query = decode_query(item.body)
-        assert isinstance(query, MessagesQuery)
+        if not isinstance(query, MessagesQuery):
+            is_user = isinstance(query, UserQuery)
+            result = gateway_rig.user_row("bob") if is_user else Done()
+            self.gateway.answer(item, result, source=ROUTER)
+            return
         log = self.log[query.channel_id.removeprefix("bob@")]
         rows = [
             MessageRow(one.sequence, one.message_id, one.hlc, 0, one.operation)

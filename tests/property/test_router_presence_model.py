@@ -124,7 +124,7 @@ class PresenceModel(RuleBasedStateMachine):
                 expected.setdefault(one.uid, set()).add((name, one.session))
                 assert self.presence.entry((name, one.session)) == one
         assert {uid: set(places) for uid, places in self.presence.places.items()} == expected
-        assert self.presence.session_count() == sum(map(len, expected.values()))
+        assert self.presence.session_count(lambda _: True) == sum(map(len, expected.values()))
 
     @invariant()
     def fan_out_lists_hold_the_members_online(self) -> None:

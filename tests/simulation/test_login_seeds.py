@@ -91,7 +91,7 @@ class ForgetsTheTerm(StorageCore):
     [
         pytest.param(Cores(router=NumbersLoginsItself), "isolate", "I-22", id="router numbers"),
         pytest.param(Cores(storage=ForgetsTheTerm), "kill_storage", "I-22", id="no term"),
-        pytest.param(Cores(router=EndsNoSession), "pause", "only one phone", id="no kick"),
+        pytest.param(Cores(router=EndsNoSession), "pause", "stale sessions", id="no kick"),
     ],
 )
 def test_a_planted_mistake_is_found(cores: Cores, fault: str, rule: str) -> None:

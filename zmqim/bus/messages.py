@@ -404,9 +404,14 @@ class NoticeBatches(Body, frozen=True):
 
 
 class NoticeAcks(Body, frozen=True):
-    """The acknowledgements of notices that a router sends to a storage in one turn."""
+    """The acknowledgements of notices that a router sends to a storage in one turn.
+
+    `reach` is the number of gateways that the router reaches. When the reach changes, the router
+    also sends this message without items.
+    """
 
     items: list[NoticeAck]
+    reach: int = 0
 
 
 # ---- presence and fan-out -----------------------------------------------------------------------
@@ -495,10 +500,12 @@ class PresenceDigest(Body, frozen=True):
 class PresenceDiffers(Body, frozen=True):
     """The router may know other sessions of the gateway in these partitions than the gateway has.
 
-    The gateway answers with a `PresenceShard` for each of them.
+    The gateway answers with a `PresenceShard` for each of them. `reach` is as in `NoticeAcks`. When
+    the reach changes, the router also sends this message without partitions.
     """
 
     partitions: list[int]
+    reach: int = 0
 
 
 class PresenceShard(Body, frozen=True):

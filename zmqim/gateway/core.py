@@ -9,6 +9,8 @@ These parts do most of the work:
     FanOut       takes messages from the routers, and Pusher pushes them to sessions
     CommandAcks  stores which commands a person acknowledged
     Presence     tells the routers which sessions are open
+    Rechecks     ends sessions whose ban or logout no router has reported
+    Contact      notices that the gateway is cut off from the cluster
     Requests     retries requests to partitions, until the answer or their deadline
     SystemUids   knows the uids to which the lists and send bans of channels do not apply
 """
@@ -56,6 +58,7 @@ from zmqim.gateway.plugin import (
     TracedMessage,
     TransientSent,
 )
+from zmqim.gateway.requests.contact import Contact
 from zmqim.gateway.requests.questions import Questions
 from zmqim.gateway.requests.requests import Numbers, Requests
 from zmqim.gateway.requests.routers import Routers
@@ -63,6 +66,7 @@ from zmqim.gateway.requests.system_uids import SystemUids
 from zmqim.gateway.sessions.listing import page, totals
 from zmqim.gateway.sessions.logins import Logins
 from zmqim.gateway.sessions.presence import Presence
+from zmqim.gateway.sessions.rechecks import Rechecks
 from zmqim.gateway.sessions.sessions import OPEN, Phase, Session, Sessions
 from zmqim.gateway.trail import Trail
 from zmqim.gateway.wheel import Wheel
@@ -145,18 +149,21 @@ class GatewayCore:
         )
         self._fan_out = FanOut(self._sessions, self._pusher, self._wheel, self.counters)
         self._presence = Presence(self._routers, self._wheel)
+        self._rechecks = Rechecks(self._sessions, self._requests, self._wheel)
         self._logins = Logins(
             self._sessions,
             self._requests,
             self._routers,
             self._presence,
+            self._rechecks,
             self._wheel,
             numbers,
             self.counters,
             node_id or number,
         )
+        self._contact = Contact(self._requests, self._wheel, ring.partitions, self._cut_off)
         self._questions = Questions(
-            self._requests, self._routers, self._wheel, numbers, ring.partitions
+            self._requests, self._routers, self._wheel, numbers, self._contact, ring.partitions
         )
         self._presence.start(now)
         self._questions.probe(now)
@@ -390,15 +397,24 @@ class GatewayCore:
             self._routers.up(peer.name)
             self._fan_out.router_up(peer.name)
             self._presence.router_up(peer.name)
+            self._rechecks.check_all(now)
 
     def peer_down(self, now: Milliseconds, name: NodeName) -> None:
         """Take the news that the link to another process is down."""
+        was_router = name in self._routers.linked
         self._routers.down(name)
         self._fan_out.router_down(name)
         self._presence.router_down(name)
         self._sender.router_down(now, name)
         self._requests.router_down(now, name)
         self._logins.router_down(now, name)
+        if was_router:
+            self._contact.router_down(now)
+
+    def _cut_off(self) -> None:
+        for session in list(self._sessions.by_number.values()):
+            if session.phase is OPEN:
+                self._sessions.end(session, CloseReason.UNAVAILABLE)
 
     def view_changed(self, now: Milliseconds, view: View) -> None:
         """Take the gossip's new view of which processes are alive."""
@@ -435,6 +451,7 @@ class GatewayCore:
             case Kick():
                 self._fan_out.kick(message.sessions, message.reason, message.text)
             case PresenceDiffers():
+                self._routers.note_reach(source, message.reach)
                 self._presence.differs(source, message.partitions)
             case OnlineAnswer():
                 self._questions.online_answered(message)

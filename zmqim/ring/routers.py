@@ -1,16 +1,18 @@
 """Choose the routers of a partition. Each partition has one router for each of two jobs.
 
-The *owner* numbers the logins of the partition's users. If a router comes or goes, only the
+The *owner* admits the logins of the partition's users. If a router comes or goes, only the
 partitions that it takes or leaves change their owner (rendezvous hashing).
 
 The *servant* gets the gateways' requests to the partition, and the notices of its leader. Any
 router can do that. Partitions with the same home leader mostly have the same servant, so a router
 talks to few storages, in few and full frames (docs/adr/0017).
+
+Notices and questions about online users go only to the routers that reach the most gateways.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from xxhash import xxh3_64_intdigest
 
@@ -25,6 +27,19 @@ def owner_of(partition: PartitionId, live: Iterable[NodeName]) -> NodeName | Non
         key=lambda router: (xxh3_64_intdigest(router.encode(), seed=partition), router),
         default=None,
     )
+
+
+def far_reaching(live: Sequence[NodeName], reach: Mapping[NodeName, int]) -> list[NodeName]:
+    """Return the live routers that reach the most gateways, in the order of `live`.
+
+    These are at least a third of the routers. Otherwise one gateway with a bad network could put
+    the work of a large cluster on a single router.
+    """
+    if not live:
+        return []
+    counts = sorted([reach.get(router, 0) for router in live], reverse=True)
+    least = counts[(len(live) - 1) // 3]
+    return [router for router in live if reach.get(router, 0) >= least]
 
 
 class Servants:

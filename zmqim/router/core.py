@@ -23,6 +23,7 @@ from zmqim.bus.messages import (
     LoginAck,
     Message,
     MissingPlan,
+    NoticeAcks,
     NoticeBatches,
     Notices,
     OnlineAnswer,
@@ -40,13 +41,14 @@ from zmqim.bus.messages import (
 from zmqim.bus.replication import Leading
 from zmqim.chat.channels import route_key_of_user
 from zmqim.ids import Milliseconds, NodeName, PartitionId
-from zmqim.limits import PRESENCE_SETTLE_MS_MAX, PRESENCE_SETTLE_MS_MIN
+from zmqim.limits import GATEWAY_AWAY_MS_MAX, PRESENCE_SETTLE_MS_MAX, PRESENCE_SETTLE_MS_MIN
 from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import partition_of
 from zmqim.router.early_requests import EarlyRequests, must_wait
 from zmqim.router.fanout import Fanout
 from zmqim.router.fanout_lists import Plans
 from zmqim.router.presence import KICK_TEXT, Displaced, Presence
+from zmqim.router.reach import Reach
 from zmqim.router.routing import Ring, Routing
 from zmqim.topology_values import Topology
 
@@ -73,6 +75,11 @@ class RouterCore:
         self._settle_at: Milliseconds | None = None
         """Time of the next check whether the router is settled, or None if no check is due."""
         self._early = EarlyRequests()
+        self._away: dict[NodeName, Milliseconds] = {}
+        """The gateways without a link, with the time at which the router forgets each."""
+        self._reach = Reach()
+        self._must_count = False
+        """True if the reach may have changed in this turn."""
         self._sends: list[Send] = []
         self.kicks = 0
         self.strays = 0
@@ -99,39 +106,33 @@ class RouterCore:
         self._peers[name] = peer
         self._linked[name] = None
         self.routing.peer_up(peer)
+        if self._reach.reported:
+            self._reach.tell(name)
         if peer.role == Role.GATEWAY:
+            self._away.pop(name, None)
             self.fanout.gateway_up(now, name)
             self.presence.expect(now, name)
+            self._must_count = True
 
     def peer_down(self, now: Milliseconds, name: NodeName) -> None:
         """Note that a link is down."""
         self._start(now)
+        was_linked = name in self._linked
         self._linked.pop(name, None)
         self._early.forget(name)
         self.routing.peer_down(name)
         peer = self._peers.get(name)
-        if peer is not None and peer.role == Role.GATEWAY:
-            # The gateway may return and read the messages that it missed.
-            if name in self._view.gateways:
-                self.fanout.gateway_down(name)
-            else:
-                self._gateway_gone(name)
+        if peer is not None and peer.role == Role.GATEWAY and was_linked:
+            # The gateway may return with its sessions, even if gossip calls it dead meanwhile.
+            self._away[name] = Milliseconds(now + GATEWAY_AWAY_MS_MAX)
+            self.fanout.gateway_down(name)
+            self.presence.expect(now, name)
+            self._must_count = True
 
     def view_changed(self, now: Milliseconds, view: View) -> None:
-        """Apply a new view of gossip, and remove the sessions of gateways that left the view."""
+        """Apply a new view of gossip."""
         self._start(now)
-        before, self._view = self._view.gateways, view
-        for name in before:
-            if name in view.gateways:
-                continue
-            if name in self._linked:
-                self.presence.forget(name)
-            else:
-                self._gateway_gone(name)
-        for name in view.gateways:
-            if name not in before and name in self._linked:
-                self.presence.expect(now, name)
-                self._sends.append(Send(name, PresenceDiffers(list(range(self._partitions)))))
+        self._view = view
 
     def topology_changed(self, now: Milliseconds, topology: Topology) -> None:
         """Apply a newer description of the cluster."""
@@ -184,9 +185,12 @@ class RouterCore:
                 self.presence.withdraw(source, message.sessions)
             case PresenceDigest():
                 differing = self.presence.differing(now, source, message.shards)
+                self._must_count = True
                 if differing:
-                    self._sends.append(Send(source, PresenceDiffers(differing)))
+                    differs = PresenceDiffers(differing, self._reach.reported)
+                    self._sends.append(Send(source, differs))
             case PresenceShard():
+                self._must_count = True
                 self._kick(
                     self.presence.replace_shard(now, source, message.partition, message.entries)
                 )
@@ -213,6 +217,8 @@ class RouterCore:
             self.routing.undelivered(to, message)
         elif isinstance(message, Deliver | Dirty | UserChanged):
             self.fanout.refused(now, to, message)
+        elif isinstance(message, NoticeAcks | PresenceDiffers):
+            self._reach.tell(to)
 
     # Time and turns ------------------------------------------------------------------------------
 
@@ -224,12 +230,20 @@ class RouterCore:
     def wake(self, now: Milliseconds) -> None:
         """Do everything that is due."""
         self._start(now)
+        while self._away:
+            name, due = next(iter(self._away.items()))
+            if now < due:
+                break
+            del self._away[name]
+            self._gateway_gone(name)
         self._kick(self.presence.due(now))
+        self._must_count = True
         self.fanout.wake(now)
 
     def turn(self, now: Milliseconds) -> list[Send]:
         """End the turn and return its messages, in batches for each process."""
         self._begin_if_settled(now)
+        self._report_reach(now)
         moved = self.routing.take_moved()
         for partition in moved:
             self.fanout.leader_moved(now, partition)
@@ -241,8 +255,21 @@ class RouterCore:
         # These messages follow the answers of the turn, so a gateway retries only items without an
         # answer.
         sends += self._tell_moved(moved)
-        sends += self.fanout.take_sends()
+        sends += self.fanout.take_sends(self._reach.reported)
         return sends
+
+    def _report_reach(self, now: Milliseconds) -> None:
+        if self._must_count:
+            self._must_count = False
+            reached = sum([self.presence.is_settled(name) for name in self._linked])
+            self._reach.count(now, reached, self._linked)
+        reach = self._reach.reported
+        for name in self._reach.take_untold(now):
+            role = self._peers[name].role if name in self._linked else None
+            if role == Role.STORAGE:
+                self._sends.append(Send(name, NoticeAcks([], reach)))
+            elif role == Role.GATEWAY:
+                self._sends.append(Send(name, PresenceDiffers([], reach)))
 
     def _tell_moved(self, partitions: list[PartitionId]) -> list[Send]:
         if not partitions:
@@ -253,7 +280,13 @@ class RouterCore:
 
     def next_wake(self) -> Milliseconds | None:
         """Return the time at which `wake` must be called next, or None if nothing is due."""
-        times = (self.presence.next_due(), self.fanout.next_wake(), self._settle_at)
+        times = (
+            self.presence.next_due(),
+            self.fanout.next_wake(),
+            self._settle_at,
+            self._reach.next_wake(),
+            next(iter(self._away.values()), None),
+        )
         return min((time for time in times if time is not None), default=None)
 
     def _begin_if_settled(self, now: Milliseconds) -> None:
@@ -301,4 +334,9 @@ class RouterCore:
 
     def gauges(self) -> dict[str, int]:
         """Return the current sizes, for metrics."""
-        return {"sessions": self.presence.session_count(), **self.fanout.gauges()}
+        sessions = self.presence.session_count(self.fanout.is_linked)
+        return {
+            "sessions": sessions,
+            "gateways_reached": self._reach.reported,
+            **self.fanout.gauges(),
+        }

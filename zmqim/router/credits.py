@@ -454,7 +454,7 @@ class GatewayLink:
             self.change_user(notice, None)
 
     def abandon(self) -> None:
-        """Drop everything for a gateway whose life ended, and wait for no more acknowledgements."""
+        """Drop everything for a gateway that is gone, and wait for no more acknowledgements."""
         self._close_frame()
         self.linked = False
         for sent in self._in_flight:

@@ -287,7 +287,7 @@ class Fanout:
             self._plans.link_lost(gateway)
 
     def gateway_gone(self, gateway: NodeName) -> None:
-        """Forget a gateway whose life ended."""
+        """Forget a gateway whose life ended, or that has been away for too long."""
         link = self._links.pop(gateway, None)
         if link is not None:
             link.abandon()
@@ -332,7 +332,7 @@ class Fanout:
         times += [time for time in (self._retry_at, self._nudge_at) if time is not None]
         return min(times, default=None)
 
-    def take_sends(self) -> Iterator[Send]:
+    def take_sends(self, reach: int) -> Iterator[Send]:
         """Yield the frames for gateways, then the acknowledgements for leaders."""
         for number in sorted(self._busy):
             link = self._busy[number]
@@ -357,7 +357,7 @@ class Fanout:
                 ack = NoticeAck(partition, stream.term, acked)
                 acks.setdefault(stream.source, []).append(ack)
         for storage, items in acks.items():
-            yield Send(storage, NoticeAcks(items))
+            yield Send(storage, NoticeAcks(items, reach))
 
     def counters(self) -> dict[str, int]:
         """Return the counts since the start, for metrics."""

@@ -86,9 +86,9 @@ class Presence:
 
     # Questions -----------------------------------------------------------------------------------
 
-    def session_count(self) -> int:
-        """Return the number of sessions at all gateways."""
-        return sum(len(gateway.entries) for gateway in self._gateways.values())
+    def session_count(self, is_linked: Callable[[NodeName], bool]) -> int:
+        """Return the number of sessions at linked gateways."""
+        return sum(len(one.entries) for name, one in self._gateways.items() if is_linked(name))
 
     def entry(self, place: Place) -> PresenceEntry:
         """Return the entry of a session that `places` names."""
@@ -116,7 +116,7 @@ class Presence:
     # Gateways ------------------------------------------------------------------------------------
 
     def expect(self, now: Milliseconds, gateway: NodeName) -> None:
-        """Expect new reports of all sessions from a gateway whose link came up."""
+        """Expect new reports of all sessions from a gateway whose link came up or went down."""
         known = self._known(now, gateway)
         self._note_heard(now, gateway)
         known.synced = False

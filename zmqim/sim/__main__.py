@@ -13,6 +13,7 @@ Options:
   --large      Simulate 1,000 processes on 100 hosts, which takes long.
   --deletes    Let an application delete messages, clear channels and erase a user.
   --logins     Let people sign in on one new phone after the other.
+  --splits     Split the network of three hosts, for up to 40 s at a time.
   --jobs N     Number of seeds that run at the same time, in a process each [default: 1].
   --held FILE  Skip the seeds that FILE lists as passed, and add those that pass now. Remove FILE
                when the code changes.

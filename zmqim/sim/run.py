@@ -376,9 +376,10 @@ class Simulation:
 
     def _do_harm(self) -> None:
         self.network.weather = self.plan.weather
-        for client in self.clients:
+        for number, client in enumerate(self.clients):
             client.connect()
-            client.live()
+            if number >= self.plan.listeners:
+                client.live()
         self.backend.live()
         if self.audience is not None:
             self.audience.live()
@@ -426,11 +427,8 @@ class Simulation:
             PRESENCE_US_MAX,
             lambda: all(one.is_open for one in self._present()) and self._presence_is_right(),
         )
-        self._must(
-            "each person keeps only one phone",
-            PRESENCE_US_MAX,
-            lambda: all(person.connections <= 1 for person in self.phone_changers),
-        )
+        if not self._wait(PRESENCE_US_MAX, lambda: not self._stale_sessions()):
+            self.history.missing.append(f"the stale sessions of {self._stale_sessions()} end")
         self._must("every group is whole", WHOLE_US_MAX, lambda: is_whole(self.storages))
         self.history.healed = self.world.now
 
@@ -483,6 +481,9 @@ class Simulation:
             and not any(storage.is_leaving for storage in newest.storages)
             and is_whole(self.storages)
         )
+
+    def _stale_sessions(self) -> list[str]:
+        return [person.uid for person in self.phone_changers if person.has_stale_session]
 
     def _present(self) -> list[Client]:
         return [client for client in self.clients if not client.is_gone]

@@ -250,8 +250,9 @@ class StorageCore:
         """Keep a message of a linked process for the next turn, or act on it at once."""
         # Most messages have one of these three types. The checks with `isinstance` are much slower.
         if type(message) is NoticeAcks:
+            self.dispatcher.note_reach(source, message.reach)
             for ack in message.items:
-                self.dispatcher.acknowledged(now, self.partitions.get(ack.partition), ack.index)
+                self.dispatcher.acknowledged(now, source, self.partitions.get(ack.partition), ack)
             return
         if type(message) is Appends or type(message) is AppendResults:
             self._inbox.append((source, message))

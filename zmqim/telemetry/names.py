@@ -106,6 +106,7 @@ HELP: Final = {
     "router_dirty_marked": "Messages left out for a slow gateway, which reads them from the log.",
     "router_frames_missing": "Frames that a gateway missed and the router repeated.",
     "router_frames_refused": "Frames for gateways that the bus refused and the router repeats.",
+    "router_gateways_reached": "Linked gateways whose sessions the router knows.",
     "router_items_in_flight": "Requests that storages have not answered.",
     "router_items_refused": "Requests refused because no storage could get them.",
     "router_items_routed": "Requests sent to the leaders of their partitions.",

@@ -462,9 +462,8 @@ def test_a_new_router_pushes_nothing_before_the_gateways_reported_their_sessions
     assert rig.wait(PRESENCE_SETTLE_MS_MIN) == []
     (differs,) = rig.say(GATEWAY_1, PresenceDigest([]))
     assert rig.say(GATEWAY_1, PresenceDigest([])) == [differs]
-    assert rig.wait(PRESENCE_SETTLE_MS_MAX - PRESENCE_SETTLE_MS_MIN) == [
-        Send(GATEWAY_1, Deliver(1, [delivery(one, [1])]))
-    ]
+    sends = rig.wait(PRESENCE_SETTLE_MS_MAX - PRESENCE_SETTLE_MS_MIN)
+    assert to(sends, GATEWAY_1, Deliver) == [Deliver(1, [delivery(one, [1])])]
 
 
 @pytest.mark.promise("P4")

@@ -12,7 +12,9 @@ from helpers.cores.router_rig import (
     STORAGE_2,
     Rig,
     entry,
+    notices,
     peer,
+    to,
 )
 
 from zmqim.bus.effects import Send, View
@@ -28,12 +30,19 @@ from zmqim.bus.messages import (
     PresenceEntry,
     PresenceShard,
     ShardDigest,
+    UserChanged,
     Withdraw,
 )
 from zmqim.bus.presence import entry_hash
 from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.notices import UserNotice
 from zmqim.ids import NodeName
-from zmqim.limits import PRESENCE_SETTLE_MS_MAX, PRESENCE_SETTLE_MS_MIN, PRESENCE_TTL_MS
+from zmqim.limits import (
+    GATEWAY_AWAY_MS_MAX,
+    PRESENCE_SETTLE_MS_MAX,
+    PRESENCE_SETTLE_MS_MIN,
+    PRESENCE_TTL_MS,
+)
 from zmqim.ring.partitions import partition_of
 from zmqim.router.presence import CONFLICT_AGE_MS, FRESH_MS, KICK_TEXT
 
@@ -262,13 +271,6 @@ def view(*gateways: NodeName) -> View:
 
 
 @pytest.mark.promise("P12")
-def test_a_gateway_that_leaves_the_view_loses_its_sessions_at_once() -> None:
-    rig = Rig()
-    rig.say(GATEWAY_1, Announce([entry(1, "ann")]))
-    rig.core.view_changed(rig.now, view(GATEWAY_2))
-    assert online(rig, "ann") == []
-
-
 def test_a_gateway_without_link_counts_as_offline_and_comes_back_with_its_sessions() -> None:
     rig = Rig()
     rig.say(GATEWAY_1, Announce([entry(1, "ann")]))
@@ -285,28 +287,24 @@ def test_a_new_life_of_a_gateway_has_none_of_the_old_sessions() -> None:
     assert online(rig, "ann") == []
 
 
-def test_a_gateway_that_gossip_does_not_see_loses_its_sessions_with_its_link() -> None:
-    rig = Rig()
-    name = NodeName("gateway-node")
-    rig.core.peer_up(rig.now, peer(name))
-    rig.say(name, Announce([entry(1, "ann")]))
-    rig.core.peer_down(rig.now, name)
-    rig.core.peer_up(rig.now, peer(name))
-    assert online(rig, "ann") == []
-
-
-def test_a_gateway_that_returns_to_the_view_on_the_same_link_reports_all_sessions() -> None:
+def test_a_linked_gateway_keeps_its_sessions_when_gossip_calls_it_dead() -> None:
     rig = Rig()
     rig.say(GATEWAY_1, Announce([entry(1, "ann")]))
     rig.core.view_changed(rig.now, view(GATEWAY_2))
-    rig.core.view_changed(rig.now, view(GATEWAY_1, GATEWAY_2))
-    assert rig.turn() == [Send(GATEWAY_1, PresenceDiffers(list(range(PARTITIONS))))]
+    assert online(rig, "ann") == [("ann", 0)]
 
 
-def test_a_gateway_that_leaves_the_view_after_its_link_is_forgotten() -> None:
+@pytest.mark.promise("P14")
+@pytest.mark.parametrize("is_in_time", [True, False])
+def test_a_ban_waits_for_an_absent_gateway_for_a_while(is_in_time: bool) -> None:
     rig = Rig()
     rig.say(GATEWAY_1, Announce([entry(1, "ann")]))
+    rig.wait(PRESENCE_TTL_MS // 2)
     rig.core.peer_down(rig.now, GATEWAY_1)
     rig.core.view_changed(rig.now, view(GATEWAY_2))
+    assert rig.core.gauges()["sessions"] == 0
+    rig.say(STORAGE_1, notices(shard_of("ann"), 0, (7, UserNotice("ann", True, False))))
+    rig.wait(GATEWAY_AWAY_MS_MAX - is_in_time)
     rig.core.peer_up(rig.now, peer(GATEWAY_1))
-    assert online(rig, "ann") == []
+    assert len(to(rig.turn(), GATEWAY_1, UserChanged)) == is_in_time
+    assert len(online(rig, "ann")) == is_in_time

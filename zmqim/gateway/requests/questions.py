@@ -8,6 +8,7 @@ from zmqim.bus.messages import ItemKind, OnlineAnswer, OnlineQuery
 from zmqim.chat.encoding import encode
 from zmqim.chat.queries import Probe
 from zmqim.gateway.effects import Answered, Effect, OnlineFound
+from zmqim.gateway.requests.contact import Contact
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.gateway.requests.requests import DONE, Numbers, Requests
 from zmqim.gateway.requests.routers import Routers
@@ -33,12 +34,14 @@ class Questions:
         routers: Routers,
         wheel: Wheel,
         numbers: Numbers,
+        contact: Contact,
         partitions: int,
     ) -> None:
         self._requests = requests
         self._routers = routers
         self._wheel = wheel
         self._numbers = numbers
+        self._contact = contact
         self._probes = [
             (partition, key, encode(Probe()))
             for partition, key in keys_of_partitions(partitions).items()
@@ -62,7 +65,7 @@ class Questions:
     @property
     def waiting(self) -> int:
         """Number of unanswered requests, without the probes."""
-        return len(self._requests) - self._probes_asked + len(self._online)
+        return len(self._requests) - self._probes_asked - self._contact.probes + len(self._online)
 
     def leaderless(self, now: int) -> int:
         """Return the number of partitions whose leader has not answered for LEADERLESS_MS."""
@@ -126,8 +129,9 @@ class Questions:
         self._wheel.add(min(now + pause, pending.deadline), self._ask_router, pending)
 
     def _a_router(self, now: int) -> NodeName | None:
-        live = self._routers.live
-        return live[now // limits.REQUEST_RETRY_MS % len(live)] if live else None
+        # If this gateway is cut off, the routers that it still reaches are cut off too.
+        routers = [] if self._contact.is_in_doubt else self._routers.best_informed()
+        return routers[now // limits.REQUEST_RETRY_MS % len(routers)] if routers else None
 
     def online_answered(self, answer: OnlineAnswer) -> None:
         """Take a router's answer to a query for online sessions."""

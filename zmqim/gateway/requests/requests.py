@@ -104,6 +104,8 @@ class Requests:
         self._wheel = wheel
         self._numbers = numbers
         self._pending: dict[int, PendingRequest] = {}
+        self.served_since = 0
+        """The latest time at which a request began that a leader has answered."""
         self.reads = Durations()
         self.writes = Durations()
 
@@ -173,6 +175,7 @@ class Requests:
     def _finish(self, now: int, pending: PendingRequest, code: int, result: bytes) -> None:
         del self._pending[pending.item.request]
         if code == DONE:
+            self.served_since = max(self.served_since, pending.since)
             durations = self.reads if pending.item.kind == ItemKind.READ else self.writes
             durations.add(now - pending.since)
         pending.answer(now, pending.argument, code, result)

@@ -12,7 +12,7 @@ from zmqim.bus.messages import Item, Submit
 from zmqim.ids import NodeName, PartitionId
 from zmqim.ring.document import RingDocument
 from zmqim.ring.partitions import partition_of
-from zmqim.ring.routers import Servants, owner_of
+from zmqim.ring.routers import Servants, far_reaching, owner_of
 
 ITEM_OVERHEAD_BYTES: Final = 64
 """About the number of bytes that an item needs in a frame besides its body."""
@@ -31,7 +31,8 @@ class Routers:
         self._suspected: tuple[NodeName, ...] = ()
         self._partitions = ring.partitions
         self._servants = Servants(ring.placement)
-        self._linked: dict[NodeName, None] = {}
+        self.linked: dict[NodeName, int] = {}
+        """The linked routers, each with the number of gateways that it reaches."""
         self._seen: tuple[NodeName, ...] = ()
         self._by_partition: dict[int, tuple[NodeName, ...]] = {}
         self._submits: dict[NodeName, tuple[list[Sequence[Item]], list[int]]] = {}
@@ -47,14 +48,23 @@ class Routers:
 
     def up(self, name: NodeName) -> None:
         """Take the news that a router is linked."""
-        self._linked[name] = None
+        self.linked[name] = 0
         self._changed()
 
     def down(self, name: NodeName) -> None:
         """Take the news that the link to a router is down."""
-        self._linked.pop(name, None)
+        self.linked.pop(name, None)
         self._submits.pop(name, None)
         self._changed()
+
+    def note_reach(self, name: NodeName, reach: int) -> None:
+        """Take the news of how many gateways a router reaches."""
+        if name in self.linked:
+            self.linked[name] = reach
+
+    def best_informed(self) -> list[NodeName]:
+        """Return the live routers that know best who is online."""
+        return far_reaching(self.live, self.linked)
 
     def view_changed(self, view: View) -> list[NodeName]:
         """Take a new view of gossip. Return the routers whose requests the caller must retry
@@ -65,8 +75,8 @@ class Routers:
         return [name for name in before if name not in self._preferred]
 
     def _changed(self) -> None:
-        both = tuple(name for name in self._seen if name in self._linked)
-        self.live = both or tuple(sorted(self._linked))
+        both = tuple(name for name in self._seen if name in self.linked)
+        self.live = both or tuple(sorted(self.linked))
         trusted = tuple(name for name in self.live if name not in self._suspected)
         self._preferred = trusted or self.live
         self._by_partition = {}

@@ -15,17 +15,15 @@ import msgspec
 
 from zmqim import limits
 from zmqim.bus.effects import Send
-from zmqim.bus.messages import ItemKind, Login, LoginAck, PresenceEntry
+from zmqim.bus.messages import Login, LoginAck, PresenceEntry
 from zmqim.chat.channels import is_valid_uid, route_key_of_user
 from zmqim.chat.codes import Reason
-from zmqim.chat.encoding import encode
-from zmqim.chat.queries import UserQuery
-from zmqim.chat.results import UserRow
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.plugin import CloseReason
-from zmqim.gateway.requests.requests import DONE, Numbers, OnAnswer, Requests, user_row
+from zmqim.gateway.requests.requests import DONE, Numbers, Requests, user_row
 from zmqim.gateway.requests.routers import Routers
 from zmqim.gateway.sessions.presence import Presence
+from zmqim.gateway.sessions.rechecks import Rechecks, read_user, take_send_ban
 from zmqim.gateway.sessions.sessions import Phase, Session, Sessions
 from zmqim.gateway.sessions.tokens import token_is_right
 from zmqim.gateway.wheel import Wheel
@@ -49,15 +47,6 @@ class _PendingLogin:
         self.retry_at = 0
 
 
-def _take_send_ban(session: Session, row: UserRow) -> None:
-    # A `UserChanged` may have brought a newer version of the row already. With equal versions
-    # nobody knows which one is newer, so a ban in either of them counts.
-    if row.version > session.ban_version:
-        session.send_ban, session.ban_version = row.send_ban, row.version
-    elif row.version == session.ban_version:
-        session.send_ban = session.send_ban or row.send_ban
-
-
 class Logins:
     """Takes sessions from their CONNECT to the phase OPEN, and later ends idle sessions."""
 
@@ -67,6 +56,7 @@ class Logins:
         requests: Requests,
         routers: Routers,
         presence: Presence,
+        rechecks: Rechecks,
         wheel: Wheel,
         numbers: Numbers,
         counters: Counters,
@@ -77,6 +67,7 @@ class Logins:
         self._requests = requests
         self._routers = routers
         self._presence = presence
+        self._rechecks = rechecks
         self._wheel = wheel
         self._numbers = numbers
         self._counters = counters
@@ -110,19 +101,7 @@ class Logins:
         self._sessions.name(session, packet)
         session.phase = Phase.READING
         self._wheel.add(now + limits.CONNACK_DEADLINE_MS, self._connack_overdue, session)
-        self._read_user(now, session, self._user_read)
-
-    def _read_user(self, now: int, session: Session, answer: OnAnswer) -> None:
-        self._requests.ask(
-            now,
-            ItemKind.READ,
-            route_key_of_user(session.uid),
-            encode(UserQuery(session.uid, session.device_flag)),
-            limits.READ_DEADLINE_MS,
-            answer,
-            session,
-            retries_busy=True,
-        )
+        read_user(self._requests, now, session, self._user_read)
 
     def _connack_overdue(self, now: int, session: Session) -> None:
         if session.phase in (Phase.READING, Phase.ADMITTING):
@@ -149,7 +128,8 @@ class Logins:
         elif row.ban:
             self._refuse(now, session, packet, Reason.BANNED)
         else:
-            _take_send_ban(session, row)
+            take_send_ban(session, row)
+            session.salt = row.salt
             session.device_level = row.device_level
             session.user_version = row.version
             session.phase = Phase.ADMITTING
@@ -212,26 +192,7 @@ class Logins:
         self._counters.count("connects")
         session.active_at = now
         self._wheel.add(now + limits.IDLE_MS_MAX, self._idle, session)
-        self._read_user_again(now, session)
-
-    def _read_user_again(self, now: int, session: Session) -> None:
-        # The user may have been banned after the first read. The routers did not know the session
-        # yet, so they did not tell this gateway of the ban.
-        if session.phase is Phase.OPEN:
-            self._read_user(now, session, self._user_read_again)
-
-    def _user_read_again(self, now: int, session: Session, code: int, result: bytes) -> None:
-        row = user_row(result) if code == DONE else None
-        if session.phase is not Phase.OPEN:
-            return
-        if row is None:
-            self._wheel.add(now + limits.REQUEST_RETRY_MS, self._read_user_again, session)
-        elif row.ban:
-            self._sessions.dismiss(session, Reason.BANNED, "the user is banned")
-        elif not row.salt:
-            self._sessions.dismiss(session, Reason.KICKED, "the login was ended")
-        else:
-            _take_send_ban(session, row)
+        self._rechecks.check(now, session)
 
     def _idle(self, now: int, session: Session) -> None:
         if session.phase is Phase.CLOSED:

@@ -54,14 +54,14 @@ class Presence:
         self._wheel.add(now + limits.PRESENCE_DIGEST_MS, self._digest_due, None)
 
     def admitted(self, entry: PresenceEntry, partition: int, by: NodeName) -> None:
-        """Announce a session to all live routers but `by`, which has admitted the session."""
+        """Announce a session to all linked routers but `by`, which has admitted the session."""
         shard = self._shards.get(partition)
         if shard is None:
             shard = self._shards[partition] = _Shard()
         shard.entries[entry.session] = entry
         shard.digest ^= entry_hash(entry)
         self._partitions[entry.session] = partition
-        for name in self._routers.live:
+        for name in self._routers.linked:
             if name != by:
                 self._announces.setdefault(name, []).append(entry)
 
@@ -92,7 +92,7 @@ class Presence:
 
     def _send_again(self, _now: int, bounced: tuple[NodeName, Announce | Withdraw]) -> None:
         to, message = bounced
-        if to not in self._routers.live:
+        if to not in self._routers.linked:
             return
         if isinstance(message, Withdraw):
             self._sends.append(Send(to, message))
@@ -117,7 +117,7 @@ class Presence:
 
     def _digest_due(self, now: int, _: None) -> None:
         digest = self._digest()
-        self._sends += [Send(name, digest) for name in self._routers.live]
+        self._sends += [Send(name, digest) for name in self._routers.linked]
         self._wheel.add(now + limits.PRESENCE_DIGEST_MS, self._digest_due, None)
 
     def flush(self) -> list[Send]:
@@ -130,7 +130,7 @@ class Presence:
                 sends += [Send(name, Announce(cut)) for cut in _cut(entries)]
         if self._withdrawn:
             withdrawn, self._withdrawn = self._withdrawn, []
-            for name in self._routers.live:
+            for name in self._routers.linked:
                 sends += [Send(name, Withdraw(cut)) for cut in _cut(withdrawn)]
         if self._sends:
             sends += self._sends

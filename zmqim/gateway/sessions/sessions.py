@@ -59,6 +59,7 @@ class Session:
         "peer_address",
         "phase",
         "reading",
+        "salt",
         "send_ban",
         "takes_events",
         "uid",
@@ -84,6 +85,8 @@ class Session:
         """Version of the user's row from which `send_ban` comes."""
         self.user_version = -1
         """Version of the user's row with which the gateway checked the login; -1 before that."""
+        self.salt = b""
+        """Salt of the token with which the client logged in. Each new token has another salt."""
         self.takes_events = False
         """False if the client's protocol version has no EVENT."""
         self.out: list[FromServer] = []

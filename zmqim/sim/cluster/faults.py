@@ -35,14 +35,11 @@ COMPARED_ENTRIES = 16
 short."""
 DISK_FAULTS = ("bury_storage", "damage_rows", "lose_disk", "lose_disk_and_rows")
 """Additional faults of some runs."""
-HOST_FAULTS = ("kill_host", "cut_host")
-"""Faults of large clusters, in which several processes share a host."""
+HOST_FAULTS = ("kill_host", "cut_host", "cut_two_hosts")
+"""Faults of clusters in which several processes share a host."""
 LOST_DISKS = ("lose_disk", "lose_disk_and_rows")
-LOSSLESS = frozenset(
-    {"kill_gateway", "kill_router", "kill_storage", "crash_in_turn", "kill_everyone"}
-    | {"disk_full", "clock", *DISK_FAULTS}
-)
-"""Faults that make no open session miss a message. Some of them end sessions."""
+SPLITS = ("cut_one_way", "cut_both_ways", "isolate", "cut_host", "cut_two_hosts", "reset", "pause")
+"""Faults that take links down while the processes live on."""
 
 
 @dataclass(frozen=True)
@@ -86,7 +83,13 @@ class Plan:
     """True if an application deletes messages, clears channels and erases a user. Some of these
     plans also keep messages for a short time only."""
     phone_changers: int = 0
-    """Number of people who sign in on one new phone after the other."""
+    """Number of people who sign in on one new phone after the other. Some are logged out."""
+    cut_ms: tuple[int, ...] = (200, 1_000, 4_000, 9_000)
+    """The possible durations of a cut."""
+    one_split: bool = False
+    """True if a cut begins only after the cluster has recovered from the cut before."""
+    listeners: int = 0
+    """Number of clients that only receive. No unanswered message closes their sessions."""
 
     @property
     def processes(self) -> int:
@@ -95,11 +98,12 @@ class Plan:
 
     @property
     def may_miss_pushes(self) -> bool:
-        """True if an open session may miss a message, because of the network or a lost link to a
-        router."""
+        """True if an open session may miss a message: frames get lost, or a split meets another
+        fault."""
         weather = self.weather
-        troubled = weather.drop or weather.reorder or weather.duplicate
-        return bool(troubled) or not LOSSLESS.issuperset(self.faults)
+        if weather.drop or weather.reorder or weather.duplicate:
+            return True
+        return not self.one_split and not set(SPLITS).isdisjoint(self.faults)
 
 
 CALM = Weather()
@@ -177,7 +181,7 @@ def large(storages: int, routers: int, gateways: int, partitions: int) -> Plan:
         weather=Weather(),
         sync_us=(100, 600),
         skew_ms=0,
-        faults=("kill_gateway", "kill_router", "kill_storage", "isolate", *HOST_FAULTS),
+        faults=("kill_gateway", "kill_router", "kill_storage", "isolate", "kill_host", "cut_host"),
         fault_pause_ms=(300, 900),
         manners=Manners(think_ms=(200, 1_500)),
         elections=3,
@@ -208,6 +212,30 @@ def draw_logins(random: Random) -> Plan:
     )
 
 
+def draw_splits(random: Random) -> Plan:
+    """Return a random plan for three hosts whose network splits, one split at a time."""
+    cut_ms = random.choice((1_000, 2_500, 4_000, 9_000, 17_000, 25_000, 40_000))
+    pause_ms = cut_ms + RECOVERY_MS
+    return replace(
+        draw_logins(random),
+        gateways=3,
+        routers=3,
+        people=5,
+        rivals=False,
+        weather=CALM,
+        faults=(random.choice(("cut_host", "cut_two_hosts")), random.choice(SPLITS)),
+        cut_ms=(cut_ms,),
+        one_split=True,
+        listeners=4,
+        fault_pause_ms=(pause_ms, pause_ms + 2_000),
+        safety_us=max(40_000, 2 * pause_ms) * MS,
+        manners=Manners(think_ms=(300, 3_000)),
+    )
+
+
+RECOVERY_MS = 9_000
+"""Time from the end of a split to the next one. It also covers the longest pause of a process."""
+
 WORLDS: dict[str, Callable[[Random], Plan]] = {
     "": draw,
     "small": draw_small,
@@ -215,6 +243,7 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "large": draw_large,
     "deletes": draw_deleting,
     "logins": draw_logins,
+    "splits": draw_splits,
 }
 """The kinds of runs, each with the function that draws its plans. The usual kind has no name."""
 
@@ -333,6 +362,7 @@ class Nemesis:
             "lose_disk_and_rows": self._lose_disk_and_rows,
             "kill_host": self._kill_host,
             "cut_host": self._cut_host,
+            "cut_two_hosts": self._cut_two_hosts,
         }
         assert self._do.keys() == {*FAULTS, *DISK_FAULTS, *HOST_FAULTS}
 
@@ -355,13 +385,17 @@ class Nemesis:
     def start(self) -> None:
         """Apply the next fault after a pause, unless the plan has no faults."""
         if self._plan.faults:
-            pause = self._random.randint(*self._plan.fault_pause_ms) * MS
-            self.world.after(pause, self._next)
+            self.world.after(
+                RECOVERY_MS * MS if self._plan.one_split else self._pause_us(), self._next
+            )
+
+    def _pause_us(self) -> int:
+        return self._random.randint(*self._plan.fault_pause_ms) * MS
 
     def _next(self) -> None:
         if not self.is_stopped:
             self.strike()
-            self.start()
+            self.world.after(self._pause_us(), self._next)
 
     def strike(self) -> None:
         """Apply a fault now, unless the faults have ended or the plan has none."""
@@ -475,6 +509,12 @@ class Nemesis:
         outside = [node for node in self._everyone if node not in inside]
         self._cut_for_a_while([(one, other) for one in inside for other in outside], True)
 
+    def _cut_two_hosts(self) -> None:
+        """Cut two hosts from each other. Both still reach the other hosts."""
+        hosts = len(self._nodes["storage"])
+        left, right = (self._everyone[n::hosts] for n in self._random.sample(range(hosts), 2))
+        self._cut_for_a_while([(one, other) for one in left for other in right], True)
+
     def _crash_in_turn(self) -> None:
         node = self._random.choice(self._nodes["storage"])
         assert isinstance(node, StorageNode)
@@ -503,7 +543,7 @@ class Nemesis:
             directions += [(target, source) for source, target in directions]
         for source, target in directions:
             self._network.cut(source, target)
-        duration = self._random.choice((200, 1_000, 4_000, 9_000))
+        duration = self._random.choice(self._plan.cut_ms)
         for source, target in directions:
             after = duration + self._random.randrange(500)
             self.world.after(after * MS, partial(self._network.heal, source, target))

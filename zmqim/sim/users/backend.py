@@ -13,7 +13,15 @@ from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import members_channel, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.chat.encoding import encode
-from zmqim.chat.operations import AddMembers, Operation, RemoveMembers, SendMessage, SetToken
+from zmqim.chat.operations import (
+    AddMembers,
+    ClearToken,
+    Operation,
+    RemoveMembers,
+    SendMessage,
+    SetToken,
+    SetUser,
+)
 from zmqim.chat.results import Rejected, Sent, decode_result
 from zmqim.gateway.sessions.tokens import token_hash
 from zmqim.sim.checks.history import (
@@ -61,6 +69,16 @@ class Backend:
         salt = self.random.randbytes(16)
         operation = SetToken(uid, flag, 1, salt, token_hash(salt, token), self._request_id())
         self._change(route_key_of_user(uid), operation)
+
+    def clear_token(self, uid: str, flag: int) -> None:
+        """Log a device out, as `/user/device_quit` does."""
+        self._change(route_key_of_user(uid), ClearToken(uid, flag, self._request_id()))
+
+    def ban(self, uid: str) -> None:
+        """Ban a user, as `/channel/info` does."""
+        self._change(
+            route_key_of_user(uid), SetUser(uid, True, False, request_id=self._request_id())
+        )
 
     def add_members(self, channel_type: int, channel_id: str, uids: Sequence[str]) -> None:
         """Add members, as `/channel/subscriber_add` does."""

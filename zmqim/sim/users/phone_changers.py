@@ -1,4 +1,5 @@
-"""People who sign in on one new phone after the other. Each login must end the earlier session."""
+"""People who sign in on one new phone after the other. Each login must end the earlier session.
+The backend logs some of these people out or bans them, which must end their last session."""
 
 from __future__ import annotations
 
@@ -17,6 +18,8 @@ DEVICE_FLAG = 0
 PAUSE_MS = (100, 9_000)
 """Time between two logins of a person. Many pauses are long, because the next login hides that the
 wrong session ended."""
+LOGGED_OUT = 0.05
+"""Chance that the backend ends a person's sessions instead of the next login."""
 
 
 class PhoneChanger:
@@ -33,7 +36,9 @@ class PhoneChanger:
         self.uid = uid
         self.history = history
         self.is_quiet = False
+        self._is_logged_out = False
         self._world = world
+        self._backend = backend
         self._random = world.fork()
         self._gateways = gateways
         self._token = f"token-{uid}"
@@ -42,13 +47,16 @@ class PhoneChanger:
         backend.set_token(uid, DEVICE_FLAG, self._token)
 
     @property
-    def connections(self) -> int:
-        """Number of phones that are connected."""
-        return len(self._open)
+    def has_stale_session(self) -> bool:
+        """True if a phone is connected that a later login or a logout should have ended."""
+        return len(self._open) > (0 if self._is_logged_out else 1)
 
     def live(self) -> None:
         """Sign in on a new phone now, and again after each pause."""
         if self.is_quiet:
+            return
+        if self._phones and self._random.random() < LOGGED_OUT:
+            self._log_out()
             return
         self._world.after(self._random.randint(*PAUSE_MS) * MS, self.live)
         link = Link(self._world, self._random, self._random.choice(self._gateways), self)
@@ -59,12 +67,22 @@ class PhoneChanger:
             self.history.sign_ins.append(self._open[link])
             link.send(Connect(VERSION, DEVICE_FLAG, phone, self.uid, self._token, 0, ""))
 
+    def _log_out(self) -> None:
+        self._is_logged_out = True
+        # For the check, a logout is a login that never ends: it may end every session.
+        self.history.sign_ins.append(SignIn(self.uid, "logout", self._world.now))
+        if self._random.random() < 0.5:
+            self._backend.clear_token(self.uid, DEVICE_FLAG)
+        else:
+            self._backend.ban(self.uid)
+
     def take(self, link: Link, packets: Sequence[FromServer]) -> None:
         """Note the answer to a CONNECT, and a DISCONNECT."""
         sign_in = self._open[link]
         for packet in packets:
             if isinstance(packet, Connack):
-                assert packet.reason == Reason.SUCCESS, f"{sign_in} got {packet}"
+                is_right = packet.reason == Reason.SUCCESS or self._is_logged_out
+                assert is_right, f"{sign_in} got {packet}"
                 sign_in.answered = self._world.now
             elif isinstance(packet, Disconnect):
                 sign_in.kicked = self._world.now

@@ -7,13 +7,13 @@ from typing import Final
 
 from zmqim.bus.effects import Send, View
 from zmqim.bus.frames.batches import notices_of
-from zmqim.bus.messages import Item, NoticeItem, Notices
+from zmqim.bus.messages import Item, NoticeAck, NoticeItem, Notices
 from zmqim.chat.encoding import encode
 from zmqim.chat.operations import Notified, OutboxDone
 from zmqim.ids import NodeName
 from zmqim.raft.peers import NEVER
 from zmqim.ring.placement import Placement
-from zmqim.ring.routers import Servants
+from zmqim.ring.routers import Servants, far_reaching
 from zmqim.storage.effects import Effect
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.requests.items import submits_of
@@ -40,12 +40,14 @@ class Dispatcher:
         self._seen = _NO_VIEW
         self._routers: dict[int, NodeName | None] = {}
         self._live: list[NodeName] = []
+        self._reach: dict[NodeName, int] = {}
 
     # ---- routers ---------------------------------------------------------------------------------
 
     def router_up(self, name: NodeName) -> None:
         """Use a router whose link is up. A restarted router needs all notices again."""
         self.linked.add(name)
+        self._reach.pop(name, None)
         for replica in self.busy.values():
             if replica.duties is not None:
                 replica.duties.notices.forget_sent(name)
@@ -54,6 +56,12 @@ class Dispatcher:
     def router_down(self, name: NodeName) -> None:
         self.linked.discard(name)
         self._place()
+
+    def note_reach(self, router: NodeName, reach: int) -> None:
+        """Note how many gateways a router reaches."""
+        if self._reach.get(router, 0) != reach:
+            self._reach[router] = reach
+            self._place()
 
     def view_changed(self, view: View) -> None:
         self._seen = view
@@ -76,15 +84,19 @@ class Dispatcher:
 
     def _place(self) -> None:
         seen = [router for router in self._seen.routers if router in self.linked]
-        self._live = seen or sorted(self.linked)
+        self._live = far_reaching(seen or sorted(self.linked), self._reach)
         self._routers = {}
         self.look_soon()
 
-    def acknowledged(self, now: int, replica: Partition | None, index: int) -> None:
-        """Note that a router acknowledged the notices of a partition up to `index`."""
-        if replica is None or replica.duties is None:
+    def acknowledged(
+        self, now: int, router: NodeName, replica: Partition | None, ack: NoticeAck
+    ) -> None:
+        """Note that a router is done with notices of a partition."""
+        # A router that no longer serves the partition may have given up on a gateway. The new
+        # servant gets these notices too.
+        if replica is None or replica.duties is None or router != self.router(ack.partition):
             return
-        replica.duties.notices.acknowledge(now, index)
+        replica.duties.notices.acknowledge(now, ack.index)
         due = 0 if replica.notices_readable else replica.record_at
         self.look_at = min(self.look_at, due)
 

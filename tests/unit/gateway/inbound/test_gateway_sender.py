@@ -3,7 +3,15 @@
 from __future__ import annotations
 
 import pytest
-from helpers.cores.gateway_rig import ORIGIN, Rig, closed, send_packet, submitted, to_client
+from helpers.cores.gateway_rig import (
+    ORIGIN,
+    Rig,
+    closed,
+    send_packet,
+    submitted,
+    to_client,
+    user_row,
+)
 
 from zmqim import limits
 from zmqim.bus.effects import Peer, Send
@@ -324,12 +332,14 @@ class TestRetries:
         rig.down("router-1")
         assert submitted(rig.advance(300)) == []
         rig.up("router-2", answer_probes=False)
-        assert rig.asked == [item]
+        assert [one for one in rig.asked if one.kind == item.kind] == [item]
 
     @pytest.mark.promise("P6")
     def test_sends_of_a_suspected_router_go_to_another(self, rig: Rig) -> None:
         rig.up("router-2", answer_probes=False)
         rig.view("router-1", "router-2")
+        rig.advance(100)
+        rig.answer(rig.asked[0], user_row("ada"))
         rig.send(1, "bob")
         (first,) = [e.to for e in rig.turn() if submitted([e]) and isinstance(e, Send)]
         other = "router-2" if first == "router-1" else "router-1"

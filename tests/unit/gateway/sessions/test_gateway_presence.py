@@ -132,14 +132,19 @@ def test_announcements_that_the_bus_refused_are_repeated_soon(rig: Rig) -> None:
     ]
 
 
-def test_only_routers_that_gossip_sees_are_live_while_it_sees_any(rig: Rig) -> None:
+def test_a_linked_router_hears_of_sessions_although_gossip_does_not_see_it(rig: Rig) -> None:
     rig.up("router-2")
     rig.view("router-2", "router-3")
     rig.core.session_closed(rig.now, 1)
-    assert rig.turn() == [Send("router-2", Withdraw([1]))]
+    assert rig.turn() == [Send("router-1", Withdraw([1])), Send("router-2", Withdraw([1]))]
+
+
+def test_only_routers_that_gossip_sees_are_live_while_it_sees_any(rig: Rig) -> None:
+    rig.up("router-2")
+    rig.view("router-2", "router-3")
+    assert rig.core.gauges()["routers"] == 1
     rig.view("router-3")
-    rig.core.session_closed(rig.now, 2)
-    assert len(rig.turn()) == 2
+    assert rig.core.gauges()["routers"] == 2
 
 
 def test_messages_that_are_not_for_gateways_are_counted(rig: Rig) -> None:

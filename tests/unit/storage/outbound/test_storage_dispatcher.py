@@ -29,6 +29,8 @@ from zmqim.bus.messages import (
     Answer,
     Answers,
     ItemKind,
+    NoticeAck,
+    NoticeAcks,
     NoticeBatches,
     OutcomeCode,
     Outcomes,
@@ -412,3 +414,18 @@ def test_a_leader_that_hands_over_waits_with_the_record_of_its_acknowledgements(
     trio.run(2 * RECORD_MS)
     assert trio.leads(ONE)
     assert group.state.applied.notified > 0
+
+
+@pytest.mark.promise("P4")
+def test_notices_that_a_router_gave_up_go_to_a_router_that_reaches_more_gateways() -> None:
+    world = StorageWorld(ring(1))
+    other = NodeName("router-2")
+    world.core.peer_up(world.now, router_peer(other))
+    world.core.view_changed(world.now, View((), (ROUTER, other), (STORAGE,)))
+    for router in (ROUTER, other):
+        world.receive(NoticeAcks([], 3), router)
+    world.add("g", "alice")
+    first = notices_in([send for send in world.sent if send.to == ROUTER])
+    assert first
+    world.receive(NoticeAcks([NoticeAck(0, 1, first[-1].index)], 2))
+    assert notices_in([send for send in world.turn() if send.to == other]) == first

@@ -1,0 +1,130 @@
+"""The simulated cluster on three hosts whose network splits. Each session that stays open must get
+every message, and each ban or logout must end its session.
+
+To repeat a failure: ``python -m zmqim.sim --splits --seeds 1 --first SEED``.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from random import Random
+from typing import Any
+
+import pytest
+
+from zmqim.gateway.core import GatewayCore
+from zmqim.gateway.sessions.rechecks import Rechecks
+from zmqim.ids import Milliseconds, NodeName
+from zmqim.router.core import RouterCore
+from zmqim.sim.cluster.faults import RECOVERY_MS, Plan, draw_splits
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.run import run
+from zmqim.sim.world import MS, SECOND
+from zmqim.storage.core import StorageCore
+from zmqim.storage.outbound.dispatcher import Dispatcher
+
+pytestmark = [
+    pytest.mark.promise("P4"),
+    pytest.mark.promise("P14"),
+    pytest.mark.slow,
+    pytest.mark.timeout(600),
+]
+
+SLOW_SEEDS = range(3)
+SOAK_SEEDS = range(3, 100)
+HUNTED_SEEDS = 30
+
+
+def one_split(fault: str, seconds: int) -> Plan:
+    """Return a plan with a single split."""
+    cut_ms = seconds * 1_000
+    return replace(
+        draw_splits(Random(0)),
+        partitions=8,
+        faults=(fault,),
+        cut_ms=(cut_ms,),
+        fault_pause_ms=(2 * cut_ms + RECOVERY_MS,) * 2,
+        safety_us=(2 * RECOVERY_MS + cut_ms) * MS,
+    )
+
+
+SHORT = one_split("cut_host", 9)
+LONG = one_split("cut_host", 40)
+PARTIAL = one_split("cut_two_hosts", 40)
+WITH_KILLS = replace(
+    SHORT,
+    faults=("cut_host", "kill_router"),
+    one_split=False,
+    fault_pause_ms=(1_000, 3_000),
+    safety_us=20 * SECOND,
+)
+
+
+@pytest.mark.parametrize(
+    "seed", [*SLOW_SEEDS, *(pytest.param(seed, marks=pytest.mark.soak) for seed in SOAK_SEEDS)]
+)
+def test_sessions_miss_nothing(seed: int) -> None:
+    report = run(seed, world="splits")
+    again = f"python -m zmqim.sim --splits --seeds 1 --first {seed}"
+    assert not report.violations, f"{report}\nagain: {again}"
+
+
+class ForgetsAGatewayAtOnce(RouterCore):
+    """Keeps nothing for a gateway whose link is down."""
+
+    def peer_down(self, now: Milliseconds, name: NodeName) -> None:
+        super().peer_down(now, name)
+        self._gateway_gone(name)
+
+
+class _UncaringDispatcher(Dispatcher):
+    def note_reach(self, router: NodeName, reach: int) -> None:
+        pass
+
+
+class IgnoresTheReach(StorageCore):
+    """Gives notices to a router that does not reach all gateways."""
+
+    def __init__(self, *arguments: Any, **more: Any) -> None:
+        super().__init__(*arguments, **more)
+        self.dispatcher.__class__ = _UncaringDispatcher
+
+
+class KeepsItsSessions(GatewayCore):
+    """Closes no session, however long it is cut off."""
+
+    def _cut_off(self) -> None:
+        pass
+
+
+class _NoRechecks(Rechecks):
+    def check_all(self, now: int) -> None:
+        pass
+
+
+class TrustsTheRouters(GatewayCore):
+    """Does not read the rows of its users again after a link was down."""
+
+    def __init__(self, *arguments: Any, **more: Any) -> None:
+        super().__init__(*arguments, **more)
+        self._rechecks.__class__ = _NoRechecks
+
+
+@pytest.mark.parametrize(
+    ("cores", "plan", "rule"),
+    [
+        pytest.param(Cores(router=ForgetsAGatewayAtOnce), SHORT, "I-9 ", id="forgets at once"),
+        pytest.param(Cores(storage=IgnoresTheReach), PARTIAL, "I-9 ", id="ignores the reach"),
+        pytest.param(Cores(gateway=KeepsItsSessions), LONG, "I-9 ", id="keeps its sessions"),
+        pytest.param(
+            Cores(gateway=TrustsTheRouters), WITH_KILLS, "stale sessions", id="no recheck"
+        ),
+    ],
+)
+def test_a_planted_mistake_is_found(cores: Cores, plan: Plan, rule: str) -> None:
+    def is_found(seed: int) -> bool:
+        return any(rule in violation for violation in run(seed, cores, plan).violations)
+
+    seed = next(filter(is_found, range(HUNTED_SEEDS)), None)
+    assert seed is not None, "no seed found it"
+    assert not run(seed, plan=plan).violations

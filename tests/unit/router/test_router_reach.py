@@ -1,0 +1,48 @@
+"""A router tells storages and gateways how many gateways it reaches."""
+
+from __future__ import annotations
+
+from helpers.cores.router_rig import GATEWAY_1, GATEWAY_2, STORAGE_1, STORAGE_2, Rig, peer
+
+from zmqim.bus.effects import Send
+from zmqim.bus.messages import NoticeAcks, PresenceDiffers
+from zmqim.ids import NodeName
+from zmqim.limits import REACH_REPORT_MS, REACH_RISE_MS
+
+
+def reports(reach: int, *gateways: NodeName) -> list[Send]:
+    return [
+        *(Send(name, NoticeAcks([], reach)) for name in (STORAGE_1, STORAGE_2)),
+        *(Send(name, PresenceDiffers([], reach)) for name in gateways),
+    ]
+
+
+def reaching_both() -> Rig:
+    rig = Rig()
+    rig.digest(GATEWAY_1)
+    assert rig.wait(REACH_RISE_MS - 1) == []
+    rig.digest(GATEWAY_2)
+    assert rig.wait(1) == reports(1, GATEWAY_1, GATEWAY_2)
+    assert rig.wait(REACH_RISE_MS) == reports(2, GATEWAY_1, GATEWAY_2)
+    assert rig.wait(REACH_REPORT_MS) == []
+    return rig
+
+
+def test_a_gateway_counts_a_while_after_it_has_reported_its_sessions() -> None:
+    assert reaching_both().core.gauges()["gateways_reached"] == 2
+
+
+def test_a_lost_gateway_counts_no_more_at_once() -> None:
+    rig = reaching_both()
+    rig.core.peer_down(rig.now, GATEWAY_2)
+    assert rig.turn() == reports(1, GATEWAY_1)
+
+
+def test_a_new_link_and_a_refused_report_get_a_report() -> None:
+    rig = reaching_both()
+    rig.core.peer_up(rig.now, peer(STORAGE_1, 2))
+    (send,) = rig.turn()
+    assert send == Send(STORAGE_1, NoticeAcks([], 2))
+    rig.core.undeliverable(rig.now, send.to, send.message)
+    assert rig.turn() == []
+    assert rig.wake_next() == [send]

@@ -1,0 +1,65 @@
+"""Notices that this gateway has lost its contact with the cluster.
+
+The gateway is *in doubt* from the loss of a router until a leader answers again. Either that router
+has failed, or this gateway is cut off. In doubt, the gateway does not know who is online elsewhere.
+
+Routers keep the messages for an absent gateway only for GATEWAY_AWAY_MS_MAX. So after a shorter
+time the gateway closes its sessions. Their clients connect again, perhaps to another gateway, and
+read the history.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from itertools import cycle
+
+from zmqim import limits
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.encoding import encode
+from zmqim.chat.queries import Probe
+from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.gateway.requests.requests import Requests
+from zmqim.gateway.wheel import Wheel
+
+
+class Contact:
+    """Asks one leader after the other while the gateway is in doubt."""
+
+    def __init__(
+        self, requests: Requests, wheel: Wheel, partitions: int, on_cut_off: Callable[[], None]
+    ) -> None:
+        self._requests = requests
+        self._wheel = wheel
+        self._keys = cycle(keys_of_partitions(partitions).values())
+        self._on_cut_off = on_cut_off
+        self._lost_at: int | None = None
+        """Time at which the gateway last lost a router. None if nothing is in doubt."""
+        self.probes = 0
+        """Number of unanswered probes."""
+
+    @property
+    def is_in_doubt(self) -> bool:
+        """True if no leader has answered a request that began after the loss of a router."""
+        return self._lost_at is not None and self._requests.served_since < self._lost_at
+
+    def router_down(self, now: int) -> None:
+        """Begin to ask leaders."""
+        is_asking = self._lost_at is not None
+        self._lost_at = now
+        if not is_asking:
+            self._look(now, None)
+
+    def _look(self, now: int, _: None) -> None:
+        if not self.is_in_doubt:
+            self._lost_at = None
+            return
+        # The gateway reads the system uids regularly, so an idle gateway gets answers too.
+        if now - self._requests.served_since >= limits.CUT_OFF_MS:
+            self._on_cut_off()
+        self.probes += 1
+        key, body = next(self._keys), encode(Probe())
+        self._requests.ask(now, ItemKind.READ, key, body, limits.REQUEST_RETRY_MS, self._done, None)
+        self._wheel.add(now + limits.HEARTBEAT_MS, self._look, None)
+
+    def _done(self, now: int, _: None, code: int, result: bytes) -> None:
+        self.probes -= 1

@@ -1,0 +1,101 @@
+"""Read the user's row of open sessions again, and end the sessions that it no longer allows.
+
+Routers tell a gateway of bans and logouts, but only for the sessions that they know. A router does
+not know a session before its login, or after the link to the gateway was down. So the gateway reads
+the row once more after each login, and for all sessions when a router's link comes up.
+"""
+
+from __future__ import annotations
+
+from itertools import islice
+
+from zmqim import limits
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.codes import MASTER, Reason
+from zmqim.chat.encoding import encode
+from zmqim.chat.queries import UserQuery
+from zmqim.chat.results import UserRow
+from zmqim.gateway.requests.requests import DONE, OnAnswer, Requests, user_row
+from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
+from zmqim.gateway.wheel import Wheel
+
+
+def read_user(requests: Requests, now: int, session: Session, answer: OnAnswer) -> None:
+    """Read the row of a session's user and device flag. `answer` gets the session too."""
+    requests.ask(
+        now,
+        ItemKind.READ,
+        route_key_of_user(session.uid),
+        encode(UserQuery(session.uid, session.device_flag)),
+        limits.READ_DEADLINE_MS,
+        answer,
+        session,
+        retries_busy=True,
+    )
+
+
+def take_send_ban(session: Session, row: UserRow) -> None:
+    """Take the send ban of a row, unless the session knows a newer one."""
+    # A `UserChanged` may have brought a newer version of the row already. With equal versions
+    # nobody knows which one is newer, so a ban in either of them counts.
+    if row.version > session.ban_version:
+        session.send_ban, session.ban_version = row.send_ban, row.version
+    elif row.version == session.ban_version:
+        session.send_ban = session.send_ban or row.send_ban
+
+
+class Rechecks:
+    """The sessions whose user's row the gateway must read again."""
+
+    def __init__(self, sessions: Sessions, requests: Requests, wheel: Wheel) -> None:
+        self._sessions = sessions
+        self._requests = requests
+        self._wheel = wheel
+        self._waiting: dict[int, None] = {}
+        """The numbers of the sessions that wait for their read, in order."""
+        self._reading = 0
+        self._is_due = False
+
+    def check(self, now: int, session: Session) -> None:
+        """Read the row of one session now."""
+        self._reading += 1
+        read_user(self._requests, now, session, self._answered)
+
+    def check_all(self, now: int) -> None:
+        """Read the rows of all open sessions, a few at a time."""
+        for number, session in self._sessions.by_number.items():
+            if session.phase is OPEN:
+                self._waiting[number] = None
+        # The router first needs time for the announcements. It reports all changes after them.
+        self._go_on_at(now + limits.REQUEST_RETRY_MS)
+
+    def _go_on_at(self, due: int) -> None:
+        if self._waiting and not self._is_due:
+            self._is_due = True
+            self._wheel.add(due, self._go_on, None)
+
+    def _go_on(self, now: int, _: None) -> None:
+        self._is_due = False
+        room = max(0, limits.RECHECKS_AT_ONCE_MAX - self._reading)
+        for number in list(islice(self._waiting, room)):
+            del self._waiting[number]
+            session = self._sessions.by_number.get(number)
+            if session is not None:
+                self.check(now, session)
+        self._go_on_at(now + limits.RECHECK_PAUSE_MS)
+
+    def _answered(self, now: int, session: Session, code: int, result: bytes) -> None:
+        self._reading -= 1
+        if session.phase is not OPEN:
+            return
+        row = user_row(result) if code == DONE else None
+        if row is None:
+            self._waiting[session.number] = None
+            self._go_on_at(now + limits.REQUEST_RETRY_MS)
+        elif row.ban:
+            self._sessions.dismiss(session, Reason.BANNED, "the user is banned")
+        elif not row.salt or (row.device_level == MASTER and row.salt != session.salt):
+            self._sessions.dismiss(session, Reason.KICKED, "the login was ended")
+        else:
+            take_send_ban(session, row)
