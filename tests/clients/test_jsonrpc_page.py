@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import base64
 import json
-from pathlib import Path
 from typing import Any
 
+from helpers.repository import ROOT
 from http_calls import Api
 from raw_client import WEB
 from websockets.sync.client import connect
 
-PAGE = Path(__file__).parents[2] / "docs" / "JSONRPC.md"
+PAGE = ROOT / "docs" / "JSONRPC.md"
 DEADLINE_SECONDS = 10.0
 ALICE, BOB = "alice-of-the-page", "bob-of-the-page"
 DRAWN = ("messageId", "message_id", "timestamp", "timeDiff", "time_diff", "nodeId", "node_id")

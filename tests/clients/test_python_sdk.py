@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 from helpers.real.running_cluster import topology_text, wait_for, zmqim
+from helpers.repository import ROOT
 from http_calls import Api
 from raw_client import WEB, RawClient, fresh, token_for
 
@@ -317,7 +318,7 @@ def test_ctrl_c_ends_tail_without_a_traceback(cluster: Any, api: Api) -> None:
     assert (code, "Traceback" in rest) == (0, False)
 
 
-CLIENTS_PAGE = Path(__file__).parents[2] / "docs" / "CLIENT.md"
+CLIENTS_PAGE = ROOT / "docs" / "CLIENT.md"
 
 
 def code_of_page(language: str) -> str:

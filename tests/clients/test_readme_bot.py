@@ -10,11 +10,12 @@ import sys
 from pathlib import Path
 
 from helpers.real.running_cluster import RunningCluster, wait_for
+from helpers.repository import ROOT
 from http_calls import Api
 
 from zmqim.client import Client
 
-README = Path(__file__).parents[2] / "README.md"
+README = ROOT / "README.md"
 
 
 def bot_source() -> str:

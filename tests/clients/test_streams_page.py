@@ -9,12 +9,13 @@ import sys
 from pathlib import Path
 
 from helpers.real.running_cluster import RunningCluster
+from helpers.repository import ROOT
 from http_calls import Api
 from raw_client import RawClient
 
 from zmqim.wkproto.packets import Event, Recv
 
-PAGE = Path(__file__).parents[2] / "docs" / "STREAMS.md"
+PAGE = ROOT / "docs" / "STREAMS.md"
 ANSWER = "An answer that grows."
 
 

@@ -17,12 +17,12 @@ import pytest
 from conftest import ClusterMaker
 from helpers.real.chromium import Chromium, Page
 from helpers.real.running_cluster import RunningCluster, wait_for
+from helpers.repository import ROOT, TESTS
 
 from tools.ports import free_port, free_ports
 
-ROOT = Path(__file__).parents[2]
 EXAMPLE = ROOT / "examples" / "web-chat"
-MODULES = ROOT / "tests" / "clients" / "node_modules"
+MODULES = TESTS / "clients" / "node_modules"
 PORTS = ("5100", "5200", "5001", "8000")
 
 

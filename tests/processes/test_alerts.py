@@ -22,6 +22,7 @@ import pytest
 from conftest import ClusterMaker
 from helpers.disks.power_cut import PowerCutDisk
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.repository import ROOT
 from prometheus_client import Metric
 from prometheus_client.parser import text_string_to_metric_families
 
@@ -34,7 +35,7 @@ from zmqim.telemetry.names import HELP
 sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
 from http_calls import Api
 
-DEPLOY = Path(__file__).parents[2] / "deploy"
+DEPLOY = ROOT / "deploy"
 RULES = DEPLOY / "prometheus" / "alerts.yml"
 DASHBOARD = DEPLOY / "grafana" / "zmqim.json"
 MINUTES = 20

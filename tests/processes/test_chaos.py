@@ -4,14 +4,11 @@ the time, every kind of kill, pause and cut in turn; then every promise is check
 from __future__ import annotations
 
 import pickle
-import sys
 from collections.abc import Callable
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
-sys.path.append(str(Path(__file__).parents[2]))
 from tools.chaos.cluster import clock_can_be_set
 from tools.chaos.run import Options, Outcome, run
 from tools.chaos.verdict import judge

@@ -5,11 +5,9 @@ from __future__ import annotations
 import subprocess
 import sys
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
-sys.path.append(str(Path(__file__).parents[2]))
 from tools.chaos.network import CLIENTS_ADDRESS, Net, isolate
 
 HOSTS = ("host1", "host2", "host3")

@@ -3,12 +3,8 @@ sets the damaged data aside, and every partition is fully replicated again."""
 
 from __future__ import annotations
 
-import sys
-from pathlib import Path
-
 import pytest
 
-sys.path.append(str(Path(__file__).parents[2]))
 from tools.chaos.run import Options, run
 
 ROUNDS = 4

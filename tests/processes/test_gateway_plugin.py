@@ -13,6 +13,7 @@ from typing import IO
 
 import pytest
 from helpers.real.running_cluster import RunningCluster, topology_text
+from helpers.repository import ROOT
 
 from tools.ports import free_port, free_ports
 
@@ -58,7 +59,7 @@ COPIES = {
     ),
 }
 FAULT = "a plug-in raised an exception"
-PAGE = Path(__file__).parents[2] / "docs" / "GATEWAYS.md"
+PAGE = ROOT / "docs" / "GATEWAYS.md"
 ClusterMaker = Callable[..., RunningCluster]
 
 

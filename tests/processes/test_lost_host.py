@@ -16,11 +16,11 @@ from helpers.real.certificates import Authority
 from helpers.real.chatting_people import ChattingPeople
 from helpers.real.network_namespace import namespace
 from helpers.real.running_cluster import RunningCluster, wait_for
+from helpers.repository import ROOT
 
-sys.path.append(str(Path(__file__).parents[2]))
 from tools.chaos.network import Net
 
-DOCUMENT = Path(__file__).parents[2] / "docs" / "OPERATING.md"
+DOCUMENT = ROOT / "docs" / "OPERATING.md"
 HOSTS = ("host-1", "host-2", "host-3", "host-4")
 PROCESSES = {
     "host-1": ("gateway", "router", "storage"),

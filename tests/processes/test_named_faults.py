@@ -29,7 +29,6 @@ from helpers.real.network_namespace import namespace
 from helpers.real.running_cluster import wait_for
 from helpers.real.webhook_application import SECRET, Application
 
-sys.path.append(str(Path(__file__).parents[2]))
 sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
 from http_calls import Api
 

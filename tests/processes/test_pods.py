@@ -17,6 +17,7 @@ from pathlib import Path
 import pytest
 import yaml
 from helpers.real.running_cluster import wait_for
+from helpers.repository import ROOT
 
 from tools.chaos.network import Net
 from zmqim.render.kubernetes import files_for_kubernetes
@@ -31,7 +32,6 @@ TOPOLOGY = parse(
 NAME = cluster_name(TOPOLOGY)
 PODS = [f"{NAME}-{number}" for number in range(len(TOPOLOGY.hosts))]
 ONE_MORE = f"{NAME}-{len(PODS)}"
-ROOT = Path(__file__).parents[2]
 NEW_ADDRESS = "10.77.0.99"
 
 

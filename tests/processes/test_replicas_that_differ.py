@@ -16,7 +16,6 @@ from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 from msgspec.structs import replace
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "clients"))
-sys.path.append(str(Path(__file__).parents[2]))
 from http_calls import Api
 
 from tools.chaos.cluster import has_ended

@@ -9,7 +9,8 @@ import pytest
 from conftest import ClusterMaker
 from helpers.real.chatting_people import ChattingPeople
 from helpers.real.running_cluster import RunningCluster, topology_text, zmqim
-from helpers.real.two_builds import SOURCE, Installed, NoHistory, commit_before, export
+from helpers.real.two_builds import Installed, NoHistory, commit_before, export
+from helpers.repository import ROOT
 
 OLDEST = "ed8725639a"
 """The oldest commit from which docs/OPERATING.md promises this."""
@@ -45,14 +46,14 @@ def test_processes_change_to_this_version_and_back_while_people_chat(
             pytest.skip(str(reason))
         # The restarts can be tested all the same.
         print(f"Both builds are the present source: {reason}")
-        before = SOURCE
+        before = ROOT
     installed = Installed(tmp_path / "installed")
     installed.install(before)
     monkeypatch.setenv("PYTHONPATH", str(installed.folder))
     cluster = new_cluster(topology_text(gateways=2, routers=2, storages=3, replicas=3)).up()
     tcp, http = ([one[kind] for one in cluster.gateways] for kind in ("tcp", "http"))
     with ChattingPeople(tcp, http, cluster.api_key) as people:
-        installed.install(SOURCE)
+        installed.install(ROOT)
         assert "gateway-2 serves again (7 of 7)" in restart(cluster, "--all")
         assert len(versions(cluster)) == 1
         names = list(cluster.states())

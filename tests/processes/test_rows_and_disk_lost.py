@@ -3,12 +3,8 @@ leader again, is fully replicated, and nothing acknowledged is lost."""
 
 from __future__ import annotations
 
-import sys
-from pathlib import Path
-
 import pytest
 
-sys.path.append(str(Path(__file__).parents[2]))
 from tools.chaos.faults.disks import ROTTEN_SECONDS_MAX
 from tools.chaos.run import Options, run
 

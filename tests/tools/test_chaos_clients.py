@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-import sys
 from collections.abc import Sequence
-from pathlib import Path
 from typing import Any, cast
 
-sys.path.append(str(Path(__file__).parents[2]))
 from tools.chaos.users.person import Book, Connection, Person
 from tools.chaos.users.plan import ChannelPlan, GatewayAddress
 from zmqim.sim.checks.history import Acknowledged

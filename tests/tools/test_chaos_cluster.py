@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -11,7 +10,6 @@ from typing import Any
 
 import pytest
 
-sys.path.append(str(Path(__file__).parents[2]))
 from tools.chaos.cluster import Cluster, NotInTime
 from tools.chaos.faults.disks import damage_files, lose_disk
 from tools.chaos.faults.rig import Rig

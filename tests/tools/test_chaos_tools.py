@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable
 from pathlib import Path
 from random import Random
@@ -11,7 +10,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-sys.path.append(str(Path(__file__).parents[2]))
 from tools.chaos.faults import damage as damages
 from tools.chaos.faults.nemeses import NEMESES
 from tools.chaos.faults.rig import Rig, Strike

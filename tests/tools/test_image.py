@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 from helpers.real.image_root import ImageRoot
 from helpers.real.running_cluster import wait_for
+from helpers.repository import ROOT
 
-ROOT = Path(__file__).parents[2]
 IMAGE_BYTES_MAX = 200_000_000
 START = """
 mount --bind "$1" "$1"

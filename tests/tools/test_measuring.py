@@ -8,8 +8,8 @@ import sys
 from pathlib import Path
 
 from coverage import CoverageData
+from helpers.repository import TESTS
 
-TESTS = Path(__file__).parents[1]
 FILES = {
     ".coveragerc": "[run]\npatch = subprocess\ninclude = used_by_*.py\n",
     "used_by_client.py": "VALUE = 1\n",

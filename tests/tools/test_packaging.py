@@ -9,10 +9,9 @@ import zipfile
 from pathlib import Path
 
 import pytest
+from helpers.repository import ROOT
 
 from zmqim.topology import shipped, shipped_names
-
-ROOT = Path(__file__).parents[2]
 
 
 @pytest.fixture(scope="module")

@@ -31,7 +31,7 @@ STEPS = {
     "promotes": StepKind.PROMOTE,
     "removes": StepKind.REMOVE,
 }
-REWRITE = f".venv/bin/python {Path(__file__).relative_to(Path(__file__).parents[2])}"
+REWRITE = ".venv/bin/python tests/transcripts/test_raft_transcripts.py"
 
 
 @pytest.mark.parametrize("path", TRANSCRIPTS, ids=lambda path: path.stem)

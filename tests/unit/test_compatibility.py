@@ -11,11 +11,11 @@ from pathlib import Path
 
 import pytest
 from helpers.cores.http_rig import HttpRig
+from helpers.repository import ROOT, TESTS
 
-ROOT = Path(__file__).parents[2]
 DOCUMENT = (ROOT / "docs" / "COMPATIBILITY.md").read_text()
 CALL = re.compile(r"`(GET|POST) (/[^`]*)`")
-SHOWN_BY: dict[str, list[str]] = tomllib.loads((ROOT / "tests" / "compatibility.toml").read_text())
+SHOWN_BY: dict[str, list[str]] = tomllib.loads((TESTS / "compatibility.toml").read_text())
 UNLISTED = {"/docs", "/docs/openapi.json"}
 """The calls that serve the OpenAPI document. The document does not list them."""
 FEATURES = 60
@@ -56,7 +56,7 @@ def names_in(path: Path) -> set[str]:
 @pytest.mark.parametrize("path", sorted({path for path, _ in named_tests()}))
 def test_every_test_that_is_named_exists(path: str) -> None:
     named = {name for place, name in named_tests() if place == path}
-    assert named - names_in(ROOT / "tests" / path) == set()
+    assert named - names_in(TESTS / path) == set()
 
 
 def test_each_row_that_claims_something_names_its_tests_and_no_other_row_does() -> None:

@@ -12,11 +12,11 @@ from pathlib import Path
 from types import ModuleType
 
 import pytest
+from helpers.repository import ROOT
 
 import zmqim
 from zmqim.version import is_compiled
 
-ROOT = Path(__file__).parents[2]
 PACKAGE = Path(zmqim.__file__).parent
 HOT = (
     "bus/endpoint.py",

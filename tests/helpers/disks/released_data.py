@@ -5,7 +5,9 @@ from __future__ import annotations
 import tarfile
 from pathlib import Path
 
-DATA = Path(__file__).parents[2] / "data"
+from helpers.repository import TESTS
+
+DATA = TESTS / "data"
 NAMES = sorted(path.stem for path in DATA.glob("*.json"))
 
 

@@ -11,7 +11,6 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 import tempfile
 from functools import cache
 from importlib.util import find_spec
@@ -20,12 +19,12 @@ from pathlib import Path
 import pytest
 from helpers.disks.power_cut import PowerCutDisk
 from helpers.real import chromium
+from helpers.repository import TESTS
 
-sys.path.append(str(Path(__file__).parents[3]))
 from tools.chaos.cluster import clock_can_be_set
 
 STRICT_VARIABLE = "ZMQIM_NOTHING_LEFT_OUT"
-CLIENTS = Path(__file__).parents[2] / "clients"
+CLIENTS = TESTS / "clients"
 
 
 def apply(items: list[pytest.Item]) -> None:

@@ -14,7 +14,8 @@ import subprocess
 from functools import cache
 from pathlib import Path
 
-SOURCE = Path(__file__).parents[3]
+from helpers.repository import ROOT
+
 PACKAGE = "zmqim"
 PARTS = (PACKAGE, "topology")
 """The folders that a build needs. `topology` has the files to which zmqim/topologies links."""
@@ -31,7 +32,7 @@ def commit_before() -> str:
     if shutil.which("git") is None:
         raise NoHistory("needs git: apt-get install git")
     found = _git("rev-parse", "--show-toplevel")
-    if found.stdout.strip() != str(SOURCE.resolve()):
+    if found.stdout.strip() != str(ROOT.resolve()):
         raise NoHistory(f"needs a clone of the repository: git clone ({found.stderr.strip()})")
     for commit in ("HEAD", *_git("log", "-3", "--format=%H~", "--", PACKAGE).stdout.split()):
         if _git("rev-parse", "--verify", "--quiet", f"{commit}^{{commit}}").returncode != 0:
@@ -70,5 +71,5 @@ class Installed:
 
 def _git(*words: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
-        ["git", "-C", str(SOURCE), *words], capture_output=True, text=True, check=False
+        ["git", "-C", str(ROOT), *words], capture_output=True, text=True, check=False
     )

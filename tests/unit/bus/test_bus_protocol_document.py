@@ -1,6 +1,6 @@
 """docs/PROTOCOL.md lists every message, operation, query, result and code that the source has.
 
-``python tests/unit/bus/test_bus_protocol_document.py`` prints the tables again.
+``PYTHONPATH=tests python tests/unit/bus/test_bus_protocol_document.py`` prints the tables again.
 """
 
 from __future__ import annotations
@@ -8,11 +8,11 @@ from __future__ import annotations
 import types
 import typing
 from enum import IntEnum
-from pathlib import Path
 from typing import Any
 
 import msgspec
 import pytest
+from helpers.repository import ROOT
 
 from zmqim.bus import messages, replication
 from zmqim.bus.frames.codes import MESSAGE_CODES
@@ -25,7 +25,7 @@ from zmqim.meta.operations import FoundingNode, MetaReason
 from zmqim.meta.record import BirthRecord, Genesis
 from zmqim.raft.config import GroupConfig, Place
 
-DOCUMENT = Path(__file__).parents[3] / "docs" / "PROTOCOL.md"
+DOCUMENT = ROOT / "docs" / "PROTOCOL.md"
 WORDS = {int: "int", str: "str", bytes: "bin", bool: "bool", type(None): "nil"}
 
 

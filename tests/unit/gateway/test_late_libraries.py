@@ -7,16 +7,15 @@ import socket
 import sys
 from collections.abc import Awaitable, Callable
 from configparser import ConfigParser
-from pathlib import Path
 
 import pytest
+from helpers.repository import ROOT
 
 from zmqim.gateway.listeners.entrance import LateServer, Server
 from zmqim.gateway.plugin import ENTRY_POINT_GROUP
 from zmqim.gateway.plugin_search import SHIPPED_LISTENERS, make_listener
 
 DEADLINE_SECONDS = 30
-ROOT = Path(__file__).parents[3]
 
 
 def test_the_gateway_knows_the_listeners_that_zmqim_ships() -> None:

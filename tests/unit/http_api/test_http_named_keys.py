@@ -12,6 +12,7 @@ from pathlib import Path
 import msgspec
 import pytest
 from helpers.cores.http_rig import KEY, HttpRig
+from helpers.repository import ROOT
 
 from zmqim.cli import main
 from zmqim.commands.parts.browser_link import new_link
@@ -144,7 +145,7 @@ def test_a_wrong_command_says_what_is_wrong(
 
 
 def test_the_page_about_the_api_lists_the_calls_of_each_scope() -> None:
-    page = (Path(__file__).parents[3] / "docs" / "HTTP.md").read_text()
+    page = (ROOT / "docs" / "HTTP.md").read_text()
     [rows] = re.findall(r"\| scope \| calls \|\n\|---\|---\|\n((?:\|.*\n)+)", page)
     listed = {}
     for row in rows.splitlines():

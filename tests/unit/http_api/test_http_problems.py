@@ -4,17 +4,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 from helpers.cores.http_rig import HttpRig
+from helpers.repository import ROOT
 
 from zmqim.http_api.calls import problems
 from zmqim.http_api.calls.problems import REFUSALS
 from zmqim.http_api.not_built import NOT_BUILT
 from zmqim.limits import HTTP_BODY_BYTES_MAX
-
-ROOT = Path(__file__).parents[3]
 
 BELOW = {
     "/migrate": ("/result",),

@@ -7,11 +7,10 @@ import ast
 import subprocess
 import sys
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
+from helpers.repository import ROOT
 
-SOURCE = Path(__file__).parents[3]
 AT_THE_START = {"_shell_of", "_identity", "_same_build"}
 """Functions of `zmqim.node.main` that run before the process serves."""
 ONLY_IN_GATEWAYS = {"_cluster_status"}
@@ -26,7 +25,7 @@ def modules_of(role: str) -> set[str]:
 
 def imports_in_functions(module: str) -> Iterator[tuple[str, str]]:
     """Yield (function, imported module) for each import of zmqim inside a function."""
-    path = SOURCE.joinpath(*module.split("."))
+    path = ROOT.joinpath(*module.split("."))
     file = path / "__init__.py" if path.is_dir() else path.with_suffix(".py")
     for function in ast.walk(ast.parse(file.read_text())):
         if isinstance(function, ast.FunctionDef | ast.AsyncFunctionDef):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -15,12 +14,13 @@ from helpers.cores.replica_answers import (
     led_by_storage_1,
     voter,
 )
+from helpers.repository import ROOT
 
 from zmqim.node.status import partition_problems
 from zmqim.node.status.partition_problems import Surroundings, named
 from zmqim.node.status.partitions import partitions_of
 
-MANUAL = Path(__file__).resolve().parents[3] / "docs" / "OPERATING.md"
+MANUAL = ROOT / "docs" / "OPERATING.md"
 ALIVE = dict.fromkeys(NAMES, "alive")
 
 

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from helpers.disks.store_damage import cut, flip_byte, in_another_process, newest_log, tables
 from helpers.disks.store_opening import Opener, journal_opener
+from helpers.repository import TESTS
 
 from zmqim.errors import AlreadyRunning, DamagedData, DiskError
 from zmqim.limits import KB, MB
@@ -271,7 +272,7 @@ def test_a_log_that_is_being_carried_forward_may_be_reset(
 
 @pytest.mark.timeout(240)
 def test_a_crash_at_any_step_of_rolling_and_removing_loses_nothing(tmp_path: Path) -> None:
-    driver = Path(__file__).parents[2] / "helpers" / "disks" / "store_crash_driver.py"
+    driver = TESTS / "helpers" / "disks" / "store_crash_driver.py"
     code = f"import runpy; runpy.run_path({str(driver)!r}, run_name='__main__')"
     crashes = int(in_another_process(code, tmp_path).splitlines()[-1])
     assert crashes > 40, "each roll and each removal has more steps than that"
