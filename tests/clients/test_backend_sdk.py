@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
-from raw_client import fresh
+from helpers.clients.raw_client import fresh
 
 from zmqim.client import (
     ALL_DEVICES,

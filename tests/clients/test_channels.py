@@ -9,9 +9,9 @@ from typing import Any
 from urllib.parse import quote
 
 import pytest
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import RawClient, fresh, reason_for
 from helpers.real.running_cluster import wait_for
-from http_calls import Api
-from raw_client import RawClient, fresh, reason_for
 
 from zmqim.chat.channels import uid_list_id
 from zmqim.chat.codes import MessageFlag

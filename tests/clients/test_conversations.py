@@ -7,9 +7,9 @@ import time
 from typing import Any
 
 import pytest
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import WEB, RawClient, fresh
 from helpers.real.running_cluster import wait_for
-from http_calls import Api
-from raw_client import WEB, RawClient, fresh
 
 from zmqim.chat.channels import person_channel_id
 

@@ -6,23 +6,19 @@ import asyncio
 import json
 from collections.abc import Awaitable, Callable
 from contextlib import AsyncExitStack
-from typing import Any, Self
+from typing import Any
 
 import pytest
-from http_calls import Api
-from raw_client import APP, RawClient, fresh, token_for
+from helpers.clients.easy_user import PC, User
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import APP, RawClient, fresh, token_for
 from wukong_easy_sdk import (
-    WKIM,
-    AuthOptions,
     WKIMChannelType,
-    WKIMDeviceFlag,
     WKIMError,
     WKIMEvent,
-    WKIMOptions,
 )
 
 DEADLINE_SECONDS = 60
-PC = int(WKIMDeviceFlag.DESKTOP)
 PERSON, GROUP = WKIMChannelType.PERSON, WKIMChannelType.GROUP
 
 
@@ -39,39 +35,6 @@ def run(body: Callable[[AsyncExitStack], Awaitable[None]]) -> None:
             await body(stack)
 
     asyncio.run(within_deadline())
-
-
-class User:
-    """A user of the SDK who notes everything that happens to him."""
-
-    def __init__(self, url: str, uid: str, token: str, device_id: str = "") -> None:
-        auth = AuthOptions(uid, token, device_id)
-        self.uid = uid
-        self.sdk = WKIM(url, auth, WKIMOptions(reconnect_delay=0.5))
-        self._happened: dict[str, asyncio.Queue[Any]] = {}
-        for event in WKIMEvent:
-            queue = self._happened[event] = asyncio.Queue()
-            self.sdk.on(event, queue.put_nowait)
-
-    @classmethod
-    async def online(cls, stack: AsyncExitStack, cluster: Any, api: Api, uid: str) -> Self:
-        """A user who is connected, until the stack ends."""
-        user = cls(cluster.ws, uid, token_for(api, uid, PC))
-        stack.push_async_callback(user.sdk.destroy)
-        assert (await user.sdk.connect())["reasonCode"] == 1
-        return user
-
-    async def next(self, event: WKIMEvent) -> Any:
-        """The next event of a kind."""
-        return await self._happened[event].get()
-
-    async def messages(self, count: int) -> list[Any]:
-        """The next messages."""
-        return [await self.next(WKIMEvent.MESSAGE) for _ in range(count)]
-
-    def nothing_of(self, event: WKIMEvent) -> bool:
-        """Whether no event of a kind waits."""
-        return self._happened[event].empty()
 
 
 def text(words: object) -> dict[str, object]:

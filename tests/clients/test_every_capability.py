@@ -9,11 +9,11 @@ from contextlib import AsyncExitStack, ExitStack
 from pathlib import Path
 
 import pytest
-from easy_scenario import EasyScenario
 from helpers.real.running_cluster import RunningCluster
-from js_scenario import JsScenario
-from places import Place, topology_of
-from raw_scenario import RawScenario
+from helpers.scenarios.easy_scenario import EasyScenario
+from helpers.scenarios.js_scenario import JsScenario
+from helpers.scenarios.places import Place, topology_of
+from helpers.scenarios.raw_scenario import RawScenario
 
 pytestmark = [
     pytest.mark.timeout(300),

@@ -19,8 +19,7 @@ from random import Random
 from typing import Any
 
 import pytest
-from helpers.real.running_cluster import RunningCluster, wait_for
-from hostile import (
+from helpers.clients.hostile import (
     BINARY,
     TEXT,
     JsonInput,
@@ -30,8 +29,9 @@ from hostile import (
     http_garbage,
     web_garbage,
 )
-from http_calls import Api
-from raw_client import RawClient, fresh, token_for
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import RawClient, fresh, token_for
+from helpers.real.running_cluster import RunningCluster, wait_for
 
 from zmqim.wkproto.codec import ClientCodec
 from zmqim.wkproto.packets import Connack, Connect

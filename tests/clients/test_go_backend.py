@@ -8,7 +8,7 @@ import secrets
 from collections.abc import Iterator
 
 import pytest
-from go_backend import (
+from helpers.clients.go_backend import (
     APP,
     BANNED,
     GROUP,
@@ -19,10 +19,10 @@ from go_backend import (
     Backend,
     BackendWebhook,
 )
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import RawClient
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 from helpers.real.webhook_application import SECRET
-from http_calls import Api
-from raw_client import RawClient
 
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import MessageFlag

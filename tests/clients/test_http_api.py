@@ -6,8 +6,8 @@ import secrets
 from typing import Any
 
 import pytest
-from http_calls import Api
-from raw_client import APP, WEB, RawClient, reason_for
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import APP, WEB, RawClient, reason_for
 
 from zmqim.chat.channels import person_channel_id
 from zmqim.limits import ONLINE_ASKED_MAX

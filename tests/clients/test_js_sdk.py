@@ -12,9 +12,18 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from http_calls import Api
-from raw_client import WEB, fresh, token_for
-from sdk_user import CONNECTED, DISCONNECTED, EASY, KICKED, NEW, OLD, REFUSED, SdkUser
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import WEB, fresh, token_for
+from helpers.clients.sdk_user import (
+    CONNECTED,
+    DISCONNECTED,
+    EASY,
+    KICKED,
+    NEW,
+    OLD,
+    REFUSED,
+    SdkUser,
+)
 
 pytestmark = pytest.mark.needs_node
 PERSON, GROUP, DATA = 1, 2, 7

@@ -6,9 +6,9 @@ import base64
 import json
 from typing import Any
 
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import WEB
 from helpers.repository import ROOT
-from http_calls import Api
-from raw_client import WEB
 from websockets.sync.client import connect
 
 PAGE = ROOT / "docs" / "JSONRPC.md"

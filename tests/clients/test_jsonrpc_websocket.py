@@ -12,17 +12,17 @@ from contextlib import ExitStack, suppress
 from typing import Any
 
 import pytest
+from helpers.clients.http_calls import Api
+from helpers.clients.json_user import DEADLINE_SECONDS, JsonUser
+from helpers.clients.raw_client import WEB, RawClient, fresh, token_for
 from helpers.real.running_cluster import wait_for
-from http_calls import Api
-from raw_client import WEB, RawClient, fresh, token_for
 from websockets.exceptions import ConnectionClosed
-from websockets.sync.client import ClientConnection, connect
+from websockets.sync.client import connect
 
 from zmqim.gateway.listeners.client_protocols import CLOSE_GRACE_SECONDS
 from zmqim.wkproto.codec import ClientCodec
 from zmqim.wkproto.packets import Connect
 
-DEADLINE_SECONDS = 10.0
 CONTINUED, TEXT = 0, 1
 CLOSE_1000 = b"\x88\x02\x03\xe8"
 
@@ -30,48 +30,6 @@ CLOSE_1000 = b"\x88\x02\x03\xe8"
 @pytest.fixture(scope="module")
 def api(cluster: Any) -> Api:
     return Api(cluster.http, cluster.api_key)
-
-
-class JsonUser:
-    """One connection that speaks JSON."""
-
-    def __init__(self, socket: ClientConnection) -> None:
-        self.socket = socket
-        self.received: list[dict[str, Any]] = []
-
-    def put(self, method: str, request_id: str = "", **params: object) -> None:
-        """Send a request, or a notification if there is no id."""
-        outer = {"method": method, "params": params}
-        self.socket.send(json.dumps({"id": request_id, **outer} if request_id else outer))
-
-    def login(self, uid: str, token: str, device: str = "") -> None:
-        """Connect, which must succeed."""
-        self.put("connect", "c", uid=uid, token=token, deviceFlag=WEB, deviceId=device or uid)
-        assert self.answer("c")["result"]["reasonCode"] == 1
-
-    def answer(self, request_id: str) -> dict[str, Any]:
-        """The response with this id."""
-        return self._next("id", request_id)
-
-    def told(self, method: str) -> Any:
-        """The params of the next notification of this method."""
-        return self._next("method", method)["params"]
-
-    def _next(self, member: str, value: str) -> dict[str, Any]:
-        while True:
-            for index, message in enumerate(self.received):
-                if message.get(member) == value:
-                    return self.received.pop(index)
-            text = self.socket.recv(DEADLINE_SECONDS)
-            assert isinstance(text, str), "a binary message"
-            self.received.append(json.loads(text))
-
-    def close_code(self) -> int:
-        """The code with which the server closes the connection, without another word."""
-        with pytest.raises(ConnectionClosed) as closed:
-            self.socket.recv(DEADLINE_SECONDS)
-        assert closed.value.rcvd is not None, "no close frame"
-        return closed.value.rcvd.code
 
 
 OpenUser = Callable[[str], JsonUser]

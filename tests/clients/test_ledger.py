@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from http_calls import Api
-from ledger import GROUP, PERSON, Chat, Heard, Ledger, text_of
+from helpers.clients.http_calls import Api
+from helpers.scenarios.ledger import GROUP, PERSON, Chat, Heard, Ledger, text_of
 
 CHAT = Chat(GROUP, ("ann", "ben"), "g")
 TEXTS = {1: "a", 2: "b", 3: "c", 4: "d"}

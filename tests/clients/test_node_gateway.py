@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster
-from http_calls import Api
 
 from zmqim.topology import load
 

@@ -12,11 +12,11 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import WEB, RawClient, fresh, token_for
+from helpers.clients.web_client import WebClient
 from helpers.real.certificates import Authority
 from helpers.real.running_cluster import RunningCluster, topology_text
-from http_calls import Api
-from raw_client import WEB, RawClient, fresh, token_for
-from test_wkproto_websocket import WebClient
 from websockets.sync.client import connect
 
 from tools.ports import free_ports

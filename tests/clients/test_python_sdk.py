@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import WEB, RawClient, fresh, token_for
 from helpers.real.running_cluster import topology_text, wait_for, zmqim
 from helpers.repository import ROOT
-from http_calls import Api
-from raw_client import WEB, RawClient, fresh, token_for
 
 from zmqim.client import Client, Sent, text_payload
 from zmqim.errors import EXIT_NOT_RUNNING, EXIT_REFUSED, EXIT_USAGE, RefusedByServer

@@ -9,9 +9,9 @@ import subprocess
 import sys
 from pathlib import Path
 
+from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster, wait_for
 from helpers.repository import ROOT
-from http_calls import Api
 
 from zmqim.client import Client
 

@@ -8,75 +8,21 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
+from helpers.clients.http_calls import Api
+from helpers.clients.json_user import JsonUser
+from helpers.clients.raw_client import RawClient, fresh, token_for
+from helpers.clients.streamed_answer import GROUP, Answer, text_of
 from helpers.real.running_cluster import RunningCluster, topology_text
-from http_calls import Api
-from raw_client import RawClient, fresh, token_for
-from test_jsonrpc_websocket import JsonUser
 from websockets.sync.client import connect
 
 from zmqim.wkproto.packets import Event, Recv, Setting
 
-GROUP = 2
 DELTAS = 50
 
 
 @pytest.fixture(scope="module")
 def api(cluster: RunningCluster) -> Api:
     return Api(cluster.http, cluster.api_key)
-
-
-class Answer:
-    """A message of a bot in a group, and the events that are added to it."""
-
-    def __init__(self, api: Api, members: list[str], bot: str = "") -> None:
-        self.api = api
-        self.bot = bot or fresh("bot")
-        self.group = fresh("group")
-        self.number = fresh("answer")
-        self.count = 0
-        api.done(
-            "/channel", channel_id=self.group, channel_type=GROUP, subscribers=[self.bot, *members]
-        )
-
-    def begin(self, text: str = "…") -> None:
-        named = {"channel_type": GROUP, "client_msg_no": self.number, "setting": 2}
-        self.message_id = self.api.sent(self.bot, self.group, text, **named)["message_id"]
-
-    def event(self, kind: str, payload: dict[str, Any] | None = None, **more: object) -> Any:
-        self.count += 1
-        body = {
-            "channel_id": self.group,
-            "channel_type": GROUP,
-            "from_uid": self.bot,
-            "client_msg_no": self.number,
-            "event_id": f"{self.number}-{self.count}",
-            "event_type": f"stream.{kind}",
-            "payload": payload,
-            **more,
-        }
-        return self.api.post("/message/event", **body)
-
-    def added(self, kind: str, payload: dict[str, Any] | None = None, **more: object) -> Any:
-        status, answer = self.event(kind, payload, **more)
-        assert status == 200, answer
-        return answer["data"]
-
-    def word(self, number: int) -> Any:
-        return self.added("delta", {"kind": "text", "delta": f"w{number} "})
-
-    def history(self, uid: str, **more: object) -> Any:
-        named = {"channel_id": self.group, "channel_type": GROUP, "login_uid": uid}
-        (message,) = self.api.done("/channel/messagesync", **named, **more)["messages"]
-        return message
-
-    def synced(self, uid: str, after: int, **more: object) -> Any:
-        named = {"channel_id": self.group, "channel_type": GROUP, "from_uid": uid}
-        named |= {"client_msg_no": self.number, "from_msg_event_seq": after}
-        return self.api.done("/message/eventsync", **named, **more)["data"]
-
-
-def text_of(upto: int) -> str:
-    return "".join(f"w{number} " for number in range(upto))
 
 
 def test_an_answer_streams_to_every_kind_of_client(cluster: RunningCluster, api: Api) -> None:

@@ -8,10 +8,10 @@ import subprocess
 import sys
 from pathlib import Path
 
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import RawClient
 from helpers.real.running_cluster import RunningCluster
 from helpers.repository import ROOT
-from http_calls import Api
-from raw_client import RawClient
 
 from zmqim.wkproto.packets import Event, Recv
 

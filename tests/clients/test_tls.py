@@ -15,11 +15,11 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
+from helpers.clients.easy_user import User
+from helpers.clients.raw_client import WEB, fresh
+from helpers.clients.sdk_user import CONNECTED, EASY, NEW, OLD, SdkUser
 from helpers.real.certificates import DAY, Authority, replace_link
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
-from raw_client import WEB, fresh
-from sdk_user import CONNECTED, EASY, NEW, OLD, SdkUser
-from test_easy_sdk import User
 from wukong_easy_sdk import WKIMEvent
 
 from zmqim.client import Client

@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import APP, WEB, RawClient, token_for
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from helpers.real.webhook_application import SECRET, Application, hooked
-from http_calls import Api
-from raw_client import APP, WEB, RawClient, token_for
 
 ClusterMaker = Callable[..., RunningCluster]
 SECONDS = 40.0

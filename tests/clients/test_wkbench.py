@@ -16,9 +16,9 @@ from contextlib import ExitStack
 from typing import Any, NamedTuple, Self
 
 import pytest
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import fresh, token_for
 from helpers.real.running_cluster import RunningCluster, topology_text
-from http_calls import Api
-from raw_client import fresh, token_for
 
 from zmqim.wkproto.crypto import KeyPair, SessionCipher
 

@@ -11,9 +11,9 @@ from contextlib import suppress
 from typing import Any
 
 import pytest
-from http_calls import Api
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import RawClient, fresh, token_for
 from msgspec.structs import replace
-from raw_client import RawClient, fresh, token_for
 
 from zmqim.limits import FRAME_BYTES_MAX, PAYLOAD_BYTES_MAX
 from zmqim.wkproto.framing import frame_head, text_field

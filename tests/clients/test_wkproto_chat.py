@@ -6,8 +6,8 @@ import time
 from typing import Any
 
 import pytest
-from http_calls import Api
-from raw_client import APP, WEB, RawClient, fresh, token_for
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import APP, WEB, RawClient, fresh, token_for
 
 from zmqim.chat.codes import MessageFlag
 from zmqim.wkproto.packets import (

@@ -10,9 +10,9 @@ from contextlib import ExitStack
 from typing import Any
 
 import pytest
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import APP, RawClient, fresh
 from helpers.real.running_cluster import wait_for
-from http_calls import Api
-from raw_client import APP, RawClient, fresh
 
 from zmqim.gateway.listeners.client_protocols import CLOSE_GRACE_SECONDS
 from zmqim.wkproto.packets import Connack, Disconnect, Ping, Send

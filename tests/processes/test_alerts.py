@@ -14,12 +14,12 @@ import re
 import signal
 import socket
 import subprocess
-import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
 from conftest import ClusterMaker
+from helpers.clients.http_calls import Api
 from helpers.disks.power_cut import PowerCutDisk
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from helpers.repository import ROOT
@@ -31,9 +31,6 @@ from zmqim.errors import NotRunning
 from zmqim.node.cluster import running_cluster
 from zmqim.node.supervising.metrics_port import metrics_of_host
 from zmqim.telemetry.names import HELP
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
-from http_calls import Api
 
 DEPLOY = ROOT / "deploy"
 RULES = DEPLOY / "prometheus" / "alerts.yml"

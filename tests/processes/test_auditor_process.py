@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import asyncio
 import os
-import sys
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -14,12 +13,10 @@ from threading import Event, Thread
 
 import pytest
 from conftest import ClusterMaker
+from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 
 from zmqim.client import Client
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
-from http_calls import Api
 
 GROUP = 2
 VICTIM = "storage-2"

@@ -13,15 +13,13 @@ from typing import Any
 
 import pytest
 from conftest import ClusterMaker
+from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
 
 from zmqim.backup import create
 from zmqim.backup.acknowledged import ask_ends
 from zmqim.limits import FAR_BEHIND_ENTRIES
 from zmqim.node.cluster import Running, running_cluster
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
-from http_calls import Api
 
 
 def backup(*words: str | Path, code: int = 0) -> Any:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import shutil
-import sys
 from collections.abc import Iterator
 from contextlib import ExitStack
 from pathlib import Path
@@ -15,14 +14,12 @@ from threading import Event, Thread
 from typing import Any, NamedTuple
 
 import pytest
+from helpers.clients.http_calls import Api
+from helpers.real.log_archive import following, moment, wait_until
 from helpers.real.running_cluster import RunningCluster, wait_for, zmqim
-from test_backup_follow import following, moment, wait_until
 
 from tools import released_folder
 from tools.released_folder import Application, fill, questions, topology_text
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
-from http_calls import Api
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(400)]
 

@@ -5,18 +5,15 @@ from __future__ import annotations
 
 import os
 import signal
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from helpers.clients.http_calls import Api
 from helpers.disks.power_cut import PowerCutDisk
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 
 from zmqim.node.folders import is_paused
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
-from http_calls import Api
 
 GROUP = 2
 VICTIM = "storage-2"

@@ -22,15 +22,13 @@ from threading import Event, Thread
 from typing import NamedTuple
 
 import pytest
+from helpers.clients.http_calls import Api
 from helpers.disks.power_cut import PowerCutDisk
 from helpers.disks.store_damage import flip_byte
 from helpers.real.certificates import Authority
 from helpers.real.network_namespace import namespace
 from helpers.real.running_cluster import wait_for
 from helpers.real.webhook_application import SECRET, Application
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
-from http_calls import Api
 
 from tools.chaos.cluster import HOSTS, Cluster
 from tools.chaos.faults.nemeses import fill

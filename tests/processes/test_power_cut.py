@@ -10,20 +10,17 @@ from __future__ import annotations
 import asyncio
 import itertools
 import os
-import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from random import Random
 
 import pytest
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import token_for
 from helpers.disks.power_cut import PowerCutDisk
 from helpers.real.running_cluster import UP_SECONDS_MAX, RunningCluster, topology_text, wait_for
 
 from zmqim.client import Client
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
-from http_calls import Api
-from raw_client import token_for
 
 CUTS = int(os.environ.get("ZMQIM_POWER_CUTS", "5"))
 WRITERS = 4

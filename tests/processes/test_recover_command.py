@@ -13,12 +13,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 from zmqim.topology import load
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
-from http_calls import Api
 
 pytestmark = pytest.mark.slow
 

@@ -9,23 +9,20 @@ from __future__ import annotations
 import asyncio
 import json
 import re
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 from zlib import crc32
 
 import pytest
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import reason_for
 from helpers.disks.released_data import DATA, NAMES, unpack
 from helpers.real.running_cluster import RunningCluster, wait_for, zmqim
 from helpers.real.webhook_application import SECRET, Application
 
 from tools.ports import free_ports
 from zmqim.client import Client
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
-from http_calls import Api
-from raw_client import reason_for
 
 TEAM = {"channel_id": "team", "channel_type": 2}
 CHANGED_BY_TIME = {"event_meta", "end", "end_reason", "error"}

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import signal
-import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -12,11 +11,9 @@ from time import sleep
 
 import msgspec
 import pytest
+from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 from msgspec.structs import replace
-
-sys.path.insert(0, str(Path(__file__).parents[1] / "clients"))
-from http_calls import Api
 
 from tools.chaos.cluster import has_ended
 from tools.chaos.replicas import differences, read_storage

@@ -2,16 +2,11 @@
 
 from __future__ import annotations
 
-import sys
-from pathlib import Path
-
 import pytest
 from conftest import ClusterMaker
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import RawClient, fresh
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
-from http_calls import Api
-from raw_client import RawClient, fresh
 
 from zmqim.wkproto.packets import Disconnect
 

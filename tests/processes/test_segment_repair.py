@@ -7,7 +7,6 @@ import base64
 import json
 import os
 import signal
-import sys
 from itertools import count
 from pathlib import Path
 from threading import Timer
@@ -15,6 +14,7 @@ from time import sleep
 from typing import Any
 
 import pytest
+from helpers.clients.http_calls import Api
 from helpers.disks.store_damage import flip_byte
 from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
 
@@ -24,9 +24,6 @@ from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_NOT_RUNNING, EXIT_OK
 from zmqim.node.control import ask
 from zmqim.repair.segment_file import opened
 from zmqim.storage.segments.requested_check import CHECK_QUESTION
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
-from http_calls import Api
 
 COUNT = 300
 STORAGES = ("storage-1", "storage-2", "storage-3")

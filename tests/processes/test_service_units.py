@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from clients.http_calls import Api
+from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 from zmqim.render.systemd import files_for_systemd

@@ -2,17 +2,12 @@
 
 from __future__ import annotations
 
-import sys
-from pathlib import Path
-
 import pytest
 from conftest import ClusterMaker
+from helpers.clients.http_calls import Api
+from helpers.clients.raw_client import reason_for
 from helpers.disks.store_damage import flip_byte, newest_log
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
-
-sys.path.insert(0, str(Path(__file__).parent.parent / "clients"))
-from http_calls import Api
-from raw_client import reason_for
 
 GROUP = 2
 

@@ -11,8 +11,8 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
-from clients.http_calls import Api
 from conftest import ClusterMaker
+from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from websockets.exceptions import ConnectionClosedOK
 from websockets.sync.client import connect

@@ -11,60 +11,21 @@ import os
 import shutil
 import subprocess
 import sys
-from collections.abc import Iterator
 from pathlib import Path
 from random import Random
 
 import pytest
+from helpers.disks import killed_level_folder
+from helpers.disks.killed_level_folder import OPTIONS, batches
 
 from zmqim.errors import DamagedData, UsageError
-from zmqim.limits import MB
-from zmqim.store.leveldb.database import LevelFolder, LevelOptions, create_level_folder
+from zmqim.store.leveldb.database import LevelFolder, create_level_folder
 from zmqim.store.leveldb.log_records import FULL, HEADER
 from zmqim.store.leveldb.logs import check_logs, span_of
 
-OPTIONS = LevelOptions(write_buffer_bytes=65_536, bloom_bits=10, cache_bytes=MB, open_files_max=100)
-KEYS = 4_000
-BATCH = 10
 CASES = 120
 TRIES = 30
 KINDS = ("*.ldb", "*.log", "MANIFEST-*", "CURRENT", "CLEAN", "LOG")
-KILLED = """
-import os, sys
-from pathlib import Path
-sys.path.insert(0, sys.argv[2])
-from test_store_flipped_bytes import OPTIONS, batches
-from zmqim.store.leveldb.database import LevelFolder, create_level_folder
-
-path = Path(sys.argv[1])
-create_level_folder(path, OPTIONS)
-folder = LevelFolder(path, OPTIONS)
-has_two_logs = False
-for number, rows in enumerate(batches(), start=1):
-    folder.write(rows)
-    if has_two_logs:
-        print(number, flush=True)
-        os._exit(0)
-    logs = [name for name in os.listdir(path) if name.endswith(".log")]
-    has_two_logs = number > 1_000 and len(logs) > 1
-"""
-
-
-def key_of(number: int) -> bytes:
-    return b"key-%05d" % number
-
-
-def batches(seed: int = 0) -> Iterator[list[tuple[bytes, bytes | None]]]:
-    """Yield batches without end. Their keys are spread over the whole range, so that
-    LevelDB has to merge tables."""
-    random = Random(seed)
-    number = 0
-    while True:
-        number += 1
-        yield [
-            (key_of(random.randrange(KEYS)), b"%d-%d-" % (seed, number) + b"v" * 90)
-            for _ in range(BATCH)
-        ]
 
 
 def rows_after(count: int) -> dict[bytes, bytes | None]:
@@ -81,7 +42,7 @@ def killed(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, int]:
     number of written batches."""
     for _ in range(TRIES):
         path = tmp_path_factory.mktemp("killed") / "db"
-        words = [sys.executable, "-c", KILLED, str(path), str(Path(__file__).parent)]
+        words = [sys.executable, killed_level_folder.__file__, str(path)]
         done = subprocess.run(words, capture_output=True, text=True, timeout=100, check=True)
         if len([log for log in path.glob("*.log") if log.stat().st_size]) == 2:
             return path, int(done.stdout)

@@ -13,8 +13,8 @@ import time
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
+from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import wait_for
-from http_calls import Api
 
 PERSON, GROUP = 1, 2
 UNLISTED = (5, 9)

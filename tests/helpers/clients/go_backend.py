@@ -12,8 +12,8 @@ import json
 from typing import Annotated, Any, TypeVar
 
 import msgspec
+from helpers.clients.http_calls import Api
 from helpers.real.webhook_application import Application
-from http_calls import Api
 from msgspec import Meta, Struct
 
 from zmqim.chat.channels import person_channel_id

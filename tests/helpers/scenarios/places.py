@@ -16,8 +16,8 @@ from functools import partial
 from types import TracebackType
 from typing import Any, Self
 
+from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
-from http_calls import Api
 
 PATIENCE_SECONDS = 30.0
 PAUSE_SECONDS = 0.1

@@ -15,10 +15,10 @@ from contextlib import ExitStack
 from itertools import cycle
 from typing import Any, TypeVar
 
-from ledger import GROUP, PERSON, Chat, Heard, Ledger
-from places import PatientApi, Place
-from raw_client import APP, WEB, RawClient, fresh, token_for
-from test_streams import Answer, text_of
+from helpers.clients.raw_client import APP, WEB, RawClient, fresh, token_for
+from helpers.clients.streamed_answer import Answer, text_of
+from helpers.scenarios.ledger import GROUP, PERSON, Chat, Heard, Ledger
+from helpers.scenarios.places import PatientApi, Place
 
 from zmqim.chat.channels import uid_list_id
 from zmqim.chat.codes import MessageFlag

@@ -12,7 +12,9 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Self
 
-FOLDER = Path(__file__).parent
+from helpers.repository import TESTS
+
+FOLDER = TESTS / "clients"
 DEADLINE_SECONDS = 15.0
 START_SECONDS_MAX = 60.0
 """Node.js needs much processor time to start, and shares the cores with other tests."""

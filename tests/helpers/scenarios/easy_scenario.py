@@ -13,10 +13,10 @@ from contextlib import AsyncExitStack
 from typing import Any
 
 import pytest
-from ledger import GROUP, PERSON, Chat, Heard, Ledger
-from places import PatientApi, Place
-from raw_client import fresh, token_for
-from test_streams import Answer, text_of
+from helpers.clients.raw_client import fresh, token_for
+from helpers.clients.streamed_answer import Answer, text_of
+from helpers.scenarios.ledger import GROUP, PERSON, Chat, Heard, Ledger
+from helpers.scenarios.places import PatientApi, Place
 from wukong_easy_sdk import (
     WKIM,
     AuthOptions,

@@ -15,11 +15,11 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
-from ledger import GROUP, PERSON, Chat, Heard, Ledger
-from places import PatientApi, Place
-from raw_client import WEB, fresh, token_for
-from sdk_user import CONNECTED, DISCONNECTED, KICKED, NEW, OLD, REFUSED, SdkUser
-from test_streams import Answer, text_of
+from helpers.clients.raw_client import WEB, fresh, token_for
+from helpers.clients.sdk_user import CONNECTED, DISCONNECTED, KICKED, NEW, OLD, REFUSED, SdkUser
+from helpers.clients.streamed_answer import Answer, text_of
+from helpers.scenarios.ledger import GROUP, PERSON, Chat, Heard, Ledger
+from helpers.scenarios.places import PatientApi, Place
 
 DATA = 7
 AUTH_FAILED, NOT_ALLOWED, KICK = 2, 11, 12

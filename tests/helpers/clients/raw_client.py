@@ -10,7 +10,7 @@ from contextlib import ExitStack
 from types import TracebackType
 from typing import Any, Self, TypeVar
 
-from http_calls import Api
+from helpers.clients.http_calls import Api
 
 from zmqim.wkproto.codec import LATEST_VERSION, ClientCodec
 from zmqim.wkproto.crypto import KEY_BYTES
