@@ -85,8 +85,8 @@ test-all: $(ALL)  ## the tests that `make test` leaves out; as root, or some are
 
 test-compiled: .compiled/.installed  ## the tests of compiled modules once more, on the compiled packages
 	PYTHONPATH=$(CURDIR)/.compiled ZMQIM_COMPILED=1 $(BIN)/python -P $(PYTEST) \
-	    -m "not soak and (not slow or compiled)" tests/processes/test_chaos.py \
-	    tests/processes/test_gateway_plugin.py tests/processes/test_replaced_build.py \
+	    -m "not soak and (not slow or compiled)" tests/processes/chaos/test_chaos.py \
+	    tests/processes/kinds/test_gateway_plugin.py tests/processes/upgrades/test_replaced_build.py \
 	    tests/clients tests/property tests/unit/test_compiled.py \
 	    $(addprefix tests/unit/,$(USING_COMPILED))
 
@@ -119,10 +119,10 @@ soak: $(ALL) $(NEEDED)  ## hours: the tests marked soak, EXAMPLES (20) times as 
 	$(BIN)/python -m zmqim.sim --changing --seeds $(or $(SEEDS),10000) --first 20000 --jobs $$(nproc) --held $(or $(HELD),.held)
 	$(BIN)/python -m zmqim.sim --splits --seeds $(or $(SPLITS),1000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
 	$(BIN)/python -m zmqim.sim.explorer --states $(or $(STATES),100000000) --checkpoint $(or $(EXPLORED),.explored)
-	ZMQIM_HTTP_REQUESTS=$(or $(HTTP),10000) $(BIN)/python -m pytest tests/clients/test_http_document.py
-	ZMQIM_FUZZ_FRAMES=$(or $(FUZZ),50000) $(BIN)/python -m pytest tests/clients/test_fuzz.py
+	ZMQIM_HTTP_REQUESTS=$(or $(HTTP),10000) $(BIN)/python -m pytest tests/clients/http_api/test_http_document.py
+	ZMQIM_FUZZ_FRAMES=$(or $(FUZZ),50000) $(BIN)/python -m pytest tests/clients/wkproto/test_fuzz.py
 	ZMQIM_DAMAGES=$(or $(DAMAGES),1000) $(BIN)/python $(PYTEST) tests/unit/storage/audit/test_damages_everywhere.py
-	ZMQIM_POWER_CUTS=$(or $(CUTS),50) $(BIN)/python -m pytest tests/processes/test_power_cut.py
+	ZMQIM_POWER_CUTS=$(or $(CUTS),50) $(BIN)/python -m pytest tests/processes/damage/test_power_cut.py
 	$(BIN)/python -m tools.chaos.healing
 	$(BIN)/python -m tools.chaos --netns --nemeses kill-leader --count $(or $(KILLS),100) --calm 12 --rate $(or $(RATE),2000) --buffers $$((64<<20)) --seconds 3600
 	$(BIN)/python -m tools.chaos --netns --runs 6 --seconds 600 --rate $(or $(RATE),2000) --buffers $$((64<<20))

@@ -5,7 +5,7 @@
 ZMQIM is the `zmqim` command of the released version, in an environment of its own. The tool starts
 a cluster with it, fills the cluster over HTTP, asks the questions below, stops or kills the cluster
 and writes `tests/data/NAME.tar.xz` and `tests/data/NAME.json`: topology, questions and answers.
-`tests/processes/test_released_folders.py` opens every such pair.
+`tests/processes/upgrades/test_released_folders.py` opens every such pair.
 """
 
 from __future__ import annotations

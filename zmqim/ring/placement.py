@@ -8,7 +8,7 @@ a few others can move too.
 
 The owners of a partition are distinct, and in distinct zones if there are enough zones. The numbers
 of owned and of led partitions follow the weights, as far as the zones allow. Equal input gives an
-equal placement (tests/property/test_ring_laws.py).
+equal placement (tests/property/cluster/test_ring_laws.py).
 """
 
 from __future__ import annotations

@@ -14,14 +14,14 @@ from typing import Any, Self
 
 from helpers.repository import TESTS
 
-FOLDER = TESTS / "clients"
+FOLDER = TESTS / "clients" / "javascript"
 DEADLINE_SECONDS = 15.0
 START_SECONDS_MAX = 60.0
 """Node.js needs much processor time to start, and shares the cores with other tests."""
 CONNECTED, DISCONNECTED, REFUSED, KICKED = 1, 0, 3, 4
 """Connection states of the SDK."""
 OLD, NEW, EASY = "1.0.4", "1.3.5", "easy"
-"""Two versions of `wukongimjssdk`, and `easyjssdk`. package.json installs all of them."""
+"""Two versions of `wukongimjssdk`, and `easyjssdk`. tests/clients/package.json names them."""
 
 
 class SdkUser:

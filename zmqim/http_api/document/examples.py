@@ -1,6 +1,6 @@
 """Examples of all calls for the OpenAPI document.
 
-`tests/clients/test_http_document.py` runs each example against a cluster.
+`tests/clients/http_api/test_http_document.py` runs each example against a cluster.
 """
 
 from __future__ import annotations

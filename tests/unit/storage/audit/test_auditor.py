@@ -1,5 +1,5 @@
 """The auditor of a storage with one replica finds damage in its real files, and the storage goes
-on. What three storages do is in tests/processes/test_auditor_process.py."""
+on. What three storages do is in tests/processes/damage/test_auditor_process.py."""
 
 from __future__ import annotations
 

@@ -127,7 +127,7 @@ def harm(folder: Path, random: Random, *, runs: bool) -> str:
     """Damage a random file of a storage, and return the kind of the file.
 
     While the storage runs, no table is cut, because the kernel would end the process: LevelDB maps
-    its tables into memory. tests/processes/test_bad_sector.py shows what happens then.
+    its tables into memory. tests/processes/damage/test_bad_sector.py shows what happens then.
     """
     names = [str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file()]
     while True:

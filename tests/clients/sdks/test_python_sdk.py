@@ -15,7 +15,7 @@ import pytest
 from helpers.clients.http_calls import Api
 from helpers.clients.raw_client import WEB, RawClient, fresh, token_for
 from helpers.real.running_cluster import topology_text, wait_for, zmqim
-from helpers.repository import ROOT
+from helpers.repository import ROOT, TESTS
 
 from zmqim.client import Client, Sent, text_payload
 from zmqim.errors import EXIT_NOT_RUNNING, EXIT_REFUSED, EXIT_USAGE, RefusedByServer
@@ -369,9 +369,9 @@ def test_the_web_page_of_the_clients_page_talks_to_the_bot(
         'import WebSocket from "ws"; globalThis.WebSocket = WebSocket; console.log = () => {};'
     )
     words = ["node", "--input-type=module", "--eval", browser + code]
-    here = Path(__file__).parent
+    with_sdks = TESTS / "clients"
     with subprocess.Popen(
-        words, cwd=here, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
+        words, cwd=with_sdks, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
     ) as page:
         try:
             assert page.stdout

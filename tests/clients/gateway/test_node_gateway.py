@@ -8,16 +8,16 @@ import subprocess
 import threading
 import time
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
 from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster
+from helpers.repository import TESTS
 
 from zmqim.topology import load
 
-HERE = Path(__file__).parent
+SCRIPT = TESTS / "clients" / "javascript" / "node_gateway.mjs"
 DEADLINE_S = 20.0
 
 pytestmark = pytest.mark.needs_node
@@ -28,10 +28,9 @@ class NodeGateway:
 
     def __init__(self, cluster: RunningCluster) -> None:
         topology = load(cluster.topology)
-        script = str(HERE / "node_gateway.mjs")
         address = topology.routers[0].address
         self.process = subprocess.Popen(
-            ["node", script, address, topology.cluster_id.hex(), "nora", "olaf"],
+            ["node", str(SCRIPT), address, topology.cluster_id.hex(), "nora", "olaf"],
             stdout=subprocess.PIPE,
             text=True,
         )
