@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import os
+import signal
+
 import pytest
 from conftest import ClusterMaker
 from helpers.clients.http_calls import Api
@@ -108,3 +111,27 @@ def test_a_router_that_is_told_to_stop_says_so(new_cluster: ClusterMaker) -> Non
         lambda: any(row["event"] == "stopped" for row in cluster.log("router-1")), 10, "it stopped"
     )
     assert any(row["event"] == "router serves" for row in cluster.log("router-1"))
+
+
+@pytest.mark.promise("P4")
+@pytest.mark.promise("P14")
+def test_a_gateway_that_was_paused_gets_the_messages_and_bans_of_that_time(
+    new_cluster: ClusterMaker,
+) -> None:
+    cluster = new_cluster(topology_text(gateways=2)).up()
+    api = Api(cluster.gateways[1]["http"], cluster.api_key)
+    paused = cluster.pid("gateway-1")
+    with RawClient.login(cluster, api, "alice") as one, RawClient.login(cluster, api, "bob") as two:
+        os.kill(paused, signal.SIGSTOP)
+        try:
+            wait_for(
+                lambda: api.call("POST", "/user/onlinestatus", ["alice"]) == (200, []),
+                20,
+                "the router has given up the link",
+            )
+            api.done("/channel/info", channel_id="alice", channel_type=1, ban=1)
+            api.sent("carol", "bob", "meanwhile")
+        finally:
+            os.kill(paused, signal.SIGCONT)
+        assert one.expect(Disconnect).reason == 19
+        assert [received.payload for received in two.receive()] == [b"meanwhile"]
