@@ -51,8 +51,8 @@ from typing import Any
 from docopt import DocoptExit, docopt
 
 from zmqim.errors import EXIT_INTERRUPTED, EXIT_OK, UsageError, ZmqimError
+from zmqim.formats.toml_tables import did_you_mean
 from zmqim.limits import BACKGROUND_NICENESS
-from zmqim.toml_tables import did_you_mean
 from zmqim.version import version_text
 
 COMMANDS = (

@@ -26,10 +26,10 @@ from urllib.parse import urlsplit
 from zmqim import limits, webhook_settings
 from zmqim.bus.messages import Role
 from zmqim.errors import TopologyError, UsageError, WireError
+from zmqim.formats.saved_text import as_seen, read_saved_text
+from zmqim.formats.toml_tables import Document, Table, did_you_mean, odd_sign
 from zmqim.ids import NodeName
 from zmqim.layout import TABLE, Layout, parted, read_layout
-from zmqim.saved_text import as_seen, read_saved_text
-from zmqim.toml_tables import Document, Table, did_you_mean, odd_sign
 from zmqim.topology_values import (
     CHANNEL_TYPES,
     TLS_SCHEMES,

@@ -9,12 +9,12 @@ from typing import Final
 from urllib.parse import urlsplit
 
 from zmqim import limits, webhook_settings
-from zmqim.blake2 import blake2b
 from zmqim.bus.messages import Role
 from zmqim.errors import UsageError
+from zmqim.formats.toml_tables import did_you_mean
 from zmqim.ids import ClusterId, NodeName
 from zmqim.layout import FIRST_VERSION, Layout
-from zmqim.toml_tables import did_you_mean
+from zmqim.system.blake2 import blake2b
 
 ANY_ADDRESS = ("0.0.0.0", "::")
 """A socket bound to one of these accepts connections at every address of the machine."""

@@ -11,7 +11,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from zmqim import __version__
-from zmqim.blake2 import blake2b
+from zmqim.system.blake2 import blake2b
 
 
 def is_compiled() -> bool:

@@ -15,13 +15,13 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from zmqim.formats.toml_tables import Table, did_you_mean
 from zmqim.limits import (
     HOOK_TIMEOUT_MS,
     HOOK_TIMEOUT_MS_MAX,
     WEBHOOK_TIMEOUT_MS,
     WEBHOOK_TIMEOUT_MS_MAX,
 )
-from zmqim.toml_tables import Table, did_you_mean
 
 SCHEME = "webhook"
 MESSAGE_STORED = "msg.notify"

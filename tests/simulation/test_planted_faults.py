@@ -1,6 +1,6 @@
 """Faults that a reviewer could overlook, put into the cores. The simulation must find each of them.
 
-The faults exist only here, in mutants.py and in reading_mutants.py, as subclasses. The product has
+The faults exist only here and in tests/helpers/mutants/, as subclasses. The product has
 no switch for them.
 """
 
@@ -11,12 +11,11 @@ import inspect
 from types import ModuleType
 
 import msgspec
-import mutants
 import pytest
-import reading_mutants
+from helpers.mutants import reading_mutants, storage_mutants
+from helpers.mutants.reading_mutants import READING_MUTANTS
+from helpers.mutants.storage_mutants import MUTANTS, Directed, Mutant, Seeds, with_faults
 from msgspec.structs import replace
-from mutants import MUTANTS, Directed, Mutant, Seeds, with_faults
-from reading_mutants import READING_MUTANTS
 
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import Message, NoticeBatches, NoticeItem, Notices, PresenceDigest
@@ -102,7 +101,7 @@ def test_a_mutant_is_found_by_its_rule(mutant: Mutant) -> None:
         assert caught is not None, f"nothing that begins with {mutant.rule!r} was found"
 
 
-@pytest.mark.parametrize("module", [mutants, reading_mutants])
+@pytest.mark.parametrize("module", [storage_mutants, reading_mutants])
 def test_mutants_take_the_parameters_of_the_product(module: ModuleType) -> None:
     pairs = [
         (inspect.signature(method), inspect.signature(getattr(mutant.__base__, name)))

@@ -22,8 +22,8 @@ from zmqim.errors import (
     UsageError,
     ZmqimError,
 )
+from zmqim.formats.saved_text import as_seen
 from zmqim.limits import CLIENT_API_MS_MAX, HTTP_BODY_BYTES_MAX
-from zmqim.saved_text import as_seen
 
 DEADLINE_SECONDS = CLIENT_API_MS_MAX / 1000
 ANSWER_BYTES_MAX = 2 * HTTP_BODY_BYTES_MAX

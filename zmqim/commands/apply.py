@@ -48,6 +48,7 @@ from zmqim.commands.parts.change_progress import (
     topology_before,
 )
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, UsageError, ZmqimError
+from zmqim.formats.saved_text import read_saved_text
 from zmqim.ids import NodeName
 from zmqim.meta.next_layout import next_topology, paused
 from zmqim.node.bus_client import BusClient
@@ -55,7 +56,6 @@ from zmqim.node.bus_keys import read_bus_keys
 from zmqim.node.changes.change_sentences import plan_of
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.ring.document import ring_of
-from zmqim.saved_text import read_saved_text
 from zmqim.store.folder.names import ROWS_NAME, SEGMENTS_NAME
 from zmqim.topology import Topology, find, load
 

@@ -44,6 +44,7 @@ from zmqim.errors import (
     UsageError,
     ZmqimError,
 )
+from zmqim.formats.toml_tables import did_you_mean
 from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.ids import ClusterId, NodeName
 from zmqim.node.bus_client import BusClient
@@ -53,7 +54,6 @@ from zmqim.node.folders import DataFolder, api_key_path, read_api_key
 from zmqim.node.joining import Introduction, Token, read_token, text_of, write_host
 from zmqim.node.supervising.ports import check_ports
 from zmqim.node.supervising.supervisor import SAFE_PYTHON
-from zmqim.toml_tables import did_you_mean
 from zmqim.topology import API_KEY_VARIABLE, DATA_FOLDER_DEFAULT, Topology, load, read
 
 PROCESSES_MAX: Final = 4

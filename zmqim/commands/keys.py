@@ -54,11 +54,11 @@ from zmqim.commands.parts.browser_link import local_listener, new_link
 from zmqim.commands.parts.key_file import add_key, changing_keys, keys_in
 from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_OK, NotRunning, UsageError
+from zmqim.formats.toml_tables import did_you_mean
 from zmqim.http_api.named_keys import file_in, text_of
 from zmqim.http_api.scopes import Scope
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder, new_api_key, read_api_key, write_whole
-from zmqim.toml_tables import did_you_mean
 from zmqim.topology import API_KEY_VARIABLE, given_api_key, load
 
 _NAME = re.compile(r"[a-z0-9][a-z0-9-]{0,31}")

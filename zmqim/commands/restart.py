@@ -26,12 +26,12 @@ from collections.abc import Mapping
 from typing import Any
 
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotRunning, UsageError, ZmqimError
+from zmqim.formats.toml_tables import did_you_mean
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.control import ask
 from zmqim.node.supervising.supervision import STOP_ORDER, Condition
 from zmqim.node.supervising.supervisor import RENEW, SUPERVISOR, restart_question
 from zmqim.ring.partitions import ranges
-from zmqim.toml_tables import did_you_mean
 from zmqim.version import build_text
 
 LOOK_SECONDS = 0.05

@@ -30,6 +30,7 @@ from zmqim.bus.messages import Role
 from zmqim.commands.parts.browser_link import local_listener, new_link
 from zmqim.commands.parts.start_checks import check_hook_secrets, check_stored_data, hooks_of
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
+from zmqim.formats.toml_tables import did_you_mean
 from zmqim.ids import NodeName
 from zmqim.layout import joined
 from zmqim.node.build_copy import same_build
@@ -52,11 +53,10 @@ from zmqim.node.handover import Handover, taken_over
 from zmqim.node.supervising.ports import check_ports
 from zmqim.node.supervising.service_manager import tell_ready
 from zmqim.node.supervising.supervisor import SUPERVISOR, Supervisor
-from zmqim.process_limits import raise_soft_limits, shortages, too_few_files
 from zmqim.ring.document import birth_hash_of, key_digests
 from zmqim.ring.guarantee import guarantee, warnings
+from zmqim.system.process_limits import raise_soft_limits, shortages, too_few_files
 from zmqim.telemetry.logs import file_logger
-from zmqim.toml_tables import did_you_mean
 from zmqim.topology import (
     API_KEY_VARIABLE,
     DATA_FOLDER_DEFAULT,

@@ -56,8 +56,8 @@ from zmqim.gateway.plugin_port import port_for
 from zmqim.gateway.plugin_search import make_listener
 from zmqim.ids import Milliseconds, WallMilliseconds
 from zmqim.process import ProcessContext
-from zmqim.process_limits import file_shares, raise_soft_limits, too_few_files
 from zmqim.ring.document import ring_of
+from zmqim.system.process_limits import file_shares, raise_soft_limits, too_few_files
 from zmqim.telemetry.durations import percentile_ms
 from zmqim.telemetry.memory import resident_bytes
 from zmqim.topology_values import Gateway

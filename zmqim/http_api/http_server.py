@@ -26,7 +26,7 @@ from zmqim.http_api.app import make_app
 from zmqim.http_api.cluster.sealed import WithSealedCalls
 from zmqim.http_api.listener import BACKLOG
 from zmqim.http_api.pages import WithPages
-from zmqim.process_limits import file_shares
+from zmqim.system.process_limits import file_shares
 
 DRAIN_SECONDS: Final = 5
 DATE_SECONDS: Final = 1.0

@@ -23,7 +23,7 @@ from msgspec import Raw
 from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.chat.refusals import sentence_of
 from zmqim.errors import WireError
-from zmqim.json_reader import plain_text
+from zmqim.formats.json_reader import plain_text
 from zmqim.jsonrpc import shapes, texts
 from zmqim.jsonrpc.payloads import bytes_of
 from zmqim.jsonrpc.refusal import (

@@ -13,9 +13,9 @@ from typing import Final
 import msgspec
 from msgspec import Raw
 
-from zmqim.base64_text import base64_bytes
 from zmqim.chat.codes import Reason
-from zmqim.json_reader import bytes_in, plain_text
+from zmqim.formats.base64_text import base64_bytes
+from zmqim.formats.json_reader import bytes_in, plain_text
 from zmqim.jsonrpc.refusal import Refusal
 from zmqim.jsonrpc.shapes import Holder
 from zmqim.limits import PAYLOAD_BYTES_MAX

@@ -11,7 +11,7 @@ from typing import Annotated, Final, Literal, TypeVar, cast
 import msgspec
 from msgspec import Meta, Raw, Struct
 
-from zmqim.json_reader import AMOUNT, JsonReader
+from zmqim.formats.json_reader import AMOUNT, JsonReader
 from zmqim.limits import EXPIRE_SECONDS_MAX
 
 NOTHING: Final = b"{}"

@@ -12,11 +12,11 @@ from collections.abc import Iterable, Mapping
 
 import msgspec
 
-from zmqim.blake2 import blake2b
 from zmqim.errors import WireError
 from zmqim.ids import NodeName, PartitionId
 from zmqim.raft.config import GroupConfig, Place
 from zmqim.ring.document import RingDocument, StorageLike
+from zmqim.system.blake2 import blake2b
 
 META_VOTERS = (5, 3, 1)
 """Possible numbers of replicas of the meta group. The largest number for which there are

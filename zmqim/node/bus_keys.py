@@ -15,13 +15,13 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import Final
 
-from zmqim.blake2 import blake2b
 from zmqim.bus.keys import NO_KEY
 from zmqim.errors import DeadlinePassed, NotRunning, UsageError
+from zmqim.formats.saved_text import as_seen, read_saved_text
 from zmqim.limits import BUS_KEY_COMMAND_MS
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder, random_text, write_whole
-from zmqim.saved_text import as_seen, read_saved_text
+from zmqim.system.blake2 import blake2b
 from zmqim.topology_values import Topology
 
 BUS_KEY_VARIABLE: Final = "ZMQIM_BUS_KEY"

@@ -24,7 +24,7 @@ from pathlib import Path
 import orjson
 
 from zmqim.errors import AlreadyRunning, NotRunning, UsageError, ZmqimError
-from zmqim.saved_text import as_seen, read_saved_text
+from zmqim.formats.saved_text import as_seen, read_saved_text
 from zmqim.topology import API_KEY_VARIABLE, Topology, check_api_key, given_api_key
 
 LOCK_WAIT_S = 15.0

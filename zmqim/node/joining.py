@@ -13,13 +13,13 @@ from typing import Final
 
 import msgspec
 
-from zmqim.base64_text import base64_bytes
-from zmqim.blake2 import blake2b
 from zmqim.bus.keys import NO_KEY, KeyReader
 from zmqim.errors import UsageError, ZmqimError
+from zmqim.formats.base64_text import base64_bytes
 from zmqim.ids import NodeName
 from zmqim.node.folders import DataFolder, api_key_path, read_api_key, write_whole
 from zmqim.process import NAMED_KEYS_FILE
+from zmqim.system.blake2 import blake2b
 from zmqim.topology import load
 
 _CHECK_BYTES: Final = 4

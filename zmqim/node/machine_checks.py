@@ -13,8 +13,8 @@ from typing import Final, NamedTuple
 
 from zmqim.bus.messages import Role
 from zmqim.limits import MB
-from zmqim.process_limits import file_shares, files_for, shortages
 from zmqim.store.folder.files import disk_errors
+from zmqim.system.process_limits import file_shares, files_for, shortages
 from zmqim.topology import Process, Topology
 
 SYNCS_MAX: Final = 200

@@ -43,7 +43,7 @@ from zmqim.node.joining import secrets_of
 from zmqim.node.reports import ReportWriter
 from zmqim.node.stopping import StopRequest
 from zmqim.process import ProcessContext
-from zmqim.scheduling import go_first
+from zmqim.system.scheduling import go_first
 from zmqim.telemetry.logs import file_logger
 from zmqim.telemetry.metrics import Metrics
 from zmqim.topology import Process, Topology, load

@@ -11,7 +11,7 @@ from zmqim.bus.messages import Role
 from zmqim.errors import UsageError
 from zmqim.node.bus_keys import BUS_KEY_VARIABLE
 from zmqim.node.supervising.supervision import STOP_ORDER
-from zmqim.process_limits import files_for
+from zmqim.system.process_limits import files_for
 from zmqim.topology import API_KEY_VARIABLE, Topology
 from zmqim.webhook_settings import settings_of
 

@@ -27,8 +27,8 @@ from binascii import a2b_base64, b2a_base64
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
-from zmqim.base64_text import base64_bytes
-from zmqim.constant_time import compare_digest
+from zmqim.formats.base64_text import base64_bytes
+from zmqim.system.constant_time import compare_digest
 
 try:
     # hashlib prefers OpenSSL's MD5. For a few hundred bytes that takes twice as long, because

@@ -18,9 +18,9 @@ from zmqim.client import Client
 from zmqim.client.core import refusal
 from zmqim.client.http import addresses_of, call
 from zmqim.errors import NotRunning, UsageError
+from zmqim.formats.saved_text import as_seen
 from zmqim.gateway.listeners.certificate import CertificateFiles
 from zmqim.node.cluster import Running, running_cluster
-from zmqim.saved_text import as_seen
 
 DEVICE_FLAG = 200
 """The device flag of `zmqim chat` and `zmqim tail`. Apps use 0 (app), 1 (web) and 2 (PC)."""

@@ -19,7 +19,7 @@ from zmqim.gateway.listeners.client_address import TrustedProxies
 from zmqim.gateway.listeners.client_protocols import CLOSE_GRACE_SECONDS, Sharing
 from zmqim.gateway.listeners.entrance import Entrance, Serve, Server, needs_entrance
 from zmqim.gateway.plugin import CloseReason, GatewayPort
-from zmqim.process_limits import file_shares
+from zmqim.system.process_limits import file_shares
 
 BACKLOG: Final = 4_096
 

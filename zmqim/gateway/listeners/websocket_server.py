@@ -32,13 +32,13 @@ from picows import (
 )
 
 from zmqim import limits
+from zmqim.formats.json_reader import BYTE_ORDER_MARK
 from zmqim.gateway.listeners.client_address import TrustedProxies
 from zmqim.gateway.listeners.client_protocols import Client, JsonClient, Sharing, WkprotoClient
 from zmqim.gateway.listeners.entrance import Server
 from zmqim.gateway.listeners.library_log import library_log
 from zmqim.gateway.listeners.server import BACKLOG, Closable, Connections
 from zmqim.gateway.plugin import CloseReason, GatewayPort
-from zmqim.json_reader import BYTE_ORDER_MARK
 from zmqim.wkproto.packets import FromServer
 
 READ_BUFFER_BYTES: Final = 1_024

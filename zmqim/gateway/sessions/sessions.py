@@ -11,11 +11,11 @@ from enum import IntEnum
 from typing import Final
 
 from zmqim import limits
-from zmqim.blake2 import blake2b
 from zmqim.gateway.effects import CloseClient, Effect, SetReading, ToClient
 from zmqim.gateway.inbound.lanes import Inbound
 from zmqim.gateway.outbound.window import Outbound
 from zmqim.gateway.plugin import CloseReason, SessionChanged
+from zmqim.system.blake2 import blake2b
 from zmqim.topology_values import Limits
 from zmqim.wkproto.packets import Connect, Disconnect, FromServer
 

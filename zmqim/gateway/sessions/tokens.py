@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.blake2 import blake2b
-from zmqim.constant_time import compare_digest
+from zmqim.system.blake2 import blake2b
+from zmqim.system.constant_time import compare_digest
 
 SALT_BYTES: Final = 16
 

@@ -23,14 +23,14 @@ from typing import TYPE_CHECKING, Annotated, Protocol
 import msgspec
 from msgspec import Meta
 
-from zmqim.base64_text import base64_bytes
 from zmqim.chat.codes import MessageFlag, Reason
+from zmqim.formats.base64_text import base64_bytes
+from zmqim.formats.json_reader import BASE64, JsonObject, JsonReader
 from zmqim.gateway.plugin import ALLOWED, Draft, HookVerdict
 from zmqim.gateway.stored_message import HeaderAnswer
 from zmqim.gateway.webhooks.delivery import Reporter
 from zmqim.gateway.webhooks.http_post import Poster, Taken, Verdict
 from zmqim.gateway.webhooks.secret import secret_of
-from zmqim.json_reader import BASE64, JsonObject, JsonReader
 from zmqim.limits import HOOK_ASKED_MAX, HOOK_WARNING_MS, PAYLOAD_BYTES_MAX
 from zmqim.webhook_settings import HookSettings
 

@@ -6,8 +6,8 @@ import os
 from pathlib import Path
 
 from zmqim.errors import UsageError
+from zmqim.formats.saved_text import as_seen, read_saved_text
 from zmqim.limits import WEBHOOK_SECRET_CHARACTERS_MIN
-from zmqim.saved_text import as_seen, read_saved_text
 from zmqim.webhook_settings import HookSettings, WebhookSettings
 
 

@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, Final
 
 from zmqim.errors import WireError
+from zmqim.formats.json_reader import JsonReader
 from zmqim.http_api.calls.problems import bad_request, too_large
-from zmqim.json_reader import JsonReader
 from zmqim.limits import HTTP_BODY_BYTES_MAX
 
 if TYPE_CHECKING:

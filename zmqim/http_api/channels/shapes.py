@@ -5,8 +5,8 @@ from __future__ import annotations
 import msgspec
 from msgspec import Struct
 
+from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.shapes import Flag, Text, TypeNumber, Uids
-from zmqim.json_reader import JsonObject
 
 
 class ChannelRequest(JsonObject):

@@ -19,8 +19,8 @@ from typing import TYPE_CHECKING, Final, cast
 
 import msgspec
 
-from zmqim.base64_text import base64_bytes
 from zmqim.bus.keys import NO_KEY, call_secret
+from zmqim.formats.base64_text import base64_bytes
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.named_keys import shown_key
 

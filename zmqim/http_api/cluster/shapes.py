@@ -8,9 +8,9 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta, Struct
 
+from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.plugin import PushState
 from zmqim.http_api.calls.shapes import Flag, MessageId, OptionalText, Text, TypeNumber
-from zmqim.json_reader import JsonObject
 from zmqim.limits import CONNECTIONS_PAGE_MAX
 
 _Number = Annotated[int, Meta(ge=0, le=2**63 - 1)]

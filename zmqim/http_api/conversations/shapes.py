@@ -7,10 +7,10 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta, Struct
 
+from zmqim.formats.json_reader import AMOUNT, JsonObject
 from zmqim.gateway.stored_message import StoredMessage
 from zmqim.http_api.calls.shapes import Flag, SequenceNumber, Text, TypeNumber
 from zmqim.http_api.channels.shapes import ChannelKey
-from zmqim.json_reader import AMOUNT, JsonObject
 from zmqim.limits import COMMANDS_SHOWN_MAX, CONVERSATIONS_SHOWN_MAX, RECENT_MESSAGES_MAX
 
 MessageCount = Annotated[int, Meta(ge=0, le=RECENT_MESSAGES_MAX, extra=AMOUNT)]

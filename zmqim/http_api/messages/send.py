@@ -12,12 +12,12 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim import limits
-from zmqim.base64_text import base64_bytes
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel, uid_list_id
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason
 from zmqim.chat.operations import STREAM_SETTING, SendMessage
 from zmqim.chat.results import Rejected, Sent
+from zmqim.formats.base64_text import base64_bytes
 from zmqim.gateway.plugin import Draft, GatewayPort
 from zmqim.http_api.calls.dependencies import GivenPartitions, GivenStreamSenders
 from zmqim.http_api.calls.problems import bad_request, refused

@@ -7,6 +7,7 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta, Struct, field
 
+from zmqim.formats.json_reader import AMOUNT, BASE64, JsonObject
 from zmqim.gateway.stored_message import StoredMessage
 from zmqim.http_api.calls.shapes import (
     Flag,
@@ -17,7 +18,6 @@ from zmqim.http_api.calls.shapes import (
     TypeNumber,
     Uids,
 )
-from zmqim.json_reader import AMOUNT, BASE64, JsonObject
 from zmqim.limits import (
     EXPIRE_SECONDS_MAX,
     MESSAGES_BY_MAX,

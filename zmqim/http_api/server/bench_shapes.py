@@ -7,10 +7,10 @@ from typing import Annotated, Final
 import msgspec
 from msgspec import Meta, Struct
 
+from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.shapes import Flag, Text, TypeNumber, Uids
 from zmqim.http_api.channels.shapes import ChannelRequest
 from zmqim.http_api.users.shapes import TokenRequest
-from zmqim.json_reader import JsonObject
 from zmqim.limits import BENCH_ITEMS_MAX
 
 VERSION: Final = "bench/v1"

@@ -9,8 +9,8 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta, Struct
 
+from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.shapes import Text
-from zmqim.json_reader import JsonObject
 from zmqim.limits import CONNECTIONS_PAGE_MAX
 
 ConnectionSort = Annotated[

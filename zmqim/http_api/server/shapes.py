@@ -6,7 +6,7 @@ from typing import Annotated, Literal
 
 from msgspec import Meta, Struct
 
-from zmqim.json_reader import JsonObject
+from zmqim.formats.json_reader import JsonObject
 
 Intranet = Annotated[
     int,

@@ -6,8 +6,8 @@ from typing import Annotated
 
 from msgspec import Meta, Struct, field
 
+from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.shapes import Text
-from zmqim.json_reader import JsonObject
 from zmqim.limits import SYSTEM_UIDS_MAX
 
 DeviceFlag = Annotated[int, Meta(ge=0, le=255)]

@@ -14,7 +14,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from zmqim.scheduling import give_way
+from zmqim.system.scheduling import give_way
 
 _THREADS: Final = Path("/proc/self/task")
 

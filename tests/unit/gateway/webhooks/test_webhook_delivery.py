@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 import structlog
+from helpers.repository import ROOT
 
 from zmqim.bus.messages import OnlineSession
 from zmqim.chat.encoding import encode
@@ -115,7 +116,7 @@ def test_each_http_status_has_its_verdict(status: int, taken: Taken) -> None:
 def test_the_signature_is_as_documented() -> None:
     wanted = hmac.new(b"secret", b'1764209000.{"a":1}', hashlib.sha256).hexdigest()
     assert signature(b"secret", "1764209000", b'{"a":1}') == wanted
-    page = (Path(__file__).parents[4] / "docs" / "WEBHOOKS.md").read_text()
+    page = (ROOT / "docs" / "WEBHOOKS.md").read_text()
     code = page.split("```python\n")[1].split("```")[0]
     assert len(code.strip().splitlines()) <= 10
     names: dict[str, object] = {}

@@ -6,8 +6,8 @@ from typing import Annotated, Any, Literal
 
 from msgspec import Meta, Struct
 
+from zmqim.formats.json_reader import AMOUNT, JsonObject
 from zmqim.http_api.calls.shapes import Flag, OptionalText, SequenceNumber, Text, TypeNumber
-from zmqim.json_reader import AMOUNT, JsonObject
 from zmqim.limits import EVENTS_PAGE_MAX
 
 

@@ -9,9 +9,12 @@ import sys
 import pytest
 
 from zmqim.limits import CLIENT_LISTENERS_LINGERING_MAX, HTTP_CONNECTIONS_MAX, SESSIONS_MAX
-from zmqim.process_limits import FileShares, file_shares, files_for
+from zmqim.system.process_limits import FileShares, file_shares, files_for
 
-ASK = "from zmqim.process_limits import *; raise_soft_limits(); print('\\n'.join(shortages(7)))"
+ASK = (
+    "from zmqim.system.process_limits import *; "
+    "raise_soft_limits(); print('\\n'.join(shortages(7)))"
+)
 
 
 def test_with_enough_files_nothing_is_cut() -> None:

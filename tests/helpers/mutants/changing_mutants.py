@@ -12,7 +12,7 @@ from functools import partial
 from random import Random
 
 import msgspec
-from raft_mutants import Directed, Mutant, Patch, patched
+from helpers.mutants.raft_mutants import Directed, Mutant, Patch, patched
 
 from zmqim.bus.replication import Append
 from zmqim.layout import joined, parted

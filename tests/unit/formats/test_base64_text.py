@@ -6,7 +6,7 @@ import base64
 
 import pytest
 
-from zmqim.base64_text import base64_bytes
+from zmqim.formats.base64_text import base64_bytes
 
 DATA = bytes(range(256)) * 2
 STANDARD = base64.b64encode(DATA).decode()

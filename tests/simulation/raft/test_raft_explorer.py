@@ -10,7 +10,7 @@ import os
 from pathlib import Path
 
 import pytest
-from raft_mutants import ONLY_THE_LOG
+from helpers.mutants.raft_mutants import ONLY_THE_LOG
 
 from zmqim.sim.explorer.__main__ import main
 from zmqim.sim.explorer.moves import Bounds, Shape

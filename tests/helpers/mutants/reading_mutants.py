@@ -1,8 +1,8 @@
 """Faults in the data that people read (streams, unread counts and commands), and the check that
 must find each of them.
 
-As in mutants.py, the faults exist only here, as subclasses. All searches use seeds whose plan has
-readers (`zmqim.sim.users.audience`), for example 3 and 4, 60 to 63, and 91 to 95.
+As in storage_mutants.py, the faults exist only here, as subclasses. All searches use plans with
+readers (`zmqim.sim.users.audience`).
 """
 
 from __future__ import annotations
@@ -11,8 +11,8 @@ import dataclasses
 from collections.abc import Iterable
 from typing import Any
 
+from helpers.mutants.storage_mutants import Mutant, Seeds, with_faults
 from msgspec.structs import replace
-from mutants import Mutant, Seeds, with_faults
 
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.conversations import Conversations

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections import deque
 
 import pytest
-from changing_mutants import MUTANTS
+from helpers.mutants.changing_mutants import MUTANTS
+from helpers.mutants.raft_mutants import Directed, Mutant
 from kept_seeds import KEPT_CHANGING
-from raft_mutants import Directed, Mutant
 
 from zmqim.errors import DamagedData
 from zmqim.sim.cluster.nodes import Cores

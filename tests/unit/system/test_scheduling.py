@@ -13,7 +13,7 @@ from zmqim.limits import BACKGROUND_NICENESS, TIME_SLICE_US
 
 PROCESS = """
 import ctypes, json, os, struct, sys, threading, plyvel, zmq
-from zmqim.scheduling import go_first
+from zmqim.system.scheduling import go_first
 from zmqim.store.leveldb.background_thread import lower_priority
 
 def wishes(thread):

@@ -31,8 +31,8 @@ from typing import Any, Final, Generic, TypeVar
 import msgspec
 from msgspec import Struct, inspect
 
-from zmqim.base64_text import base64_bytes
 from zmqim.errors import WireError
+from zmqim.formats.base64_text import base64_bytes
 from zmqim.limits import HALF_PAIRS_MAX
 
 T = TypeVar("T")

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from zmqim.errors import UsageError
-from zmqim.saved_text import as_seen, read_saved_text
+from zmqim.formats.saved_text import as_seen, read_saved_text
 
 TEXT = "cluster = 'büro'\nreplicas = 1\n"
 BAD_BYTES = {

@@ -9,7 +9,7 @@ import pytest
 from msgspec import Meta
 
 from zmqim.errors import WireError
-from zmqim.json_reader import AMOUNT, BASE64, JsonObject, JsonReader, plain_text
+from zmqim.formats.json_reader import AMOUNT, BASE64, JsonObject, JsonReader, plain_text
 from zmqim.limits import HALF_PAIRS_MAX
 
 

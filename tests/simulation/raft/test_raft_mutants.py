@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from raft_mutants import MUTANTS, NARROW, Directed, Explored, Mutant
+from helpers.mutants.raft_mutants import MUTANTS, NARROW, Directed, Explored, Mutant
 
 
 @pytest.mark.parametrize("mutant", MUTANTS, ids=lambda mutant: mutant.name)
