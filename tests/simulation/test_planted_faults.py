@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import dataclasses
 import inspect
+from random import Random
 from types import ModuleType
+from typing import Any
 
 import msgspec
 import pytest
@@ -21,13 +23,16 @@ from zmqim.bus.effects import Send
 from zmqim.bus.messages import Message, NoticeBatches, NoticeItem, Notices, PresenceDigest
 from zmqim.chat.encoding import encode
 from zmqim.chat.notices import MembersNotice, MessageNotice, Notice
+from zmqim.chat.results import Done
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.effects import Effect as GatewayEffect
+from zmqim.gateway.outbound.pusher import Pusher
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.router.core import RouterCore
-from zmqim.sim.cluster.faults import Plan
+from zmqim.sim.cluster.faults import Plan, draw
 from zmqim.sim.cluster.network import Weather
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.run import run
 from zmqim.storage.core import StorageCore
 
 
@@ -65,6 +70,19 @@ def _forgetting(item: NoticeItem) -> NoticeItem | None:
     return NoticeItem(item.index, encode(notice))
 
 
+class _CredulousPusher(Pusher):
+    def _hole_explained(self, now: int, argument: Any, code: int, result: bytes) -> None:
+        super()._hole_explained(now, argument, code, encode(Done(0)))
+
+
+class FillsEveryHole(GatewayCore):
+    """Pushes a member who has returned all messages of the time between."""
+
+    def __init__(self, *arguments: Any, **more: Any) -> None:
+        super().__init__(*arguments, **more)
+        self._pusher.__class__ = _CredulousPusher
+
+
 def _losing_frames(plan: Plan) -> Plan:
     """Return a plan with several routers, in which clients often connect and frames get lost."""
     manners = dataclasses.replace(plan.manners, cut=0.2)
@@ -87,6 +105,7 @@ ALL_MUTANTS = (
         Seeds(Cores(gateway=TellsNoDigests), _losing_frames),
     ),
     Mutant("removals not heard", "I-11 ", Seeds(Cores(router=NeverHearsOfRemovals), _removing)),
+    Mutant("absence not skipped", "I-11 ", Seeds(Cores(gateway=FillsEveryHole), _removing)),
 )
 
 
@@ -117,3 +136,11 @@ def test_mutants_take_the_parameters_of_the_product(module: ModuleType) -> None:
 def test_the_product_comes_through_the_schedules_of_the_mutants() -> None:
     schedules = {one.hunt.schedule for one in MUTANTS if isinstance(one.hunt, Directed)}
     assert {schedule(StorageCore) for schedule in schedules} == {""}
+
+
+@pytest.mark.slow
+@pytest.mark.promise("P5")
+@pytest.mark.parametrize("seed", range(6))
+def test_the_product_comes_through_the_plans_with_a_member_who_leaves(seed: int) -> None:
+    report = run(seed, plan=_removing(draw(Random(seed))))
+    assert not report.violations, report

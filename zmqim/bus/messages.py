@@ -547,7 +547,7 @@ class Delivery(Body, frozen=True):
     """A message, or events of a stream, for sessions of one gateway.
 
     The sessions are in `sessions`. If `plan` is not 0, they are on the fan-out list `plan`, at
-    `plan_version` or later.
+    `plan_version` or later. `member_version` is that of the `MessageNotice`.
     """
 
     channel_type: int
@@ -559,6 +559,7 @@ class Delivery(Body, frozen=True):
     sessions: list[int]
     plan: int = 0
     plan_version: int = 0
+    member_version: int = 0
 
 
 class Deliver(Body, frozen=True):

@@ -43,12 +43,26 @@ class ChannelQuery(Value, tag=3, frozen=True):
 
 
 class MembersQuery(Value, tag=4, frozen=True):
-    """Read the members after `after_uid`, in byte order. Answer: `MembersPage`."""
+    """Read the members after `after_uid`, in byte order. Answer: `MembersPage`.
+
+    If `as_of` is not -1, the page has the members as of this member version. Only the last change
+    of each uid is stored, so the page is wrong about a uid that has changed twice since then.
+    """
 
     channel_type: int
     channel_id: str
     after_uid: str = ""
     limit: int = 10_000
+    as_of: int = -1
+
+
+class MembershipQuery(Value, tag=25, frozen=True):
+    """Ask when `uid` last joined or left the members who get a channel's messages. Answer: `Done`
+    with the log index of this change, or with 0."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
 
 
 class ListQuery(Value, tag=5, frozen=True):
@@ -128,13 +142,15 @@ class CommandsWanted(Value, frozen=True):
     """One channel of a `CommandsQuery`: the commands above the sequence
     `above`, without the runs `taken`.
 
-    A run is (first, last), and runs ascend.
+    A run is (first, last), and runs ascend. The answer has no command from after the removal of
+    the member `uid`.
     """
 
     channel_type: int
     channel_id: str
     above: int
     taken: list[tuple[int, int]] = msgspec.field(default_factory=list)
+    uid: str = ""
 
 
 class CommandsQuery(Value, tag=22, frozen=True):
@@ -227,6 +243,7 @@ Query = (
     | ErasureQuery
     | ChannelQuery
     | MembersQuery
+    | MembershipQuery
     | ListQuery
     | MessagesQuery
     | OutboxQuery

@@ -1,9 +1,10 @@
 """The member lists of channels, read from the leader and updated by notices. Here such a list is
 called a *snapshot*.
 
-A message may go to the members as of its `member_version` or of a later version. A notice that does
-not follow the snapshot's version means that this router missed a change. The snapshot is then
-dropped and read again.
+The router reads the members as of the `member_version` of a message, so that a member who was
+removed just afterwards still gets the message. A later snapshot serves too. A notice that does not
+follow the snapshot's version means that this router missed a change. The snapshot is then dropped
+and read again.
 """
 
 from __future__ import annotations
@@ -134,7 +135,9 @@ class MemberRead:
         self.request = request
         self.due = Milliseconds(now + REQUEST_RETRY_MS)
         after = next(reversed(self._uids), "")
-        return MembersQuery(*self.channel, after_uid=after, limit=MEMBERS_PAGE_MAX)
+        return MembersQuery(
+            *self.channel, after_uid=after, limit=MEMBERS_PAGE_MAX, as_of=self._wanted
+        )
 
     def take(self, now: Milliseconds, code: int, result: bytes) -> Snapshot | None:
         """Take the answer to the last query. Return the member list if it is complete. If not, the

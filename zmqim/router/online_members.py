@@ -84,6 +84,7 @@ def _delivery_of(
             sessions,
             plan,
             plan_version,
+            notice.member_version,
         )
     assert isinstance(notice, EventNotice)
     # A stream event has no sequence, so it gets no dirty mark. The next event shows a client that

@@ -416,3 +416,51 @@ def test_both_lists_can_be_kept_for_every_type(api: Api, kind: int, name: str) -
         for which in ("blacklist", "whitelist"):
             api.done(f"/channel/{which}_{step}", **body)
         assert [row["uid"] for row in api.call("GET", path)[1]] == expected
+
+
+@pytest.mark.promise("P4")
+@pytest.mark.promise("P5")
+def test_a_member_hears_the_farewell_and_nothing_more_until_the_return(
+    people: People, api: Api
+) -> None:
+    channel = fresh("c")
+    name = {"channel_id": channel, "channel_type": GROUP}
+    api.done("/channel", **name, subscribers=[people.ann, people.bob])
+    assert people.say(people.ann, channel, GROUP, "bye") == 1
+    api.done("/channel/subscriber_remove", **name, subscribers=[people.bob])
+    assert people.say(people.ann, channel, GROUP, "secret") == 1
+    api.done("/channel/subscriber_add", **name, subscribers=[people.bob])
+    assert people.say(people.ann, channel, GROUP, "welcome back") == 1
+    people.hear({people.bob: [(channel, "bye"), (channel, "welcome back")]})
+
+
+@pytest.mark.promise("P5")
+def test_a_removed_member_reads_nothing_later_through_an_activated_conversation(api: Api) -> None:
+    channel, ann, bob = fresh("c"), fresh("ann"), fresh("bob")
+    name = {"channel_id": channel, "channel_type": LIVE}
+    api.done("/channel", **name, subscribers=[ann, bob])
+    api.sent(ann, channel, "before", channel_type=LIVE)
+    api.done("/conversations/activate", uid=bob, channels=[name])
+    assert len(api.done("/conversation/sync", uid=bob, msg_count=5)) == 1
+    api.done("/channel/subscriber_remove", **name, subscribers=[bob])
+    api.sent(ann, channel, "secret", channel_type=LIVE)
+    api.sent(ann, channel, "secret command", channel_type=LIVE, header={"sync_once": 1})
+    assert api.done("/conversation/sync", uid=bob, msg_count=5) == []
+    assert api.done("/message/sync", uid=bob) == []
+
+
+@pytest.mark.promise("P11")
+def test_a_visitor_keeps_the_conversation_when_a_reset_hands_the_chat_over(api: Api) -> None:
+    visitor, first, second = fresh("visitor"), fresh("first"), fresh("second")
+    name = {"channel_id": visitor, "channel_type": VISITORS}
+
+    def unread(uid: str) -> list[int]:
+        return [one["unread"] for one in api.done("/conversation/sync", uid=uid)]
+
+    api.done("/channel", **name, subscribers=[visitor, first])
+    api.sent(first, visitor, "hello", channel_type=VISITORS, header={"red_dot": 1})
+    wait_for(lambda: unread(visitor) == [1], 10, "the visitor has the conversation")
+    api.done("/channel/subscriber_add", **name, subscribers=[second], reset=1)
+    api.sent(second, visitor, "I take over", channel_type=VISITORS, header={"red_dot": 1})
+    wait_for(lambda: unread(second) == [0], 10, "the reset has reached the users' partitions")
+    assert unread(visitor) == [2]

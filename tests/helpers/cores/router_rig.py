@@ -121,6 +121,7 @@ def delivery(
         sessions,
         plan,
         version,
+        notice.member_version,
     )
 
 

@@ -191,9 +191,9 @@ def test_a_group_message_waits_for_the_members_and_later_messages_wait_for_it() 
     group = message("group", 1, channel_type=2, member_version=5)
     person = message("cid@bob", 1)
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (7, group), (8, person)))
-    assert queries(sends) == [MembersQuery(2, "group")]
+    assert queries(sends) == [MembersQuery(2, "group", as_of=5)]
     sends = page(rig, sends, 5, ["ann", "bob"], more=True)
-    assert queries(sends) == [MembersQuery(2, "group", "bob")]
+    assert queries(sends) == [MembersQuery(2, "group", "bob", as_of=5)]
     assert page(rig, sends, 6, ["dan"]) == [
         Send(GATEWAY_1, Deliver(1, [delivery(group, [1])])),
         Send(GATEWAY_2, Deliver(1, [delivery(group, [1, 2]), delivery(person, [3, 2])])),
@@ -213,7 +213,7 @@ def test_a_visitor_hears_the_visitor_channel_without_being_a_member(kind: int, n
     rig = rig_with_people()
     one = message(name, 1, channel_type=kind, member_version=5)
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (7, one)))
-    assert queries(sends) == [MembersQuery(kind, name)]
+    assert queries(sends) == [MembersQuery(kind, name, as_of=5)]
     assert page(rig, sends, 5, ["cid"]) == [Send(GATEWAY_2, Deliver(1, [delivery(one, [3, 2])]))]
     joined = notices(
         PARTITION, 7, (8, members(name, 8, ["bob"], [], previous=5, channel_type=kind))
@@ -234,7 +234,7 @@ def test_the_members_of_a_community_hear_all_its_topics() -> None:
     rig = rig_with_people()
     one = message("c@news", 1, channel_type=5, member_version=5)
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (7, one)))
-    assert queries(sends) == [MembersQuery(4, "c")]
+    assert queries(sends) == [MembersQuery(4, "c", as_of=5)]
     assert page(rig, sends, 5, ["bob", "cid"]) == [
         Send(GATEWAY_2, Deliver(1, [delivery(one, [2, 3])]))
     ]
@@ -262,7 +262,7 @@ def test_events_wait_for_the_members_like_messages_and_come_in_their_order() -> 
     event = EventNotice(2, "group", 5, b"events")
     told = Delivery(2, "group", 0, 0, 0, b"events", [2])
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (7, event), (8, one)))
-    assert queries(sends) == [MembersQuery(2, "group")]
+    assert queries(sends) == [MembersQuery(2, "group", as_of=5)]
     assert page(rig, sends, 5, ["bob"]) == [
         Send(GATEWAY_2, Deliver(1, [told, delivery(one, [2])])),
     ]
@@ -322,7 +322,7 @@ def test_after_a_missed_change_the_router_reads_the_members_again() -> None:
     two = message("group", 2, channel_type=2, member_version=20)
     change = members("group", 20, ["ann"], [], previous=15, count=2)
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (20, change), (21, two)))
-    assert queries(sends) == [MembersQuery(2, "group")]
+    assert queries(sends) == [MembersQuery(2, "group", as_of=20)]
     assert page(rig, sends, 20, ["bob"]) == [Send(GATEWAY_2, Deliver(2, [delivery(two, [2])]))]
 
 
@@ -333,7 +333,7 @@ def test_for_a_message_of_a_newer_version_the_router_reads_the_members_again() -
     page(rig, rig.say(STORAGE_2, notices(PARTITION, 0, (7, one))), 5, ["bob", "cid"])
     two = message("group", 2, channel_type=2, member_version=9)
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (10, two)))
-    assert queries(sends) == [MembersQuery(2, "group")]
+    assert queries(sends) == [MembersQuery(2, "group", as_of=9)]
 
 
 def test_a_change_without_a_previous_version_is_checked_by_the_count_of_members() -> None:
@@ -404,7 +404,9 @@ def test_members_are_requested_when_the_link_to_the_leader_is_back() -> None:
     rig.turn()
     assert queries(rig.wait(REQUEST_RETRY_MS)) == []
     rig.core.peer_up(rig.now, peer(STORAGE_2))
-    assert queries(rig.wait_until(lambda sends: bool(queries(sends)))) == [MembersQuery(2, "group")]
+    assert queries(rig.wait_until(lambda sends: bool(queries(sends)))) == [
+        MembersQuery(2, "group", as_of=5)
+    ]
 
 
 def test_the_least_recently_used_snapshot_is_dropped_at_the_limit(
@@ -418,7 +420,9 @@ def test_the_least_recently_used_snapshot_is_dropped_at_the_limit(
         if queries(sends):
             page(rig, sends, 1, ["bob"])
     one = message("b", 9, channel_type=2, member_version=1)
-    assert queries(rig.say(STORAGE_2, notices(PARTITION, 0, (9, one)))) == [MembersQuery(2, "b")]
+    assert queries(rig.say(STORAGE_2, notices(PARTITION, 0, (9, one)))) == [
+        MembersQuery(2, "b", as_of=1)
+    ]
 
 
 def test_a_change_of_a_user_goes_to_the_gateways_that_hold_it() -> None:
@@ -499,7 +503,7 @@ def test_members_are_read_from_the_new_leader_at_once(is_silent: bool) -> None:
     sends = rig.say(STORAGE_3, Leading([(PARTITION, 3)]))
     (again,) = to(sends, STORAGE_3, Propose)
     assert [decode_query(item.body) for item in again.items] == [  # type: ignore[union-attr]
-        MembersQuery(2, "group", "", 10_000)
+        MembersQuery(2, "group", "", 10_000, as_of=5)
     ]
     page = encode(MembersPage(5, 1, ["ann"], False))
     request = again.items[0].request  # type: ignore[union-attr]
@@ -527,5 +531,5 @@ def test_items_of_gateways_and_own_queries_share_a_propose() -> None:
     (send,) = rig.say(STORAGE_2, notices(PARTITION, 0, (7, group)))
     assert isinstance(send.message, Propose)
     assert send.message.items == [
-        RoutedItem(0, 1, PARTITION, 1, encode(MembersQuery(2, "group", "", 10_000)))
+        RoutedItem(0, 1, PARTITION, 1, encode(MembersQuery(2, "group", "", 10_000, as_of=5)))
     ]

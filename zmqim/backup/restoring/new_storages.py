@@ -58,7 +58,7 @@ class NewPartition:
         self.keys = Keys(number, FIRST_INSTALL)
         self.view = RowView(stores[0].rows)
         self.heads = Heads(self.keys, self.view, cached_max)
-        self.sets = MemberSets(self.keys, self.view)
+        self.sets = MemberSets(self.keys, self.view, cached_max)
         self.conversations = Conversations(self.keys, self.view, cached_max)
         self.users = Users(self.keys, self.view)
 

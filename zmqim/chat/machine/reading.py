@@ -10,6 +10,7 @@ from zmqim.chat.machine.channel_changes import list_tag
 from zmqim.chat.machine.look_up import messages_by
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
+from zmqim.chat.machine.rows.members import Membership
 from zmqim.chat.machine.rows.messages import announces_stream
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.machine.streams.views import events_of, size_of, with_streams
@@ -25,6 +26,7 @@ from zmqim.chat.queries import (
     HeadsQuery,
     HeadWanted,
     ListQuery,
+    MembershipQuery,
     MembersQuery,
     MessagesBy,
     MessagesQuery,
@@ -78,6 +80,9 @@ def answer(state: ChatState, query: Query) -> Result | PackedConversations:
             return _channel(state.heads.find(query.channel_type, query.channel_id))
         case MembersQuery():
             return _members(state, query)
+        case MembershipQuery():
+            change = _last_change(state, query.uid, query.channel_type, query.channel_id)
+            return Done(0 if change is None else change.version)
         case ListQuery():
             return _list(state, query)
         case MessagesQuery():
@@ -140,8 +145,10 @@ def _members(state: ChatState, query: MembersQuery) -> MembersPage:
         after = query.after_uid.encode()
         left = [uid for uid in both if uid.encode() > after]
         return MembersPage(head.member_version, len(both), left[:limit], len(left) > limit)
-    uids, more = state.sets.page(MEMBER_TAG, channel, query.after_uid, limit)
-    return MembersPage(head.member_version, head.member_count, uids, more)
+    as_of = query.as_of if 0 <= query.as_of < head.member_version else None
+    uids, more = state.sets.page(MEMBER_TAG, channel, query.after_uid, limit, as_of)
+    version = head.member_version if as_of is None else as_of
+    return MembersPage(version, head.member_count, uids, more)
 
 
 def _list(state: ChatState, query: ListQuery) -> MembersPage:
@@ -200,9 +207,10 @@ def _heads(state: ChatState, query: HeadsQuery) -> HeadsPage:
 def _head(state: ChatState, uid: str, wanted: HeadWanted) -> tuple[HeadView, int]:
     """Return the channel as `uid` sees it, and the size of the answer's messages and streams."""
     channel = state.heads.find(wanted.channel_type, wanted.channel_id)
-    if channel.head.channel_type == _TOPIC and not _visible_to(state, uid, channel):
-        return HeadView(0, 0, 0, 0, []), 0
     last = channel.head.last_sequence
+    if _visible_to(state, uid, channel) < last:
+        # The person was removed, but the person's own row may still list the channel.
+        return HeadView(0, 0, 0, 0, []), 0
     sent = state.senders.last(channel, uid)
     floor = max(wanted.floor, sent)
     unread = unread_behind(state.messages, channel, floor)
@@ -246,7 +254,7 @@ def _commands(state: ChatState, query: CommandsQuery) -> CommandsPage:
 def _commands_of(
     state: ChatState, channel: Channel, wanted: CommandsWanted, limit: int
 ) -> list[MessageRow]:
-    end = channel.head.last_sequence
+    end = _visible_to(state, wanted.uid, channel)
     found: list[MessageRow] = []
     start = max(wanted.above + 1, state.messages.first_kept(channel))
     room = PULL_BYTES_MAX
@@ -262,6 +270,17 @@ def _commands_of(
     return found
 
 
+def _last_change(
+    state: ChatState, uid: str, channel_type: int, channel_id: str
+) -> Membership | None:
+    """Return how `uid` last joined or left the members who get the channel's messages. Return None
+    if `uid` never did, or belongs to the channel in any case."""
+    if not uid or uid in named_in(channel_type, channel_id):
+        return None
+    home = state.heads.find(*members_channel(channel_type, channel_id))
+    return state.sets.of_reader(home, uid)
+
+
 def _visible(state: ChatState, query: MessagesQuery | MessagesBy, channel: Channel) -> int:
     return _visible_to(state, query.login_uid, channel)
 
@@ -274,10 +293,9 @@ def _visible_to(state: ChatState, uid: str, channel: Channel) -> int:
     """
     head = channel.head
     last, channel_type, channel_id = head.last_sequence, head.channel_type, head.channel_id
-    if not uid or uid in named_in(channel_type, channel_id):
-        return last
-    home = state.heads.find(*members_channel(channel_type, channel_id))
-    membership = state.sets.get(MEMBER_TAG, home, uid)
+    if not head.member_version and channel_type != _TOPIC and not head.command:
+        return last  # The channel never had members.
+    membership = _last_change(state, uid, channel_type, channel_id)
     if membership is None or membership.present:
         return last
     # The removal stores only the last sequence of the community itself, so nobody knows which

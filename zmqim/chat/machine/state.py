@@ -163,7 +163,7 @@ class ChatState:
         self.notes = DigestNotes(digest_entries)
         self._digest_entries = digest_entries
         self.heads = Heads(self.keys, view, heads_max)
-        self.sets = MemberSets(self.keys, view)
+        self.sets = MemberSets(self.keys, view, heads_max)
         self.users = Users(self.keys, view)
         self.conversations = Conversations(self.keys, view, heads_max)
         self.commands = Commands(self.keys, view, self.conversations)

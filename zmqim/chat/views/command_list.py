@@ -30,7 +30,7 @@ class Chosen(NamedTuple):
     before any command is shown."""
 
 
-def commands_wanted(rows: Sequence[ConversationRow]) -> list[CommandsWanted]:
+def commands_wanted(uid: str, rows: Sequence[ConversationRow]) -> list[CommandsWanted]:
     """Return the query for the channels' partitions, without channels that the person has left."""
     left = {(row.channel_type, row.channel_id) for row in rows if row.version and not row.present}
     return [
@@ -39,6 +39,7 @@ def commands_wanted(rows: Sequence[ConversationRow]) -> list[CommandsWanted]:
             row.channel_id,
             max(row.read_commands, row.joined_commands),
             row.taken,
+            "" if row.bound else uid,
         )
         for row in rows
         if row.bound

@@ -3,6 +3,7 @@ state in the channel's partition."""
 
 from __future__ import annotations
 
+from zmqim.chat.channels import named_in
 from zmqim.chat.machine.rows.row_structs import ConversationRow
 from zmqim.chat.queries import HeadWanted
 from zmqim.chat.results import HeadView
@@ -13,6 +14,12 @@ def head_wanted(row: ConversationRow, messages: int, streams: int = 0) -> HeadWa
     """Return the part of a `HeadsQuery` for this conversation, with up to `messages` messages."""
     kind, name = row.channel_type, row.channel_id
     return HeadWanted(kind, name, _floor_of(row), row.deleted, messages, -1, streams)
+
+
+def is_kept_by_name(uid: str, row: ConversationRow) -> bool:
+    """Return True if the person left the members, but belongs to the channel because its id names
+    the person. Example: the visitor of a visitor channel."""
+    return not row.present and row.version > 0 and uid in named_in(row.channel_type, row.channel_id)
 
 
 def is_listed(row: ConversationRow, head: HeadView) -> bool:

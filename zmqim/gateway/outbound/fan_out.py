@@ -117,6 +117,7 @@ class FanOut:
             return
         assert isinstance(operation, SendMessage)
         message = Message(item.sequence, item.message_id, item.hlc, operation)
+        message.member_version = item.member_version
         age_ms = now + self._pusher.wall_offset_ms - (item.hlc >> HLC_COUNTER_BITS)
         self.durations.add(max(0, age_ms))
         by_number = self._sessions.by_number

@@ -5,6 +5,10 @@ a message skips sequences, the gateway first *pulls* the missing messages from t
 message stays in the session's *window* until the client acknowledges it (RECVACK) or the gateway
 gives up.
 
+A user who left a channel and joined again must not get the messages of the time between (P5). So if
+the members have changed across a gap, the gap is a *hole*: the gateway first asks the leader
+whether this user's membership has changed.
+
 A session becomes LAGGING if a message comes while its window is full or its connection accepts no
 bytes. Then the gateway keeps only numbers for the session, and pulls the messages later. So a slow
 session costs little memory.
@@ -22,15 +26,15 @@ from zmqim.chat.channels import peer_of, route_key_of_channel, shown_sender
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.encoding import encode
 from zmqim.chat.operations import SendMessage, decode_send
-from zmqim.chat.queries import MessagesQuery
-from zmqim.chat.results import MessageRow, MessagesPage, decode_result
+from zmqim.chat.queries import MembershipQuery, MessagesQuery
+from zmqim.chat.results import Done, MessageRow, MessagesPage, decode_result
 from zmqim.errors import WireError
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.outbound.command_acks import CommandAcks
 from zmqim.gateway.outbound.redelivery import Redelivery
-from zmqim.gateway.outbound.window import Behind, ChannelKey, Outbound, Unacked
+from zmqim.gateway.outbound.window import Behind, ChannelKey, Hole, Outbound, Unacked
 from zmqim.gateway.plugin import CloseReason
-from zmqim.gateway.requests.requests import DONE, Requests
+from zmqim.gateway.requests.requests import BAD_REQUEST, DONE, Requests
 from zmqim.gateway.sessions.sessions import Phase, Session, Sessions
 from zmqim.gateway.trail import Trail
 from zmqim.gateway.wheel import Wheel
@@ -72,6 +76,7 @@ class Message:
         "from_uid",
         "hlc",
         "key",
+        "member_version",
         "message_id",
         "origin",
         "payload",
@@ -85,6 +90,8 @@ class Message:
         self.sequence = sequence
         self.message_id = message_id
         self.hlc = hlc
+        self.member_version = 0
+        """As in the router's `Delivery`; 0 if it is unknown."""
         # In compiled code, one call costs as little as reading a single field of the struct.
         fields = astuple(operation)
         self.channel_type: int = fields[0]
@@ -183,13 +190,15 @@ class Pusher:
             or sequence != cursor + 1
             or (outbound.behind and key in outbound.behind)
         ):
-            self._fall_behind(now, session, key, sequence)
+            self._fall_behind(now, session, key, sequence, sequence, message.member_version)
         elif _has_room(outbound):
             self._put(now, session, message)
         else:
             outbound.lagging = True
             self._counters.count("sessions_lagging")
-            self._fall_behind(now, session, key, sequence)
+            self._fall_behind(now, session, key, sequence, sequence, message.member_version)
+        if message.member_version:
+            outbound.member_versions[key] = message.member_version
 
     def _push_transient(self, now: int, session: Session, message: Message) -> None:
         # Messages with NO_PERSIST have no sequence, so a session that cannot take one now never
@@ -241,6 +250,7 @@ class Pusher:
             oldest = next((each for each in cursors if each not in outbound.behind), None)
             if oldest is not None:
                 del cursors[oldest]
+                outbound.member_versions.pop(oldest, None)
         cursors[key] = cursor
 
     # ---- RECVACK and full write buffers ------------------------------------------------------
@@ -292,17 +302,28 @@ class Pusher:
             self._place_cursor(session, key, first - 1)
         elif last <= cursor:
             return
-        self._fall_behind(now, session, key, last)
+        self._fall_behind(now, session, key, first, last, 0)
 
-    def _fall_behind(self, now: int, session: Session, key: ChannelKey, last: int) -> None:
+    def _fall_behind(
+        self, now: int, session: Session, key: ChannelKey, first: int, last: int, version: int
+    ) -> None:
+        """Note that the messages `first` to `last` are for the session. `version` is their member
+        version, or 0 if it is unknown."""
         outbound = session.outbound
         behind = outbound.behind.get(key)
         if behind is None:
-            behind = outbound.behind[key] = Behind(last)
-            outbound.behind_count += last - outbound.cursors[key]
-        elif last > behind.last:
+            behind = outbound.behind[key] = Behind(outbound.cursors[key])
+        version_before = outbound.member_versions.get(key, version)
+        if first > behind.last + 1 and version != version_before:
+            behind.holes.append(Hole(behind.last + 1, first - 1, version_before))
+            behind.last = first - 1
+        if last > behind.last:
             outbound.behind_count += last - behind.last
             behind.last = last
+        self._pull_or_end(now, session)
+
+    def _pull_or_end(self, now: int, session: Session) -> None:
+        outbound = session.outbound
         if outbound.behind_count > limits.LAGGING_MESSAGES_MAX:
             self._sessions.end(session, CloseReason.TOO_FAR_BEHIND)
         elif not outbound.lagging:
@@ -327,7 +348,45 @@ class Pusher:
             if not behind.pulling:
                 behind.pulling = True
                 outbound.pulls += 1
-                self._read(now, session, key, behind.last)
+                if outbound.cursors[key] < behind.certain:
+                    self._read(now, session, key, behind.certain)
+                else:
+                    self._ask_about_hole(now, session, key)
+
+    def _ask_about_hole(self, now: int, session: Session, key: ChannelKey) -> None:
+        channel_type, channel_id, _ = key
+        self._requests.ask(
+            now,
+            ItemKind.READ,
+            route_key_of_channel(channel_type, channel_id),
+            encode(MembershipQuery(channel_type, channel_id, session.uid)),
+            limits.READ_DEADLINE_MS,
+            self._hole_explained,
+            (session, key),
+            retries_busy=True,
+        )
+
+    def _hole_explained(
+        self, now: int, argument: tuple[Session, ChannelKey], code: int, result: bytes
+    ) -> None:
+        session, key = argument
+        if session.phase is Phase.CLOSED:
+            return
+        outbound = session.outbound
+        behind = outbound.behind[key]
+        outbound.pulls -= 1
+        behind.pulling = False
+        # A storage of an earlier build does not know the query.
+        if code not in (DONE, BAD_REQUEST):
+            self._counters.count("pulls_failed")
+            self._wheel.add(now + limits.REQUEST_RETRY_MS, self._pull_again, session)
+            return
+        hole = behind.holes.pop(0)
+        if code == DONE and _log_index_of(result) > hole.member_version:
+            outbound.cursors[key] = hole.last
+        else:
+            outbound.behind_count += hole.last - hole.first + 1
+        self._pull_or_end(now, session)
 
     def _read(self, now: int, session: Session, key: ChannelKey, last: int) -> None:
         # Sessions whose missing messages begin at the same sequence share one read.
@@ -378,13 +437,13 @@ class Pusher:
     def _catch_up(
         self, now: int, session: Session, key: ChannelKey, messages: list[Message], reached: int
     ) -> None:
-        # Messages after `Behind.last` may not be for this session, because its user may have left
-        # the channel. `reached` is the sequence up to which the log was read.
+        # Messages after `Behind.certain` may not be for this session, because its user may have
+        # left the channel. `reached` is the sequence up to which the log was read.
         outbound = session.outbound
         behind = outbound.behind[key]
         before = outbound.cursors[key]
         for message in messages:
-            if message.sequence > behind.last:
+            if message.sequence > behind.certain:
                 break
             if message.sequence > outbound.cursors[key]:
                 if outbound.lagging or not _has_room(outbound):
@@ -393,7 +452,7 @@ class Pusher:
                 self._put(now, session, message)
         else:
             # Skip sequences that the leader no longer has.
-            outbound.cursors[key] = max(outbound.cursors[key], min(reached, behind.last))
+            outbound.cursors[key] = max(outbound.cursors[key], min(reached, behind.certain))
         cursor = outbound.cursors[key]
         outbound.behind_count -= cursor - before
         if cursor >= behind.last:
@@ -420,6 +479,14 @@ def _messages_of(result: bytes) -> tuple[list[Message], bool] | None:
         return [_message_of(row) for row in page.messages], page.more
     except WireError:
         return None
+
+
+def _log_index_of(result: bytes) -> int:
+    try:
+        done = decode_result(result)
+    except WireError:
+        return 0
+    return done.log_index if isinstance(done, Done) else 0
 
 
 def _message_of(row: MessageRow) -> Message:

@@ -5,6 +5,8 @@ Only `Pusher` and `Redelivery` change the objects of this module.
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from zmqim.wkproto.packets import Recv
 
 ChannelKey = tuple[int, str, bool]
@@ -25,14 +27,29 @@ class Unacked:
         self.tries = 0
 
 
+class Hole(NamedTuple):
+    """Messages that no router named for a session. They got lost, or the user was no member then.
+    `member_version` is that of the last message before them."""
+
+    first: int
+    last: int
+    member_version: int
+
+
 class Behind:
     """Marks a channel in which a session misses messages up to the sequence `last`."""
 
-    __slots__ = ("last", "pulling")
+    __slots__ = ("holes", "last", "pulling")
 
     def __init__(self, last: int) -> None:
         self.last = last
         self.pulling = False
+        self.holes: list[Hole] = []
+
+    @property
+    def certain(self) -> int:
+        """The sequence up to which all missing messages are for the session."""
+        return self.holes[0].first - 1 if self.holes else self.last
 
 
 class Outbound:
@@ -44,6 +61,7 @@ class Outbound:
         "cursors",
         "event_cursors",
         "lagging",
+        "member_versions",
         "pulls",
         "push_bytes",
         "push_bytes_done",
@@ -61,6 +79,8 @@ class Outbound:
         """True while the session gets no pushes, because it cannot keep up."""
         self.cursors: dict[ChannelKey, int] = {}
         """For each channel, the sequence up to which the session needs no push."""
+        self.member_versions: dict[ChannelKey, int] = {}
+        """For each channel with members, a member version at which the user was a member."""
         self.event_cursors: dict[int, int] = {}
         """For each streamed message, by its id: the number of the last pushed event."""
         self.window: dict[int, Unacked] = {}
@@ -73,6 +93,7 @@ class Outbound:
         self.redeliver_at = 0
         self.behind: dict[ChannelKey, Behind] = {}
         self.behind_count = 0
+        """Number of missing messages, without those in holes."""
         self.pulls = 0
 
     @property

@@ -76,7 +76,7 @@ async def unbind(data: CommandChannelRequest, directory: GivenDirectory) -> Ok:
 async def _oldest(directory: Directory, uid: str, limit: int) -> list[StoredMessage]:
     pending = await directory.pending(uid)
     rows = [one.row for one in (await directory.rows(uid)).rows]
-    found = await directory.commands(commands_wanted(rows), limit)
+    found = await directory.commands(commands_wanted(uid, rows), limit)
     shown, new = chosen(pending, found, limit)
     if new:
         await directory.write(NoteCommands(uid, pending.last_number, new, request_id()))

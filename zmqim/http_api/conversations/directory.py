@@ -13,9 +13,11 @@ from functools import lru_cache, partial
 from typing import Final, NamedTuple, TypeVar
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
+from zmqim.chat.encoding import encode
 from zmqim.chat.machine.rows.row_structs import ConversationRow, decode_conversation
 from zmqim.chat.operations import AcknowledgeCommands, BindCommands, MoveCursor, NoteCommands
 from zmqim.chat.queries import (
@@ -35,6 +37,7 @@ from zmqim.chat.results import (
     PendingCommands,
     decode_head,
 )
+from zmqim.chat.views.conversation_list import is_kept_by_name
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.partitions.bundles import BundleReader, PageT, RoutedQuery
 from zmqim.http_api.partitions.requests import PartitionCalls
@@ -113,11 +116,14 @@ class Directory:
         b"" for the first page."""
         query = ConversationsQuery(uid, after, limit)
         page = await self._partitions.read(route_key_of_user(uid), query, PackedConversations)
-        rows = [self._row(bytes(row)) for row in page.rows]
+        rows = [self._row(uid, bytes(row)) for row in page.rows]
         return Rows(rows, page.promise, page.next)
 
-    def _row(self, packed: bytes) -> StoredRow:
-        return self._known_row(packed) if len(packed) <= ROW_BYTES_MAX else stored_row(packed)
+    def _row(self, uid: str, packed: bytes) -> StoredRow:
+        found = self._known_row(packed) if len(packed) <= ROW_BYTES_MAX else stored_row(packed)
+        if not found.row.present and is_kept_by_name(uid, found.row):
+            return stored_row(encode(replace(found.row, present=True)))
+        return found
 
     async def heads(self, uid: str, wanted: Sequence[HeadWanted]) -> Heads:
         """Return the latest state of each channel for the reader `uid`."""

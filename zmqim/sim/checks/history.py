@@ -306,6 +306,8 @@ class History:
     """The permanent members of each channel. A command channel has the members of its channel."""
     may_miss_pushes: bool = True
     """True if an open session may miss a message. Then the checks do not demand each push."""
+    is_calm: bool = False
+    """True if the run has no faults, and loses no frames."""
     missing: list[str] = field(default_factory=list)
     """The conditions that should have become true and did not, as sentences."""
     differing: list[str] = field(default_factory=list)

@@ -257,21 +257,29 @@ def pushed_until_received(history: History) -> Complaints:
 
 
 def removed_hear_nothing(history: History) -> Complaints:
-    """P5: a removed member gets no message that was sent after the removal."""
-    began = {
-        _identity(sending.channel, sending.uid, sending.client_msg_no, sending.payload): (
-            sending.attempts[0].began
-        )
+    """P5: a removed member gets no message that was sent after the removal.
+
+    A member who has returned does not get the messages of the time between either. This part is
+    skipped in a run with faults: a new leader sends old messages to the present members.
+    """
+    sendings = {
+        _identity(sending.channel, sending.uid, sending.client_msg_no, sending.payload): sending
         for sending in history.sendings
         if sending.attempts
     }
     for absence in history.absences:
         for push in history.pushes:
             seen = push.seen
-            if push.uid == absence.uid and seen.channel[:2] == absence.channel[:2]:
-                identity = _identity(seen.channel, seen.from_uid, seen.client_msg_no, seen.payload)
-                if push.at < absence.until and began.get(identity, 0) > absence.since:
-                    yield f"{absence} got {seen}"
+            if push.uid != absence.uid or seen.channel[:2] != absence.channel[:2]:
+                continue
+            identity = _identity(seen.channel, seen.from_uid, seen.client_msg_no, seen.payload)
+            sending = sendings.get(identity)
+            if sending is None or sending.attempts[0].began <= absence.since:
+                continue
+            answer = sending.first_acknowledged
+            is_from_then = answer is not None and answer.at < absence.until
+            if push.at < absence.until or (is_from_then and history.is_calm):
+                yield f"{absence} got {seen}"
 
 
 def bounds_are_kept(history: History) -> Complaints:

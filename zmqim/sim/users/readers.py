@@ -165,7 +165,7 @@ class Reader:
             pending = yield from reading(self._key, PendingQuery(self.uid), PendingCommands)
             rows = yield from self._rows()
             found: list[Found] = []
-            for wanted in commands_wanted(rows):
+            for wanted in commands_wanted(self.uid, rows):
                 key = route_key_of_channel(wanted.channel_type, wanted.channel_id)
                 page = yield from reading(key, CommandsQuery([wanted], limit), CommandsPage)
                 found += [(wanted, message) for message in page.channels[0].messages]

@@ -58,7 +58,7 @@ def test_the_query_starts_where_the_person_joined_or_received_all_commands() -> 
         ConversationRow(GROUP, "bound", bound=True, read_commands=3),
         ConversationRow(GROUP, "left", version=9),
     ]
-    wanted = [(one.channel_id, one.above, one.taken) for one in commands_wanted(rows)]
+    wanted = [(one.channel_id, one.above, one.taken) for one in commands_wanted("ada", rows)]
     assert wanted == [("g", 4, []), ("h", 6, [(8, 9)]), ("bound", 3, [])]
 
 
@@ -66,7 +66,7 @@ def test_the_query_leaves_out_topics_of_a_community_that_the_person_left() -> No
     topic = ConversationRow(TOPIC, "c@t", present=True)
     home = ConversationRow(COMMUNITY, "c", present=True, version=3)
     left = ConversationRow(COMMUNITY, "c", present=False, version=4)
-    assert [one.channel_id for one in commands_wanted([topic, home])] == ["c@t", "c"]
-    assert commands_wanted([topic, left]) == []
+    assert [one.channel_id for one in commands_wanted("ada", [topic, home])] == ["c@t", "c"]
+    assert commands_wanted("ada", [topic, left]) == []
     bound = ConversationRow(TOPIC, "c@t", bound=True)
-    assert [one.channel_id for one in commands_wanted([bound, left])] == ["c@t"]
+    assert [one.channel_id for one in commands_wanted("ada", [bound, left])] == ["c@t"]

@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from typing import Final, NamedTuple
 
 from zmqim.chat.machine.rows.heads import Channel
-from zmqim.chat.machine.rows.keys import Keys
+from zmqim.chat.machine.rows.keys import MEMBER_TAG, Keys
 from zmqim.replicated.view import RowView
 
 _MEMBERSHIP: Final = struct.Struct(">?QQQ")
@@ -32,9 +32,12 @@ class Membership(NamedTuple):
 class MemberSets:
     """Reads and changes the sets of all channels in one partition."""
 
-    def __init__(self, keys: Keys, view: RowView) -> None:
+    def __init__(self, keys: Keys, view: RowView, cached_max: int) -> None:
+        """Cache at most `cached_max` memberships of readers. When reached: the cache is emptied."""
         self._keys = keys
         self._view = view
+        self._cached_max = cached_max
+        self._readers: dict[tuple[bytes, str], Membership | None] = {}
 
     def get(self, tag: bytes, channel: Channel, uid: str) -> Membership | None:
         """Return the membership of `uid` in the set, or None if `uid` was never in it."""
@@ -42,6 +45,16 @@ class MemberSets:
             return None
         body = self._view.get(self._keys.member(tag, channel.chan16, uid))
         return None if body is None else Membership(*_MEMBERSHIP.unpack(body))
+
+    def of_reader(self, channel: Channel, uid: str) -> Membership | None:
+        """Return the membership of `uid` among the members, as `get` does. The answer is cached,
+        because a list of conversations asks for each of its channels."""
+        key = (channel.chan16, uid)
+        if key not in self._readers:
+            if len(self._readers) >= self._cached_max:
+                self._readers.clear()
+            self._readers[key] = self.get(MEMBER_TAG, channel, uid)
+        return self._readers[key]
 
     def holds(self, tag: bytes, channel: Channel, uid: str) -> bool:
         found = self.get(tag, channel, uid)
@@ -57,13 +70,19 @@ class MemberSets:
         """Remove `uids`, and return those that were in the set."""
         return self._change(tag, channel, uids, tombstone)
 
-    def page(self, tag: bytes, channel: Channel, after: str, limit: int) -> tuple[list[str], bool]:
-        """Return up to `limit` uids after `after`, in byte order, and whether there are more."""
+    def page(
+        self, tag: bytes, channel: Channel, after: str, limit: int, as_of: int | None = None
+    ) -> tuple[list[str], bool]:
+        """Return up to `limit` uids after `after`, in byte order, and whether there are more. The
+        last change of a uid does not count if its log index is above `as_of`."""
         uids: list[str] = []
         while channel.exists:
             rows = self._scan(tag, channel, after, limit + 1)
             for key, body in rows:
-                if not _MEMBERSHIP.unpack(body)[0]:
+                present, version, _, _ = _MEMBERSHIP.unpack(body)
+                if as_of is not None and version > as_of:
+                    present = not present
+                if not present:
                     continue
                 if len(uids) == limit:
                     return uids, True
@@ -100,5 +119,6 @@ class MemberSets:
         for uid in uids:
             if self.holds(tag, channel, uid) != now.present:
                 self._view.put(self._keys.member(tag, channel.chan16, uid), body)
+                self._readers.pop((channel.chan16, uid), None)
                 changed.append(uid)
         return changed
