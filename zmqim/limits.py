@@ -278,12 +278,16 @@ sessions."""
 PRESENCE_SETTLE_MS_MAX = 3_000
 """Maximum time for which a new router waits for the sessions of all gateways. When reached: it
 begins with the sessions that it knows."""
-GATEWAY_AWAY_MS_MAX = PRESENCE_TTL_MS
+GATEWAY_AWAY_MS_MAX = 300_000
 """Maximum time for which a router keeps the sessions of a gateway without a link, with their dirty
 marks and bans. When reached: the router forgets them."""
-CUT_OFF_MS = 20_000
+CUT_OFF_MS = 15_000
+"""Maximum time from the loss of a router until a leader answers a gateway again. When reached: the
+gateway closes its sessions, so that their clients connect to another gateway. The only gateway of a
+cluster waits for LEADERS_SILENT_MS_MAX."""
+LEADERS_SILENT_MS_MAX = GATEWAY_AWAY_MS_MAX - 30_000
 """Maximum time without an answer of any leader, for a gateway that has lost a router. When reached:
-the gateway closes its sessions, so that their clients connect again and read the history."""
+the gateway closes its sessions, because the routers may forget what the sessions have missed."""
 REACH_RISE_MS = 2_000
 """Time for which a router must reach further gateways before it reports them."""
 REACH_REPORT_MS = 250
@@ -871,7 +875,7 @@ assert SEND_DEADLINE_MS < CLIENT_SENDACK_MS_MAX
 assert SEND_DEADLINE_MS < CLIENT_API_MS_MAX
 assert SEND_DEADLINE_MS < SEND_BATCH_MS_MAX
 # A gateway that is cut off closes its sessions before the routers forget them.
-assert 2 * SYSTEM_UIDS_READ_MS < CUT_OFF_MS < GATEWAY_AWAY_MS_MAX - SYSTEM_UIDS_READ_MS
+assert CUT_OFF_MS < LEADERS_SILENT_MS_MAX < GATEWAY_AWAY_MS_MAX
 # The gateway does not close a client that pings.
 assert CLIENT_PING_MS + CLIENT_PONG_MS_MAX < IDLE_MS_MAX
 assert UNACKED_PUSHES_MAX < LAGGING_MESSAGES_MAX

@@ -418,6 +418,8 @@ class GatewayCore:
 
     def view_changed(self, now: Milliseconds, view: View) -> None:
         """Take the gossip's new view of which processes are alive."""
+        if any(name != self.name for name in view.gateways):
+            self._contact.has_other_gateways = True
         for name in self._routers.view_changed(view):
             self._sender.router_down(now, name)
             self._requests.router_down(now, name)

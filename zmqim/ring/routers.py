@@ -32,13 +32,13 @@ def owner_of(partition: PartitionId, live: Iterable[NodeName]) -> NodeName | Non
 def far_reaching(live: Sequence[NodeName], reach: Mapping[NodeName, int]) -> list[NodeName]:
     """Return the live routers that reach the most gateways, in the order of `live`.
 
-    These are at least a third of the routers. Otherwise one gateway with a bad network could put
+    These are at least a sixth of the routers. Otherwise one gateway with a bad network could put
     the work of a large cluster on a single router.
     """
     if not live:
         return []
     counts = sorted([reach.get(router, 0) for router in live], reverse=True)
-    least = counts[(len(live) - 1) // 3]
+    least = counts[(len(live) - 1) // 6]
     return [router for router in live if reach.get(router, 0) >= least]
 
 

@@ -126,7 +126,7 @@ class RouterCore:
             # The gateway may return with its sessions, even if gossip calls it dead meanwhile.
             self._away[name] = Milliseconds(now + GATEWAY_AWAY_MS_MAX)
             self.fanout.gateway_down(name)
-            self.presence.expect(now, name)
+            self.presence.keep(name)
             self._must_count = True
 
     def view_changed(self, now: Milliseconds, view: View) -> None:

@@ -116,17 +116,24 @@ class Presence:
     # Gateways ------------------------------------------------------------------------------------
 
     def expect(self, now: Milliseconds, gateway: NodeName) -> None:
-        """Expect new reports of all sessions from a gateway whose link came up or went down."""
+        """Expect new reports of all sessions from a gateway whose link came up."""
         known = self._known(now, gateway)
         self._note_heard(now, gateway)
         known.synced = False
         known.awaited.clear()
 
+    def keep(self, gateway: NodeName) -> None:
+        """Keep the sessions of a gateway whose link went down, although it sends no digests."""
+        if gateway in self._gateways:
+            self._gateways[gateway].synced = False
+            self._heard.pop(gateway, None)
+
     def forget(self, gateway: NodeName) -> None:
         """Remove a gateway that counts as dead, with all its sessions."""
         if gateway in self._gateways:
             self._drop_entries(gateway)
-            del self._gateways[gateway], self._heard[gateway]
+            del self._gateways[gateway]
+            self._heard.pop(gateway, None)
 
     def _drop_entries(self, name: NodeName) -> None:
         gateway = self._gateways[name]

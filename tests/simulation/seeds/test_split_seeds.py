@@ -13,12 +13,16 @@ from typing import Any
 import pytest
 
 from zmqim.gateway.core import GatewayCore
+from zmqim.gateway.outbound.pusher import Pusher
+from zmqim.gateway.outbound.window import ChannelKey
 from zmqim.gateway.sessions.rechecks import Rechecks
+from zmqim.gateway.sessions.sessions import Session
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.router.core import RouterCore
 from zmqim.sim.cluster.faults import RECOVERY_MS, Plan, draw_splits
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
+from zmqim.sim.users.clients import Manners
 from zmqim.sim.world import MS, SECOND
 from zmqim.storage.core import StorageCore
 from zmqim.storage.outbound.dispatcher import Dispatcher
@@ -40,7 +44,10 @@ def one_split(fault: str, seconds: int) -> Plan:
     cut_ms = seconds * 1_000
     return replace(
         draw_splits(Random(0)),
+        routers=3,
+        replicas=3,
         partitions=8,
+        heal_spread_ms=500,
         faults=(fault,),
         cut_ms=(cut_ms,),
         fault_pause_ms=(2 * cut_ms + RECOVERY_MS,) * 2,
@@ -51,6 +58,12 @@ def one_split(fault: str, seconds: int) -> Plan:
 SHORT = one_split("cut_host", 9)
 LONG = one_split("cut_host", 40)
 PARTIAL = one_split("cut_two_hosts", 40)
+SLOW_HEALING = replace(
+    one_split("cut_host", 6),
+    people=20,
+    heal_spread_ms=8_000,
+    manners=Manners(think_ms=(4_000, 12_000)),
+)
 WITH_KILLS = replace(
     SHORT,
     faults=("cut_host", "kill_router"),
@@ -110,18 +123,38 @@ class TrustsTheRouters(GatewayCore):
         self._rechecks.__class__ = _NoRechecks
 
 
+class _ForgivingPusher(Pusher):
+    def _place_cursor(self, session: Session, key: ChannelKey, cursor: int) -> None:
+        super()._place_cursor(session, key, cursor)
+        session.outbound.starts[key] = 0
+
+
+class DropsLateMarks(GatewayCore):
+    """Ignores dirty marks from before the first push of a channel."""
+
+    def __init__(self, *arguments: Any, **more: Any) -> None:
+        super().__init__(*arguments, **more)
+        self._pusher.__class__ = _ForgivingPusher
+
+
 @pytest.mark.parametrize(
     ("cores", "plan", "rule"),
     [
         pytest.param(Cores(router=ForgetsAGatewayAtOnce), SHORT, "I-9 ", id="forgets at once"),
         pytest.param(Cores(storage=IgnoresTheReach), PARTIAL, "I-9 ", id="ignores the reach"),
         pytest.param(Cores(gateway=KeepsItsSessions), LONG, "I-9 ", id="keeps its sessions"),
+        pytest.param(Cores(gateway=DropsLateMarks), SLOW_HEALING, "I-9 ", id="drops late marks"),
         pytest.param(
             Cores(gateway=TrustsTheRouters), WITH_KILLS, "stale sessions", id="no recheck"
         ),
     ],
 )
-def test_a_planted_mistake_is_found(cores: Cores, plan: Plan, rule: str) -> None:
+def test_a_planted_mistake_is_found(
+    cores: Cores, plan: Plan, rule: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # So the splits of 40 s outlast the memory of the routers.
+    monkeypatch.setattr("zmqim.router.core.GATEWAY_AWAY_MS_MAX", 30_000)
+
     def is_found(seed: int) -> bool:
         return any(rule in violation for violation in run(seed, cores, plan).violations)
 

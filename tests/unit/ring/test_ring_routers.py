@@ -16,7 +16,8 @@ from zmqim.ring.routers import far_reaching
         pytest.param([3, 3, 3], [0, 1, 2], id="all is well"),
         pytest.param([2, 2, 1], [0, 1], id="a host returns"),
         pytest.param([2, 3, 2], [1], id="two hosts do not reach each other"),
-        pytest.param([8, 9, 8, 8, 7, 8], [0, 1, 2, 3, 5], id="one router does not get all work"),
+        pytest.param([2, 2, 3, 2, 2, 2], [2], id="one of six routers gets all work"),
+        pytest.param([8, 9, 7, 7, 7, 7, 7], [0, 1], id="one of seven does not"),
     ],
 )
 def test_the_routers_that_reach_most_gateways_are_chosen(

@@ -249,9 +249,9 @@ class Pusher:
         if len(cursors) >= CURSORS_MAX:
             oldest = next((each for each in cursors if each not in outbound.behind), None)
             if oldest is not None:
-                del cursors[oldest]
+                del cursors[oldest], outbound.starts[oldest]
                 outbound.member_versions.pop(oldest, None)
-        cursors[key] = cursor
+        cursors[key] = outbound.starts[key] = cursor
 
     # ---- RECVACK and full write buffers ------------------------------------------------------
 
@@ -300,6 +300,11 @@ class Pusher:
         cursor = session.outbound.cursors.get(key)
         if cursor is None:
             self._place_cursor(session, key, first - 1)
+        elif first <= session.outbound.starts[key]:
+            # Another router was faster with later messages. A push would break the order now, so
+            # the client must connect again and read the history.
+            self._sessions.end(session, CloseReason.TOO_FAR_BEHIND)
+            return
         elif last <= cursor:
             return
         self._fall_behind(now, session, key, first, last, 0)

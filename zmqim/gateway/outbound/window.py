@@ -67,6 +67,7 @@ class Outbound:
         "push_bytes_done",
         "pushes",
         "redeliver_at",
+        "starts",
         "unwritable_at",
         "window",
         "writable",
@@ -79,6 +80,8 @@ class Outbound:
         """True while the session gets no pushes, because it cannot keep up."""
         self.cursors: dict[ChannelKey, int] = {}
         """For each channel, the sequence up to which the session needs no push."""
+        self.starts: dict[ChannelKey, int] = {}
+        """The first value of each cursor. The session got no push up to this sequence."""
         self.member_versions: dict[ChannelKey, int] = {}
         """For each channel with members, a member version at which the user was a member."""
         self.event_cursors: dict[int, int] = {}

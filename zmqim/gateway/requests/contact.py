@@ -3,9 +3,9 @@
 The gateway is *in doubt* from the loss of a router until a leader answers again. Either that router
 has failed, or this gateway is cut off. In doubt, the gateway does not know who is online elsewhere.
 
-Routers keep the messages for an absent gateway only for GATEWAY_AWAY_MS_MAX. So after a shorter
-time the gateway closes its sessions. Their clients connect again, perhaps to another gateway, and
-read the history.
+If the doubt lasts, the gateway closes its sessions, so that their clients connect to another
+gateway. It also closes them before the routers forget what the sessions have missed. The clients
+then read the history.
 """
 
 from __future__ import annotations
@@ -34,6 +34,9 @@ class Contact:
         self._on_cut_off = on_cut_off
         self._lost_at: int | None = None
         """Time at which the gateway last lost a router. None if nothing is in doubt."""
+        self._doubt_since = 0
+        self.has_other_gateways = False
+        """True once gossip has seen another gateway. The core updates it."""
         self.probes = 0
         """Number of unanswered probes."""
 
@@ -45,6 +48,8 @@ class Contact:
     def router_down(self, now: int) -> None:
         """Begin to ask leaders."""
         is_asking = self._lost_at is not None
+        if not self.is_in_doubt:
+            self._doubt_since = now
         self._lost_at = now
         if not is_asking:
             self._look(now, None)
@@ -53,8 +58,9 @@ class Contact:
         if not self.is_in_doubt:
             self._lost_at = None
             return
+        should_move = self.has_other_gateways and now - self._doubt_since >= limits.CUT_OFF_MS
         # The gateway reads the system uids regularly, so an idle gateway gets answers too.
-        if now - self._requests.served_since >= limits.CUT_OFF_MS:
+        if should_move or now - self._requests.served_since >= limits.LEADERS_SILENT_MS_MAX:
             self._on_cut_off()
         self.probes += 1
         key, body = next(self._keys), encode(Probe())

@@ -277,7 +277,9 @@ def removed_hear_nothing(history: History) -> Complaints:
             if sending is None or sending.attempts[0].began <= absence.since:
                 continue
             answer = sending.first_acknowledged
-            is_from_then = answer is not None and answer.at < absence.until
+            # After its retention a retried message is stored again, under another sequence.
+            is_same_message = answer is not None and answer.sequence == seen.sequence
+            is_from_then = answer is not None and is_same_message and answer.at < absence.until
             if push.at < absence.until or (is_from_then and history.is_calm):
                 yield f"{absence} got {seen}"
 

@@ -86,6 +86,8 @@ class Plan:
     """Number of people who sign in on one new phone after the other. Some are logged out."""
     cut_ms: tuple[int, ...] = (200, 1_000, 4_000, 9_000)
     """The possible durations of a cut."""
+    heal_spread_ms: int = 500
+    """Maximum time from the first link that a cut gives back to the last one."""
     one_split: bool = False
     """True if a cut begins only after the cluster has recovered from the cut before."""
     listeners: int = 0
@@ -98,12 +100,13 @@ class Plan:
 
     @property
     def may_miss_pushes(self) -> bool:
-        """True if an open session may miss a message: frames get lost, or a split meets another
-        fault."""
+        """True if an open session may miss a message: frames get lost, a split meets another fault,
+        or both sides of a split have leaders."""
         weather = self.weather
         if weather.drop or weather.reorder or weather.duplicate:
             return True
-        return not self.one_split and not set(SPLITS).isdisjoint(self.faults)
+        is_harmless = self.one_split and self.replicas > 1
+        return not is_harmless and not set(SPLITS).isdisjoint(self.faults)
 
 
 CALM = Weather()
@@ -219,12 +222,14 @@ def draw_splits(random: Random) -> Plan:
     return replace(
         draw_logins(random),
         gateways=3,
-        routers=3,
+        routers=random.choice((3, 3, 4)),
+        replicas=random.choice((3, 3, 3, 1)),
         people=5,
         rivals=False,
         weather=CALM,
         faults=(random.choice(("cut_host", "cut_two_hosts")), random.choice(SPLITS)),
         cut_ms=(cut_ms,),
+        heal_spread_ms=random.choice((500, 5_000)),
         one_split=True,
         listeners=4,
         fault_pause_ms=(pause_ms, pause_ms + 2_000),
@@ -233,7 +238,7 @@ def draw_splits(random: Random) -> Plan:
     )
 
 
-RECOVERY_MS = 9_000
+RECOVERY_MS = 12_000
 """Time from the end of a split to the next one. It also covers the longest pause of a process."""
 
 WORLDS: dict[str, Callable[[Random], Plan]] = {
@@ -545,7 +550,7 @@ class Nemesis:
             self._network.cut(source, target)
         duration = self._random.choice(self._plan.cut_ms)
         for source, target in directions:
-            after = duration + self._random.randrange(500)
+            after = duration + self._random.randrange(self._plan.heal_spread_ms)
             self.world.after(after * MS, partial(self._network.heal, source, target))
 
     def _pause(self) -> None:

@@ -93,3 +93,13 @@ def test_the_gap_is_read_if_the_storage_does_not_know_the_question(rig: Rig) -> 
     rig.turn()
     rig.answer(rig.asked[0], None, OutcomeCode.BAD_REQUEST)
     assert served(rig, LATER) == [2, 3, 4]
+
+
+@pytest.mark.parametrize(("first", "is_closed"), [(4, True), (5, False)])
+def test_a_late_dirty_mark_from_before_the_first_push_ends_the_session(
+    rig: Rig, first: int, is_closed: bool
+) -> None:
+    rig.open_session(2, "cid")
+    rig.push(5, [2])
+    rig.receive(Dirty(rig.frame + 1, [DirtyChannel(2, "g", False, first, 5, [2])]))
+    assert closed(rig.turn()) == ({2: CloseReason.TOO_FAR_BEHIND} if is_closed else {})

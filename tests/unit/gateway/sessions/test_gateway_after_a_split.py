@@ -7,7 +7,7 @@ import pytest
 from helpers.cores.gateway_rig import Rig, to_client, user_row
 
 from zmqim import limits
-from zmqim.bus.effects import Send
+from zmqim.bus.effects import Send, View
 from zmqim.bus.messages import Item, OnlineQuery, PresenceDiffers
 from zmqim.chat.codes import MASTER, Reason
 from zmqim.chat.queries import Probe, UserQuery, decode_query
@@ -21,10 +21,11 @@ pytestmark = pytest.mark.promise("P14")
 
 @pytest.fixture
 def rig() -> Rig:
-    """A gateway with two routers and Ada's session."""
+    """One of two gateways, with two routers and Ada's session."""
     made = Rig()
     made.up("router-1")
     made.up("router-2")
+    made.core.view_changed(made.now, View(("gateway-1", "gateway-2"), (), ()))
     made.open_session(1, "ada")
     made.advance(1)
     return made
@@ -87,11 +88,20 @@ def test_many_sessions_are_checked_a_few_at_a_time(
 
 def test_a_gateway_that_stays_cut_off_closes_its_sessions(rig: Rig) -> None:
     rig.system_uids = None
+    rig.advance(2 * limits.CUT_OFF_MS)
     rig.down("router-2")
-    assert closed(rig.advance(limits.CUT_OFF_MS - limits.SYSTEM_UIDS_READ_MS)) == []
-    effects = rig.advance(limits.SYSTEM_UIDS_READ_MS + 1_000)
+    assert closed(rig.advance(limits.CUT_OFF_MS - 1)) == []
+    effects = rig.advance(1_000)
     assert closed(effects) == [CloseClient(1, CloseReason.UNAVAILABLE)]
     assert to_client(effects, 1) == []
+
+
+def test_the_only_gateway_of_a_cluster_keeps_its_sessions() -> None:
+    rig = Rig()
+    rig.up()
+    rig.open_session(1, "ada")
+    rig.down("router-1")
+    assert closed(rig.advance(3 * limits.CUT_OFF_MS)) == []
 
 
 def test_a_gateway_that_was_paused_for_long_closes_its_sessions(rig: Rig) -> None:
