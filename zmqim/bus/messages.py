@@ -582,7 +582,7 @@ class DirtyChannel(Body, frozen=True):
     """The router did not send the messages `first` to `last` of this channel.
 
     The gateway reads them from the log for `sessions`. `command` is true if the messages are in the
-    command channel.
+    command channel. `member_version` is that of the first message.
     """
 
     channel_type: int
@@ -591,6 +591,7 @@ class DirtyChannel(Body, frozen=True):
     first: int
     last: int
     sessions: list[int]
+    member_version: int = 0
 
 
 class Dirty(Body, frozen=True):

@@ -45,8 +45,8 @@ class ChannelQuery(Value, tag=3, frozen=True):
 class MembersQuery(Value, tag=4, frozen=True):
     """Read the members after `after_uid`, in byte order. Answer: `MembersPage`.
 
-    If `as_of` is not -1, the page has the members as of this member version. Only the last change
-    of each uid is stored, so the page is wrong about a uid that has changed twice since then.
+    If `as_of` is not -1, the page has the members as of this member version. If the leader no
+    longer remembers the changes since then, the page has the present members and version.
     """
 
     channel_type: int

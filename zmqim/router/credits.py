@@ -80,13 +80,19 @@ class _InFlight(NamedTuple):
 class _DirtyRange:
     """A dirty mark."""
 
-    __slots__ = ("first", "last", "revision", "sessions")
+    __slots__ = ("first", "last", "member_version", "revision", "sessions")
 
     def __init__(
-        self, first: int, last: int, sessions: Iterable[int], revision: Revision | None
+        self,
+        first: int,
+        last: int,
+        member_version: int,
+        sessions: Iterable[int],
+        revision: Revision | None,
     ) -> None:
         self.first = first
         self.last = last
+        self.member_version = member_version
         self.sessions = dict.fromkeys(sessions)
         self.revision = revision
 
@@ -326,12 +332,12 @@ class GatewayLink:
         if newest is not None and revision is not None and newest.revision == revision:
             newest.last = sequence
             return
-        # When the audience has changed, a new mark begins. So a removed member never gets a message
-        # that was sequenced after the removal (promise P5).
-        found = _DirtyRange(sequence, sequence, sessions, revision)
+        # When the audience has changed, or after a gap, a new mark begins. So a removed member
+        # never gets a message that was sequenced after the removal (promise P5).
+        found = _DirtyRange(sequence, sequence, delivery.member_version, sessions, revision)
         if (
             newest is not None
-            and newest.last < sequence
+            and newest.last + 1 == sequence
             and newest.sessions.keys() == found.sessions.keys()
         ):
             newest.last = sequence
@@ -363,7 +369,9 @@ class GatewayLink:
                 if not ranges:
                     del self._dirty[key]
                 self._dirty_ranges -= 1
-                channels.append(DirtyChannel(*key, one.first, one.last, list(one.sessions)))
+                channels.append(
+                    DirtyChannel(*key, one.first, one.last, list(one.sessions), one.member_version)
+                )
                 size += DELIVERY_OVERHEAD_BYTES + SESSION_BYTES * len(one.sessions)
             self._close_frame()
             self._used += size
@@ -425,9 +433,10 @@ class GatewayLink:
         elif isinstance(message, Dirty):
             for channel in message.channels:
                 key = (channel.channel_type, channel.channel_id, channel.command)
-                self._add_range(
-                    key, _DirtyRange(channel.first, channel.last, channel.sessions, None)
+                found = _DirtyRange(
+                    channel.first, channel.last, channel.member_version, channel.sessions, None
                 )
+                self._add_range(key, found)
         else:
             notice = UserNotice(
                 message.uid,

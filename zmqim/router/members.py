@@ -135,9 +135,9 @@ class MemberRead:
         self.request = request
         self.due = Milliseconds(now + REQUEST_RETRY_MS)
         after = next(reversed(self._uids), "")
-        return MembersQuery(
-            *self.channel, after_uid=after, limit=MEMBERS_PAGE_MAX, as_of=self._wanted
-        )
+        # A later page must not be older than the first page, whose version the snapshot gets.
+        as_of = self._wanted if self._version is None else self._version
+        return MembersQuery(*self.channel, after_uid=after, limit=MEMBERS_PAGE_MAX, as_of=as_of)
 
     def take(self, now: Milliseconds, code: int, result: bytes) -> Snapshot | None:
         """Take the answer to the last query. Return the member list if it is complete. If not, the

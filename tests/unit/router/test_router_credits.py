@@ -128,9 +128,18 @@ def test_marks_after_a_removal_do_not_name_the_removed_member(rig: Rig) -> None:
     sends = rig.say(GATEWAY_1, DeliverAck(2))
     (dirty,) = [send.message for send in sends if isinstance(send.message, Dirty)]
     assert dirty.channels == [
-        DirtyChannel(2, "group", False, 5, 5, [1, 2]),
-        DirtyChannel(2, "group", False, 6, 6, [1]),
+        DirtyChannel(2, "group", False, 5, 5, [1, 2], 1),
+        DirtyChannel(2, "group", False, 6, 6, [1], 6),
     ]
+
+
+@pytest.mark.promise("P5")
+def test_a_mark_does_not_span_messages_that_were_for_nobody_at_the_gateway(rig: Rig) -> None:
+    rig.core.peer_down(rig.now, GATEWAY_1)
+    commit(rig, (1, message("bob@ann", 2)), (2, message("bob@ann", 9)))
+    rig.core.peer_up(rig.now, peer(GATEWAY_1))
+    (dirty,) = [send.message for send in rig.turn() if isinstance(send.message, Dirty)]
+    assert [(one.first, one.last) for one in dirty.channels] == [(2, 2), (9, 9)]
 
 
 def answer_query(rig: Rig, send: Send, page: MembersPage) -> list[Send]:
@@ -169,9 +178,9 @@ def test_messages_on_a_broken_link_are_pulled_when_the_link_is_back(rig: Rig) ->
     rig.say(STORAGE_2, notices(PARTITION, 0, (3, ban)))
     rig.core.peer_down(rig.now, GATEWAY_1)
     assert rig.turn() == [Send(STORAGE_2, ack_of(PARTITION, 1, 3))]
-    assert commit(rig, *chat(4, 4)) == [Send(STORAGE_2, ack_of(PARTITION, 1, 4))]
+    assert commit(rig, (4, message("bob@ann", 3))) == [Send(STORAGE_2, ack_of(PARTITION, 1, 4))]
     rig.core.peer_up(rig.now, peer(GATEWAY_1))
-    dirty = Dirty(1, [DirtyChannel(1, "bob@ann", False, 1, 4, [2, 1])])
+    dirty = Dirty(1, [DirtyChannel(1, "bob@ann", False, 1, 3, [2, 1])])
     changed = UserChanged(2, "bob", False, True, None, 12)
     assert rig.turn() == [Send(GATEWAY_1, dirty), Send(GATEWAY_1, changed)]
     rig.core.peer_down(rig.now, GATEWAY_1)

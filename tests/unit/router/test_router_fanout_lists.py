@@ -233,7 +233,7 @@ def test_marks_name_the_sessions_after_the_members_were_forgotten(forgetful: Lar
     forgetful.core.peer_up(forgetful.now, peer(GATEWAY_1))
     (dirty,) = to(forgetful.turn(), GATEWAY_1)
     assert isinstance(dirty, Dirty)
-    assert dirty.channels[0] == DirtyChannel(2, "group", False, 2, 2, [1])
+    assert dirty.channels[0] == DirtyChannel(2, "group", False, 2, 2, [1], 5)
 
 
 def test_a_gateway_whose_link_was_down_gets_the_list_whole() -> None:
@@ -244,7 +244,7 @@ def test_a_gateway_whose_link_was_down_gets_the_list_whole() -> None:
     rig.turn()
     rig.commit(chat(3))
     rig.core.peer_up(rig.now, peer(GATEWAY_1))
-    dirty = Dirty(1, [DirtyChannel(2, "group", False, 2, 3, [1])])
+    dirty = Dirty(1, [DirtyChannel(2, "group", False, 2, 3, [1], 5)])
     assert to(rig.turn(), GATEWAY_1) == [dirty]
     assert to(rig.commit(chat(4)), GATEWAY_1) == [
         Plan(plan, 2, True, [1], []),
@@ -273,8 +273,8 @@ def test_marks_of_a_large_channel_follow_its_members(monkeypatch: pytest.MonkeyP
         Dirty(
             2,
             [
-                DirtyChannel(2, "group", False, 2, 3, [2, 4]),
-                DirtyChannel(2, "group", False, 4, 4, [3]),
+                DirtyChannel(2, "group", False, 2, 3, [2, 4], 5),
+                DirtyChannel(2, "group", False, 4, 4, [3], 15),
             ],
         ),
     )

@@ -145,9 +145,10 @@ def _members(state: ChatState, query: MembersQuery) -> MembersPage:
         after = query.after_uid.encode()
         left = [uid for uid in both if uid.encode() > after]
         return MembersPage(head.member_version, len(both), left[:limit], len(left) > limit)
-    as_of = query.as_of if 0 <= query.as_of < head.member_version else None
-    uids, more = state.sets.page(MEMBER_TAG, channel, query.after_uid, limit, as_of)
-    version = head.member_version if as_of is None else as_of
+    is_past = 0 <= query.as_of < head.member_version
+    undone = state.sets.recent.since(channel, query.as_of) if is_past else None
+    uids, more = state.sets.page(MEMBER_TAG, channel, query.after_uid, limit, undone or ())
+    version = head.member_version if undone is None else query.as_of
     return MembersPage(version, head.member_count, uids, more)
 
 

@@ -133,11 +133,10 @@ class FanOut:
             return
         link.taken = message.frame
         for channel in message.channels:
-            key = (channel.channel_type, channel.channel_id, channel.command)
             for number in channel.sessions:
                 session = self._sessions.by_number.get(number)
                 if session is not None and session.phase is Phase.OPEN:
-                    self._pusher.mark_behind(now, session, key, channel.first, channel.last)
+                    self._pusher.mark_behind(now, session, channel)
 
     def user_changed(self, now: int, source: NodeName, message: UserChanged) -> None:
         """Apply a changed ban to the user's sessions, and end the sessions on the devices that

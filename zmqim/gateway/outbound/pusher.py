@@ -21,7 +21,7 @@ from typing import Final
 from msgspec.structs import astuple
 
 from zmqim import limits
-from zmqim.bus.messages import ItemKind
+from zmqim.bus.messages import DirtyChannel, ItemKind
 from zmqim.chat.channels import peer_of, route_key_of_channel, shown_sender
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.encoding import encode
@@ -292,11 +292,10 @@ class Pusher:
 
     # ---- falling behind and catching up ------------------------------------------------------
 
-    def mark_behind(
-        self, now: int, session: Session, key: ChannelKey, first: int, last: int
-    ) -> None:
-        """Push the messages `first` to `last` of a channel, which the router left out. The gateway
-        reads them from the log."""
+    def mark_behind(self, now: int, session: Session, mark: DirtyChannel) -> None:
+        """Push the messages that the router left out. The gateway reads them from the log."""
+        key = (mark.channel_type, mark.channel_id, mark.command)
+        first, last = mark.first, mark.last
         cursor = session.outbound.cursors.get(key)
         if cursor is None:
             self._place_cursor(session, key, first - 1)
@@ -307,7 +306,9 @@ class Pusher:
             return
         elif last <= cursor:
             return
-        self._fall_behind(now, session, key, first, last, 0)
+        self._fall_behind(now, session, key, first, last, mark.member_version)
+        if mark.member_version:
+            session.outbound.member_versions[key] = mark.member_version
 
     def _fall_behind(
         self, now: int, session: Session, key: ChannelKey, first: int, last: int, version: int

@@ -74,6 +74,39 @@ def test_the_members_can_be_read_as_of_an_earlier_version() -> None:
     ]
 
 
+def members_as_of(partition: Partition, version: int) -> tuple[int, list[str]]:
+    page = partition.query(MembersQuery(GROUP, "g", as_of=version))
+    assert isinstance(page, MembersPage)
+    return page.version, page.uids
+
+
+def test_the_earlier_members_are_right_after_several_changes_of_one_uid() -> None:
+    partition = Partition()
+    first = changed(partition, AddMembers(GROUP, "g", ["ann", "bob"]))
+    changed(partition, AddMembers(GROUP, "g", ["cid"], reset=True))
+    changed(partition, AddMembers(GROUP, "other", ["bob"]))
+    changed(partition, AddMembers(GROUP, "g", ["bob"], reset=True))
+    assert members_as_of(partition, first) == (first, ["ann", "bob"])
+
+
+@pytest.mark.parametrize("leaving", [2, 3, 4])
+def test_the_present_members_are_the_answer_if_a_change_is_forgotten(leaving: int) -> None:
+    partition = Partition(heads_max=3)
+    first = changed(partition, AddMembers(GROUP, "g", [f"u{n}" for n in range(leaving)]))
+    last = changed(partition, AddMembers(GROUP, "g", ["ann", "bob"], reset=True))
+    assert members_as_of(partition, first) == (last, ["ann", "bob"])
+
+
+def test_a_restart_forgets_the_changes() -> None:
+    partition = Partition()
+    first = changed(partition, AddMembers(GROUP, "g", ["ann", "bob"]))
+    changed(partition, RemoveMembers(GROUP, "g", ["bob"]))
+    partition.turn()
+    partition.open()
+    last = changed(partition, AddMembers(GROUP, "g", ["cid"]))
+    assert members_as_of(partition, first) == (last, ["ann", "cid"])
+
+
 def test_the_last_change_of_a_member_of_a_community_counts_for_its_topics() -> None:
     partition = Partition()
     joined = changed(partition, AddMembers(ChannelType.COMMUNITY, "town", ["ann", "bob"]))

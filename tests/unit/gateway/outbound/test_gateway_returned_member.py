@@ -74,6 +74,15 @@ def test_dirty_marks_from_before_and_after_the_absence_are_pushed(rig: Rig) -> N
     assert served(rig, LATER) == [2, 3, 8, 9]
 
 
+def test_an_absence_after_a_dirty_mark_is_skipped(rig: Rig) -> None:
+    rig.open_session(2, "bob")
+    rig.receive(Dirty(rig.frame + 1, [DirtyChannel(2, "g", False, 1, 1, [2], VERSION)]))
+    rig.frame += 1
+    served(rig, JOINED)
+    rig.deliver(replace(delivery(9, [2]), member_version=LATER))
+    assert queries(rig.turn()) == [QUESTION]
+
+
 def test_a_member_who_stayed_and_missed_too_much_must_reconnect(rig: Rig) -> None:
     push(rig, 2 * limits.LAGGING_MESSAGES_MAX, LATER)
     rig.turn()

@@ -7,11 +7,12 @@ for that person (promise P5). The tombstones of a person's allow list say whom t
 from __future__ import annotations
 
 import struct
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 from typing import Final, NamedTuple
 
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG, Keys
+from zmqim.chat.machine.rows.recent_changes import RecentChanges
 from zmqim.replicated.view import RowView
 
 _MEMBERSHIP: Final = struct.Struct(">?QQQ")
@@ -37,6 +38,7 @@ class MemberSets:
         self._keys = keys
         self._view = view
         self._cached_max = cached_max
+        self.recent = RecentChanges(cached_max)
         self._readers: dict[tuple[bytes, str], Membership | None] = {}
 
     def get(self, tag: bytes, channel: Channel, uid: str) -> Membership | None:
@@ -71,22 +73,20 @@ class MemberSets:
         return self._change(tag, channel, uids, tombstone)
 
     def page(
-        self, tag: bytes, channel: Channel, after: str, limit: int, as_of: int | None = None
+        self, tag: bytes, channel: Channel, after: str, limit: int, undone: Container[str] = ()
     ) -> tuple[list[str], bool]:
         """Return up to `limit` uids after `after`, in byte order, and whether there are more. The
-        last change of a uid does not count if its log index is above `as_of`."""
+        uids in `undone` count as absent if they are present, and the other way round."""
         uids: list[str] = []
         while channel.exists:
             rows = self._scan(tag, channel, after, limit + 1)
             for key, body in rows:
-                present, version, _, _ = _MEMBERSHIP.unpack(body)
-                if as_of is not None and version > as_of:
-                    present = not present
-                if not present:
+                uid = self._keys.uid_of_member(key)
+                if _MEMBERSHIP.unpack(body)[0] == (uid in undone):
                     continue
                 if len(uids) == limit:
                     return uids, True
-                uids.append(self._keys.uid_of_member(key))
+                uids.append(uid)
             if len(rows) <= limit:
                 break
             after = self._keys.uid_of_member(rows[-1][0])
@@ -121,4 +121,6 @@ class MemberSets:
                 self._view.put(self._keys.member(tag, channel.chan16, uid), body)
                 self._readers.pop((channel.chan16, uid), None)
                 changed.append(uid)
+        if changed and tag == MEMBER_TAG:
+            self.recent.note(channel, now.version, changed)
         return changed

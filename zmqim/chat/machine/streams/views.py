@@ -10,7 +10,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.chat.channels import members_channel
+from zmqim.chat.channels import members_channel, named_in
 from zmqim.chat.codes import ChannelType, EventType, StreamStatus
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
@@ -169,7 +169,7 @@ def _may_see(row: StreamRow, lane: LaneRow, uid: str) -> bool:
 def _seen_upto(state: ChatState, channel: Channel, uid: str) -> int:
     """Return the log index up to which `uid` may see events."""
     channel_type = channel.head.channel_type
-    if uid and channel_type != ChannelType.PERSON:
+    if uid and uid not in named_in(channel_type, channel.head.channel_id):
         home = state.heads.find(*members_channel(channel_type, channel.head.channel_id))
         membership = state.sets.get(MEMBER_TAG, home, uid)
         if membership is not None and not membership.present:

@@ -450,3 +450,14 @@ def test_a_removed_member_of_a_community_sees_no_events_of_its_topics() -> None:
     assert seen() == 0
     partition.apply(AddMembers(4, "c", ["ann"]))
     assert seen() == 1
+
+
+def test_a_visitor_who_left_the_members_sees_all_events() -> None:
+    partition = Partition()
+    partition.apply(AddMembers(10, "ann", ["ann"]))
+    partition.apply(AddMembers(10, "ann", ["bot"], reset=True))
+    partition.apply(SendMessage(10, "ann", "bot", "m", b"{}"))
+    partition.apply(delta("1", channel_type=10, channel_id="ann"))
+    page = partition.query(EventsQuery(10, "ann", "ann", "m"))
+    assert isinstance(page, EventsPage)
+    assert len(page.events) == 1
