@@ -66,7 +66,7 @@ def _forgetting(item: NoticeItem) -> NoticeItem | None:
     if isinstance(notice, MembersNotice):
         return None
     if isinstance(notice, MessageNotice):
-        notice = replace(notice, member_version=0)
+        notice = replace(notice, member_version=1)  # Every list of members is as new as this.
     return NoticeItem(item.index, encode(notice))
 
 

@@ -79,6 +79,7 @@ const take = {
     if (entries.every((entry) => entry[5])) sendMessage(uids[0], uids[1], "hello from Node")
   },
   PresenceDiffers([partitions]) {
+    if (!partitions.length) return // only the router's reach
     send(...partitions.map((partition) => ["PresenceShard", [partition, entries]]))
     say("vouched", { partitions })
   },
