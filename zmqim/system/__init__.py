@@ -1,1 +1,1 @@
-"""What a process needs from Linux and from the interpreter: limits, scheduling, and hashes."""
+"""Helpers around Linux and the interpreter: limits, scheduling, and hashes."""

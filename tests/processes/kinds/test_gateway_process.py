@@ -10,6 +10,7 @@ import time
 import urllib.request
 
 import pytest
+from conftest import ClusterMaker
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 
 from zmqim.wkproto.codec import ClientCodec
@@ -112,8 +113,8 @@ def test_a_client_that_never_reads_holds_nobody_back(cluster: RunningCluster) ->
     slow.socket.close()
 
 
-def test_a_stopped_gateway_closes_without_disconnect(new_cluster: object) -> None:
-    cluster: RunningCluster = new_cluster().up()  # type: ignore[operator]
+def test_a_stopped_gateway_closes_without_disconnect(new_cluster: ClusterMaker) -> None:
+    cluster = new_cluster().up()
     ada = Tcp(cluster).login(cluster, fresh("ada"))
     cluster.down()
     assert ada.get() is None
@@ -137,11 +138,11 @@ def test_metrics_and_status_tell_of_sessions(cluster: RunningCluster) -> None:
 
 
 @pytest.mark.promise("P9")
-def test_a_flood_of_connects_is_turned_away_at_its_bound(new_cluster: object) -> None:
+def test_a_flood_of_connects_is_turned_away_at_its_bound(new_cluster: ClusterMaker) -> None:
     text = topology_text(
         extra="[limits]\nconnects_pending_max = 20\nreserve_file_bytes = 1_048_576"
     )
-    cluster: RunningCluster = new_cluster(text).up()  # type: ignore[operator]
+    cluster = new_cluster(text).up()
     ada = Tcp(cluster).login(cluster, fresh("ada"))
     flood = [Tcp(cluster) for _ in range(60)]
     turned_away = 0

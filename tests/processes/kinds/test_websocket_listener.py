@@ -13,6 +13,7 @@ from contextlib import contextmanager
 from urllib.parse import urlsplit
 
 import pytest
+from conftest import ClusterMaker
 from helpers.real.running_cluster import RunningCluster
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import ClientConnection, connect
@@ -179,9 +180,9 @@ def test_a_request_without_an_upgrade_is_refused(cluster: RunningCluster) -> Non
 
 
 def test_a_drained_gateway_invites_its_clients_back(
-    new_cluster: object,
+    new_cluster: ClusterMaker,
 ) -> None:
-    cluster: RunningCluster = new_cluster().up()  # type: ignore[operator]
+    cluster = new_cluster().up()
     uid = f"ada-{secrets.token_hex(4)}"
     with client(cluster) as one:
         assert one.login(uid, token_of(cluster, uid)).reason == 1

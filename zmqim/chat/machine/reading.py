@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from typing import Final, assert_never
 
-from zmqim.chat.channels import members_channel, named_in
+from zmqim.chat.channels import named_in
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.machine.channel_changes import list_tag
 from zmqim.chat.machine.look_up import messages_by
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
-from zmqim.chat.machine.rows.members import Membership
 from zmqim.chat.machine.rows.messages import announces_stream
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.machine.streams.views import events_of, size_of, with_streams
@@ -81,7 +80,7 @@ def answer(state: ChatState, query: Query) -> Result | PackedConversations:
         case MembersQuery():
             return _members(state, query)
         case MembershipQuery():
-            change = _last_change(state, query.uid, query.channel_type, query.channel_id)
+            change = state.membership(query.uid, query.channel_type, query.channel_id)
             return Done(0 if change is None else change.version)
         case ListQuery():
             return _list(state, query)
@@ -271,17 +270,6 @@ def _commands_of(
     return found
 
 
-def _last_change(
-    state: ChatState, uid: str, channel_type: int, channel_id: str
-) -> Membership | None:
-    """Return how `uid` last joined or left the members who get the channel's messages. Return None
-    if `uid` never did, or belongs to the channel in any case."""
-    if not uid or uid in named_in(channel_type, channel_id):
-        return None
-    home = state.heads.find(*members_channel(channel_type, channel_id))
-    return state.sets.of_reader(home, uid)
-
-
 def _visible(state: ChatState, query: MessagesQuery | MessagesBy, channel: Channel) -> int:
     return _visible_to(state, query.login_uid, channel)
 
@@ -296,7 +284,7 @@ def _visible_to(state: ChatState, uid: str, channel: Channel) -> int:
     last, channel_type, channel_id = head.last_sequence, head.channel_type, head.channel_id
     if not head.member_version and channel_type != _TOPIC and not head.command:
         return last  # The channel never had members.
-    membership = _last_change(state, uid, channel_type, channel_id)
+    membership = state.membership(uid, channel_type, channel_id)
     if membership is None or membership.present:
         return last
     # The removal stores only the last sequence of the community itself, so nobody knows which

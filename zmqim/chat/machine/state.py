@@ -17,7 +17,7 @@ from typing import Final, assert_never
 
 import msgspec
 
-from zmqim.chat.channels import members_channel, route_key_of_user
+from zmqim.chat.channels import members_channel, named_in, route_key_of_user
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.channel_changes import (
@@ -35,7 +35,7 @@ from zmqim.chat.machine.retention import Retention
 from zmqim.chat.machine.rows.followers import Followers
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES, Keys
-from zmqim.chat.machine.rows.members import MemberSets
+from zmqim.chat.machine.rows.members import MemberSets, Membership
 from zmqim.chat.machine.rows.messages import MessageRows, next_message_id
 from zmqim.chat.machine.rows.row_structs import Derived, OutboxRow, Remembered
 from zmqim.chat.machine.rows.users import EVERY_FLAG, Users, is_flag
@@ -264,6 +264,13 @@ class ChatState:
     def member_version(self, send: SendMessage) -> int:
         """Return the member version that a router must know before it pushes this message."""
         return self._audience(send).head.member_version
+
+    def membership(self, uid: str, channel_type: int, channel_id: str) -> Membership | None:
+        """Return how `uid` last joined or left the members who get the channel's messages. Return
+        None if `uid` never did, or belongs to the channel in any case."""
+        if not uid or uid in named_in(channel_type, channel_id):
+            return None
+        return self.sets.of_reader(self.heads.find(*members_channel(channel_type, channel_id)), uid)
 
     def notice_again(self, index: int, hlc: int, payload: bytes) -> bytes | None:
         """Return the notice of an applied entry again, or None if nothing is left to tell."""

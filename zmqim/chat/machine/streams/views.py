@@ -10,10 +10,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.chat.channels import members_channel, named_in
 from zmqim.chat.codes import ChannelType, EventType, StreamStatus
 from zmqim.chat.machine.rows.heads import Channel
-from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.rows.row_structs import EventRow, LaneRow, StreamRow
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.machine.streams.rows import BROKEN, PUBLIC, Stream, StreamRows, is_broken
@@ -169,9 +167,7 @@ def _may_see(row: StreamRow, lane: LaneRow, uid: str) -> bool:
 def _seen_upto(state: ChatState, channel: Channel, uid: str) -> int:
     """Return the log index up to which `uid` may see events."""
     channel_type = channel.head.channel_type
-    if uid and uid not in named_in(channel_type, channel.head.channel_id):
-        home = state.heads.find(*members_channel(channel_type, channel.head.channel_id))
-        membership = state.sets.get(MEMBER_TAG, home, uid)
-        if membership is not None and not membership.present:
-            return 0 if channel_type == ChannelType.COMMUNITY_TOPIC else membership.version
+    membership = state.membership(uid, channel_type, channel.head.channel_id)
+    if membership is not None and not membership.present:
+        return 0 if channel_type == ChannelType.COMMUNITY_TOPIC else membership.version
     return _EVER
