@@ -103,7 +103,11 @@ def test_a_plan_can_be_shown_without_a_change(cluster: RunningCluster) -> None:
     text = cluster.topology.read_text()
     plan = json.loads(apply(cluster, text + storage(2), "--dry-run", "--json"))
     cluster.topology.write_text(text)
-    assert plan == {"version": 1, "changes": ["storage-2 joins: 16 of 32 replicas move to it"]}
+    assert plan.keys() == {"version", "changes"}
+    assert plan["version"] == 1
+    # If earlier tests have filled the shared cluster, the sentence goes on with a size and a time.
+    (change,) = plan["changes"]
+    assert change.startswith("storage-2 joins: 16 of 32 replicas move to it")
     assert "fits this topology" in apply(cluster, text)
     assert len(cluster.status()["processes"]) == 3
 
