@@ -306,6 +306,8 @@ class Pusher:
             return
         elif last <= cursor:
             return
+        elif key in session.outbound.behind:
+            session.outbound.behind[key].note_mark(first, last)
         self._fall_behind(now, session, key, first, last, mark.member_version)
         if mark.member_version:
             session.outbound.member_versions[key] = mark.member_version
@@ -388,10 +390,14 @@ class Pusher:
             self._wheel.add(now + limits.REQUEST_RETRY_MS, self._pull_again, session)
             return
         hole = behind.holes.pop(0)
-        if code == DONE and _log_index_of(result) > hole.member_version:
-            outbound.cursors[key] = hole.last
-        else:
+        if code != DONE or _log_index_of(result) <= hole.member_version:
             outbound.behind_count += hole.last - hole.first + 1
+        elif hole.is_marked:
+            # The hole has messages for the session, and messages of the user's absence.
+            self._sessions.end(session, CloseReason.TOO_FAR_BEHIND)
+            return
+        else:
+            outbound.cursors[key] = outbound.starts[key] = hole.last
         self._pull_or_end(now, session)
 
     def _read(self, now: int, session: Session, key: ChannelKey, last: int) -> None:

@@ -34,6 +34,8 @@ class Hole(NamedTuple):
     first: int
     last: int
     member_version: int
+    is_marked: bool = False
+    """True if a late dirty mark has named some of these messages for the session."""
 
 
 class Behind:
@@ -50,6 +52,12 @@ class Behind:
     def certain(self) -> int:
         """The sequence up to which all missing messages are for the session."""
         return self.holes[0].first - 1 if self.holes else self.last
+
+    def note_mark(self, first: int, last: int) -> None:
+        """Note that a dirty mark names the messages `first` to `last`."""
+        for place, hole in enumerate(self.holes):
+            if first <= hole.last and last >= hole.first:
+                self.holes[place] = hole._replace(is_marked=True)
 
 
 class Outbound:
@@ -81,7 +89,8 @@ class Outbound:
         self.cursors: dict[ChannelKey, int] = {}
         """For each channel, the sequence up to which the session needs no push."""
         self.starts: dict[ChannelKey, int] = {}
-        """The first value of each cursor. The session got no push up to this sequence."""
+        """The first value of each cursor, or its value after the user's last absence. A dirty mark
+        up to this sequence comes too late for a push."""
         self.member_versions: dict[ChannelKey, int] = {}
         """For each channel with members, a member version at which the user was a member."""
         self.event_cursors: dict[int, int] = {}

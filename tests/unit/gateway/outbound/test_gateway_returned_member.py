@@ -83,6 +83,32 @@ def test_an_absence_after_a_dirty_mark_is_skipped(rig: Rig) -> None:
     assert queries(rig.turn()) == [QUESTION]
 
 
+def mark_late(rig: Rig) -> None:
+    """Let a slow router say that it has left out the messages 2 and 3."""
+    rig.receive(Dirty(rig.frame + 1, [DirtyChannel(2, "g", False, 2, 3, [1], VERSION)]))
+
+
+def test_a_late_dirty_mark_in_a_skipped_gap_ends_the_session(rig: Rig) -> None:
+    push(rig, 9, LATER)
+    assert served(rig, LATER) == [9]
+    mark_late(rig)
+    assert closed(rig.turn()) == {1: CloseReason.TOO_FAR_BEHIND}
+
+
+def test_a_gap_with_a_late_dirty_mark_is_not_skipped(rig: Rig) -> None:
+    push(rig, 9, LATER)
+    mark_late(rig)
+    rig.turn()
+    rig.answer(rig.asked[0], Done(LATER))
+    assert closed(rig.turn()) == {1: CloseReason.TOO_FAR_BEHIND}
+
+
+def test_a_member_who_stayed_gets_a_gap_with_a_late_dirty_mark(rig: Rig) -> None:
+    push(rig, 5, LATER)
+    mark_late(rig)
+    assert served(rig, JOINED) == [2, 3, 4, 5]
+
+
 def test_a_member_who_stayed_and_missed_too_much_must_reconnect(rig: Rig) -> None:
     push(rig, 2 * limits.LAGGING_MESSAGES_MAX, LATER)
     rig.turn()
