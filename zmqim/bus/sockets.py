@@ -16,6 +16,11 @@ knows the key of a caller (ZAP). The question arrives on one more socket of the 
 
 After some kinds of refused handshakes ZeroMQ never connects again. So this module connects again
 itself, with the next valid key.
+
+ZeroMQ's own heartbeats stay off. With them, libzmq aborts the process if a connection ends while
+its queue of received frames is full (github.com/zeromq/libzmq, issues 3937 and 4364). Instead, a
+process replaces a connection that it has opened and that has become silent. A healthy connection is
+never silent, because it carries Pings or gossip.
 """
 
 from __future__ import annotations
@@ -84,6 +89,9 @@ _ZAP_ADDRESS: Final = "inproc://zeromq.zap.01"
 _SOCKETS_MAX: Final = 6 * (PROCESSES_MAX + OUTSIDE_GATEWAYS_MAX)
 """A router has a SUB and perhaps a DEALER for each other process. The monitor of a connection
 counts as two more sockets."""
+_SILENT_CHECKS_MAX: Final = LINK_SILENCE_MS_MAX // LINK_PING_MS
+"""Number of checks in a row that may find a connection silent. When reached: the connection is
+replaced. A pause of this process counts as one check, however long it takes."""
 _POLLIN: Final = int(zmq.POLLIN)
 _NOBLOCK: Final = int(zmq.NOBLOCK)
 _NOBLOCK_MORE: Final = int(zmq.NOBLOCK | zmq.SNDMORE)
@@ -165,7 +173,7 @@ class Sent(Enum):
 class _Line:
     """A connection that this process opens, and the bus key that it tries now."""
 
-    __slots__ = ("address", "key", "name", "refusals", "socket")
+    __slots__ = ("address", "is_up", "key", "name", "refusals", "silent_checks", "socket")
 
     def __init__(self, name: NodeName, address: str, socket: zmq.Socket[bytes], key: str) -> None:
         self.name = name
@@ -174,6 +182,8 @@ class _Line:
         self.key = key
         self.refusals = 0
         """Number of refused handshakes since the last successful one."""
+        self.is_up = False
+        self.silent_checks = 0
 
 
 class Sockets:
@@ -241,6 +251,11 @@ class Sockets:
         self._redials: dict[_Line, float] = {}
         """The time at which to try the next key on a refused connection."""
         self._keys_due = 0.0
+        self._expects_frames = publisher is not None
+        """False for a command, whose connections are silent until an answer comes."""
+        self._not_silent: set[zmq.Socket[bytes]] = set()
+        """Sockets that got a frame or a new connection since the last check for silence."""
+        self._silence_due = 0.0
         try:
             self._open(router, publisher, dialed)
         except BaseException:
@@ -291,9 +306,8 @@ class Sockets:
         socket.set(zmq.LINGER, 0)
         socket.set(zmq.SNDHWM, send_frames_max)
         socket.set(zmq.RCVHWM, BUS_RECEIVE_FRAMES_MAX)
-        socket.set(zmq.HEARTBEAT_IVL, LINK_PING_MS)
-        socket.set(zmq.HEARTBEAT_TIMEOUT, LINK_SILENCE_MS_MAX)
-        socket.set(zmq.HEARTBEAT_TTL, LINK_SILENCE_MS_MAX)
+        socket.set(zmq.HEARTBEAT_IVL, 0)
+        socket.set(zmq.TCP_MAXRT, LINK_SILENCE_MS_MAX)
         socket.set(zmq.HANDSHAKE_IVL, LINK_SILENCE_MS_MAX)
         socket.set(zmq.CONNECT_TIMEOUT, LINK_SILENCE_MS_MAX)
         pause_ms = self._random.randint(RECONNECT_MS_MIN, 2 * RECONNECT_MS_MIN)
@@ -364,10 +378,7 @@ class Sockets:
                 self._listen_again(socket, address)
         for line in self._monitors.values():
             if line is not None and line.key not in keys:
-                with suppress(zmq.ZMQError):
-                    line.socket.disconnect(line.address)
-                if line.socket in self._names:
-                    arrivals.append(Lost(line.name))  # The monitor does not report it.
+                self._disconnect(line, arrivals)
                 self._redial(line)
 
     def _listen(self, socket: zmq.Socket[bytes], address: str) -> None:
@@ -411,6 +422,14 @@ class Sockets:
         self._unsure[socket] = None
         _connect(socket, line.address)
 
+    def _disconnect(self, line: _Line, arrivals: list[Arrival]) -> None:
+        """End the connection of a line, but keep its socket."""
+        with suppress(zmq.ZMQError):
+            line.socket.disconnect(line.address)
+        line.is_up = False
+        if line.socket in self._names:
+            arrivals.append(Lost(line.name))  # The monitor does not report it.
+
     def _redial(self, line: _Line) -> None:
         """Connect again, with the next valid key."""
         self._redials.pop(line, None)
@@ -422,6 +441,7 @@ class Sockets:
         """Try another key after a refused handshake. Report the process if it accepts none."""
         with suppress(zmq.ZMQError):
             line.socket.disconnect(line.address)
+        line.is_up = False
         line.refusals += 1
         if line.refusals >= BUS_KEY_ROUNDS * len(self._keys):
             arrivals.append(KeyRefused(line.name))
@@ -525,7 +545,10 @@ class Sockets:
         """
         self._assert_not_forked()
         arrivals: list[Arrival] = []
-        self._keep_keys(arrivals)
+        now = time.monotonic()
+        self._keep_keys(now, arrivals)
+        if now >= self._silence_due:
+            self._replace_silent(now, arrivals)
         ready = self._look(0)[0] if self._ready is None else self._ready
         self._ready = None
         self._look_at_gossip(ready)
@@ -551,9 +574,22 @@ class Sockets:
             arrivals.append(hello)
         return arrivals
 
-    def _keep_keys(self, arrivals: list[Arrival]) -> None:
+    def _replace_silent(self, now: float, arrivals: list[Arrival]) -> None:
+        """Connect again where nothing arrives. After a cut, TCP may need minutes to go on."""
+        self._silence_due = now + LINK_PING_MS / 1_000
+        for line in self._monitors.values():
+            if line is None or not self._expects_frames:
+                continue
+            is_silent = line.is_up and line.socket not in self._not_silent
+            line.silent_checks = line.silent_checks + 1 if is_silent else 0
+            if line.silent_checks >= _SILENT_CHECKS_MAX:
+                self.counters["disconnects"] += line.socket in self._names
+                self._disconnect(line, arrivals)
+                self._connect(line)
+        self._not_silent.clear()
+
+    def _keep_keys(self, now: float, arrivals: list[Arrival]) -> None:
         """Read the keys when it is time to, and try the next key on refused connections."""
-        now = time.monotonic()
         if now >= self._keys_due:
             self._look_at_keys(arrivals)
         if self._redials:
@@ -622,6 +658,7 @@ class Sockets:
                         self._read_published(socket, arrivals)
                 except zmq.Again:
                     continue
+                self._not_silent.add(socket)
             # One poll of all sockets costs less than a `zmq.Again` from each.
             sockets = self._holding_frames(sockets)
 
@@ -688,7 +725,10 @@ class Sockets:
                     )
                     is_refused = is_refused or not is_timeout
                     continue
+                if line is not None:
+                    line.is_up = not gone
                 if line is not None and not gone:
+                    self._not_silent.add(line.socket)
                     is_refused = False
                     line.refusals = 0
                     self._redials.pop(line, None)

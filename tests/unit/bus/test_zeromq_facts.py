@@ -36,7 +36,10 @@ from zmqim.errors import PortInUse, UsageError
 from zmqim.ids import ClusterId, Incarnation, NodeName, NodeUuid
 from zmqim.limits import (
     BUS_FRAME_BYTES_MAX,
+    BUS_RECEIVE_FRAMES_MAX,
     BUS_SEND_FRAMES_MAX,
+    LINK_PING_MS,
+    LINK_SILENCE_MS_MAX,
     PROCESSES_MAX,
     TURN_BYTES_MAX,
     TURN_FRAMES_MAX,
@@ -380,7 +383,7 @@ def test_a_second_life_has_another_identity_and_is_heard(opened: list[Sockets]) 
     assert [a.route for a in arrivals if isinstance(a, FromAccepted)] == [b"client:2"]
 
 
-def test_every_socket_has_heartbeats_keepalive_and_limits(opened: list[Sockets]) -> None:
+def test_every_socket_has_timeouts_keepalive_and_limits(opened: list[Sockets]) -> None:
     accepting, dialling, _ = joined(opened)
     for sockets in (accepting, dialling):
         subscribers = [line.socket for line in sockets._heard.values()]
@@ -389,8 +392,7 @@ def test_every_socket_has_heartbeats_keepalive_and_limits(opened: list[Sockets])
             def number(option: int, socket: zmq.Socket[bytes] = socket) -> int:
                 return int(socket.get(option))
 
-            assert number(zmq.HEARTBEAT_IVL) == 1_000
-            assert number(zmq.HEARTBEAT_TIMEOUT) == 3_000
+            assert number(zmq.TCP_MAXRT) == 3_000
             assert number(zmq.TCP_KEEPALIVE) == 1
             assert number(zmq.LINGER) == 0
             assert 0 < number(zmq.SNDHWM) <= BUS_SEND_FRAMES_MAX
@@ -470,6 +472,81 @@ def test_frames_that_zeromq_accepted_are_silently_lost_with_the_receiver(
     assert dialling.send_dialed(SERVER, b"after") is Sent.TAKEN
     assert b"accepted" not in frames(arrivals_until(opened[-1], FromAccepted))
     assert Connected(SERVER) in found
+
+
+BUSY_CLIENT = """
+import sys
+from random import Random
+from zmqim.bus.sockets import Connected, Sockets
+s = Sockets(b"client:1", router=None, publisher=sys.argv[2], dialed={"server": sys.argv[1]},
+            heard={}, random=Random(1))
+while Connected("server") not in s.receive():
+    s.wait(20)
+s.send_dialed("server", b"hello")
+sys.stdin.readline()
+for _ in range(20):
+    s.wait(20)
+    s.receive()
+s.close()
+"""
+
+
+def test_a_process_survives_the_end_of_a_connection_while_its_queue_is_full(
+    opened: list[Sockets],
+) -> None:
+    """With ZeroMQ's own heartbeats, libzmq aborts this process at its next heartbeat."""
+    ports = Ports()
+    opened.append(server(ports))
+    command = [sys.executable, "-c", BUSY_CLIENT, ports.router, ports.other]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE) as busy:
+        arrivals_until(opened[-1], FromAccepted)
+        for _ in range(4 * BUS_RECEIVE_FRAMES_MAX):
+            while opened[-1].send_accepted(ROUTE, b"frame") is not Sent.TAKEN:
+                time.sleep(0.001)
+        opened[-1].close(linger_ms=1_000)
+        time.sleep(2.5)  # The first heartbeat makes the kernel reset the connection.
+        _, errors = busy.communicate(b"go on\n", timeout=DEADLINE_S)
+    assert (busy.returncode, errors) == (0, b"")
+
+
+def test_silent_connections_are_replaced(opened: list[Sockets], raw: Raw) -> None:
+    ports = Ports()
+    router, publisher = raw(zmq.ROUTER), raw(zmq.XPUB)
+    router.set(zmq.ROUTER_HANDOVER, 1)
+    router.bind(ports.router)
+    publisher.set(zmq.XPUB_VERBOSE, 1)
+    publisher.bind(ports.one)
+    opened.append(client(ports))
+    dialling = opened[-1]
+    found = arrivals_until(dialling, Connected, 2)
+    assert list(map(type, found)) == [Connected, Lost, Connected]
+    subscriptions = 0
+    until = time.monotonic() + DEADLINE_S
+    while subscriptions < 2:
+        assert time.monotonic() < until
+        dialling.receive()
+        subscriptions += bool(publisher.poll(20)) and publisher.recv() == b"\x01hb."
+    assert dialling.send_dialed(SERVER, b"again") is Sent.TAKEN
+    assert router.poll(int(DEADLINE_S * 1_000))
+    assert router.recv_multipart() == [ROUTE, b"again"]
+
+
+def test_a_connection_with_frames_stays_and_so_does_that_of_a_command(
+    opened: list[Sockets],
+) -> None:
+    accepting, dialling, ports = joined(opened)
+    command = Sockets(
+        b"command:1", router=None, publisher=None, dialed={SERVER: ports.router}, heard={},
+        random=Random(3),
+    )  # fmt: skip
+    opened.append(command)
+    found = arrivals_until(command, Connected)
+    until = time.monotonic() + (LINK_SILENCE_MS_MAX + 2 * LINK_PING_MS) / 1_000
+    while time.monotonic() < until:
+        assert accepting.send_accepted(ROUTE, b"ping") is Sent.TAKEN
+        command.wait(100)
+        found += dialling.receive() + command.receive()
+    assert Lost not in map(type, found)
 
 
 def test_an_absent_process_gets_no_frames_into_its_queue(opened: list[Sockets]) -> None:

@@ -194,7 +194,7 @@ class Network:
             self._break(self.world.random.choice(wires))
 
     def silence(self, name: NodeName) -> None:
-        """Break all wires of a process that was stopped for longer than ZeroMQ's heartbeat."""
+        """Break all wires of a process that was stopped for longer than a link may be silent."""
         for wire in list(self._wires):
             if name in (wire.dialer.name, wire.acceptor.name):
                 self._break(wire)
