@@ -382,6 +382,15 @@ LOOK_UP_STEPS_MAX = 4_096
 reached: the gateway sends another request."""
 MEMBERS_PAGE_MAX = 10_000
 """Maximum number of members per page. When reached: the reader asks for the next page."""
+MEMBER_ROWS_MAX = 20_000
+"""Maximum number of rows, also of former members, that one query for members reads. When reached:
+the page is shorter, and the reader asks for the next page."""
+SPARSE_TOMBSTONES_MIN = 1_000
+"""Number of former members from which a replica keeps the present members of a channel in memory,
+once it has read them."""
+SPARSE_UIDS_MAX = 30_000
+"""Maximum number of such members in memory, per partition. When reached: the replica forgets the
+channel whose members it has not read for the longest time."""
 CONVERSATIONS_PAGE_MAX = 1_000
 """Maximum number of conversations of one person per page. When reached: the reader asks for the
 next page."""

@@ -47,6 +47,9 @@ class MembersQuery(Value, tag=4, frozen=True):
 
     If `as_of` is not -1, the page has the members as of this member version. If the leader no
     longer remembers the changes since then, the page has the present members and version.
+
+    With `may_be_short` the leader reads a bounded number of rows. So the page can be short or
+    empty although more members follow.
     """
 
     channel_type: int
@@ -54,6 +57,7 @@ class MembersQuery(Value, tag=4, frozen=True):
     after_uid: str = ""
     limit: int = 10_000
     as_of: int = -1
+    may_be_short: bool = False
 
 
 class MembershipQuery(Value, tag=25, frozen=True):

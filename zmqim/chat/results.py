@@ -81,12 +81,25 @@ class ChannelRow(Value, tag=5, frozen=True):
 
 
 class MembersPage(Value, tag=6, frozen=True):
-    """A page of uids in byte order. `count` is the number of uids on all pages."""
+    """A page of uids in byte order. `count` is the number of uids on all pages.
+
+    A short page has in `read_upto` the last uid that the leader has looked at. `has_many_former`
+    is true if the leader has met more former members than one query may read.
+    """
 
     version: int
     count: int
     uids: list[str]
     more: bool
+    read_upto: str = ""
+    has_many_former: bool = False
+
+    @property
+    def next_after(self) -> str:
+        """The `after_uid` of the next page. It is empty if no page follows."""
+        if not self.more:
+            return ""
+        return self.read_upto or (self.uids[-1] if self.uids else "")
 
 
 class MessageRow(Value, tag=7, frozen=True):

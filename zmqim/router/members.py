@@ -116,7 +116,17 @@ class Members:
 class MemberRead:
     """Reads the members of one channel, page after page."""
 
-    __slots__ = ("_pause", "_uids", "_version", "_wanted", "channel", "due", "partition", "request")
+    __slots__ = (
+        "_after",
+        "_pause",
+        "_uids",
+        "_version",
+        "_wanted",
+        "channel",
+        "due",
+        "partition",
+        "request",
+    )
 
     def __init__(self, channel: Channel, partition: PartitionId, version: int) -> None:
         self.channel = channel
@@ -129,15 +139,15 @@ class MemberRead:
         self._wanted = version
         self._version: int | None = None
         self._uids: dict[str, None] = {}
+        self._after = ""
 
     def ask(self, now: Milliseconds, request: int) -> MembersQuery:
         """Return the query for the next page."""
         self.request = request
         self.due = Milliseconds(now + REQUEST_RETRY_MS)
-        after = next(reversed(self._uids), "")
         # A later page must not be older than the first page, whose version the snapshot gets.
         as_of = self._wanted if self._version is None else self._version
-        return MembersQuery(*self.channel, after_uid=after, limit=MEMBERS_PAGE_MAX, as_of=as_of)
+        return MembersQuery(*self.channel, self._after, MEMBERS_PAGE_MAX, as_of, may_be_short=True)
 
     def take(self, now: Milliseconds, code: int, result: bytes) -> Snapshot | None:
         """Take the answer to the last query. Return the member list if it is complete. If not, the
@@ -151,7 +161,8 @@ class MemberRead:
                 # does no harm.
                 self._version = page.version
             self._uids.update(dict.fromkeys(page.uids))
-            if page.more and page.uids:
+            self._after = page.next_after
+            if self._after:
                 return None
             # A channel's id can name a person, such as the visitor of a visitor channel. This
             # person always gets the messages.

@@ -49,6 +49,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.notices import EventNotice, UserNotice
 from zmqim.chat.queries import MembersQuery, decode_query
 from zmqim.chat.results import MembersPage, Rejected
+from zmqim.ids import Milliseconds, PartitionId
 from zmqim.limits import (
     LARGE_CHANNEL_UP_COUNT,
     NOT_LEADER_RETRY_MS,
@@ -58,6 +59,7 @@ from zmqim.limits import (
     REQUEST_RETRY_MS,
 )
 from zmqim.router import members as members_module
+from zmqim.router.members import MemberRead
 
 PARTITION = 3
 """A partition that storage-2 leads."""
@@ -191,13 +193,24 @@ def test_a_group_message_waits_for_the_members_and_later_messages_wait_for_it() 
     group = message("group", 1, channel_type=2, member_version=5)
     person = message("cid@bob", 1)
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (7, group), (8, person)))
-    assert queries(sends) == [MembersQuery(2, "group", as_of=5)]
+    assert queries(sends) == [MembersQuery(2, "group", as_of=5, may_be_short=True)]
     sends = page(rig, sends, 5, ["ann", "bob"], more=True)
-    assert queries(sends) == [MembersQuery(2, "group", "bob", as_of=5)]
+    assert queries(sends) == [MembersQuery(2, "group", "bob", as_of=5, may_be_short=True)]
     assert page(rig, sends, 6, ["dan"]) == [
         Send(GATEWAY_1, Deliver(1, [delivery(group, [1])])),
         Send(GATEWAY_2, Deliver(1, [delivery(group, [1, 2]), delivery(person, [3, 2])])),
     ]
+
+
+def test_the_router_reads_on_after_a_page_with_only_former_members() -> None:
+    now = Milliseconds(0)
+    reading = MemberRead((2, "group"), PartitionId(PARTITION), 5)
+    reading.ask(now, 1)
+    assert reading.take(now, OutcomeCode.DONE, encode(MembersPage(5, 1, [], True, "kim"))) is None
+    assert reading.ask(now, 2).after_uid == "kim"
+    snapshot = reading.take(now, OutcomeCode.DONE, encode(MembersPage(5, 1, ["zoe"], False)))
+    assert snapshot is not None
+    assert list(snapshot.uids) == ["zoe"]
 
 
 def test_both_users_of_an_agent_channel_hear_it() -> None:
@@ -213,7 +226,7 @@ def test_a_visitor_hears_the_visitor_channel_without_being_a_member(kind: int, n
     rig = rig_with_people()
     one = message(name, 1, channel_type=kind, member_version=5)
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (7, one)))
-    assert queries(sends) == [MembersQuery(kind, name, as_of=5)]
+    assert queries(sends) == [MembersQuery(kind, name, as_of=5, may_be_short=True)]
     assert page(rig, sends, 5, ["cid"]) == [Send(GATEWAY_2, Deliver(1, [delivery(one, [3, 2])]))]
     joined = notices(
         PARTITION, 7, (8, members(name, 8, ["bob"], [], previous=5, channel_type=kind))
@@ -234,7 +247,7 @@ def test_the_members_of_a_community_hear_all_its_topics() -> None:
     rig = rig_with_people()
     one = message("c@news", 1, channel_type=5, member_version=5)
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (7, one)))
-    assert queries(sends) == [MembersQuery(4, "c", as_of=5)]
+    assert queries(sends) == [MembersQuery(4, "c", as_of=5, may_be_short=True)]
     assert page(rig, sends, 5, ["bob", "cid"]) == [
         Send(GATEWAY_2, Deliver(1, [delivery(one, [2, 3])]))
     ]
@@ -262,7 +275,7 @@ def test_events_wait_for_the_members_like_messages_and_come_in_their_order() -> 
     event = EventNotice(2, "group", 5, b"events")
     told = Delivery(2, "group", 0, 0, 0, b"events", [2])
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (7, event), (8, one)))
-    assert queries(sends) == [MembersQuery(2, "group", as_of=5)]
+    assert queries(sends) == [MembersQuery(2, "group", as_of=5, may_be_short=True)]
     assert page(rig, sends, 5, ["bob"]) == [
         Send(GATEWAY_2, Deliver(1, [told, delivery(one, [2])])),
     ]
@@ -322,7 +335,7 @@ def test_after_a_missed_change_the_router_reads_the_members_again() -> None:
     two = message("group", 2, channel_type=2, member_version=20)
     change = members("group", 20, ["ann"], [], previous=15, count=2)
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (20, change), (21, two)))
-    assert queries(sends) == [MembersQuery(2, "group", as_of=20)]
+    assert queries(sends) == [MembersQuery(2, "group", as_of=20, may_be_short=True)]
     assert page(rig, sends, 20, ["bob"]) == [Send(GATEWAY_2, Deliver(2, [delivery(two, [2])]))]
 
 
@@ -333,7 +346,7 @@ def test_for_a_message_of_a_newer_version_the_router_reads_the_members_again() -
     page(rig, rig.say(STORAGE_2, notices(PARTITION, 0, (7, one))), 5, ["bob", "cid"])
     two = message("group", 2, channel_type=2, member_version=9)
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (10, two)))
-    assert queries(sends) == [MembersQuery(2, "group", as_of=9)]
+    assert queries(sends) == [MembersQuery(2, "group", as_of=9, may_be_short=True)]
 
 
 def test_a_change_without_a_previous_version_is_checked_by_the_count_of_members() -> None:
@@ -405,7 +418,7 @@ def test_members_are_requested_when_the_link_to_the_leader_is_back() -> None:
     assert queries(rig.wait(REQUEST_RETRY_MS)) == []
     rig.core.peer_up(rig.now, peer(STORAGE_2))
     assert queries(rig.wait_until(lambda sends: bool(queries(sends)))) == [
-        MembersQuery(2, "group", as_of=5)
+        MembersQuery(2, "group", as_of=5, may_be_short=True)
     ]
 
 
@@ -421,7 +434,7 @@ def test_the_least_recently_used_snapshot_is_dropped_at_the_limit(
             page(rig, sends, 1, ["bob"])
     one = message("b", 9, channel_type=2, member_version=1)
     assert queries(rig.say(STORAGE_2, notices(PARTITION, 0, (9, one)))) == [
-        MembersQuery(2, "b", as_of=1)
+        MembersQuery(2, "b", as_of=1, may_be_short=True)
     ]
 
 
@@ -503,7 +516,7 @@ def test_members_are_read_from_the_new_leader_at_once(is_silent: bool) -> None:
     sends = rig.say(STORAGE_3, Leading([(PARTITION, 3)]))
     (again,) = to(sends, STORAGE_3, Propose)
     assert [decode_query(item.body) for item in again.items] == [  # type: ignore[union-attr]
-        MembersQuery(2, "group", "", 10_000, as_of=5)
+        MembersQuery(2, "group", "", 10_000, as_of=5, may_be_short=True)
     ]
     page = encode(MembersPage(5, 1, ["ann"], False))
     request = again.items[0].request  # type: ignore[union-attr]
@@ -531,5 +544,11 @@ def test_items_of_gateways_and_own_queries_share_a_propose() -> None:
     (send,) = rig.say(STORAGE_2, notices(PARTITION, 0, (7, group)))
     assert isinstance(send.message, Propose)
     assert send.message.items == [
-        RoutedItem(0, 1, PARTITION, 1, encode(MembersQuery(2, "group", "", 10_000, as_of=5)))
+        RoutedItem(
+            0,
+            1,
+            PARTITION,
+            1,
+            encode(MembersQuery(2, "group", "", 10_000, as_of=5, may_be_short=True)),
+        )
     ]

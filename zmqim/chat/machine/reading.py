@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final, assert_never
 
+from zmqim import limits
 from zmqim.chat.channels import named_in
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.machine.channel_changes import list_tag
@@ -146,9 +147,12 @@ def _members(state: ChatState, query: MembersQuery) -> MembersPage:
         return MembersPage(head.member_version, len(both), left[:limit], len(left) > limit)
     is_past = 0 <= query.as_of < head.member_version
     undone = state.sets.recent.since(channel, query.as_of) if is_past else None
-    uids, more = state.sets.page(MEMBER_TAG, channel, query.after_uid, limit, undone or ())
+    rows_max = limits.MEMBER_ROWS_MAX if query.may_be_short else 0
+    page = state.sets.page(MEMBER_TAG, channel, query.after_uid, limit, undone or (), rows_max)
     version = head.member_version if undone is None else query.as_of
-    return MembersPage(version, head.member_count, uids, more)
+    has_many_former = page.tombstones >= limits.MEMBER_ROWS_MAX
+    count = head.member_count
+    return MembersPage(version, count, page.uids, page.more, page.read_upto, has_many_former)
 
 
 def _list(state: ChatState, query: ListQuery) -> MembersPage:
@@ -156,8 +160,8 @@ def _list(state: ChatState, query: ListQuery) -> MembersPage:
     head = channel.head
     count = head.deny_count if query.which == ListName.DENY else head.allow_count
     tag = list_tag(query.which)
-    uids, more = state.sets.page(tag, channel, query.after_uid, _page_limit(query.limit))
-    return MembersPage(head.member_version, count, uids, more)
+    page = state.sets.page(tag, channel, query.after_uid, _page_limit(query.limit))
+    return MembersPage(head.member_version, count, page.uids, page.more)
 
 
 def _messages(state: ChatState, query: MessagesQuery) -> MessagesPage:

@@ -177,6 +177,9 @@ class ChatState:
         self._notice_rows = self._numbers_of(self.keys.notice(0), self.keys.notice(_NEVER))
         """Log indexes of the rows `V`, ascending."""
         self._outbox_rows = self._numbers_of(self.keys.outbox(0), self.keys.outbox(_NEVER))
+        self._requests_forgotten = b""
+        """The last row `Q` that was forgotten. A scan from an earlier key would make LevelDB step
+        over all deleted rows."""
         self.outbox_added = False
         """True if entries added rows to the outbox since the storage last cleared this flag."""
 
@@ -444,7 +447,9 @@ class ChatState:
     def _forget_requests(self, hlc: int) -> None:
         oldest = max(hlc - _REQUEST_MEMORY_HLC, 0) + 1
         start, stop = self.keys.requests_before(oldest)
+        start = max(start, self._requests_forgotten)
         for key, _ in self.view.scan(start, stop, limit=REQUESTS_FORGOTTEN_MAX):
+            self._requests_forgotten = key
             self.view.delete(key)
             self.view.delete(self.keys.request(self.keys.request_of_age(key)))
 

@@ -73,10 +73,9 @@ async def _members(port: GatewayPort, channel_type: int, channel_id: str) -> lis
     channel_type, channel_id = members_channel(channel_type, channel_id)
     limit = min(MEMBERS_PAGE_MAX, WEBHOOK_OFFLINE_MEMBERS_MAX)
     uids: list[str] = []
-    more = True
+    after, more = "", True
     while more:
-        after = uids[-1] if uids else ""
-        query = encode(MembersQuery(channel_type, channel_id, after, limit))
+        query = encode(MembersQuery(channel_type, channel_id, after, limit, may_be_short=True))
         answer = await port.ask(ItemKind.READ, key, query, READ_DEADLINE_MS)
         if answer.code != OutcomeCode.DONE:
             raise Unanswered
@@ -90,7 +89,7 @@ async def _members(port: GatewayPort, channel_type: int, channel_id: str) -> lis
             port.count("webhook_offline_too_many")
             return []
         uids += page.uids
-        more = page.more
+        after, more = page.next_after, page.more
     return sorted({*uids, *named}) if named else uids
 
 

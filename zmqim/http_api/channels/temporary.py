@@ -12,7 +12,6 @@ from typing import Final
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.queries import MembersQuery
-from zmqim.chat.results import MembersPage
 from zmqim.http_api.calls.dependencies import GivenPartitions
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
@@ -63,7 +62,7 @@ async def make_list(partitions: PartitionCalls, channel_id: str, uids: Sequence[
     members."""
     key = route_key_of_channel(TEMPORARY, channel_id)
     query = MembersQuery(TEMPORARY, channel_id, "", SEND_UIDS_MAX)
-    page = await partitions.read(key, query, MembersPage)
+    page = await partitions.members(key, query)
     members = set(page.uids)
     if page.more or not members <= set(uids):
         raise bad_request(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.queries import ChannelQuery, MembersQuery, UserQuery
-from zmqim.chat.results import ChannelRow, MembersPage, UserRow
+from zmqim.chat.results import ChannelRow, UserRow
 from zmqim.http_api.calls.dependencies import GivenPartitions
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.shapes import ChannelState, MembersRequest, UserKey, UserState
@@ -28,7 +28,7 @@ async def channel_state(data: MembersRequest, partitions: GivenPartitions) -> Ch
     key = check_group(data.channel_type, data.channel_id)
     row = await partitions.read(key, ChannelQuery(data.channel_type, data.channel_id), ChannelRow)
     query = MembersQuery(data.channel_type, data.channel_id, data.after_uid, data.limit)
-    page = await partitions.read(key, query, MembersPage)
+    page = await partitions.members(key, query)
     return ChannelState(
         int(row.exists),
         int(row.large),

@@ -104,7 +104,8 @@ class Directory:
             promise = min(promise, page.promise)
             if len(rows) > limits.CONVERSATIONS_SHOWN_MAX:
                 raise bad_request(
-                    f"the user has more than {limits.CONVERSATIONS_SHOWN_MAX} conversations",
+                    f"the user has more than {limits.CONVERSATIONS_SHOWN_MAX} conversations, "
+                    "counting those that the user has deleted or left",
                     "read them in pages with /conversation/list",
                 )
             after = page.next

@@ -52,7 +52,7 @@ async def add_members(
     """
     portions = list(slices(uids))
     first = await _members(partitions, key, channel_type, channel_id) if reset else None
-    at_once = first is not None and not first.more and len(portions) == 1
+    at_once = first is not None and _fits_one_entry(first) and len(portions) == 1
     operations = [
         AddMembers(channel_type, channel_id, part, at_once, request_id(), closed_too=True)
         for part in portions
@@ -66,9 +66,17 @@ async def remove_all(
     partitions: PartitionCalls, key: bytes, channel_type: int, channel_id: str
 ) -> None:
     """Remove all members."""
-    while (page := await _members(partitions, key, channel_type, channel_id)).more:
+    while not _fits_one_entry(page := await _members(partitions, key, channel_type, channel_id)):
         await _remove(partitions, key, RemoveMembers(channel_type, channel_id, page.uids))
+        if not page.more:
+            return
     await _remove(partitions, key, RemoveMembers(channel_type, channel_id, [], everyone=True))
+
+
+def _fits_one_entry(first: MembersPage) -> bool:
+    """Return True if one entry may look at all members. Such an entry also reads the rows of all
+    former members."""
+    return not first.more and not first.has_many_former
 
 
 async def _remove_others(
@@ -104,10 +112,8 @@ async def _remove(partitions: PartitionCalls, key: bytes, operation: RemoveMembe
 async def _members(
     partitions: PartitionCalls, key: bytes, channel_type: int, channel_id: str, after: str = ""
 ) -> MembersPage:
-    size = limits.MEMBERS_PER_ENTRY_MAX
-    return await partitions.read(
-        key, MembersQuery(channel_type, channel_id, after, size), MembersPage
-    )
+    query = MembersQuery(channel_type, channel_id, after, limits.MEMBERS_PER_ENTRY_MAX)
+    return await partitions.members(key, query)
 
 
 async def remove_members(

@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final, TypeVar
 
+from msgspec.structs import replace
+
 from zmqim import limits
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import (
@@ -21,8 +23,8 @@ from zmqim.chat.channels import (
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Value, encode
 from zmqim.chat.operations import AppendEvent, Operation, SendMessage
-from zmqim.chat.queries import Query
-from zmqim.chat.results import Done, Rejected, Result, decode_answer, decode_result
+from zmqim.chat.queries import MembersQuery, Query
+from zmqim.chat.results import Done, MembersPage, Rejected, Result, decode_answer, decode_result
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
 
@@ -78,6 +80,21 @@ class PartitionCalls:
         the query, or if no leader answers."""
         body = encode(query)
         return await self._ask(ItemKind.READ, key, body, limits.READ_DEADLINE_MS, expected)
+
+    async def members(self, key: bytes, query: MembersQuery) -> MembersPage:
+        """Return a full page of members. If the channel has many former members, this takes several
+        queries. Raise `Problem` as `read` does."""
+        query = replace(query, may_be_short=True)
+        page = await self.read(key, query, MembersPage)
+        while page.read_upto:
+            # A full page also needs one more uid, which shows whether a page follows.
+            wanted = query.limit - len(page.uids)
+            following = replace(query, after_uid=page.read_upto, limit=max(wanted, 1))
+            rest = await self.read(key, following, MembersPage)
+            if rest.uids and not wanted:
+                return replace(page, read_upto="")
+            page = replace(rest, uids=page.uids + rest.uids)
+        return page
 
     async def read_each(
         self, queries: Sequence[tuple[bytes, Query]], expected: type[ResultT]

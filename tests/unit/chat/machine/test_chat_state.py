@@ -3,6 +3,8 @@ ids."""
 
 from __future__ import annotations
 
+from unittest.mock import patch
+
 import pytest
 from helpers.cores.chat_partition import HLC, PARTITION, Partition
 
@@ -627,6 +629,18 @@ def test_old_request_ids_are_forgotten_so_that_their_rows_do_not_grow() -> None:
     keys = partition.state.keys
     assert len(partition.view.scan(keys.prefix + b"R", keys.prefix + b"S")) == 1
     assert len(partition.view.scan(keys.prefix + b"Q", keys.prefix + b"R")) == 1
+
+
+@pytest.mark.plain_source
+def test_the_search_for_old_request_ids_begins_at_the_last_forgotten_one() -> None:
+    """LevelDB would step over all deleted rows before it, for each request."""
+    partition = Partition()
+    for n in range(3):
+        partition.apply(UpsertChannel(GROUP, "g", request_id=b"%d" % n), ms=REQUEST_MEMORY_MS)
+    forgotten = partition.state.keys.request_age(partition.log[1][0], b"1")
+    with patch.object(partition.view, "scan", wraps=partition.view.scan) as scan:
+        partition.apply(UpsertChannel(GROUP, "g", request_id=b"next"))
+    assert [call.args[0] for call in scan.call_args_list] == [forgotten]
 
 
 @pytest.mark.promise("P4")

@@ -185,3 +185,22 @@ def test_a_list_is_returned_in_byte_order(rig: HttpRig) -> None:
     assert rig.get("/channel/whitelist", **GROUP) == (200, rows)
     rig.done("/channel/whitelist_remove_all", GROUP)
     assert rig.get("/channel/whitelist", **GROUP) == (200, [])
+
+
+def test_calls_find_the_members_among_many_former_members(
+    rig: HttpRig, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("zmqim.limits.MEMBER_ROWS_MAX", 4)
+    monkeypatch.setattr("zmqim.limits.MEMBERS_PER_ENTRY_MAX", 5)
+    group = {"channel_id": "sparse", "channel_type": 2}
+    uids = [f"u{n:02}" for n in range(40)]
+    staying = [uids[9], uids[20], uids[30]]
+    rig.done("/channel", **group, subscribers=uids)
+    rig.done("/channel/subscriber_remove", **group, subscribers=sorted({*uids} - {*staying}))
+    for limit in (1, 2, 3, 4):
+        page = rig.done("/cluster/channel", **group, limit=limit)
+        assert (page["members"], page["more"]) == (staying[:limit], limit < 3)
+    rig.done("/channel/subscriber_add", **group, subscribers=[uids[20], "new"], reset=1)
+    assert members(rig, "sparse") == ["new", uids[20]]
+    rig.done("/channel/subscriber_remove_all", **group)
+    assert members(rig, "sparse") == []

@@ -7,11 +7,13 @@ for that person (promise P5). The tombstones of a person's allow list say whom t
 from __future__ import annotations
 
 import struct
-from collections.abc import Container, Iterable
+from collections.abc import Collection, Iterable
+from functools import partial
 from typing import Final, NamedTuple
 
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG, Keys
+from zmqim.chat.machine.rows.member_pages import MemberPages, Page
 from zmqim.chat.machine.rows.recent_changes import RecentChanges
 from zmqim.replicated.view import RowView
 
@@ -39,6 +41,7 @@ class MemberSets:
         self._view = view
         self._cached_max = cached_max
         self.recent = RecentChanges(cached_max)
+        self._pages = MemberPages()
         self._readers: dict[tuple[bytes, str], Membership | None] = {}
 
     def get(self, tag: bytes, channel: Channel, uid: str) -> Membership | None:
@@ -73,43 +76,36 @@ class MemberSets:
         return self._change(tag, channel, uids, tombstone)
 
     def page(
-        self, tag: bytes, channel: Channel, after: str, limit: int, undone: Container[str] = ()
-    ) -> tuple[list[str], bool]:
-        """Return up to `limit` uids after `after`, in byte order, and whether there are more. The
-        uids in `undone` count as absent if they are present, and the other way round."""
-        uids: list[str] = []
-        while channel.exists:
-            rows = self._scan(tag, channel, after, limit + 1)
-            for key, body in rows:
-                uid = self._keys.uid_of_member(key)
-                if _MEMBERSHIP.unpack(body)[0] == (uid in undone):
-                    continue
-                if len(uids) == limit:
-                    return uids, True
-                uids.append(uid)
-            if len(rows) <= limit:
-                break
-            after = self._keys.uid_of_member(rows[-1][0])
-        return uids, False
+        self,
+        tag: bytes,
+        channel: Channel,
+        after: str,
+        limit: int,
+        undone: Collection[str] = (),
+        rows_max: int = 0,
+    ) -> Page:
+        """Return a page of the set, as `MemberPages.page` does."""
+        read = partial(self._rows, tag, channel)
+        return self._pages.page(tag + channel.chan16, read, after, limit, undone, rows_max)
 
     def everyone(self, tag: bytes, channel: Channel) -> list[str]:
         return [uid for uid, present in self.ever(tag, channel) if present]
 
     def ever(self, tag: bytes, channel: Channel) -> list[tuple[str, bool]]:
         """Return all uids that are or were in the set, each with True if it is in the set now."""
+        return self._rows(tag, channel, "", None)
+
+    def _rows(
+        self, tag: bytes, channel: Channel, after: str, limit: int | None
+    ) -> list[tuple[str, bool]]:
         if not channel.exists:
             return []
+        start, stop = self._keys.members_after(tag, channel.chan16, after)
         uid_of = self._keys.uid_of_member
         return [
             (uid_of(key), _MEMBERSHIP.unpack(body)[0])
-            for key, body in self._scan(tag, channel, "", None)
+            for key, body in self._view.scan(start, stop, limit=limit)
         ]
-
-    def _scan(
-        self, tag: bytes, channel: Channel, after: str, limit: int | None
-    ) -> list[tuple[bytes, bytes]]:
-        start, stop = self._keys.members_after(tag, channel.chan16, after)
-        return self._view.scan(start, stop, limit=limit)
 
     def _change(
         self, tag: bytes, channel: Channel, uids: Iterable[str], now: Membership
@@ -121,6 +117,7 @@ class MemberSets:
                 self._view.put(self._keys.member(tag, channel.chan16, uid), body)
                 self._readers.pop((channel.chan16, uid), None)
                 changed.append(uid)
+        self._pages.note(tag + channel.chan16, changed, now.present)
         if changed and tag == MEMBER_TAG:
             self.recent.note(channel, now.version, changed)
         return changed
