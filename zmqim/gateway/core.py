@@ -68,6 +68,7 @@ from zmqim.gateway.sessions.logins import Logins
 from zmqim.gateway.sessions.presence import Presence
 from zmqim.gateway.sessions.rechecks import Rechecks
 from zmqim.gateway.sessions.sessions import OPEN, Phase, Session, Sessions
+from zmqim.gateway.sessions.unannounced import Unannounced
 from zmqim.gateway.trail import Trail
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import Milliseconds, NodeName, NodeUuid
@@ -150,6 +151,7 @@ class GatewayCore:
         self._fan_out = FanOut(self._sessions, self._pusher, self._wheel, self.counters)
         self._presence = Presence(self._routers, self._wheel)
         self._rechecks = Rechecks(self._sessions, self._requests, self._wheel)
+        self._unannounced = Unannounced(self._sessions)
         self._logins = Logins(
             self._sessions,
             self._requests,
@@ -398,6 +400,7 @@ class GatewayCore:
             self._fan_out.router_up(peer.name)
             self._presence.router_up(peer.name)
             self._rechecks.check_all(now)
+            self._unannounced.router_up(now, peer)
 
     def peer_down(self, now: Milliseconds, name: NodeName) -> None:
         """Take the news that the link to another process is down."""
@@ -410,6 +413,7 @@ class GatewayCore:
         self._logins.router_down(now, name)
         if was_router:
             self._contact.router_down(now)
+            self._unannounced.router_down(now, name)
 
     def _cut_off(self) -> None:
         for session in list(self._sessions.by_number.values()):
@@ -454,6 +458,7 @@ class GatewayCore:
                 self._fan_out.kick(message.sessions, message.reason, message.text)
             case PresenceDiffers():
                 self._routers.note_reach(source, message.reach)
+                self._unannounced.note_reach(now, source, message.reach)
                 self._presence.differs(source, message.partitions)
             case OnlineAnswer():
                 self._questions.online_answered(message)

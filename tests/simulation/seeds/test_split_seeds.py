@@ -17,6 +17,7 @@ from zmqim.gateway.outbound.pusher import Pusher
 from zmqim.gateway.outbound.window import ChannelKey
 from zmqim.gateway.sessions.rechecks import Rechecks
 from zmqim.gateway.sessions.sessions import Session
+from zmqim.gateway.sessions.unannounced import Unannounced
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.router.core import RouterCore
 from zmqim.sim.cluster.faults import RECOVERY_MS, Plan, draw_splits
@@ -63,6 +64,13 @@ SLOW_HEALING = replace(
     people=20,
     heal_spread_ms=8_000,
     manners=Manners(think_ms=(4_000, 12_000)),
+)
+LOGINS_WHILE_HEALING = replace(
+    one_split("cut_host", 20),
+    people=24,
+    heal_spread_ms=8_000,
+    manners=Manners(think_ms=(2_000, 8_000), pause_ms=(2_000, 12_000)),
+    safety_us=(RECOVERY_MS + 30_000) * MS,
 )
 WITH_KILLS = replace(
     SHORT,
@@ -137,6 +145,19 @@ class DropsLateMarks(GatewayCore):
         self._pusher.__class__ = _ForgivingPusher
 
 
+class _Unconcerned(Unannounced):
+    def note_reach(self, now: int, name: NodeName, reach: int) -> None:
+        pass
+
+
+class KeepsUnknownSessions(GatewayCore):
+    """Keeps the sessions that opened while a serving router was away."""
+
+    def __init__(self, *arguments: Any, **more: Any) -> None:
+        super().__init__(*arguments, **more)
+        self._unannounced.__class__ = _Unconcerned
+
+
 @pytest.mark.parametrize(
     ("cores", "plan", "rule"),
     [
@@ -144,6 +165,9 @@ class DropsLateMarks(GatewayCore):
         pytest.param(Cores(storage=IgnoresTheReach), PARTIAL, "I-9 ", id="ignores the reach"),
         pytest.param(Cores(gateway=KeepsItsSessions), LONG, "I-9 ", id="keeps its sessions"),
         pytest.param(Cores(gateway=DropsLateMarks), SLOW_HEALING, "I-9 ", id="drops late marks"),
+        pytest.param(
+            Cores(gateway=KeepsUnknownSessions), LOGINS_WHILE_HEALING, "I-9 ", id="keeps unknown"
+        ),
         pytest.param(
             Cores(gateway=TrustsTheRouters), WITH_KILLS, "stale sessions", id="no recheck"
         ),

@@ -44,6 +44,7 @@ class Session:
 
     __slots__ = (
         "active_at",
+        "admitted_at",
         "ban_version",
         "connect",
         "device_flag",
@@ -58,6 +59,7 @@ class Session:
         "packets_out",
         "peer_address",
         "phase",
+        "reach",
         "reading",
         "salt",
         "send_ban",
@@ -73,6 +75,9 @@ class Session:
         self.phase = Phase.NEW
         self.opened_at = now
         self.active_at = now
+        self.admitted_at = 0
+        self.reach = 0
+        """The highest reach among the routers that learned of the session at `admitted_at`."""
         self.connect: Connect | None = None
         self.uid = ""
         self.device_flag = 0

@@ -7,13 +7,14 @@ import pytest
 from helpers.cores.gateway_rig import Rig, to_client, user_row
 
 from zmqim import limits
-from zmqim.bus.effects import Send, View
-from zmqim.bus.messages import Item, OnlineQuery, PresenceDiffers
+from zmqim.bus.effects import Peer, Send, View
+from zmqim.bus.messages import Item, OnlineQuery, PresenceDiffers, Role
 from zmqim.chat.codes import MASTER, Reason
 from zmqim.chat.queries import Probe, UserQuery, decode_query
 from zmqim.chat.results import Done, UserRow
 from zmqim.gateway.effects import CloseClient, Effect
 from zmqim.gateway.plugin import CloseReason
+from zmqim.ids import NodeName
 from zmqim.wkproto.packets import Disconnect
 
 pytestmark = pytest.mark.promise("P14")
@@ -133,3 +134,27 @@ def test_only_the_router_that_reaches_most_gateways_says_who_is_online(rig: Rig)
     rig.receive(PresenceDiffers([], 3), "router-2")
     rig.core.online(rig.now, 1, ["bob"])
     assert routers_asked_who_is_online(rig.advance(3_000)) == {"router-2"}
+
+
+@pytest.mark.promise("P4")
+@pytest.mark.parametrize(
+    ("incarnation", "pause_ms", "reach", "ended"),
+    [
+        pytest.param(1, 0, 2, [2], id="it may have served"),
+        pytest.param(1, 0, 1, [], id="another router reached more"),
+        pytest.param(1, limits.REACH_RISE_MS, 3, [], id="it reached nobody"),
+        pytest.param(2, 0, 2, [], id="it has restarted"),
+    ],
+)
+def test_a_session_that_a_router_did_not_know_ends_when_the_router_returns(
+    rig: Rig, incarnation: int, pause_ms: int, reach: int, ended: list[int]
+) -> None:
+    away = NodeName("router-2")
+    rig.core.receive(rig.now, NodeName("router-1"), PresenceDiffers([], 2))
+    rig.down(away)
+    rig.turn()
+    rig.open_session(2, "bob")
+    rig.core.peer_up(rig.now, Peer(away, Role.ROUTER, away.encode().ljust(16), incarnation))
+    rig.advance(pause_ms)
+    rig.core.receive(rig.now, away, PresenceDiffers([], reach))
+    assert closed(rig.turn()) == [CloseClient(one, CloseReason.UNAVAILABLE) for one in ended]
