@@ -87,6 +87,10 @@ class Stranger(IntEnum):
     """The receiver rejects messages from strangers who are not on the receiver's allow list."""
 
 
+PUBLIC: Final = "public"
+"""The visibility of a lane that all members see."""
+
+
 class EventType(IntEnum):
     """Types of stream events (WuKongIM v2.2). Clients see them as ``stream.delta`` and so on."""
 

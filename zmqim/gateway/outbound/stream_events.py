@@ -13,10 +13,11 @@ from collections.abc import Iterable
 from typing import Final
 
 import msgspec
+from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.channels import peer_of
-from zmqim.chat.codes import ChannelType, EventType, StreamStatus
+from zmqim.chat.codes import PUBLIC, ChannelType, EventType, StreamStatus
 from zmqim.chat.notices import PushedEvent, PushedEvents
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.sessions.sessions import OPEN, Sessions
@@ -55,9 +56,10 @@ class Events:
 
     def push(self, pushed: PushedEvents, audience: Iterable[int]) -> None:
         """Push events of one channel to the sessions with the numbers in `audience`. An event with
-        `only` goes only to the sessions of that uid."""
+        `only` goes only to the sessions of that uid, but the others get a FINISH without its
+        payload."""
         by_number = self._sessions.by_number
-        made: dict[tuple[int, str], Event] = {}
+        made: dict[tuple[int, str, bool], Event] = {}
         key = (pushed.channel_type, pushed.channel_id, False)
         for number in audience:
             session = by_number.get(number)
@@ -72,14 +74,17 @@ class Events:
             if pushed.channel_type == _PERSON:
                 shown = peer_of(shown, session.uid)
             for place, event in enumerate(pushed.events):
-                if event.only not in ("", session.uid):
+                is_private = event.only not in ("", session.uid)
+                if is_private and event.event_type != EventType.FINISH:
                     continue
                 if not _advance_cursor(outbound.event_cursors, event):
                     self._counters.deliver_repeats += 1
                     continue
-                packet = made.get((place, shown))
+                packet = made.get((place, shown, is_private))
                 if packet is None:
-                    packet = made[place, shown] = _packet(event, shown, pushed.channel_type)
+                    seen = replace(event, visibility=PUBLIC, payload=b"") if is_private else event
+                    packet = _packet(seen, shown, pushed.channel_type)
+                    made[place, shown, is_private] = packet
                 self._counters.count("events_pushed")
                 self._sessions.tell(session, packet)
 

@@ -6,6 +6,7 @@ import json
 
 import pytest
 from helpers.cores.gateway_rig import Rig, delivery, to_client
+from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.bus.effects import Send
@@ -161,3 +162,15 @@ def test_every_type_and_status_has_a_name() -> None:
         for name in ("open", "delta", "snapshot", "close", "error", "cancel", "finish")
     ]
     assert list(STATUS_NAMES.values()) == ["open", "closed", "error", "cancelled"]
+
+
+def test_other_members_get_the_finish_of_a_private_lane_without_its_payload(rig: Rig) -> None:
+    finish = replace(pushed(1, "ada", b'{"error":"secret"}'), event_type=EventType.FINISH)
+    rig.deliver(of_channel([1, 2], finish))
+    effects = rig.turn()
+    packets = [*to_client(effects, 1), *to_client(effects, 2)]
+    seen = [json.loads(one.data) for one in packets if isinstance(one, Event)]
+    assert [(one["visibility"], one.get("payload")) for one in seen] == [
+        ("private", {"error": "secret"}),
+        ("public", None),
+    ]

@@ -106,3 +106,36 @@ def test_null_in_the_payload_of_a_delta_counts_as_left_out(rig: HttpRig) -> None
     rig.done("/message/event", **GROUP, client_msg_no="n1", **event)
     [last] = rig.done("/message/eventsync", **GROUP, client_msg_no="n1")["data"]["events"]
     assert last["payload"]["snapshot"] == {"kind": "text", "text": "ab"}
+
+
+def synced(rig: HttpRig, uid: str) -> list[tuple[str, Any]]:
+    """Return the key and the payload of each event of the message "n1" that `uid` sees."""
+    data = rig.done("/message/eventsync", **GROUP, client_msg_no="n1", from_uid=uid)["data"]
+    return [(one["event_key"], one["payload"]) for one in data["events"]]
+
+
+@pytest.mark.parametrize(
+    ("earlier", "visibility"),
+    [("", "private"), ("open", "private"), ("close", "private"), ("open", "")],
+)
+def test_other_readers_see_a_private_finish_without_its_payload(
+    rig: HttpRig, earlier: str, visibility: str
+) -> None:
+    start(rig, GROUP, "n1", from_uid="bot", is_stream=1)
+    if earlier:
+        add(rig, GROUP, "n1", earlier, event_key="plan", visibility="private")
+    payload = {"snapshot": {"text": "secret"}}
+    finish = {"event_key": "plan", "visibility": visibility, "payload": payload}
+    first = add(rig, GROUP, "n1", "finish", **finish)
+    assert first[0] == 200
+    assert add(rig, GROUP, "n1", "finish", **finish) == first
+    assert synced(rig, "ann") == [("__finish__", None)]
+    assert synced(rig, "bot")[-1] == ("__finish__", payload)
+    assert "secret" not in str(rig.done("/channel/messagesync", **GROUP, login_uid="ann"))
+
+
+def test_a_private_finish_of_a_public_lane_is_refused(rig: HttpRig) -> None:
+    start(rig, GROUP, "n1", from_uid="bot", is_stream=1)
+    add(rig, GROUP, "n1", "open")
+    assert add(rig, GROUP, "n1", "finish", visibility="private")[1]["code"] == "bad_event"
+    assert synced(rig, "ann") == [("main", None)]

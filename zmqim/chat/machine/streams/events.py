@@ -22,7 +22,7 @@ import msgspec
 from xxhash import xxh3_64_intdigest
 
 from zmqim.chat.channels import members_channel
-from zmqim.chat.codes import EventType, Reason, StreamStatus
+from zmqim.chat.codes import PUBLIC, EventType, Reason, StreamStatus
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.permissions import judge
 from zmqim.chat.machine.rows.heads import Channel, Heads
@@ -32,7 +32,6 @@ from zmqim.chat.machine.rows.messages import MessageRows
 from zmqim.chat.machine.rows.row_structs import EventRow, LaneRow, StreamRow
 from zmqim.chat.machine.streams.rows import (
     BROKEN,
-    PUBLIC,
     Stream,
     StreamRows,
     has_open_lane,

@@ -17,7 +17,6 @@ from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import STREAM_SILENCE_MS_MAX
 from zmqim.replicated.view import RowView
 
-PUBLIC: Final = "public"
 BROKEN: Final = f"no event for {STREAM_SILENCE_MS_MAX // 60_000} minutes"
 """Error of a lane that had no event for too long."""
 _SILENCE_HLC: Final = STREAM_SILENCE_MS_MAX << HLC_COUNTER_BITS

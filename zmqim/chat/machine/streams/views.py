@@ -1,7 +1,8 @@
 """Streams as readers see them: beside the messages of a page, and event by event.
 
 Lanes that are not public are only for the sender of the message, and for a backend that asks for
-them. A removed member sees no event from after the removal (promise P5).
+them. Other readers see a FINISH of such a lane without its payload. A removed member sees no event
+from after the removal (promise P5).
 """
 
 from __future__ import annotations
@@ -10,11 +11,11 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.chat.codes import ChannelType, EventType, StreamStatus
+from zmqim.chat.codes import PUBLIC, ChannelType, EventType, StreamStatus
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.row_structs import EventRow, LaneRow, StreamRow
 from zmqim.chat.machine.state import ChatState
-from zmqim.chat.machine.streams.rows import BROKEN, PUBLIC, Stream, StreamRows, is_broken
+from zmqim.chat.machine.streams.rows import BROKEN, Stream, StreamRows, is_broken
 from zmqim.chat.machine.streams.snapshots import ENDING
 from zmqim.chat.queries import EventsQuery
 from zmqim.chat.results import EventsPage, EventView, LaneView, MessageRow, StreamView
@@ -133,14 +134,16 @@ def events_of(state: ChatState, channel: Channel, query: EventsQuery) -> EventsP
     limit = max(1, min(query.limit, EVENTS_PAGE_MAX))
     found: list[EventView] = []
     for number, event in streams.events(stream, min(max(query.after, 0), row.last), row.last):
-        if event.event_key in hidden or event.index > upto:
+        is_hidden = event.event_key in hidden
+        if event.index > upto or (is_hidden and event.event_type != EventType.FINISH):
             continue
         if query.event_key not in ("", key_shown(event.event_type, event.event_key)):
             continue
         if len(found) == limit:
             return EventsPage(found, True)
         lane = lanes.get(event.event_key)
-        found.append(_event(streams, stream, number, event, lane))
+        seen = replace(event, payload=b"") if is_hidden else event
+        found.append(_event(streams, stream, number, seen, lane))
     return EventsPage(found, False)
 
 

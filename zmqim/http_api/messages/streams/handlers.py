@@ -6,10 +6,12 @@ from __future__ import annotations
 from typing import Any, Final
 
 import msgspec
+from msgspec.structs import replace
+from xxhash import xxh3_64_hexdigest
 
 from zmqim import limits
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel
-from zmqim.chat.codes import ChannelType
+from zmqim.chat.codes import PUBLIC, ChannelType, EventType
 from zmqim.chat.machine.streams.views import key_shown
 from zmqim.chat.operations import AppendEvent
 from zmqim.chat.queries import EventsQuery, MessagesBy
@@ -56,13 +58,9 @@ async def append_event(
     A repeat with the same event_id gets the first answer."""
     sender = data.from_uid.strip() or await _sender_of_message(data, partitions, stream_senders)
     event = _operation_of(data, sender_of(sender))
-    key = route_key_of_channel(event.channel_type, event.channel_id)
-    result = await partitions.append(key, event)
-    if isinstance(result, Rejected):
-        raise refused(result.reason, result.text)
-    if isinstance(result, EventRefused):
-        raise Problem(400, result.code, result.text, hint=_HINTS.get(result.code, ""))
-    assert isinstance(result, EventAppended)
+    if event.event_type == EventType.FINISH and event.visibility not in ("", PUBLIC):
+        await _close_private_lane(partitions, event)
+    result = await _append(partitions, event)
     return EventAnswer(
         EventDone(
             result.client_msg_no,
@@ -75,6 +73,28 @@ async def append_event(
             event.from_uid,
         )
     )
+
+
+async def _close_private_lane(partitions: PartitionCalls, finish: AppendEvent) -> None:
+    """Close the lane that `finish` names, and so create the lane if it is new. A partition gives a
+    FINISH the visibility of its lane, and makes a FINISH without a lane public."""
+    event_id = f"zmqim-{xxh3_64_hexdigest(finish.event_id.encode())}"
+    try:
+        await _append(partitions, replace(finish, event_id=event_id, event_type=EventType.CLOSE))
+    except Problem as problem:
+        if problem.code != "stream_closed":
+            raise
+
+
+async def _append(partitions: PartitionCalls, event: AppendEvent) -> EventAppended:
+    key = route_key_of_channel(event.channel_type, event.channel_id)
+    result = await partitions.append(key, event)
+    if isinstance(result, Rejected):
+        raise refused(result.reason, result.text)
+    if isinstance(result, EventRefused):
+        raise Problem(400, result.code, result.text, hint=_HINTS.get(result.code, ""))
+    assert isinstance(result, EventAppended)
+    return result
 
 
 async def _sender_of_message(
