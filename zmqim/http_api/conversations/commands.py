@@ -10,8 +10,10 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from zmqim import limits
+from zmqim.chat.channels import named_in
 from zmqim.chat.codes import Reason
 from zmqim.chat.operations import AcknowledgeCommands, BindCommands, NoteCommands
+from zmqim.chat.queries import CommandsWanted
 from zmqim.chat.views.command_list import chosen, commands_wanted
 from zmqim.gateway.stored_message import StoredMessage, stored_message
 from zmqim.http_api.calls.dependencies import GivenDirectory
@@ -59,9 +61,11 @@ async def commands_acknowledged(data: CommandsAckRequest, directory: GivenDirect
 @post("/message/cmd/bind", status_code=200, tags=["messages"])
 async def bind(data: CommandChannelRequest, directory: GivenDirectory) -> Ok:
     """Let a person get the commands of a channel without being a member. The person gets commands
-    that are sent from now on."""
+    that are sent from now on. A member keeps the commands that are not yet acknowledged."""
     channel_id = _channel(data)
     last = await directory.last_command(data.channel_type, channel_id)
+    if last and await _gets_commands(directory, data.uid, data.channel_type, channel_id, last):
+        last = 0
     await _bind(directory, data, channel_id, True, last)
     return Ok()
 
@@ -92,6 +96,20 @@ def _channel(data: CommandChannelRequest) -> str:
     if data.channel_type != 1:
         check_group(data.channel_type, data.channel_id)
     return channel_of(data.channel_type, data.channel_id, data.uid)
+
+
+async def _gets_commands(
+    directory: Directory, uid: str, channel_type: int, channel_id: str, last: int
+) -> bool:
+    """Return True if `uid` gets the channel's commands up to `last` without a subscription."""
+    if uid in named_in(channel_type, channel_id):
+        return True
+    rows = [one.row for one in (await directory.rows(uid)).rows if one.row.present]
+    if not any((row.channel_type, row.channel_id) == (channel_type, channel_id) for row in rows):
+        return False
+    # The conversation with a topic or a live channel stays after the person's removal.
+    wanted = CommandsWanted(channel_type, channel_id, last - 1, uid=uid)
+    return bool(await directory.commands([wanted], 1))
 
 
 async def _bind(

@@ -1,0 +1,54 @@
+"""The HTTP calls about commands."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+from helpers.cores.http_rig import HttpRig
+
+from zmqim.chat.codes import MessageFlag
+from zmqim.chat.operations import SendMessage
+
+GROUP = {"channel_id": "g", "channel_type": 2}
+
+
+@pytest.fixture
+def rig() -> Iterator[HttpRig]:
+    with HttpRig() as rig:
+        rig.done("/channel", **GROUP, subscribers=["ada"])
+        yield rig
+
+
+def command(
+    rig: HttpRig, name: str, channel: tuple[int, str] = (2, "g"), *, expire: int = 0
+) -> None:
+    """Store a command. The clock of the partition stands in the year 2025."""
+    flags = int(MessageFlag.SYNC_ONCE)
+    send = SendMessage(*channel, "bot", name, b"{}", flags=flags, expire=expire, backend=True)
+    rig.port.partition.apply(send)
+    rig.port.settle()
+
+
+def shown(rig: HttpRig, uid: str = "ada") -> list[str]:
+    return [one["client_msg_no"] for one in rig.done("/message/sync", uid=uid)]
+
+
+def test_a_bind_gives_earlier_commands_only_to_a_member(rig: HttpRig) -> None:
+    command(rig, "before")
+    for uid in ("ada", "bob"):
+        rig.done("/message/cmd/bind", **GROUP, uid=uid)
+    command(rig, "after")
+    assert (shown(rig, "ada"), shown(rig, "bob")) == (["before", "after"], ["after"])
+
+
+def test_a_bind_gives_a_removed_member_no_earlier_commands_of_a_topic(rig: HttpRig) -> None:
+    community = {"channel_id": "c", "channel_type": 4, "subscribers": ["ada"]}
+    topic = {"channel_id": "c@t", "channel_type": 5}
+    rig.done("/channel", **community)
+    rig.done("/conversations/activate", uid="ada", channels=[topic])
+    rig.done("/channel/subscriber_remove", **community)
+    command(rig, "before", (5, "c@t"))
+    rig.done("/message/cmd/bind", **topic, uid="ada")
+    command(rig, "after", (5, "c@t"))
+    assert shown(rig) == ["after"]
