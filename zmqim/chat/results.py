@@ -325,6 +325,8 @@ class EventsPage(Value, tag=52, frozen=True):
 
     events: list[EventView]
     more: bool
+    until_ms: int = 0
+    """Time when the message expires, in milliseconds since 1970, or 0 if it never does."""
 
 
 Result = (

@@ -12,8 +12,15 @@ from msgspec.structs import replace
 from zmqim import limits
 from zmqim.chat.channels import named_in
 from zmqim.chat.codes import Reason
-from zmqim.chat.operations import AcknowledgeCommands, BindCommands, NoteCommands
+from zmqim.chat.operations import (
+    AcknowledgeCommands,
+    BindCommands,
+    CommandPlace,
+    NoteCommands,
+    decode_send,
+)
 from zmqim.chat.queries import CommandsWanted
+from zmqim.chat.results import MessageRow
 from zmqim.chat.views.command_list import chosen, commands_wanted
 from zmqim.gateway.stored_message import StoredMessage, stored_message
 from zmqim.http_api.calls.dependencies import GivenDirectory
@@ -26,6 +33,7 @@ from zmqim.http_api.conversations.shapes import (
     CommandsAckRequest,
     CommandsRequest,
 )
+from zmqim.http_api.messages.expiry import EXPIRED_PAGES_MAX, has_expired, wall_clock_ms
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import channel_of, check_group, check_uid
 
@@ -78,13 +86,32 @@ async def unbind(data: CommandChannelRequest, directory: GivenDirectory) -> Ok:
 
 
 async def _oldest(directory: Directory, uid: str, limit: int) -> list[StoredMessage]:
-    pending = await directory.pending(uid)
-    rows = [one.row for one in (await directory.rows(uid)).rows]
-    found = await directory.commands(commands_wanted(uid, rows), limit)
-    shown, new = chosen(pending, found, limit)
-    if new:
-        await directory.write(NoteCommands(uid, pending.last_number, new, request_id()))
-    return [_numbered(stored_message(message, uid), number) for number, message in shown]
+    # Expired commands get numbers too, so /message/syncack covers them and leaves no gaps.
+    wall_ms, count = wall_clock_ms(), limit
+    for _ in range(EXPIRED_PAGES_MAX):
+        pending = await directory.pending(uid)
+        rows = [one.row for one in (await directory.rows(uid)).rows]
+        found = await directory.commands(commands_wanted(uid, rows), count)
+        page, new = chosen(pending, found, count)
+        if not page:
+            break
+        shown = [one for one in page if not has_expired(one[1], wall_ms)][:limit]
+        if len(shown) < len(page) == count < limits.COMMANDS_SHOWN_MAX:
+            count = limits.COMMANDS_SHOWN_MAX
+        elif shown:
+            new = new[: max(0, shown[-1][0] - pending.last_number)]
+            if new:
+                await directory.write(NoteCommands(uid, pending.last_number, new, request_id()))
+            return [_numbered(stored_message(message, uid), number) for number, message in shown]
+        else:
+            expired = [_place_of(message) for _, message in page]
+            await directory.write(AcknowledgeCommands(uid, 0, request_id(), expired))
+    return []
+
+
+def _place_of(command: MessageRow) -> CommandPlace:
+    send = decode_send(command.operation)
+    return CommandPlace(send.channel_type, send.channel_id, command.sequence)
 
 
 def _numbered(message: StoredMessage, number: int) -> StoredMessage:

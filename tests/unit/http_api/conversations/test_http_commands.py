@@ -7,6 +7,7 @@ from collections.abc import Iterator
 import pytest
 from helpers.cores.http_rig import HttpRig
 
+from zmqim import limits
 from zmqim.chat.codes import MessageFlag
 from zmqim.chat.operations import SendMessage
 
@@ -52,3 +53,28 @@ def test_a_bind_gives_a_removed_member_no_earlier_commands_of_a_topic(rig: HttpR
     rig.done("/message/cmd/bind", **topic, uid="ada")
     command(rig, "after", (5, "c@t"))
     assert shown(rig) == ["after"]
+
+
+def take(rig: HttpRig, limit: int) -> list[str]:
+    """Read a page of ada's commands, and acknowledge the page."""
+    page = rig.done("/message/sync", uid="ada", limit=limit)
+    if page:
+        rig.done("/message/syncack", uid="ada", last_message_seq=page[-1]["message_seq"])
+    return [one["client_msg_no"] for one in page]
+
+
+def test_expired_commands_are_not_shown_and_do_not_block_later_ones(rig: HttpRig) -> None:
+    for number in range(2 * limits.COMMANDS_SHOWN_MAX + 1):
+        command(rig, f"old {number}", expire=1)
+    for name in "abc":
+        command(rig, name, expire=limits.EXPIRE_SECONDS_MAX)
+    command(rig, "last", expire=1)
+    assert [take(rig, 2) for _ in range(3)] == [["a", "b"], ["c"], []]
+
+
+def test_commands_between_expired_ones_are_shown_once(rig: HttpRig) -> None:
+    names = [str(number) for number in range(400)]
+    for name in names:
+        command(rig, f"old {name}", expire=1)
+        command(rig, name)
+    assert [take(rig, 200) for _ in range(3)] == [names[:200], names[200:], []]

@@ -139,3 +139,11 @@ def test_a_private_finish_of_a_public_lane_is_refused(rig: HttpRig) -> None:
     add(rig, GROUP, "n1", "open")
     assert add(rig, GROUP, "n1", "finish", visibility="private")[1]["code"] == "bad_event"
     assert synced(rig, "ann") == [("main", None)]
+
+
+@pytest.mark.parametrize(("expire", "count"), [(1, 0), (limits.EXPIRE_SECONDS_MAX, 1)])
+def test_the_events_of_a_message_expire_with_it(rig: HttpRig, expire: int, count: int) -> None:
+    # The clock of the partition stands in the year 2025.
+    start(rig, GROUP, "n1", from_uid="bot", is_stream=1, expire=expire)
+    assert add(rig, GROUP, "n1", "open")[0] == 200
+    assert len(synced(rig, "ann")) == count

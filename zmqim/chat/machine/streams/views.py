@@ -17,8 +17,10 @@ from zmqim.chat.machine.rows.row_structs import EventRow, LaneRow, StreamRow
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.machine.streams.rows import BROKEN, Stream, StreamRows, is_broken
 from zmqim.chat.machine.streams.snapshots import ENDING
+from zmqim.chat.operations import decode_send
 from zmqim.chat.queries import EventsQuery
 from zmqim.chat.results import EventsPage, EventView, LaneView, MessageRow, StreamView
+from zmqim.ids import expiry_of
 from zmqim.limits import EVENTS_PAGE_MAX, PULL_BYTES_MAX
 
 WITHOUT_SNAPSHOTS: Final = 1
@@ -132,6 +134,8 @@ def events_of(state: ChatState, channel: Channel, query: EventsQuery) -> EventsP
     hidden = {lane.event_key for lane in row.lanes if lane.event_key not in lanes}
     upto = _seen_upto(state, channel, query.uid)
     limit = max(1, min(query.limit, EVENTS_PAGE_MAX))
+    message = state.messages.get(channel, stream.sequence)
+    until_ms = expiry_of(message.hlc, decode_send(message.operation).expire)
     found: list[EventView] = []
     for number, event in streams.events(stream, min(max(query.after, 0), row.last), row.last):
         is_hidden = event.event_key in hidden
@@ -140,11 +144,11 @@ def events_of(state: ChatState, channel: Channel, query: EventsQuery) -> EventsP
         if query.event_key not in ("", key_shown(event.event_type, event.event_key)):
             continue
         if len(found) == limit:
-            return EventsPage(found, True)
+            return EventsPage(found, True, until_ms)
         lane = lanes.get(event.event_key)
         seen = replace(event, payload=b"") if is_hidden else event
         found.append(_event(streams, stream, number, seen, lane))
-    return EventsPage(found, False)
+    return EventsPage(found, False, until_ms)
 
 
 def _event(

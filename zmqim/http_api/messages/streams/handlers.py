@@ -21,6 +21,7 @@ from zmqim.gateway.stored_message import MAIN_KEY
 from zmqim.http_api.calls.dependencies import GivenPartitions, GivenStreamSenders
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
 from zmqim.http_api.calls.route import post
+from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.messages.look_up import find_messages
 from zmqim.http_api.messages.send import sender_of
 from zmqim.http_api.messages.streams.event_payloads import usual_payload
@@ -35,6 +36,7 @@ from zmqim.http_api.messages.streams.shapes import (
     SyncedEvent,
 )
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_of
+from zmqim.ids import is_over
 
 _NAMED_BY_SENDER: Final = frozenset((ChannelType.PERSON, ChannelType.AGENT))
 _TYPES: Final = {name: number for number, name in TYPE_NAMES.items()}
@@ -159,6 +161,8 @@ async def sync_events(data: EventSyncRequest, partitions: GivenPartitions) -> Ev
     )
     key = route_key_of_channel(data.channel_type, channel_id)
     page = await partitions.read(key, query, EventsPage)
+    if is_over(page.until_ms, wall_clock_ms()):
+        page = EventsPage([], False)
     events = [_shown(event) for event in page.events]
     return EventSyncAnswer(
         EventSyncData(
