@@ -16,7 +16,7 @@ from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.row_structs import EventRow, LaneRow, StreamRow
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.machine.streams.rows import BROKEN, Stream, StreamRows, is_broken
-from zmqim.chat.machine.streams.snapshots import ENDING
+from zmqim.chat.machine.streams.snapshots import ENDING, end_of, snapshot_after
 from zmqim.chat.operations import decode_send
 from zmqim.chat.queries import EventsQuery
 from zmqim.chat.results import EventsPage, EventView, LaneView, MessageRow, StreamView
@@ -97,7 +97,27 @@ def view_of(
         for lane in stream.row.lanes
         if _may_see(stream.row, lane, uid) and lane.index <= upto
     ]
+    finish = _finish_of(streams, stream)
+    if finish is not None and finish.index <= upto:
+        lanes = _with_final_snapshot(stream, lanes, finish)
     return StreamView(stream.sequence, stream.row.last, stream.row.finished, lanes)
+
+
+def _finish_of(streams: StreamRows, stream: Stream) -> EventRow | None:
+    last = stream.row.last
+    return streams.events(stream, last - 1, last)[0][1] if stream.row.finished else None
+
+
+def _with_final_snapshot(stream: Stream, lanes: list[LaneView], finish: EventRow) -> list[LaneView]:
+    """Give the snapshot of a FINISH to the lane that it names. The rows of that lane have this
+    snapshot only if the lane was open."""
+    key, snapshot = finish.event_key, snapshot_after(b"", [(finish.event_type, finish.payload)])
+    if not snapshot:
+        return lanes
+    if stream.lane(key) is None:
+        closed = int(StreamStatus.CLOSED)
+        return [*lanes, LaneView(key, closed, stream.row.last, snapshot, *end_of(finish.payload))]
+    return [replace(lane, snapshot=snapshot) if lane.event_key == key else lane for lane in lanes]
 
 
 def _lane(streams: StreamRows, stream: Stream, lane: LaneRow, hlc: int) -> LaneView:

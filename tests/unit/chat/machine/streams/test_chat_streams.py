@@ -461,3 +461,22 @@ def test_a_visitor_who_left_the_members_sees_all_events() -> None:
     page = partition.query(EventsQuery(10, "ann", "ann", "m"))
     assert isinstance(page, EventsPage)
     assert len(page.events) == 1
+
+
+FINAL = b'{"end_reason":3,"snapshot":{"kind":"text","text":"final"}}'
+
+
+def test_a_finish_as_the_only_event_gives_its_snapshot_to_a_new_lane(group: Partition) -> None:
+    group.apply(event(FINISH, "1", FINAL))
+    lane = LaneView("main", StreamStatus.CLOSED, 1, text("final"), 3)
+    assert streams(group) == [StreamView(1, 1, True, [lane])]
+
+
+@pytest.mark.promise("P5")
+def test_a_finish_replaces_the_snapshot_of_a_closed_lane_for_members(group: Partition) -> None:
+    group.apply(delta("1", "draft"))
+    group.apply(event(CLOSE, "2"))
+    group.apply(RemoveMembers(2, "g", ["ann"]))
+    group.apply(event(FINISH, "3", FINAL))
+    assert [lane.snapshot for lane in streams(group, "bot")[0].lanes] == [text("final")]
+    assert [lane.snapshot for lane in streams(group, "ann")[0].lanes] == [text("draft")]
