@@ -224,7 +224,13 @@ class StreamMachine(PartitionMachine):
                 assert len(page.events) == 7 or not page.more
                 found += [(one.sequence, one.event_key, one.event_type) for one in page.events]
                 more = page.more
-            assert found == model.events
+            assert found == model.events + self.ends_of_silence(model)
+
+    def ends_of_silence(self, model: Model) -> list[tuple[int, str, int]]:
+        lanes = {key: one for key, one in model.lanes.items() if one.status == StreamStatus.OPEN}
+        if any(self.now_ms - one.touched_ms <= STREAM_SILENCE_MS_MAX for one in lanes.values()):
+            return []
+        return [(number, key, EventType.ERROR) for number, key in enumerate(lanes, model.last + 1)]
 
 
 StreamMachine.TestCase.settings = settings(

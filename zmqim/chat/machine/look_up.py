@@ -18,9 +18,10 @@ from zmqim.limits import LOOK_UP_STEPS_MAX, PULL_BYTES_MAX
 
 
 def messages_by(
-    state: ChatState, channel: Channel, query: MessagesBy, visible: int
+    state: ChatState, channel: Channel, query: MessagesBy, visible: int, hlc: int
 ) -> MessagesFound:
-    """Return the answer to `query` from the messages up to the sequence `visible`."""
+    """Return the answer to `query` from the messages up to the sequence `visible`, with their
+    streams at the stamp `hlc`."""
     if not visible:
         return MessagesFound([])
     sequences = set(query.sequences)
@@ -40,7 +41,7 @@ def messages_by(
         found.append(message)
     if not query.streams or not found:
         return MessagesFound(found, cut, after_uid)
-    fitting, streams = with_streams(state, channel, found, query.login_uid, query.streams)
+    fitting, streams = with_streams(state, channel, found, query.login_uid, query.streams, hlc)
     return MessagesFound(fitting, cut or len(fitting) < len(found), after_uid, streams)
 
 

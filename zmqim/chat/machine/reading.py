@@ -54,21 +54,26 @@ from zmqim.chat.results import (
     Result,
     StreamView,
 )
+from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, MEMBERS_PAGE_MAX, PULL_BYTES_MAX, PULL_MESSAGES_MAX
 
 _UPWARDS: Final = 1
 _TOPIC: Final = int(ChannelType.COMMUNITY_TOPIC)
 
 
-def answer(state: ChatState, query: Query) -> Result | PackedConversations:
+def answer(state: ChatState, query: Query, wall_ms: int = 0) -> Result | PackedConversations:
     """Return the answer to `query` from the applied state.
+
+    `wall_ms` is the time in milliseconds since 1970. It tells which streams are silent, also in a
+    partition whose last entry is old.
 
     The storage completes the answers to `OutboxQuery` and `FollowQuery`, and passes each
     part of a `Together` separately.
     """
+    hlc = max(state.applied.hlc, wall_ms << HLC_COUNTER_BITS)
     match query:
         case HeadsQuery():
-            return _heads(state, query)
+            return _heads(state, query, hlc)
         case Probe() | OutboxQuery():
             return Done(state.applied.index)
         case UserQuery():
@@ -86,7 +91,7 @@ def answer(state: ChatState, query: Query) -> Result | PackedConversations:
         case ListQuery():
             return _list(state, query)
         case MessagesQuery():
-            return _messages(state, query)
+            return _messages(state, query, hlc)
         case ConversationsQuery():
             return _conversations(state, query)
         case CommandsQuery():
@@ -96,12 +101,12 @@ def answer(state: ChatState, query: Query) -> Result | PackedConversations:
             return PendingCommands(row.last_number, row.commands)
         case MessagesBy():
             channel = state.heads.find(query.channel_type, query.channel_id)
-            return messages_by(state, channel, query, _visible(state, query, channel))
+            return messages_by(state, channel, query, _visible(state, query, channel), hlc)
         case FollowQuery():
             return _position_of_follower(state, query)
         case EventsQuery():
             channel = state.heads.find(query.channel_type, query.channel_id)
-            return events_of(state, channel, query)
+            return events_of(state, channel, query, hlc)
         case Together():
             raise AssertionError("the caller must ask for each part separately")
         case _:
@@ -164,7 +169,7 @@ def _list(state: ChatState, query: ListQuery) -> MembersPage:
     return MembersPage(head.member_version, count, page.uids, page.more)
 
 
-def _messages(state: ChatState, query: MessagesQuery) -> MessagesPage:
+def _messages(state: ChatState, query: MessagesQuery, hlc: int) -> MessagesPage:
     channel = state.heads.find(query.channel_type, query.channel_id, query.command)
     visible = _visible(state, query, channel)
     limit = max(1, min(query.limit, PULL_MESSAGES_MAX))
@@ -184,8 +189,8 @@ def _messages(state: ChatState, query: MessagesQuery) -> MessagesPage:
         return MessagesPage([], False, visible, first_sequence=kept)
     streams: list[StreamView] = []
     if query.streams and not query.command:
-        uid = query.login_uid
-        found, streams = with_streams(state, channel, found, uid, query.streams, down=not upwards)
+        uid, mode = query.login_uid, query.streams
+        found, streams = with_streams(state, channel, found, uid, mode, hlc, down=not upwards)
     more = found[-1].sequence < bound if upwards else found[0].sequence > bound
     return MessagesPage(found, more, visible, streams, kept)
 
@@ -196,11 +201,11 @@ def _conversations(state: ChatState, query: ConversationsQuery) -> PackedConvers
     return PackedConversations(rows, following, state.applied.hlc)
 
 
-def _heads(state: ChatState, query: HeadsQuery) -> HeadsPage:
+def _heads(state: ChatState, query: HeadsQuery, hlc: int) -> HeadsPage:
     heads: list[HeadView] = []
     room = PULL_BYTES_MAX
     for wanted in query.channels:
-        view, size = _head(state, query.uid, wanted)
+        view, size = _head(state, query.uid, wanted, hlc)
         room -= size
         if room < 0 and heads:
             break
@@ -208,7 +213,7 @@ def _heads(state: ChatState, query: HeadsQuery) -> HeadsPage:
     return HeadsPage(heads, state.applied.hlc)
 
 
-def _head(state: ChatState, uid: str, wanted: HeadWanted) -> tuple[HeadView, int]:
+def _head(state: ChatState, uid: str, wanted: HeadWanted, hlc: int) -> tuple[HeadView, int]:
     """Return the channel as `uid` sees it, and the size of the answer's messages and streams."""
     channel = state.heads.find(wanted.channel_type, wanted.channel_id)
     last = channel.head.last_sequence
@@ -232,7 +237,7 @@ def _head(state: ChatState, uid: str, wanted: HeadWanted) -> tuple[HeadView, int
     read_to = floor_leaving(state.messages, channel, leaving) if leaving >= 0 else 0
     streams: list[StreamView] = []
     if mode != 0 and announced:
-        messages, streams = with_streams(state, channel, messages, uid, mode, down=True)
+        messages, streams = with_streams(state, channel, messages, uid, mode, hlc, down=True)
         size = _size(messages) + sum([size_of(stream) for stream in streams])
     return HeadView(last, newest.hlc, unread, sent, messages, read_to, streams), size
 

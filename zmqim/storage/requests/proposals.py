@@ -213,7 +213,7 @@ class Proposals:
         """Return the answer to a query, or b"" if it needs a damaged part of a segment."""
         self.counters["reads"] += 1
         try:
-            result = answer(replica.state, query)
+            result = answer(replica.state, query, wall_ms)
         except SegmentDamaged as fault:
             self.damages.append(fault)
             return b""

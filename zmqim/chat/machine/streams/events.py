@@ -18,7 +18,6 @@ from __future__ import annotations
 import struct
 from typing import Final, NamedTuple
 
-import msgspec
 from xxhash import xxh3_64_intdigest
 
 from zmqim.chat.channels import members_channel
@@ -31,11 +30,12 @@ from zmqim.chat.machine.rows.members import MemberSets
 from zmqim.chat.machine.rows.messages import MessageRows
 from zmqim.chat.machine.rows.row_structs import EventRow, LaneRow, StreamRow
 from zmqim.chat.machine.streams.rows import (
-    BROKEN,
+    BROKEN_PAYLOAD,
     Stream,
     StreamRows,
     has_open_lane,
     is_broken,
+    own_event_id,
 )
 from zmqim.chat.machine.streams.snapshots import ENDING, end_of, fault_of
 from zmqim.chat.notices import EventNotice, PushedEvent, PushedEvents
@@ -67,7 +67,6 @@ _STATUS_AFTER: Final[dict[int, int]] = {
     EventType.CANCEL: StreamStatus.CANCELLED,
     EventType.FINISH: StreamStatus.CLOSED,
 }
-_BROKEN_PAYLOAD: Final = msgspec.json.encode({"error": BROKEN})
 
 Appended = EventAppended | EventRefused | Rejected
 
@@ -280,7 +279,7 @@ class Streams:
         """End the lanes that had no event for too long, and return the events that ended them."""
         row = stream.row
         pushed = [
-            self._add(stamp, stream, _ending_event(row, lane, EventType.ERROR, _BROKEN_PAYLOAD))
+            self._add(stamp, stream, _ending_event(row, lane, EventType.ERROR, BROKEN_PAYLOAD))
             for lane in row.lanes
             if is_broken(lane, stamp.hlc)
         ]
@@ -343,7 +342,7 @@ def _ending_event(row: StreamRow, lane: LaneRow, event_type: int, payload: bytes
         row.from_uid,
         row.client_msg_no,
         row.message_id,
-        f"zmqim-{row.last + 1}",
+        own_event_id(row.last + 1),
         event_type,
         lane.event_key,
         payload,

@@ -19,6 +19,7 @@ from zmqim.replicated.view import RowView
 
 BROKEN: Final = f"no event for {STREAM_SILENCE_MS_MAX // 60_000} minutes"
 """Error of a lane that had no event for too long."""
+BROKEN_PAYLOAD: Final = msgspec.json.encode({"error": BROKEN})
 _SILENCE_HLC: Final = STREAM_SILENCE_MS_MAX << HLC_COUNTER_BITS
 _OPEN: Final = int(StreamStatus.OPEN)
 _U64: Final = struct.Struct(">Q")
@@ -142,6 +143,11 @@ class StreamRows:
 def is_broken(lane: LaneRow, hlc: int) -> bool:
     """Return True if the lane is open and had no event for too long at `hlc`."""
     return lane.status == _OPEN and hlc - lane.hlc > _SILENCE_HLC
+
+
+def own_event_id(number: int) -> str:
+    """Return the event_id of an event that the partition creates itself."""
+    return f"zmqim-{number}"
 
 
 def has_open_lane(row: StreamRow) -> bool:

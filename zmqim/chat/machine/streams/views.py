@@ -15,13 +15,20 @@ from zmqim.chat.codes import PUBLIC, ChannelType, EventType, StreamStatus
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.row_structs import EventRow, LaneRow, StreamRow
 from zmqim.chat.machine.state import ChatState
-from zmqim.chat.machine.streams.rows import BROKEN, Stream, StreamRows, is_broken
+from zmqim.chat.machine.streams.rows import (
+    BROKEN,
+    BROKEN_PAYLOAD,
+    Stream,
+    StreamRows,
+    is_broken,
+    own_event_id,
+)
 from zmqim.chat.machine.streams.snapshots import ENDING, end_of, snapshot_after
 from zmqim.chat.operations import decode_send
 from zmqim.chat.queries import EventsQuery
 from zmqim.chat.results import EventsPage, EventView, LaneView, MessageRow, StreamView
-from zmqim.ids import expiry_of
-from zmqim.limits import EVENTS_PAGE_MAX, PULL_BYTES_MAX
+from zmqim.ids import HLC_COUNTER_BITS, expiry_of
+from zmqim.limits import EVENTS_PAGE_MAX, PULL_BYTES_MAX, STREAM_SILENCE_MS_MAX
 
 WITHOUT_SNAPSHOTS: Final = 1
 WITH_SNAPSHOTS: Final = 2
@@ -42,15 +49,16 @@ def with_streams(
     messages: list[MessageRow],
     uid: str,
     streams: int,
+    hlc: int,
     *,
     down: bool = False,
 ) -> tuple[list[MessageRow], list[StreamView]]:
     """Return the messages that fit into one answer with their streams, and
-    these streams as `uid` sees them.
+    these streams as `uid` sees them at the stamp `hlc`.
 
     If not all messages fit, the first ones are kept, or with `down` the last ones.
     """
-    views = _views_of(state, channel, messages, uid)
+    views = _views_of(state, channel, messages, uid, hlc)
     if not views:
         return messages, []
     if streams != WITH_SNAPSHOTS:
@@ -71,7 +79,7 @@ def with_streams(
 
 
 def _views_of(
-    state: ChatState, channel: Channel, messages: list[MessageRow], uid: str
+    state: ChatState, channel: Channel, messages: list[MessageRow], uid: str, hlc: int
 ) -> list[StreamView]:
     streams = state.streams.rows
     found = streams.of_messages(channel, [message.sequence for message in messages])
@@ -79,7 +87,7 @@ def _views_of(
         return []
     upto = _seen_upto(state, channel, uid)
     return [
-        view_of(streams, stream, state.applied.hlc, uid, upto)
+        view_of(streams, stream, hlc, uid, upto)
         for stream in found
         if not state.messages.is_hidden(channel, stream.sequence)
     ]
@@ -137,8 +145,8 @@ def size_of(view: StreamView) -> int:
     return sum(len(lane.snapshot) for lane in view.lanes)
 
 
-def events_of(state: ChatState, channel: Channel, query: EventsQuery) -> EventsPage:
-    """Return a page of the events of one stream."""
+def events_of(state: ChatState, channel: Channel, query: EventsQuery, hlc: int) -> EventsPage:
+    """Return a page of the events of one stream at the stamp `hlc`."""
     streams = state.streams.rows
     stream = streams.named(channel, query.client_msg_no, query.uid)
     if stream is None or stream.sequence < state.messages.first_kept(channel):
@@ -157,7 +165,9 @@ def events_of(state: ChatState, channel: Channel, query: EventsQuery) -> EventsP
     message = state.messages.get(channel, stream.sequence)
     until_ms = expiry_of(message.hlc, decode_send(message.operation).expire)
     found: list[EventView] = []
-    for number, event in streams.events(stream, min(max(query.after, 0), row.last), row.last):
+    events = streams.events(stream, min(max(query.after, 0), row.last), row.last)
+    events += [one for one in _ends_of_silence(row, hlc) if one[0] > query.after]
+    for number, event in events:
         is_hidden = event.event_key in hidden
         if event.index > upto or (is_hidden and event.event_type != EventType.FINISH):
             continue
@@ -171,10 +181,24 @@ def events_of(state: ChatState, channel: Channel, query: EventsQuery) -> EventsP
     return EventsPage(found, False, until_ms)
 
 
+def _ends_of_silence(row: StreamRow, hlc: int) -> list[tuple[int, EventRow]]:
+    """Return the events with which a later log entry will end the silent lanes, and their numbers.
+    These numbers are certain only when all open lanes are silent."""
+    lanes = [lane for lane in row.lanes if lane.status == StreamStatus.OPEN]
+    if not all(is_broken(lane, hlc) for lane in lanes):
+        return []
+    ends: list[tuple[int, EventRow]] = []
+    for number, lane in enumerate(lanes, row.last + 1):
+        event_id, ms = own_event_id(number), (lane.hlc >> HLC_COUNTER_BITS) + STREAM_SILENCE_MS_MAX
+        end = EventRow(event_id, EventType.ERROR, lane.event_key, ms, BROKEN_PAYLOAD, _EVER)
+        ends.append((number, end))
+    return ends
+
+
 def _event(
     streams: StreamRows, stream: Stream, number: int, event: EventRow, lane: LaneRow | None
 ) -> EventView:
-    is_end = lane is not None and lane.last == number and event.event_type in ENDING
+    is_end = event.event_type in ENDING and event.event_type != EventType.FINISH
     return EventView(
         number,
         event.event_id,

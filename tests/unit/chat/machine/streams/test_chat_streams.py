@@ -7,8 +7,10 @@ import json
 
 import pytest
 from helpers.cores.chat_partition import Partition
+from helpers.cores.storage_world import StorageWorld, ring
+from msgspec.structs import replace
 
-from zmqim.chat.channels import person_channel_id
+from zmqim.chat.channels import person_channel_id, route_key_of_channel
 from zmqim.chat.codes import EventType, Reason, StreamStatus
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.streams.rows import BROKEN
@@ -26,6 +28,7 @@ from zmqim.chat.results import (
     EventAppended,
     EventRefused,
     EventsPage,
+    EventView,
     HeadsPage,
     LaneView,
     MessagesFound,
@@ -480,3 +483,34 @@ def test_a_finish_replaces_the_snapshot_of_a_closed_lane_for_members(group: Part
     group.apply(event(FINISH, "3", FINAL))
     assert [lane.snapshot for lane in streams(group, "bot")[0].lanes] == [text("final")]
     assert [lane.snapshot for lane in streams(group, "ann")[0].lanes] == [text("draft")]
+
+
+def test_readers_get_the_end_of_a_silent_stream_as_it_is_stored_later(group: Partition) -> None:
+    def ends() -> list[EventView]:
+        page = group.query(EventsQuery(2, "g", "ann", "m", after=2))
+        assert isinstance(page, EventsPage)
+        return [replace(one, occurred_at=0) for one in page.events]
+
+    group.apply(delta("1", key="plan", visibility="private"))
+    group.apply(delta("2", "half"), ms=1_000)
+    group.apply(UpsertChannel(2, "other"), ms=STREAM_SILENCE_MS_MAX)
+    assert numbers(group, "bot") == [1, 2]
+    group.apply(UpsertChannel(2, "other"))
+    early = ends()
+    assert [(one.sequence, one.event_type, one.snapshot) for one in early] == [
+        (4, EventType.ERROR, text("half"))
+    ]
+    assert code_of(group.apply(delta("3"))) == "stream_closed"
+    assert ends() == early
+
+
+def test_a_stream_falls_silent_in_a_partition_without_writes() -> None:
+    world = StorageWorld(ring(1))
+    key = route_key_of_channel(2, "g")
+    world.add("g", "bot")
+    world.send(SendMessage(2, "g", "bot", "m", b"{}"))
+    world.write(key, delta("1"))
+    world.wall_ms += 2 * STREAM_SILENCE_MS_MAX
+    page = world.query(key, MessagesQuery(2, "g", streams=1))
+    assert isinstance(page, MessagesPage)
+    assert [lane.status for lane in page.streams[0].lanes] == [StreamStatus.ERROR]
