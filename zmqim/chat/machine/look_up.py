@@ -11,8 +11,9 @@ from collections.abc import Iterable
 
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.state import ChatState
+from zmqim.chat.machine.streams.rows import Stream
 from zmqim.chat.machine.streams.views import with_streams
-from zmqim.chat.queries import MessagesBy
+from zmqim.chat.queries import EventsQuery, MessagesBy
 from zmqim.chat.results import MessageRow, MessagesFound
 from zmqim.limits import LOOK_UP_STEPS_MAX, PULL_BYTES_MAX
 
@@ -43,6 +44,22 @@ def messages_by(
         return MessagesFound(found, cut, after_uid)
     fitting, streams = with_streams(state, channel, found, query.login_uid, query.streams, hlc)
     return MessagesFound(fitting, cut or len(fitting) < len(found), after_uid, streams)
+
+
+def stream_named(state: ChatState, channel: Channel, query: EventsQuery) -> Stream | None:
+    """Return the stream of the message with this client_msg_no, if the message still exists."""
+    streams, kept = state.streams.rows, state.messages.first_kept(channel)
+    stream = streams.named(channel, query.client_msg_no, query.uid)
+    if stream is not None and stream.sequence >= kept:
+        return stream
+    if kept == 1:
+        return None
+    # When the stream of an old message is erased, a newer stream with the same client_msg_no loses
+    # the row with its name. So search for the message.
+    search = MessagesBy(query.channel_type, query.channel_id, client_msg_nos=[query.client_msg_no])
+    sequences, _ = _by_number(state, channel, search)
+    found = streams.of_messages(channel, sorted(one for one in sequences if one >= kept))
+    return min(found, key=lambda one: one.row.from_uid != query.uid, default=None)
 
 
 def _sequences_of_ids(

@@ -8,7 +8,7 @@ from zmqim import limits
 from zmqim.chat.channels import named_in
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.machine.channel_changes import list_tag
-from zmqim.chat.machine.look_up import messages_by
+from zmqim.chat.machine.look_up import messages_by, stream_named
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.rows.messages import announces_stream
@@ -106,7 +106,7 @@ def answer(state: ChatState, query: Query, wall_ms: int = 0) -> Result | PackedC
             return _position_of_follower(state, query)
         case EventsQuery():
             channel = state.heads.find(query.channel_type, query.channel_id)
-            return events_of(state, channel, query, hlc)
+            return events_of(state, channel, stream_named(state, channel, query), query, hlc)
         case Together():
             raise AssertionError("the caller must ask for each part separately")
         case _:

@@ -11,6 +11,7 @@ from zmqim.chat.operations import (
     AddMembers,
     AppendEvent,
     DeleteMessages,
+    Erased,
     Expire,
     SendMessage,
 )
@@ -142,3 +143,17 @@ def test_the_stream_of_a_message_that_has_ended_is_gone() -> None:
     partition.apply(Expire(((0, partition.hlc),)))
     assert partition.query(EventsQuery(GROUP, "g", "ann", "s")) == EventsPage([], False)
     assert isinstance(partition.apply(delta), EventRefused)
+
+
+def test_a_stream_may_have_the_client_msg_no_of_a_message_that_has_ended() -> None:
+    partition = Partition()
+    partition.apply(AddMembers(GROUP, "g", ["ann", "bob"]))
+    for event_id in ("old", "new"):
+        partition.apply(Expire(((0, partition.hlc),)))
+        partition.apply(SendMessage(GROUP, "g", "ann", "s", b"x", STREAM_SETTING))
+        partition.apply(AppendEvent(GROUP, "g", "ann", "s", 0, event_id, EventType.OPEN, "main"))
+    old, _ = partition.state.streams.rows.after(b"", 9)
+    partition.apply(Erased(0, [old.place]))
+    page = partition.query(EventsQuery(GROUP, "g", "bob", "s"))
+    assert isinstance(page, EventsPage)
+    assert [one.event_id for one in page.events] == ["new"]

@@ -145,13 +145,12 @@ def size_of(view: StreamView) -> int:
     return sum(len(lane.snapshot) for lane in view.lanes)
 
 
-def events_of(state: ChatState, channel: Channel, query: EventsQuery, hlc: int) -> EventsPage:
+def events_of(
+    state: ChatState, channel: Channel, stream: Stream | None, query: EventsQuery, hlc: int
+) -> EventsPage:
     """Return a page of the events of one stream at the stamp `hlc`."""
     streams = state.streams.rows
-    stream = streams.named(channel, query.client_msg_no, query.uid)
-    if stream is None or stream.sequence < state.messages.first_kept(channel):
-        return EventsPage([], False)
-    if state.messages.is_hidden(channel, stream.sequence):
+    if stream is None or state.messages.is_hidden(channel, stream.sequence):
         return EventsPage([], False)
     row = stream.row
     lanes = {
