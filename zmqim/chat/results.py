@@ -199,6 +199,9 @@ class HeadView(Value, frozen=True):
     read_to: int = 0
     streams: list[StreamView] = msgspec.field(default_factory=list)
     """Streams of these messages, if the query asked for them."""
+    streams_hlc: int = 0
+    """Stamp of the last event of these messages or of the newest message, if the query asked for
+    streams."""
 
 
 class HeadsPage(Value, tag=21, frozen=True):

@@ -13,7 +13,7 @@ from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.rows.messages import announces_stream
 from zmqim.chat.machine.state import ChatState
-from zmqim.chat.machine.streams.views import events_of, size_of, with_streams
+from zmqim.chat.machine.streams.views import events_of, last_event_hlc, size_of, with_streams
 from zmqim.chat.machine.unread import floor_leaving, unread_behind
 from zmqim.chat.queries import (
     ChannelQuery,
@@ -236,10 +236,12 @@ def _head(state: ChatState, uid: str, wanted: HeadWanted, hlc: int) -> tuple[Hea
     leaving = wanted.leaving
     read_to = floor_leaving(state.messages, channel, leaving) if leaving >= 0 else 0
     streams: list[StreamView] = []
-    if mode != 0 and announced:
+    streams_hlc = 0
+    if mode != 0 and (announced or newest.announces_stream):
+        streams_hlc = last_event_hlc(state, channel, messages or [newest.row])
         messages, streams = with_streams(state, channel, messages, uid, mode, hlc, down=True)
         size = _size(messages) + sum([size_of(stream) for stream in streams])
-    return HeadView(last, newest.hlc, unread, sent, messages, read_to, streams), size
+    return HeadView(last, newest.hlc, unread, sent, messages, read_to, streams, streams_hlc), size
 
 
 def _size(messages: list[MessageRow]) -> int:

@@ -18,3 +18,23 @@ def test_a_person_with_too_many_conversations_is_told_to_read_pages(
             found, answer = rig.post("/conversation/sync", uid="ada")
             assert found == status, answer
         assert "/conversation/list" in str(answer)
+
+
+@pytest.mark.parametrize("pages", [{}, {"page": 1, "page_size": 9}], ids=["all", "page"])
+def test_each_event_of_a_stream_changes_the_conversation(pages: dict[str, int]) -> None:
+    with HttpRig() as rig:
+        message = {"channel_id": "ada", "channel_type": 1, "from_uid": "bot", "client_msg_no": "m"}
+        rig.done("/message/send", **message, payload="e30=", is_stream=1)
+
+        def changed(version: int) -> dict[str, int]:
+            answer = rig.done(
+                "/conversation/sync", uid="ada", msg_count=1, version=version, **pages
+            )
+            return {one["channel_id"]: one["version"] for one in answer}
+
+        for kind in ("open", "close", "finish"):
+            rig.sent("eve", "ada", "later", channel_type=1)
+            version = max(changed(0).values())
+            assert "bot" not in changed(version)
+            rig.done("/message/event", **message, event_id=kind, event_type=f"stream.{kind}")
+            assert "bot" in changed(version)

@@ -145,6 +145,19 @@ def size_of(view: StreamView) -> int:
     return sum(len(lane.snapshot) for lane in view.lanes)
 
 
+def last_event_hlc(state: ChatState, channel: Channel, messages: list[MessageRow]) -> int:
+    """Return the stamp of the last event of these messages, or 0 if they have no events."""
+    streams = state.streams.rows
+    stamps = [0]
+    for stream in streams.of_messages(channel, [message.sequence for message in messages]):
+        stamps += [lane.hlc for lane in stream.row.lanes]
+        finish = _finish_of(streams, stream)
+        if finish is not None:
+            # A FINISH that closes no lane leaves no stamp, only the time that its sender gave.
+            stamps.append(min(finish.occurred_at << HLC_COUNTER_BITS, state.applied.hlc))
+    return max(stamps)
+
+
 def events_of(
     state: ChatState, channel: Channel, stream: Stream | None, query: EventsQuery, hlc: int
 ) -> EventsPage:
