@@ -80,10 +80,10 @@ from rich.table import Table
 
 from zmqim.backup.create import create_backup, sentence_of_missing
 from zmqim.backup.folder import BackupSet, all_manifests, backup_set, name_in
-from zmqim.backup.log.archive import Archive, LogReader, log_paths
+from zmqim.backup.log.archive import Archive, Base, LogReader, log_paths
 from zmqim.backup.log.follower import Follower, Progress
 from zmqim.backup.log.moment import parse_moment, text_of
-from zmqim.backup.log.replay import backup_at
+from zmqim.backup.log.replay import backup_at, backup_at_end, end_of
 from zmqim.backup.remove import remove_backups
 from zmqim.backup.restoring.adopt import adopt
 from zmqim.backup.restoring.gaps import Lost, sentence_of_lost
@@ -429,24 +429,40 @@ def _chosen_moment(
         found = _chosen(arguments)
         line.total = _size_of(found)
         return found, None, found.main.time
-    at_ms = None if wanted.strip().lower() == _LATEST else parse_moment(wanted)
-    archive = Archive(_folders(arguments))
-    if at_ms is None:
+    if wanted.strip().lower() != _LATEST:
+        at_ms = parse_moment(wanted)
+        found, replay = backup_at(Archive(_folders(arguments)), at_ms, line.add)
+    else:
+        bases = Archive(_folders(arguments)).latest()
         newest = backup_set(_folders(arguments))
-        at_ms = archive.latest()
-        oldest = min([one.manifest.at for one in newest.sources], default=newest.main.at)
-        if at_ms is None or (not newest.missing and oldest.timestamp() * 1_000 > at_ms):
+        if not bases or _is_newer(newest, bases):
             line.total = _size_of(newest)
             return newest, None, newest.main.time
-        if newest.main.at.timestamp() * 1_000 > at_ms:
+        at_ms = end_of(bases)
+        if newest.main.missing and newest.main.at.timestamp() * 1_000 > at_ms:
             print(
                 f"Backup {newest.main.name} is newer than the archived log, but lacks partitions"
                 f" {ranges(newest.main.missing)}. So this is a restore of the archived log.",
                 file=sys.stderr,
             )
-    found, replay = backup_at(archive, at_ms, line.add)
+        found, replay = backup_at_end(bases, line.add)
     line.total = 2 * _size_of(found)
     return found, replay, text_of(at_ms)
+
+
+def _is_newer(backups: BackupSet, bases: list[Base]) -> bool:
+    """Return True if the backups have a newer state than the archived log.
+
+    The log indexes decide, because a clock can be wrong. The times decide only if the log is newer
+    in some partitions and older in others, or if the log belongs to another birth.
+    """
+    if backups.missing:
+        return False
+    is_later = min([one.manifest.at for one in backups.sources]).timestamp() * 1_000 > end_of(bases)
+    if backups.main.birth != bases[0].source.manifest.birth:
+        return is_later
+    gains = [bases[one.partition.id].run.last - one.partition.applied for one in backups.sources]
+    return max(gains) <= 0 or (min(gains) < 0 and is_later)
 
 
 def _size_of(found: BackupSet) -> int:

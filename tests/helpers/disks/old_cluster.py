@@ -124,10 +124,16 @@ class OldCluster:
         return self.clock >> HLC_COUNTER_BITS
 
     def archive(
-        self, folder: Path, name: str, lost: int = 0, partitions: Iterable[int] = ALL
+        self,
+        folder: Path,
+        name: str,
+        lost: int = 0,
+        partitions: Iterable[int] = ALL,
+        until_ms: int = 0,
     ) -> None:
         """Write the entries since the last file of the log, except for the first `lost` of each
-        partition."""
+        partition. `until_ms` is the time of the clock, if it is not that of the last entry."""
+        until_ms = until_ms or self.now_ms
         writer = LogWriter(folder / "log" / f"{name}.log")
         found = []
         for number in partitions:
@@ -136,7 +142,7 @@ class OldCluster:
             if log[start:]:
                 writer.add(number, start + 1, log[start:])
             chains = [CHAIN.unpack_from(log[one - 1])[0] if one else 0 for one in (start, len(log))]
-            found.append(LogRange(number, start + 1, len(log), *chains, self.now_ms))
+            found.append(LogRange(number, start + 1, len(log), *chains, until_ms))
             self._archived[number] = len(log)
         writer.finish(LogInfo("", OLD_PARTITIONS, found))
 

@@ -38,7 +38,7 @@ def test_every_moment_after_a_backup_can_be_restored(tmp_path: Path) -> None:
         old.archive(tmp_path, name)
     archive = Archive([tmp_path])
     assert archive.periods == [Period(start, end)]
-    assert archive.latest() == end
+    assert [one.until_ms for one in archive.latest()] == [end] * len(ALL)
     assert check_log([tmp_path], lambda size: None) == []
     for wrong in (start - 1, end + 1):
         with pytest.raises(UsageError, match="cannot be restored") as caught:

@@ -13,6 +13,7 @@ from helpers.disks.old_cluster import (
     PEOPLE,
     ROWS,
     SEGMENTS,
+    NewCluster,
     OldCluster,
     new_topology,
     restored,
@@ -40,8 +41,12 @@ from zmqim.chat.operations import (
     SetToken,
 )
 from zmqim.cli import main
+from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.limits import DAY_MS
 from zmqim.replicated.view import Row
 from zmqim.storage.snapshots.backup import TAGS
+from zmqim.storage.stores import open_stores
+from zmqim.store.interface import END_OF_KEYS
 
 KEY = route_key_of_channel(GROUP, "g")
 
@@ -187,3 +192,43 @@ def test_latest_takes_the_log_unless_all_partitions_have_a_newer_backup(
 
     assert time_of_latest("left", *ALL[:4]) == text_of(old.now_ms)
     assert time_of_latest("right", *ALL[4:]) == "2026-01-02T04:00:00Z"
+
+
+def messages_at_latest(folder: Path) -> int:
+    """Restore the backups in `folder` with `--at latest`. Return the last sequence of the group."""
+    topology = new_topology(folder, 2, 1)
+    words = str(folder / "backups"), str(folder / "topology.toml"), "--data", str(folder / "new")
+    assert main(["backup", "restore", *words, "--at", "latest"]) == 0
+    stores = open_stores(folder / "new" / topology.storages[0].name, topology)
+    rows = list(stores.rows.scan(b"", END_OF_KEYS))
+    stores.close()
+    return NewCluster(rows, 2).at(KEY).heads.find(GROUP, "g").head.last_sequence
+
+
+@pytest.mark.parametrize("is_backup_ahead", [False, True])
+def test_latest_restores_entries_whose_stamps_are_ahead_of_the_clock(
+    is_backup_ahead: bool, tmp_path: Path
+) -> None:
+    folder, old = tmp_path / "backups", OldCluster()
+    old.add("ann")
+    right_ms = old.now_ms + 10_000
+    if not is_backup_ahead:
+        write_backup(folder, old.save(folder, *ALL))
+    old.clock += DAY_MS << HLC_COUNTER_BITS
+    old.send("ann", "one")
+    if is_backup_ahead:
+        write_backup(folder, old.save(folder, *ALL))
+    old.send("ann", "two")
+    old.archive(folder, "1", until_ms=right_ms)
+    assert messages_at_latest(tmp_path) == 2
+
+
+def test_latest_takes_a_newer_backup_although_the_time_of_the_log_is_ahead(tmp_path: Path) -> None:
+    folder, old = tmp_path / "backups", OldCluster()
+    old.add("ann")
+    write_backup(folder, old.save(folder, *ALL))
+    old.send("ann", "one")
+    old.archive(folder, "1", until_ms=old.now_ms + DAY_MS)
+    old.send("ann", "two")
+    write_backup(folder, old.save(folder, *ALL, name="b"), "b")
+    assert messages_at_latest(tmp_path) == 2

@@ -14,6 +14,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from datetime import datetime
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -149,6 +150,11 @@ class Base(NamedTuple):
         """The moments for which this backup is a start."""
         return Period(self.source.partition.clock >> HLC_COUNTER_BITS, self.run.until_ms)
 
+    @property
+    def until_ms(self) -> int:
+        """The time up to which the backup and its log lack nothing."""
+        return max(self.run.until_ms, round(self.source.manifest.at.timestamp() * 1_000))
+
 
 class History:
     """Everything that is archived about a cluster since its birth."""
@@ -266,10 +272,17 @@ class Archive:
                 return period.end_ms
         return None
 
-    def latest(self) -> int | None:
-        """Return the last moment that the archived log can restore, or None if there is none."""
-        periods = self.histories[0].periods() if self.histories else []
-        return periods[-1].end_ms if periods else None
+    def latest(self) -> list[Base]:
+        """Return for each partition the newest backup that the archived log continues.
+
+        The list is empty if a partition has no such backup. Stamps do not count here, because they
+        stay ahead after a clock was ahead.
+        """
+        if not self.histories:
+            return []
+        history = self.histories[0]
+        bases = [history.bases[number] for number in range(history.partition_count)]
+        return [max(own, key=_age_order) for own in bases] if all(bases) else []
 
     def bases_at(self, at_ms: int) -> list[Base]:
         """Return a start for each partition, to restore this moment.
@@ -307,6 +320,10 @@ def host_in(path: Path) -> str:
 def log_paths(folder: Path) -> list[Path]:
     """Return the files of the archived log in a folder of backups, the oldest first."""
     return sorted((folder / LOG).glob("*" + SUFFIX))
+
+
+def _age_order(base: Base) -> tuple[datetime, int, int]:
+    return base.source.manifest.at, base.source.partition.applied, base.run.until_ms
 
 
 def _joined(periods: Iterable[Period]) -> list[Period]:

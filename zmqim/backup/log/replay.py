@@ -31,6 +31,7 @@ from zmqim.chat.machine.state import ChatState
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import HEADS_CACHED_MAX
 from zmqim.raft.entry import OPERATION
+from zmqim.raft.peers import NEVER
 from zmqim.replicated.view import RowView
 from zmqim.segments.layout import segment_name
 from zmqim.segments.segment import BlockCache, Segment
@@ -62,31 +63,49 @@ def backup_at(archive: Archive, at_ms: int, progress: Progress) -> tuple[BackupS
     Raise `UsageError` or `DamagedData` if the moment cannot be restored.
     """
     bases = archive.bases_at(at_ms)
-    sources = [base.source for base in bases]
-    found = BackupSet(max([one.manifest for one in sources], key=lambda one: one.name), sources, [])
-    return found, lambda place: _replayed(bases, at_ms, place, progress)
+    found = _set_of([base.source for base in bases])
+    return found, lambda place: _replayed(bases, at_ms, at_ms, place, progress)
 
 
-def _replayed(bases: list[Base], at_ms: int, place: Path, progress: Progress) -> BackupSet:
+def backup_at_end(bases: list[Base], progress: Progress) -> tuple[BackupSet, Replay]:
+    """Return the backups of `bases`, and the function that applies all their archived entries,
+    whatever their stamps are."""
+    found = _set_of([base.source for base in bases])
+    return found, lambda place: _replayed(bases, end_of(bases), NEVER, place, progress)
+
+
+def end_of(bases: list[Base]) -> int:
+    """Return the time up to which no partition lacks an entry."""
+    return min([base.until_ms for base in bases])
+
+
+def _set_of(sources: list[Source]) -> BackupSet:
+    return BackupSet(max([one.manifest for one in sources], key=lambda one: one.name), sources, [])
+
+
+def _replayed(
+    bases: list[Base], at_ms: int, last_ms: int, place: Path, progress: Progress
+) -> BackupSet:
     """Return a backup as of a moment, with its rows in the folder `place`.
 
-    `bases` has the start for each partition.
+    `bases` has the start for each partition. Entries with a stamp after `last_ms` are left out.
     """
     time = f"{moment_of(at_ms):{TIME_FORMAT}}"
     sources = []
     for base in bases:
         source = base.source
-        partition = _Replay(base, len(bases), at_ms, place).run(progress)
+        partition = _Replay(base, len(bases), at_ms, last_ms, place).run(progress)
         sources.append(Source(source.folder, replace(source.manifest, time=time), partition))
-    return BackupSet(max([one.manifest for one in sources], key=lambda one: one.name), sources, [])
+    return _set_of(sources)
 
 
 class _Replay:
-    def __init__(self, base: Base, partitions: int, at_ms: int, place: Path) -> None:
+    def __init__(self, base: Base, partitions: int, at_ms: int, last_ms: int, place: Path) -> None:
         self._base = base
         self._old = base.source.partition
         self._partitions = partitions
         self._at_ms = at_ms
+        self._last_ms = last_ms
         self._place = place
         self._keys = Keys(self._old.id, _INSTALL)
         self._settled = 0
@@ -154,7 +173,7 @@ class _Replay:
     def _apply(self, state: ChatState, store: RowStore, progress: Progress) -> None:
         size = 0
         for entry in self._base.run.entries(self._old.applied):
-            if entry.hlc >> HLC_COUNTER_BITS > self._at_ms:
+            if entry.hlc >> HLC_COUNTER_BITS > self._last_ms:
                 break
             if entry.kind == OPERATION:
                 state.apply(entry.index, entry.term, entry.hlc, entry.payload, None, quiet=True)
@@ -215,6 +234,8 @@ class _Replay:
     def _settled_at(self) -> int:
         """Return the last log index that is at least SETTLED_MS older than the moment."""
         stamp = (self._at_ms - SETTLED_MS) << HLC_COUNTER_BITS
+        if self._old.clock >> HLC_COUNTER_BITS > self._at_ms:
+            return 0  # The row `A` of this backup may be too late for the other partitions.
         if self._old.clock > stamp:
             return self._settled
         return self._old.applied + bisect_right(self._stamps, stamp)
