@@ -519,8 +519,10 @@ UNKNOWN_REPLICAS_MAX = 16_384
 """Maximum number of replicas that a storage remembers although it has no configuration that names
 them. When reached: the storage forgets the one that was silent for longest."""
 CLOCK_JUMP_MS = 5_000
-"""Maximum difference between a leader's wall clock and the other storages' clocks. When reached:
-the leader's time stamps continue from the entry before."""
+"""Maximum difference between a leader's wall clock and the median of the storages' clocks. When
+reached: the leader takes its time stamps from the median."""
+CLOCK_KNOWN_MS = 60_000
+"""Maximum age of the time that another storage told. When reached: its clock no longer counts."""
 
 # ---- meta group -------------------------------------------------------------------------------
 BIRTH_REPEAT_MS = 500

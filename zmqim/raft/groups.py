@@ -189,7 +189,9 @@ class MultiRaft:
             is_alive = kind is VoteRequest and self._leader_alive(now, core)
         if kind is VoteResult or kind is TimeoutNow:
             # Only these two can make this replica leader. Its NO-OP then needs a time stamp.
-            stamp = self.peers.stamp(wall_ms)
+            # If no other clock is known yet, ours may be wrong. With 0 the last stamp continues.
+            is_unchecked = core.log.hlc and len(self.peers.clocks(now, wall_ms)) == 1
+            stamp = 0 if is_unchecked else self.peers.stamp(now, wall_ms)
         before = (core.leader, core.hard_state.term, core.role)
         peer = self.peers.make(now, source)
         try:
@@ -228,7 +230,7 @@ class MultiRaft:
         """Take in the heartbeat of another storage, for all groups that the other storage leads."""
         peer = self.peers.make(now, source)
         peer.pulse_at = now
-        peer.clock_ahead_ms = heartbeat.wall_ms - wall_ms
+        peer.clock_ms, peer.clock_at = heartbeat.wall_ms, now
         held = peer.held
         for pulse in held.take(heartbeat):
             self._take_pulse(now, source, pulse)
@@ -258,13 +260,13 @@ class MultiRaft:
             self._election_at.pop(pulse.partition, None)
         self.touched.add(pulse.partition)
 
-    def echo(self, now: int, wall_ms: int, source: NodeName, echo: NodeHeartbeatEcho) -> None:
+    def echo(self, now: int, source: NodeName, echo: NodeHeartbeatEcho) -> None:
         """Take in the answer of another storage to one of our heartbeats."""
         peer = self.peers.make(now, source)
         peer.echo_at = now
         peer.has_room = echo.has_room
         peer.log_version = echo.log_version
-        peer.clock_ahead_ms = echo.wall_ms - wall_ms
+        peer.clock_ms, peer.clock_at = echo.wall_ms, now
         for partition, term in echo.refused:
             core = self.cores.get(partition)
             if core is not None and partition in peer.told.groups and term > core.term:
@@ -490,7 +492,7 @@ class MultiRaft:
         self._schedule_election(now, partition, self._retry())
         if core.may_be_elected:
             self.counters["elections"] += 1
-            core.start_election(self.peers.stamp(wall_ms))
+            core.start_election(self.peers.stamp(now, wall_ms))
             self.touched.add(partition)
             self._note_lead(now, core)
             if core.role is Role.LEADER:
@@ -562,7 +564,7 @@ class MultiRaft:
         for place in core.config.learners:
             promotion = Step(StepKind.PROMOTE, core.conf_id, place)
             try:
-                core.change(promotion, live, self.peers.stamp(wall_ms))
+                core.change(promotion, live, self.peers.stamp(now, wall_ms))
             except StepRefused:
                 continue
             self.touched.add(core.identity.partition)

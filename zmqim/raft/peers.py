@@ -14,6 +14,7 @@ from zmqim.bus.replication import GroupPulse
 from zmqim.ids import NodeName, NodeUuid
 from zmqim.limits import (
     CLOCK_JUMP_MS,
+    CLOCK_KNOWN_MS,
     LEADER_LOST_MS,
     LEADER_SILENCE_MS,
     QUORUM_SILENCE_MS,
@@ -46,7 +47,10 @@ class Peer:
         from this storage."""
         self.echo_at = now
         """Time at which this storage last answered one of our heartbeats."""
-        self.clock_ahead_ms = 0
+        self.clock_ms = 0
+        """The wall clock of this storage in its last heartbeat or echo."""
+        self.clock_at = -NEVER
+        """Time at which `clock_ms` arrived. A jump of our wall clock does not change this time."""
         self.told = ToldPulses()
         self.held = HeldPulses()
 
@@ -184,22 +188,31 @@ class Peers:
             if peer.is_linked and peer.node_uuid is not None
         }
 
-    def stamp(self, wall_ms: int) -> int:
-        """Return the wall clock for new entries, or 0 if our clock is far from the
-        median of all clocks.
+    def stamp(self, now: int, wall_ms: int) -> int:
+        """Return the time for new entries: our clock, or the median of all clocks if ours is far
+        from the median.
 
-        With 0, the time stamps continue from the entry before.
+        Of two middle clocks the earlier one counts. A stamp that is too high stays in the log for
+        good, while a stamp that is too low only lets the time of the log stand still.
         """
-        clocks = sorted(self.clocks().values())
-        return 0 if abs(clocks[len(clocks) // 2]) > CLOCK_JUMP_MS else wall_ms
+        clocks = sorted(self.clocks(now, wall_ms).values())
+        median = clocks[(len(clocks) - 1) // 2]
+        return wall_ms + median if abs(median) > CLOCK_JUMP_MS else wall_ms
 
-    def earliest(self, wall_ms: int) -> int:
+    def earliest(self, now: int, wall_ms: int) -> int:
         """Return the time of the clock that is furthest behind. Old messages are removed by this
         clock, because a clock that is ahead would remove them too early."""
-        return wall_ms + min(self.clocks().values())
+        return wall_ms + min(self.clocks(now, wall_ms).values())
 
-    def clocks(self) -> dict[NodeName, int]:
-        """Return how many milliseconds each clock is ahead of ours, for this storage and
-        all linked ones."""
-        linked = [(name, peer) for name, peer in self.by_name.items() if peer.is_linked]
-        return {self.me: 0, **{name: peer.clock_ahead_ms for name, peer in linked}}
+    def clocks(self, now: int, wall_ms: int) -> dict[NodeName, int]:
+        """Return how many milliseconds each clock is ahead of ours, for this storage and all
+        storages that told their time lately."""
+        found = {self.me: 0}
+        for name, peer in self.by_name.items():
+            age = now - peer.clock_at
+            if age <= CLOCK_KNOWN_MS:
+                ahead = peer.clock_ms + age - wall_ms
+                # An old reading may hold the time back, but never put it forward. If this process
+                # was paused just before the reading, `age` is too high by the length of the pause.
+                found[name] = ahead if age <= CLOCK_JUMP_MS else min(ahead, 0)
+        return found

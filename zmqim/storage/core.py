@@ -432,7 +432,7 @@ class StorageCore:
         self._admit_all(now, wall_ms)
         if turn.looks_at_all and not self.proposals.is_disk_full:
             for replica in self.dispatcher.record_acknowledgements(
-                now, self.multi_raft.peers.stamp(wall_ms)
+                now, self.multi_raft.peers.stamp(now, wall_ms)
             ):
                 self._touched[replica.partition] = replica
         can_log = not self.proposals.is_disk_full
@@ -534,7 +534,7 @@ class StorageCore:
                 case SegmentPull() | SegmentPart():
                     self.mender.received(source, message)
                 case NodeHeartbeatEcho():
-                    multi_raft.echo(now, wall_ms, source, message)
+                    multi_raft.echo(now, source, message)
                 case _:
                     self.registry.receive(now, wall_ms, source, message)
 
@@ -551,7 +551,7 @@ class StorageCore:
             return
         proposals = self.proposals
         proposals.begin_turn()
-        stamp = self.multi_raft.peers.stamp(wall_ms)
+        stamp = self.multi_raft.peers.stamp(now, wall_ms)
         for source, items in incoming:
             for item in items:
                 proposals.admit(now, stamp, source, item)

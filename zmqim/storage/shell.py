@@ -427,7 +427,7 @@ class _Shell:
             problems.append(f"the disk is filling up ({self._free_mb()}): make room")
         counters = self._core.counters
         problems += self._core.comparison.problems
-        problems += clock_problems(self._core.multi_raft.peers)
+        problems += clock_problems(self._core.multi_raft.peers, now_ms(), wall_ms())
         if counters["segments_differ"]:
             problems.append(
                 f"{counters['segments_differ']} segments written here differ from those of the"

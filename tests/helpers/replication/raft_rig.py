@@ -157,7 +157,7 @@ class Rig:
         if isinstance(message, NodeHeartbeat):
             groups.heartbeat(self.now, wall, source, message)
         elif isinstance(message, NodeHeartbeatEcho):
-            groups.echo(self.now, wall, source, message)
+            groups.echo(self.now, source, message)
         else:
             groups.receive(self.now, wall, source, message)
 

@@ -20,7 +20,6 @@ from zmqim.bus.replication import (
     VoteRequest,
 )
 from zmqim.limits import (
-    CLOCK_JUMP_MS,
     ELECTION_FALLBACK_MS,
     ELECTION_STAGGER_MS,
     HAND_HOME_MS,
@@ -457,9 +456,9 @@ def test_a_leader_steps_down_at_an_echo_with_a_later_term() -> None:
 def test_an_echo_about_groups_that_are_not_led_or_not_here_changes_nothing() -> None:
     rig = led()
     before = rig[1].core.term
-    rig[1].groups.echo(rig.now, WALL_MS, TWO, NodeHeartbeatEcho(1, 0, WALL_MS, [(99, 9)]))
-    rig[2].groups.echo(rig.now, WALL_MS, ONE, NodeHeartbeatEcho(1, 0, WALL_MS, [(PARTITION, 9)]))
-    rig[1].groups.echo(rig.now, WALL_MS, TWO, NodeHeartbeatEcho(1, 0, WALL_MS, [(PARTITION, 1)]))
+    rig[1].groups.echo(rig.now, TWO, NodeHeartbeatEcho(1, 0, WALL_MS, [(99, 9)]))
+    rig[2].groups.echo(rig.now, ONE, NodeHeartbeatEcho(1, 0, WALL_MS, [(PARTITION, 9)]))
+    rig[1].groups.echo(rig.now, TWO, NodeHeartbeatEcho(1, 0, WALL_MS, [(PARTITION, 1)]))
     assert [rig[1].core.term, rig[2].core.term] == [before, before]
 
 
@@ -547,19 +546,7 @@ def test_a_commit_does_not_wait_for_a_follower_that_gets_entries_slowly() -> Non
     assert time_until(rig, lambda: rig[1].core.commit >= index) <= 3 * NODE_HEARTBEAT_MS
 
 
-# ---- clocks and heartbeats -----------------------------------------------------------------------
-
-
-def test_a_clock_far_from_the_median_of_the_others_stamps_nothing() -> None:
-    rig = led()
-    assert rig[1].groups.peers.stamp(123) == 123
-    rig[1].wall_ahead = CLOCK_JUMP_MS + 50
-    rig.run(500)
-    assert rig[1].groups.peers.stamp(123) == 0
-    rig[1].wall_ahead = 0
-    rig[2].wall_ahead = 100 * CLOCK_JUMP_MS
-    rig.run(500)
-    assert rig[1].groups.peers.stamp(123) == 123
+# ---- heartbeats ----------------------------------------------------------------------------------
 
 
 def test_pulses_for_another_replica_history_or_partition_change_nothing() -> None:

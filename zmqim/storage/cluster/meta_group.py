@@ -353,7 +353,7 @@ class Registry:
         if isinstance(todo, BootResult):
             self._send(now, wall_ms, Send(source, todo))
             return
-        indices = tuple([self._propose(wall_ms, group, operation) for operation in todo])
+        indices = tuple([self._propose(now, wall_ms, group, operation) for operation in todo])
         lead.booting[request.start] = (source, request, indices)
 
     def _down_disks(self, now: int, state: MetaState, lead: _Lead) -> set[bytes]:
@@ -367,8 +367,8 @@ class Registry:
         """Return the disk of each linked storage and of this storage, by storage name."""
         return {**self._multi_raft.peers.disks(), self._me: self._disk}
 
-    def _propose(self, wall_ms: int, group: MetaGroup, operation: MetaOperation) -> int:
-        index = group.raft.propose(encode(operation), self._multi_raft.peers.stamp(wall_ms))
+    def _propose(self, now: int, wall_ms: int, group: MetaGroup, operation: MetaOperation) -> int:
+        index = group.raft.propose(encode(operation), self._multi_raft.peers.stamp(now, wall_ms))
         self._multi_raft.touched.add(self.number)
         return index
 
@@ -389,8 +389,8 @@ class Registry:
         # The proposer has checked that every process knows this level.
         level = level_of(operation.layout)
         if group.state.cluster.feature_level < level:
-            self._propose(wall_ms, group, SetFeatureLevel(level))
-        index = self._propose(wall_ms, group, operation)
+            self._propose(now, wall_ms, group, SetFeatureLevel(level))
+        index = self._propose(now, wall_ms, group, operation)
         lead.layouts[index] = (source, operation.layout.version)
 
     def _answer_replica_query(
@@ -414,13 +414,13 @@ class Registry:
             if not lead.is_founding:
                 lead.is_founding = True
                 found = founding(self._record, self._ring, self._storages)
-                self._propose(wall_ms, group, found)
+                self._propose(now, wall_ms, group, found)
             return
         self._replace_absent(now, wall_ms, group, lead)
         plan = lead.driver.plan(now, group.state, self._present_disks())
         self.waits = plan.waits
         for operation in plan.operations:
-            self._propose(wall_ms, group, operation)
+            self._propose(now, wall_ms, group, operation)
         for ask in plan.asks:
             self._send(now, wall_ms, ask)
 
@@ -531,7 +531,7 @@ class Registry:
         else:
             live = {r for r in core.places if self._multi_raft.peers.is_at(now, core, r)}
             try:
-                core.change(step_of(change), live, self._multi_raft.peers.stamp(wall_ms))
+                core.change(step_of(change), live, self._multi_raft.peers.stamp(now, wall_ms))
                 self._multi_raft.touched.add(change.partition)
                 self._report_at = now
             except StepRefused as refusal:

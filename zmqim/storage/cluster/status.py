@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final, TypedDict
 
-from zmqim.limits import MINUTE_MS
+from zmqim.limits import CLOCK_JUMP_MS, MINUTE_MS
 from zmqim.raft.core import RaftCore
 from zmqim.raft.groups import MultiRaft
 from zmqim.raft.peers import Peers
@@ -71,21 +71,27 @@ def status_of(
     return status
 
 
-def clock_problems(peers: Peers) -> list[str]:
-    """Return a sentence if the clocks of the storages differ by a minute or more. Storages whose
-    clocks are alike return the same sentence."""
-    clocks = peers.clocks()
+def clock_problems(peers: Peers, now: int, wall_ms: int) -> list[str]:
+    """Return a sentence if the clocks of the storages differ by more than CLOCK_JUMP_MS. Storages
+    whose clocks are alike return the same sentence."""
+    known = peers.clocks(now, wall_ms)
+    clocks = {name: ms for name, ms in known.items() if peers.is_live(now, name)}
     lowest, highest = min(clocks.values()), max(clocks.values())
-    if highest - lowest < MINUTE_MS:
+    if highest - lowest <= CLOCK_JUMP_MS:
         return []
-    behind = sorted([name for name, ms in clocks.items() if ms - lowest < MINUTE_MS // 2])
-    ahead = sorted([name for name, ms in clocks.items() if highest - ms < MINUTE_MS // 2])
-    minutes = round((highest - lowest) / MINUTE_MS)
+    behind = sorted([name for name, ms in clocks.items() if ms - lowest < CLOCK_JUMP_MS // 2])
+    ahead = sorted([name for name, ms in clocks.items() if highest - ms < CLOCK_JUMP_MS // 2])
     return [
-        f"The clock of {' and '.join(ahead)} is {minutes:,} minutes ahead of the clock of"
+        f"The clock of {' and '.join(ahead)} is {_duration(highest - lowest)} ahead of the clock of"
         f" {' and '.join(behind)}. Correct the clocks, for example with NTP. Until then, messages"
         " can have a wrong time, and [retention] removes messages by the clock that is behind."
     ]
+
+
+def _duration(ms: int) -> str:
+    if ms < 2 * MINUTE_MS:
+        return f"{round(ms / 1_000)} seconds"
+    return f"{round(ms / MINUTE_MS):,} minutes"
 
 
 def _role_of(core: RaftCore) -> str:

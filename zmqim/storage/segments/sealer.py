@@ -142,7 +142,7 @@ class Sealer:
         if not self._built and now < self._look_at:
             return found
         peers = self._multi_raft.peers
-        stamp = peers.stamp(wall_ms)
+        stamp = peers.stamp(now, wall_ms)
         for number in list(self._built):
             replica = self._partitions.get(number)
             if replica is not None and self._propose_finished(replica, stamp):
@@ -152,7 +152,7 @@ class Sealer:
             self._look_at = now + (SEAL_PAUSE_MS if self.left() else self._look_ms)
             self._backlog = sum(map(self._waiting, self._partitions.values()), 0.0)
             self._is_working = self._is_tidy_due = True
-            for replica, due in self.planner.plan(now, stamp, peers.earliest(wall_ms)):
+            for replica, due in self.planner.plan(now, stamp, peers.earliest(now, wall_ms)):
                 replica.raft.propose(encode(due), stamp)
                 found.append(replica)
         return found

@@ -250,15 +250,13 @@ def test_a_leader_whose_clock_stays_a_year_ahead_removes_no_messages() -> None:
     """One storage is down, so no majority of the clocks shows which one is right."""
     trio = chatting(10, SIZES._replace(keep_ms=((0, 90 * DAY_MS),), day_ms=48_000))
     trio.crash(THREE)
-    trio[ONE].clock_ahead_ms = 50_000
-    trio.run(1_000)
-    assert clock_problems(trio[TWO].core.multi_raft.peers) == []
     trio[ONE].clock_ahead_ms = 365 * DAY_MS
     trio.run(10_000)
     assert trio.leads(ONE)
     assert first_sequence(trio) == 1
     for name in (ONE, TWO):
-        (problem,) = clock_problems(trio[name].core.multi_raft.peers)
+        wall_ms = trio.wall_ms + trio[name].clock_ahead_ms
+        (problem,) = clock_problems(trio[name].core.multi_raft.peers, trio.now, wall_ms)
         assert (
             "The clock of storage-1 is 525,600 minutes ahead of the clock of storage-2" in problem
         )

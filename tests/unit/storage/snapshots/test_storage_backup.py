@@ -147,6 +147,7 @@ def test_a_backup_says_which_changes_are_older_than_a_minute() -> None:
     trio = written(5)
     old = trio.group(ONE).state.applied.index
     trio.wall_ms += 2 * SETTLED_MS
+    trio.run(500)  # A leader follows the jump only after it has heard the other clocks.
     write(trio, 5, 10)
     trio.until(trio.applied_alike)
     begun(trio)
@@ -158,6 +159,7 @@ def test_a_backup_of_a_busy_log_does_not_count_recent_changes_as_old() -> None:
     some younger ones."""
     trio = written(5, Sizes(rows_wait_ms=0, entries_kept=4))
     trio.wall_ms += 2 * SETTLED_MS
+    trio.run(500)  # A leader follows the jump only after it has heard the other clocks.
     write(trio, 5, 10)
     trio.until(trio.applied_alike)
     for _ in range(2):
