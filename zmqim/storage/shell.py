@@ -32,7 +32,7 @@ from zmqim.storage.birth_check import check_birth
 from zmqim.storage.clocks import now_ms, wall_ms
 from zmqim.storage.cluster.birth import StorageBirth, begin
 from zmqim.storage.cluster.description import adopt_published, notes, progress, propose
-from zmqim.storage.cluster.status import clock_problems
+from zmqim.storage.cluster.status import clock_problems, stamp_problems
 from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import (
     FinishSegment,
@@ -428,6 +428,7 @@ class _Shell:
         counters = self._core.counters
         problems += self._core.comparison.problems
         problems += clock_problems(self._core.multi_raft.peers, now_ms(), wall_ms())
+        problems += stamp_problems(self._core.multi_raft, now_ms(), wall_ms())
         if counters["segments_differ"]:
             problems.append(
                 f"{counters['segments_differ']} segments written here differ from those of the"

@@ -7,7 +7,8 @@ from helpers.replication.raft_rig import WALL_MS, Rig
 
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import CLOCK_JUMP_MS, CLOCK_KNOWN_MS, DAY_MS
-from zmqim.storage.cluster.status import clock_problems
+from zmqim.sim.explorer.replica import PARTITION
+from zmqim.storage.cluster.status import clock_problems, stamp_problems
 
 YEAR_MS = 365 * DAY_MS
 
@@ -84,3 +85,13 @@ def test_the_status_names_a_clock_that_is_some_seconds_ahead() -> None:
     assert problems(led(0, 0, CLOCK_JUMP_MS)) == []
     (problem,) = problems(led(0, 0, 8_000))
     assert problem.startswith("The clock of s3 is 8 seconds ahead of the clock of s1 and s2.")
+
+
+def test_the_status_names_a_partition_whose_last_stamp_is_far_ahead() -> None:
+    rig = led(0, 0, 0)
+    groups, wall_ms = rig[1].groups, WALL_MS + rig.now
+    assert stamp_problems(groups, rig.now, wall_ms) == []
+    assert stamp_problems(groups, rig.now, wall_ms - YEAR_MS) == [], "the others outvote this clock"
+    rig[1].core.propose(b"x", wall_ms + YEAR_MS)
+    (problem,) = stamp_problems(groups, rig.now, wall_ms)
+    assert problem.startswith(f"The time of partitions {PARTITION} is up to 365 days ahead")

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from typing import Final, TypedDict
 
-from zmqim.limits import CLOCK_JUMP_MS, MINUTE_MS
+from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.limits import CLOCK_JUMP_MS, DAY_MS, MINUTE_MS
 from zmqim.raft.core import RaftCore
 from zmqim.raft.groups import MultiRaft
 from zmqim.raft.peers import Peers
 from zmqim.raft.progress import Sending
 from zmqim.raft.state import Role
+from zmqim.ring.partitions import ranges
 
 _SENDING: Final = {
     Sending.PROBING: "probing",
@@ -88,10 +90,32 @@ def clock_problems(peers: Peers, now: int, wall_ms: int) -> list[str]:
     ]
 
 
+def stamp_problems(multi_raft: MultiRaft, now: int, wall_ms: int) -> list[str]:
+    """Return a sentence about the partitions that this storage leads, and whose last stamp is
+    ahead of the clock by more than a minute."""
+    time_ms = multi_raft.peers.stamp(now, wall_ms)
+    ahead = {
+        core.identity.partition: ms
+        for core in multi_raft.led()
+        if (ms := (core.log.hlc >> HLC_COUNTER_BITS) - time_ms) > MINUTE_MS
+        and core.identity.partition != multi_raft.meta_group
+    }
+    if not ahead:
+        return []
+    return [
+        f"The time of partitions {ranges(sorted(ahead))} is up to {_duration(max(ahead.values()))}"
+        " ahead of the clock, because a clock was ahead or is behind now. Until the clock catches"
+        " up, new messages there get a time in the future and do not expire. Check the clocks, and"
+        ' see "Partitions ahead of the clock" in docs/OPERATING.md.'
+    ]
+
+
 def _duration(ms: int) -> str:
     if ms < 2 * MINUTE_MS:
         return f"{round(ms / 1_000)} seconds"
-    return f"{round(ms / MINUTE_MS):,} minutes"
+    if ms < 2 * DAY_MS:
+        return f"{round(ms / MINUTE_MS):,} minutes"
+    return f"{round(ms / DAY_MS):,} days"
 
 
 def _role_of(core: RaftCore) -> str:

@@ -257,9 +257,7 @@ def test_a_leader_whose_clock_stays_a_year_ahead_removes_no_messages() -> None:
     for name in (ONE, TWO):
         wall_ms = trio.wall_ms + trio[name].clock_ahead_ms
         (problem,) = clock_problems(trio[name].core.multi_raft.peers, trio.now, wall_ms)
-        assert (
-            "The clock of storage-1 is 525,600 minutes ahead of the clock of storage-2" in problem
-        )
+        assert "The clock of storage-1 is 365 days ahead of the clock of storage-2" in problem
 
 
 @pytest.mark.promise("P7")
