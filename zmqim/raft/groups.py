@@ -28,6 +28,7 @@ from zmqim.bus.replication import (
 from zmqim.errors import WireError
 from zmqim.ids import NodeName, NodeUuid
 from zmqim.limits import (
+    CLOCK_JUMP_MS,
     ELECTION_FALLBACK_MS,
     ELECTION_RETRY_MS,
     ELECTION_STAGGER_MS,
@@ -80,6 +81,8 @@ class MultiRaft:
         self._next_round = now
         self._next_home = now + HAND_HOME_MS
         self._last_tick = now
+        self._wall_offset = NEVER
+        """Wall clock minus monotonic clock at the last tick; NEVER before the first tick."""
         self._echoes: list[tuple[NodeName, NodeHeartbeatEcho]] = []
 
     def add(self, now: int, core: RaftCore, preference: Iterable[NodeName]) -> None:
@@ -313,6 +316,10 @@ class MultiRaft:
         """Do the work that is due, such as elections, repeats of lost Appends, and hand-overs."""
         gap = now - self._last_tick
         self._last_tick = now
+        offset = wall_ms - now
+        if abs(offset - self._wall_offset) > CLOCK_JUMP_MS and self._wall_offset != NEVER:
+            self.counters["clock_jumps"] += 1
+        self._wall_offset = offset
         if gap > 2 * NODE_HEARTBEAT_MS:
             # This process was paused or got no processor time, so it could hear nobody.
             for peer in self.peers.by_name.values():

@@ -144,7 +144,7 @@ HELP: Final = {
     "storage_audit_bytes": "Bytes that the auditor has read.",
     "storage_audit_damages": "Damages found in the stored data.",
     "storage_audit_passes": "Times that the auditor has read all data.",
-    "storage_clock_jumps": "Jumps of the wall clock.",
+    "storage_clock_jumps": "Jumps of the wall clock by more than 5 seconds.",
     "storage_commit_seconds": "Time from the arrival of a change at its leader until a majority of "
     "the replicas has it on disk and the leader has applied it.",
     "storage_damages": "Damages that are not repaired.",

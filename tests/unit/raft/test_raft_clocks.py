@@ -95,3 +95,11 @@ def test_the_status_names_a_partition_whose_last_stamp_is_far_ahead() -> None:
     rig[1].core.propose(b"x", wall_ms + YEAR_MS)
     (problem,) = stamp_problems(groups, rig.now, wall_ms)
     assert problem.startswith(f"The time of partitions {PARTITION} is up to 365 days ahead")
+
+
+def test_a_storage_counts_each_jump_of_its_own_clock() -> None:
+    rig = led(0, 0, 0)
+    for ahead in (YEAR_MS, 0, CLOCK_JUMP_MS):
+        rig[1].wall_ahead = ahead
+        rig.run(500)
+    assert [one.groups.counters["clock_jumps"] for one in rig.storages.values()] == [2, 0, 0]
