@@ -52,7 +52,7 @@ class AuditPlan:
             self._is_running = True
             self._started_at = now
             self._place = NOWHERE
-        self._started_at = min(self._started_at, now)
+        self._follow_clock(now)
         self._files = deque(sorted([one for one in sizes.items() if one[0] > self._place]))
         self._all_bytes = sum(sizes.values())
         self._later_bytes = sum([size for _, size in self._files])
@@ -76,6 +76,7 @@ class AuditPlan:
 
     def pause_ms(self, now: int, size: int) -> int:
         """Return the pause after reading a part with `size` bytes."""
+        self._follow_clock(now)
         # A file may have grown since the pass began. The pass has no time for the new bytes.
         size = min(size, self._file_bytes)
         left = max(self._left_bytes, 1)
@@ -85,6 +86,10 @@ class AuditPlan:
         fair = size * (self._started_at + self._period_ms - now) // left
         shortest = size * self._period_ms // (HASTE * max(self._all_bytes, 1))
         return max(fair, shortest, AUDIT_PAUSE_MS)
+
+    def _follow_clock(self, now: int) -> None:
+        """Move the start of the pass to `now` if the clock went back to before the start."""
+        self._started_at = min(self._started_at, now)
 
     @property
     def _left_bytes(self) -> int:

@@ -108,6 +108,15 @@ def test_a_clock_that_went_back_does_not_stop_the_passes() -> None:
     assert plan.record.started_at == START
 
 
+def test_a_pass_that_began_while_the_clock_was_ahead_takes_one_period() -> None:
+    plan = AuditPlan(WEEK_MS, AuditRecord())
+    plan.begin(START + 52 * WEEK_MS, FILES)
+    plan.note(damage(1, START + 1))
+    _, end = read_files(plan, START)
+    assert 0.98 * WEEK_MS < end - START <= WEEK_MS
+    assert plan.damages == [damage(1, START + 1)]
+
+
 def test_damage_is_remembered_until_a_full_pass_no_longer_finds_it() -> None:
     plan = AuditPlan(WEEK_MS, AuditRecord(damages=(damage(1, START - 2), damage(2, START - 1))))
     plan.begin(START, FILES)
