@@ -222,6 +222,10 @@ def push_to_who_was_removed(history: History) -> None:
     history.absences[1] = Absence("bob", GROUP, 2 * SECOND, 10 * SECOND)
 
 
+def stamp_with_a_wrong_clock(history: History) -> None:
+    history.stamps.append(Gauge(SECOND, "storage-1", "partition 0", 3_600_000, 5_000))
+
+
 def grow_beyond_a_bound(history: History) -> None:
     history.gauges.append(Gauge(1, "gateway-1", "window", 257, 256))
 
@@ -413,6 +417,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-20", push_a_deleted_message),
     ("I-21", remove_a_voter_too_early),
     ("I-22", end_the_later_login),
+    ("I-23", stamp_with_a_wrong_clock),
 ]
 
 

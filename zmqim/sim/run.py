@@ -21,7 +21,7 @@ from zmqim.chat.machine.reading import answer
 from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import MessagesPage
 from zmqim.errors import ZmqimError
-from zmqim.ids import NodeName, PartitionId
+from zmqim.ids import HLC_COUNTER_BITS, NodeName, PartitionId
 from zmqim.ring.partitions import partition_of
 from zmqim.sim.checks.deletions import is_same
 from zmqim.sim.checks.history import Gauge, History
@@ -31,6 +31,7 @@ from zmqim.sim.cluster.disk import Disk
 from zmqim.sim.cluster.faults import CALM, WORLDS, Nemesis, Plan, draw, is_whole
 from zmqim.sim.cluster.network import Network
 from zmqim.sim.cluster.nodes import (
+    WALL_EPOCH_MS,
     Cluster,
     Cores,
     GatewayNode,
@@ -53,6 +54,8 @@ from zmqim.sim.world import MS, SECOND, World
 from zmqim.topology import parse
 from zmqim.topology_values import Topology
 
+STAMP_SLACK_MS: Final = 10
+"""Error of a stamp, because the clocks count whole milliseconds."""
 LOOK_US = 100 * MS
 """Interval at which conditions are checked."""
 SETUP_US_MAX = 20 * SECOND
@@ -655,7 +658,19 @@ class Simulation:
                 most = max((outbox.messages for outbox in outboxes), default=0)
                 bound = limits.PEER_QUEUE_MESSAGES_MAX
                 gauges.append(Gauge(now, node.name, "queue", most, bound))
+        if self.plan.knows_clocks:
+            self._sample_stamps()
         self.world.after(SECOND, self._sample)
+
+    def _sample_stamps(self) -> None:
+        now = self.world.now
+        second = sorted([one.wall_skew_ms_max for one in self.storages])[-2]
+        bound = max(second, self.plan.skew_ms) + limits.CLOCK_JUMP_MS + STAMP_SLACK_MS
+        for storage in self.storages:
+            for number, group in storage.core.partitions.items() if storage.is_alive else ():
+                ahead = (group.raft.log.hlc >> HLC_COUNTER_BITS) - WALL_EPOCH_MS - now // MS
+                name = f"partition {number}"
+                self.history.stamps.append(Gauge(now, storage.name, name, ahead, bound))
 
 
 def topology_of(plan: Plan) -> Topology:

@@ -298,6 +298,9 @@ class History:
     pulls: list[Pull] = field(default_factory=list)
     absences: list[Absence] = field(default_factory=list)
     gauges: list[Gauge] = field(default_factory=list)
+    stamps: list[Gauge] = field(default_factory=list)
+    """How many milliseconds the last stamp of a log was ahead of the right time, and how many the
+    clocks allow."""
     stored: dict[ChannelKey, list[Seen]] = field(default_factory=dict)
     """The log of each channel at the end."""
     deaf: set[SessionKey] = field(default_factory=set)

@@ -291,6 +291,13 @@ def bounds_are_kept(history: History) -> Complaints:
             yield f"{gauge.name} of {gauge.node} is {gauge.value}, its bound {gauge.bound}"
 
 
+def one_clock_is_outvoted(history: History) -> Complaints:
+    """No stamp is further ahead than the clocks of two storages ever were."""
+    for stamp in history.stamps:
+        if stamp.value > stamp.bound:
+            yield f"{stamp.name} on {stamp.node} is {stamp.value} ms ahead, at most {stamp.bound}"
+
+
 def replicas_are_equal(history: History) -> Complaints:
     """P1: replicas that applied the same log have the same state."""
     yield from history.differing
@@ -328,6 +335,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-20": deleted_is_gone,
     "I-21": moves_keep_the_copies,
     "I-22": later_login_wins,
+    "I-23": one_clock_is_outvoted,
 }
 
 

@@ -108,6 +108,12 @@ class Plan:
         is_harmless = self.one_split and self.replicas > 1
         return not is_harmless and not set(SPLITS).isdisjoint(self.faults)
 
+    @property
+    def knows_clocks(self) -> bool:
+        """True if each leader always hears the clock of another storage."""
+        is_steady = set(self.faults) <= {"clock"} and not self.changes and not self.elections
+        return is_steady and self.replicas > 1 and self.weather == CALM
+
 
 CALM = Weather()
 """Weather that drops, repeats and reorders nothing."""
@@ -571,7 +577,9 @@ class Nemesis:
 
     def _turn_clock(self) -> None:
         jump = self._random.choice((-3_600_000, -5_000, 5_000, 3_600_000))
-        self._any().wall_skew_ms += jump
+        node = self._any()
+        node.wall_skew_ms += jump
+        node.wall_skew_ms_max = max(node.wall_skew_ms_max, node.wall_skew_ms)
 
 
 def reaches(node: StorageNode, number: int, others: Sequence[StorageNode]) -> bool:

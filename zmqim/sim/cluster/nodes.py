@@ -127,6 +127,8 @@ class Node(Generic[CoreT]):
         self._uuid = NodeUuid(self._random.randbytes(16))
         self._clock_us = 0
         self.wall_skew_ms = 0
+        self.wall_skew_ms_max = 0
+        """The most that the wall clock was ever ahead."""
         self._is_poked = False
         self._busy_until = 0
         self._has_events = False

@@ -1,0 +1,46 @@
+"""The simulated cluster while clocks jump. One wrong clock must put no partition ahead."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+from helpers.mutants.storage_mutants import Seeds, with_faults
+
+from zmqim.ids import NodeName
+from zmqim.raft.peers import Peers
+from zmqim.sim.cluster.faults import Plan, draw
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.run import Simulation
+from zmqim.storage.core import StorageCore
+
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(600)]
+
+
+def jumping(plan: Plan) -> Plan:
+    """Return a plan with three replicas, in which clocks jump and nothing else fails."""
+    return with_faults(replace(plan, storages=3, replicas=3), "clock")
+
+
+class _TrustingPeers(Peers):
+    def clocks(self, now: int, wall_ms: int) -> dict[NodeName, int]:
+        return {self.me: 0}
+
+
+class TrustsItsClock(StorageCore):
+    """Stamps with its own clock, whatever the other clocks say."""
+
+    def __init__(self, *arguments: Any, **more: Any) -> None:
+        super().__init__(*arguments, **more)
+        self.multi_raft.peers.__class__ = _TrustingPeers
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_the_promises_hold_while_clocks_jump(seed: int) -> None:
+    report = Simulation(seed, Cores(), drawn=lambda random: jumping(draw(random))).run()
+    assert report.violations == ()
+
+
+def test_a_leader_that_trusts_its_own_clock_is_found() -> None:
+    assert Seeds(Cores(storage=TrustsItsClock), jumping).run("I-23 ") is not None
