@@ -616,7 +616,8 @@ class StorageCore:
             self._counters["journal_syncs"] += 1
 
     def _apply_partitions(self, turn: _Turn) -> None:
-        now, wall_ms, backlog = turn.now, turn.wall_ms, self._backlog
+        now, backlog = turn.now, self._backlog
+        wall_ms = self.multi_raft.peers.stamp(now, turn.wall_ms)
         for replica in turn.partitions.values():
             raft = replica.raft
             if raft.lead is None and raft.commit > raft.applied:

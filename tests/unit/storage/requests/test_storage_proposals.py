@@ -37,6 +37,7 @@ from zmqim.chat.queries import MembersQuery, OutboxQuery, Probe
 from zmqim.chat.results import Done, MembersPage, Rejected, Sent
 from zmqim.ids import HLC_COUNTER_BITS, NodeName
 from zmqim.limits import (
+    DAY_MS,
     FOLLOWER_APPLY_MS,
     NODE_HEARTBEAT_MS,
     NOTICE_REPEAT_MS,
@@ -385,6 +386,20 @@ def test_reads_and_no_persist_messages_of_a_turn_share_one_round() -> None:
     trio.run(2)
     assert [trio.answered(read).code for read in reads] == [OutcomeCode.DONE] * 3
     assert isinstance(result_of(trio.answered(transient)), Sent)
+
+
+def test_a_transient_message_has_the_time_of_the_majority() -> None:
+    trio = Trio()
+    trio.add("g", "alice")
+    trio.run(2 * NODE_HEARTBEAT_MS)
+    trio[ONE].clock_ahead_ms = DAY_MS
+    send = message("alice", "g", "1", flags=MessageFlag.NO_PERSIST)
+    transient = trio.item(ItemKind.TRANSIENT, encode(send))
+    trio.propose(ONE, transient)
+    trio.run(3)
+    sent = result_of(trio.answered(transient))
+    assert isinstance(sent, Sent)
+    assert sent.hlc >> HLC_COUNTER_BITS <= trio.wall_ms
 
 
 @pytest.mark.promise("P4")
