@@ -424,9 +424,7 @@ class Sockets:
 
     def _disconnect(self, line: _Line, arrivals: list[Arrival]) -> None:
         """End the connection of a line, but keep its socket."""
-        with suppress(zmq.ZMQError):
-            line.socket.disconnect(line.address)
-        line.is_up = False
+        _end_connection(line)
         if line.socket in self._names:
             arrivals.append(Lost(line.name))  # The monitor does not report it.
 
@@ -439,9 +437,7 @@ class Sockets:
 
     def _note_refusal(self, line: _Line, arrivals: list[Arrival]) -> None:
         """Try another key after a refused handshake. Report the process if it accepts none."""
-        with suppress(zmq.ZMQError):
-            line.socket.disconnect(line.address)
-        line.is_up = False
+        _end_connection(line)
         line.refusals += 1
         if line.refusals >= BUS_KEY_ROUNDS * len(self._keys):
             arrivals.append(KeyRefused(line.name))
@@ -629,7 +625,9 @@ class Sockets:
         for socket in sockets:
             if socket not in found:
                 self._unsure.pop(socket, None)
-        return [socket for socket in sockets if socket in found]
+        holding = [socket for socket in sockets if socket in found]
+        self._not_silent.update(holding)  # A busy process may not get to all of them.
+        return holding
 
     def _move_route(self, route: bytes, descriptor: int) -> None:
         """Note on which connection a life has sent its last Hello."""
@@ -799,6 +797,18 @@ _COUNTERS: Final = (
     "bad_parts",
     "bad_publisher_addresses",
 )
+
+
+def _end_connection(line: _Line) -> None:
+    """Disconnect the socket of a line."""
+    if line.socket.get(zmq.TYPE) == zmq.SUB:
+        # A poll makes a SUB take the topic of the next heartbeat. libzmq aborts the process if the
+        # rest of that heartbeat goes with the connection.
+        with suppress(zmq.Again):
+            line.socket.recv_multipart(_NOBLOCK)
+    with suppress(zmq.ZMQError):
+        line.socket.disconnect(line.address)
+    line.is_up = False
 
 
 def _pair(secret: bytes) -> tuple[bytes, bytes]:

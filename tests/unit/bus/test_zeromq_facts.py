@@ -509,6 +509,26 @@ def test_a_process_survives_the_end_of_a_connection_while_its_queue_is_full(
     assert (busy.returncode, errors) == (0, b"")
 
 
+def test_a_process_survives_the_disconnect_of_a_subscriber_that_was_polled() -> None:
+    script = (
+        "import sys\n"
+        "from random import Random\n"
+        "from zmqim.bus.sockets import Sockets\n"
+        "s = Sockets(b'x', router=None, publisher=sys.argv[1], dialed={},"
+        " heard={sys.argv[1]: 'x'}, random=Random(1))\n"
+        "[line] = s._heard.values()\n"
+        "while not line.socket.poll(20):\n"
+        "    s.publish(b'hb.r', b'beat')\n"
+        "s._disconnect(line, [])\n"
+        "for _ in range(10):\n"
+        "    s.wait(20)\n"
+        "    s.receive()\n"
+        "s.close()\n"
+    )
+    done = subprocess.run([sys.executable, "-c", script, Ports().one], timeout=30, check=False)
+    assert done.returncode == 0
+
+
 def test_silent_connections_are_replaced(opened: list[Sockets], raw: Raw) -> None:
     ports = Ports()
     router, publisher = raw(zmq.ROUTER), raw(zmq.XPUB)
