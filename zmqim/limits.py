@@ -387,7 +387,7 @@ MEMBER_ROWS_MAX = 20_000
 the page is shorter, and the reader asks for the next page."""
 SPARSE_TOMBSTONES_MIN = 1_000
 """Number of former members from which a replica keeps the present members of a channel in memory,
-once it has read them."""
+once it has read them. The channel must have more former members than present ones."""
 SPARSE_UIDS_MAX = 30_000
 """Maximum number of such members in memory, per partition. When reached: the replica forgets the
 channel whose members it has not read for the longest time."""

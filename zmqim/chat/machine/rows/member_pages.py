@@ -90,7 +90,8 @@ class MemberPages:
         while len(stretch.uids) < end and not stretch.is_whole and not 0 < rows_max <= rows:
             stretch.read_on(read, step)
             rows += step
-        if is_beginning and stretch.tombstones >= limits.SPARSE_TOMBSTONES_MIN:
+        is_sparse = stretch.tombstones >= max(limits.SPARSE_TOMBSTONES_MIN, len(stretch.uids))
+        if is_beginning and is_sparse and len(stretch.uids) < limits.SPARSE_UIDS_MAX - _SET_SIZE:
             self._sparse[name] = stretch
             self._grow(_SET_SIZE + len(stretch.uids))
         uids = stretch.uids[first:end]
