@@ -502,10 +502,14 @@ class PresenceDiffers(Body, frozen=True):
 
     The gateway answers with a `PresenceShard` for each of them. `reach` is as in `NoticeAcks`. When
     the reach changes, the router also sends this message without partitions.
+
+    `blind` says how many milliseconds ago a blind spell of the router began and ended
+    (`zmqim.router.blind_spells`).
     """
 
     partitions: list[int]
     reach: int = 0
+    blind: tuple[int, int] | None = None
 
 
 class PresenceShard(Body, frozen=True):

@@ -68,7 +68,6 @@ from zmqim.gateway.sessions.logins import Logins
 from zmqim.gateway.sessions.presence import Presence
 from zmqim.gateway.sessions.rechecks import Rechecks
 from zmqim.gateway.sessions.sessions import OPEN, Phase, Session, Sessions
-from zmqim.gateway.sessions.unannounced import Unannounced
 from zmqim.gateway.trail import Trail
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import Milliseconds, NodeName, NodeUuid
@@ -151,7 +150,6 @@ class GatewayCore:
         self._fan_out = FanOut(self._sessions, self._pusher, self._wheel, self.counters)
         self._presence = Presence(self._routers, self._wheel)
         self._rechecks = Rechecks(self._sessions, self._requests, self._wheel)
-        self._unannounced = Unannounced(self._sessions)
         self._logins = Logins(
             self._sessions,
             self._requests,
@@ -400,7 +398,6 @@ class GatewayCore:
             self._fan_out.router_up(peer.name)
             self._presence.router_up(peer.name)
             self._rechecks.check_all(now)
-            self._unannounced.router_up(now, peer)
 
     def peer_down(self, now: Milliseconds, name: NodeName) -> None:
         """Take the news that the link to another process is down."""
@@ -413,11 +410,16 @@ class GatewayCore:
         self._logins.router_down(now, name)
         if was_router:
             self._contact.router_down(now)
-            self._unannounced.router_down(now, name)
 
     def _cut_off(self) -> None:
         for session in list(self._sessions.by_number.values()):
             if session.phase is OPEN:
+                self._sessions.end(session, CloseReason.UNAVAILABLE)
+
+    def _end_unknown(self, since: int, until: int) -> None:
+        """End the sessions that opened while a router served without hearing of them."""
+        for session in list(self._sessions.by_number.values()):
+            if session.phase is OPEN and since <= session.admitted_at <= until:
                 self._sessions.end(session, CloseReason.UNAVAILABLE)
 
     def view_changed(self, now: Milliseconds, view: View) -> None:
@@ -458,8 +460,9 @@ class GatewayCore:
                 self._fan_out.kick(message.sessions, message.reason, message.text)
             case PresenceDiffers():
                 self._routers.note_reach(source, message.reach)
-                self._unannounced.note_reach(now, source, message.reach)
                 self._presence.differs(source, message.partitions)
+                if message.blind is not None:
+                    self._end_unknown(now - message.blind[0], now - message.blind[1])
             case OnlineAnswer():
                 self._questions.online_answered(message)
             case _:

@@ -44,6 +44,7 @@ from zmqim.ids import Milliseconds, NodeName, PartitionId
 from zmqim.limits import GATEWAY_AWAY_MS_MAX, PRESENCE_SETTLE_MS_MAX, PRESENCE_SETTLE_MS_MIN
 from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import partition_of
+from zmqim.router.blind_spells import BlindSpells
 from zmqim.router.early_requests import EarlyRequests, must_wait
 from zmqim.router.fanout import Fanout
 from zmqim.router.fanout_lists import Plans
@@ -78,6 +79,7 @@ class RouterCore:
         self._away: dict[NodeName, Milliseconds] = {}
         """The gateways without a link, with the time at which the router forgets each."""
         self._reach = Reach()
+        self._blind_spells = BlindSpells()
         self._must_count = False
         """True if the reach may have changed in this turn."""
         self._sends: list[Send] = []
@@ -101,8 +103,10 @@ class RouterCore:
         if known is not None and known.role == Role.GATEWAY:
             if known != peer:
                 self._gateway_gone(name)
+                self._blind_spells.end(now, name)
             elif name in self._linked:
                 self.fanout.gateway_down(name)
+                self._blind_spells.begin(now, name)
         self._peers[name] = peer
         self._linked[name] = None
         self.routing.peer_up(peer)
@@ -127,6 +131,7 @@ class RouterCore:
             self._away[name] = Milliseconds(now + GATEWAY_AWAY_MS_MAX)
             self.fanout.gateway_down(name)
             self.presence.keep(name)
+            self._blind_spells.begin(now, name)
             self._must_count = True
 
     def view_changed(self, now: Milliseconds, view: View) -> None:
@@ -167,6 +172,7 @@ class RouterCore:
     def _notices(self, now: Milliseconds, source: NodeName, batch: Notices) -> None:
         if 0 <= batch.partition < self._partitions and self.fanout.notices(now, source, batch):
             self.routing.learn_leader(batch.partition, source, batch.term)
+            self._blind_spells.served_at = now
 
     def _receive_from_gateway(self, now: Milliseconds, source: NodeName, message: Message) -> None:
         match message:
@@ -184,11 +190,7 @@ class RouterCore:
                 self._early.withdraw(source, message.sessions)
                 self.presence.withdraw(source, message.sessions)
             case PresenceDigest():
-                differing = self.presence.differing(now, source, message.shards)
-                self._must_count = True
-                if differing:
-                    differs = PresenceDiffers(differing, self._reach.reported)
-                    self._sends.append(Send(source, differs))
+                self._digest(now, source, message)
             case PresenceShard():
                 self._must_count = True
                 self._kick(
@@ -201,6 +203,16 @@ class RouterCore:
                 self.fanout.missing_plan(source, message)
             case _:
                 self.strays += 1
+
+    def _digest(self, now: Milliseconds, source: NodeName, digest: PresenceDigest) -> None:
+        differing = self.presence.differing(now, source, digest.shards)
+        self._must_count = True
+        reach, blind = self._reach.reported, self._blind_spells.end(now, source)
+        if not reach:
+            # This router was paused, and has read old notices. Other routers have served them.
+            blind = None
+        if differing or blind is not None:
+            self._sends.append(Send(source, PresenceDiffers(differing, reach, blind)))
 
     def _kick(self, displaced: list[Displaced]) -> None:
         for gateway, session, reason in displaced:

@@ -17,7 +17,6 @@ from zmqim.gateway.outbound.pusher import Pusher
 from zmqim.gateway.outbound.window import ChannelKey
 from zmqim.gateway.sessions.rechecks import Rechecks
 from zmqim.gateway.sessions.sessions import Session
-from zmqim.gateway.sessions.unannounced import Unannounced
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.router.core import RouterCore
 from zmqim.sim.cluster.faults import RECOVERY_MS, Plan, draw_splits
@@ -145,17 +144,11 @@ class DropsLateMarks(GatewayCore):
         self._pusher.__class__ = _ForgivingPusher
 
 
-class _Unconcerned(Unannounced):
-    def note_reach(self, now: int, name: NodeName, reach: int) -> None:
-        pass
-
-
 class KeepsUnknownSessions(GatewayCore):
-    """Keeps the sessions that opened while a serving router was away."""
+    """Keeps the sessions that opened in a blind spell of a router."""
 
-    def __init__(self, *arguments: Any, **more: Any) -> None:
-        super().__init__(*arguments, **more)
-        self._unannounced.__class__ = _Unconcerned
+    def _end_unknown(self, since: int, until: int) -> None:
+        pass
 
 
 @pytest.mark.parametrize(

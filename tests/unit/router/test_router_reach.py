@@ -2,12 +2,22 @@
 
 from __future__ import annotations
 
-from helpers.cores.router_rig import GATEWAY_1, GATEWAY_2, STORAGE_1, STORAGE_2, Rig, peer
+from helpers.cores.router_rig import (
+    GATEWAY_1,
+    GATEWAY_2,
+    STORAGE_1,
+    STORAGE_2,
+    Rig,
+    message,
+    notices,
+    partition_of_channel,
+    peer,
+)
 
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import NoticeAcks, PresenceDiffers
 from zmqim.ids import NodeName
-from zmqim.limits import REACH_REPORT_MS, REACH_RISE_MS
+from zmqim.limits import LINK_SILENCE_MS_MAX, REACH_REPORT_MS, REACH_RISE_MS
 
 
 def reports(reach: int, *gateways: NodeName) -> list[Send]:
@@ -46,3 +56,42 @@ def test_a_new_link_and_a_refused_report_get_a_report() -> None:
     rig.core.undeliverable(rig.now, send.to, send.message)
     assert rig.turn() == []
     assert rig.wake_next() == [send]
+
+
+def blind_spells_told(rig: Rig) -> list[tuple[int, int]]:
+    """Link gateway-2 again, and return the blind spells that the router names to it."""
+    rig.core.peer_up(rig.now, peer(GATEWAY_2))
+    told = [send.message for send in rig.digest(GATEWAY_2) + rig.digest(GATEWAY_2)]
+    return [one.blind for one in told if isinstance(one, PresenceDiffers) and one.blind]
+
+
+def serve(rig: Rig) -> None:
+    rig.say(STORAGE_2, notices(partition_of_channel("ann@bob"), 0, (7, message("ann@bob", 1))))
+
+
+def test_a_router_names_the_time_in_which_it_served_without_a_gateway() -> None:
+    rig = reaching_both()
+    rig.core.peer_down(rig.now, GATEWAY_2)
+    rig.wait(1_000)
+    serve(rig)
+    rig.wait(2_000)
+    [(began, ended)] = blind_spells_told(rig)
+    assert began >= 3_000 + LINK_SILENCE_MS_MAX
+    assert ended == 2_000
+
+
+def test_a_router_that_served_nothing_meanwhile_names_no_blind_spell() -> None:
+    rig = reaching_both()
+    serve(rig)
+    rig.wait(LINK_SILENCE_MS_MAX + 1)
+    rig.core.peer_down(rig.now, GATEWAY_2)
+    assert blind_spells_told(rig) == []
+
+
+def test_a_router_that_lost_all_gateways_names_no_blind_spell() -> None:
+    rig = reaching_both()
+    serve(rig)
+    for gateway in (GATEWAY_1, GATEWAY_2):
+        rig.core.peer_down(rig.now, gateway)
+    rig.turn()
+    assert blind_spells_told(rig) == []

@@ -191,7 +191,6 @@ class Logins:
         self._sessions.opened(session)
         self._counters.count("connects")
         session.active_at = session.admitted_at = now
-        session.reach = max(self._routers.linked.values(), default=0)
         self._wheel.add(now + limits.IDLE_MS_MAX, self._idle, session)
         self._rechecks.check(now, session)
 

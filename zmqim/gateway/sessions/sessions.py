@@ -59,7 +59,6 @@ class Session:
         "packets_out",
         "peer_address",
         "phase",
-        "reach",
         "reading",
         "salt",
         "send_ban",
@@ -76,8 +75,6 @@ class Session:
         self.opened_at = now
         self.active_at = now
         self.admitted_at = 0
-        self.reach = 0
-        """The highest reach among the routers that learned of the session at `admitted_at`."""
         self.connect: Connect | None = None
         self.uid = ""
         self.device_flag = 0

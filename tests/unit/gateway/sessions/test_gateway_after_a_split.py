@@ -7,14 +7,13 @@ import pytest
 from helpers.cores.gateway_rig import Rig, to_client, user_row
 
 from zmqim import limits
-from zmqim.bus.effects import Peer, Send, View
-from zmqim.bus.messages import Item, OnlineQuery, PresenceDiffers, Role
+from zmqim.bus.effects import Send, View
+from zmqim.bus.messages import Item, OnlineQuery, PresenceDiffers
 from zmqim.chat.codes import MASTER, Reason
 from zmqim.chat.queries import Probe, UserQuery, decode_query
 from zmqim.chat.results import Done, UserRow
 from zmqim.gateway.effects import CloseClient, Effect
 from zmqim.gateway.plugin import CloseReason
-from zmqim.ids import NodeName
 from zmqim.wkproto.packets import Disconnect
 
 pytestmark = pytest.mark.promise("P14")
@@ -137,24 +136,9 @@ def test_only_the_router_that_reaches_most_gateways_says_who_is_online(rig: Rig)
 
 
 @pytest.mark.promise("P4")
-@pytest.mark.parametrize(
-    ("incarnation", "pause_ms", "reach", "ended"),
-    [
-        pytest.param(1, 0, 2, [2], id="it may have served"),
-        pytest.param(1, 0, 1, [], id="another router reached more"),
-        pytest.param(1, limits.REACH_RISE_MS, 3, [], id="it reached nobody"),
-        pytest.param(2, 0, 2, [], id="it has restarted"),
-    ],
-)
-def test_a_session_that_a_router_did_not_know_ends_when_the_router_returns(
-    rig: Rig, incarnation: int, pause_ms: int, reach: int, ended: list[int]
-) -> None:
-    away = NodeName("router-2")
-    rig.core.receive(rig.now, NodeName("router-1"), PresenceDiffers([], 2))
-    rig.down(away)
-    rig.turn()
+def test_the_sessions_that_opened_in_a_blind_spell_of_a_router_end(rig: Rig) -> None:
     rig.open_session(2, "bob")
-    rig.core.peer_up(rig.now, Peer(away, Role.ROUTER, away.encode().ljust(16), incarnation))
-    rig.advance(pause_ms)
-    rig.core.receive(rig.now, away, PresenceDiffers([], reach))
-    assert closed(rig.turn()) == [CloseClient(one, CloseReason.UNAVAILABLE) for one in ended]
+    rig.advance(10)
+    rig.open_session(3, "cid")
+    rig.receive(PresenceDiffers([], 2, (10, 1)))
+    assert closed(rig.turn()) == [CloseClient(2, CloseReason.UNAVAILABLE)]
