@@ -31,7 +31,7 @@ CHANGED_BY_TIME = {"event_meta", "end", "end_reason", "error"}
 RISING = (".version", ".coverage")
 """Positions in the log of a person's partition: they never go back."""
 
-CORRECTED = {(".event_key", "main", "__finish__"), (".completed", True, False)}
+CORRECTED = [(".event_key", "main", "__finish__"), (".completed", True, False)]
 """Corrected answers of the released version: the field, the old answer and today's."""
 
 
@@ -108,6 +108,10 @@ def test_every_question_has_the_answer_that_the_released_version_gave(opened: Op
     for method, path, body, was in opened.answers:
         status, now = opened.api.call(method, path, body)
         assert status == 200, (path, body, now)
+        if path == "/message/eventsync" and body["client_msg_no"] == "stream-open":
+            # This stream has been silent for more than 30 minutes.
+            assert now["data"]["events"].pop()["event_type"] == "stream.error"
+            now["data"]["next_msg_event_seq"] -= 1
         assert differences(was, now) == [], (path, body)
 
 
