@@ -497,19 +497,25 @@ class PresenceDigest(Body, frozen=True):
     shards: list[ShardDigest]
 
 
+class BlindSpell(Body, frozen=True):
+    """A time in which a router served without knowing these `sessions` of a gateway. `began` and
+    `ended` count the milliseconds until now (`zmqim.router.blind_spells`)."""
+
+    began: int
+    ended: int
+    sessions: list[int]
+
+
 class PresenceDiffers(Body, frozen=True):
     """The router may know other sessions of the gateway in these partitions than the gateway has.
 
     The gateway answers with a `PresenceShard` for each of them. `reach` is as in `NoticeAcks`. When
     the reach changes, the router also sends this message without partitions.
-
-    `blind` says how many milliseconds ago a blind spell of the router began and ended
-    (`zmqim.router.blind_spells`).
     """
 
     partitions: list[int]
     reach: int = 0
-    blind: tuple[int, int] | None = None
+    blind: BlindSpell | None = None
 
 
 class PresenceShard(Body, frozen=True):

@@ -24,6 +24,7 @@ from zmqim.bus.effects import Peer, View
 from zmqim.bus.messages import (
     Announce,
     Answers,
+    BlindSpell,
     Deliver,
     DeliverAck,
     Dirty,
@@ -416,10 +417,11 @@ class GatewayCore:
             if session.phase is OPEN:
                 self._sessions.end(session, CloseReason.UNAVAILABLE)
 
-    def _end_unknown(self, since: int, until: int) -> None:
+    def _end_unknown(self, now: Milliseconds, spell: BlindSpell) -> None:
         """End the sessions that opened while a router served without hearing of them."""
-        for session in list(self._sessions.by_number.values()):
-            if session.phase is OPEN and since <= session.admitted_at <= until:
+        for number in spell.sessions:
+            session = self._sessions.by_number.get(number)
+            if session is not None and spell.ended <= now - session.admitted_at <= spell.began:
                 self._sessions.end(session, CloseReason.UNAVAILABLE)
 
     def view_changed(self, now: Milliseconds, view: View) -> None:
@@ -462,7 +464,7 @@ class GatewayCore:
                 self._routers.note_reach(source, message.reach)
                 self._presence.differs(source, message.partitions)
                 if message.blind is not None:
-                    self._end_unknown(now - message.blind[0], now - message.blind[1])
+                    self._end_unknown(now, message.blind)
             case OnlineAnswer():
                 self._questions.online_answered(message)
             case _:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from zmqim.bus.messages import BlindSpell
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.limits import LINK_SILENCE_MS_MAX
 
@@ -18,21 +19,27 @@ _TRAVEL_MS: Final = 500
 
 
 class BlindSpells:
-    """The gateways that this router has lost and not yet heard from again."""
+    """The gateways that this router has lost, until they have announced their sessions again."""
 
     def __init__(self) -> None:
         self.served_at: Milliseconds | None = None
         """Time at which the router last took notices of a leader."""
-        self._since: dict[NodeName, int] = {}
+        self._lost: dict[NodeName, tuple[int, list[int]]] = {}
+        """By gateway: the start of the spell, and the sessions that the router did not know."""
 
     def begin(self, now: Milliseconds, gateway: NodeName) -> None:
         """Note that the link to a gateway is down. It may have been silent before."""
-        self._since.setdefault(gateway, now - LINK_SILENCE_MS_MAX)
+        self._lost.setdefault(gateway, (now - LINK_SILENCE_MS_MAX, []))
 
-    def end(self, now: Milliseconds, gateway: NodeName) -> tuple[int, int] | None:
-        """Note that the router knows the gateway's sessions again. Return how many milliseconds ago
-        the blind spell began and ended, or None if the router has served nothing meanwhile."""
-        since = self._since.pop(gateway, None)
-        if since is None or self.served_at is None or self.served_at < since:
+    def note_unknown(self, gateway: NodeName, sessions: list[int]) -> None:
+        """Note that the gateway has announced sessions that the router did not know."""
+        if gateway in self._lost:
+            self._lost[gateway][1].extend(sessions)
+
+    def end(self, now: Milliseconds, gateway: NodeName) -> BlindSpell | None:
+        """Note that the router knows the gateway's sessions again. Return the blind spell, or None
+        if no session can have missed a push."""
+        since, sessions = self._lost.pop(gateway, (now, []))
+        if not sessions or self.served_at is None or self.served_at < since:
             return None
-        return now - since + _TRAVEL_MS, now - self.served_at
+        return BlindSpell(now - since + _TRAVEL_MS, now - self.served_at, sessions)

@@ -185,6 +185,8 @@ class RouterCore:
                 self._sends.append(Send(source, LoginAck(message.request, login_no)))
                 self._kick(displaced)
             case Announce():
+                unknown = self.presence.unknown(source, message.entries)
+                self._blind_spells.note_unknown(source, unknown)
                 self._kick(self.presence.announce(now, source, message.entries))
             case Withdraw():
                 self._early.withdraw(source, message.sessions)

@@ -108,6 +108,11 @@ class Presence:
                     )
         return sessions
 
+    def unknown(self, gateway: NodeName, entries: Sequence[PresenceEntry]) -> list[int]:
+        """Return the sessions among `entries` that this router does not know."""
+        known = self._gateways.get(gateway)
+        return [one.session for one in entries if known is None or one.session not in known.entries]
+
     def is_settled(self, gateway: NodeName) -> bool:
         """Return True if the gateway has reported all its sessions since its link came up."""
         known = self._gateways.get(gateway)

@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 
+from zmqim.bus.messages import BlindSpell
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.outbound.pusher import Pusher
 from zmqim.gateway.outbound.window import ChannelKey
@@ -147,7 +148,7 @@ class DropsLateMarks(GatewayCore):
 class KeepsUnknownSessions(GatewayCore):
     """Keeps the sessions that opened in a blind spell of a router."""
 
-    def _end_unknown(self, since: int, until: int) -> None:
+    def _end_unknown(self, now: Milliseconds, spell: BlindSpell) -> None:
         pass
 
 

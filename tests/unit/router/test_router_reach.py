@@ -8,6 +8,7 @@ from helpers.cores.router_rig import (
     STORAGE_1,
     STORAGE_2,
     Rig,
+    entry,
     message,
     notices,
     partition_of_channel,
@@ -15,7 +16,7 @@ from helpers.cores.router_rig import (
 )
 
 from zmqim.bus.effects import Send
-from zmqim.bus.messages import NoticeAcks, PresenceDiffers
+from zmqim.bus.messages import Announce, BlindSpell, NoticeAcks, PresenceDiffers
 from zmqim.ids import NodeName
 from zmqim.limits import LINK_SILENCE_MS_MAX, REACH_REPORT_MS, REACH_RISE_MS
 
@@ -58,9 +59,10 @@ def test_a_new_link_and_a_refused_report_get_a_report() -> None:
     assert rig.wake_next() == [send]
 
 
-def blind_spells_told(rig: Rig) -> list[tuple[int, int]]:
-    """Link gateway-2 again, and return the blind spells that the router names to it."""
+def blind_spells_told(rig: Rig) -> list[BlindSpell]:
+    """Link gateway-2 again with two sessions, and return the blind spells that it is told."""
     rig.core.peer_up(rig.now, peer(GATEWAY_2))
+    rig.say(GATEWAY_2, Announce([entry(1, "eve"), entry(2, "fay")]))
     told = [send.message for send in rig.digest(GATEWAY_2) + rig.digest(GATEWAY_2)]
     return [one.blind for one in told if isinstance(one, PresenceDiffers) and one.blind]
 
@@ -71,13 +73,14 @@ def serve(rig: Rig) -> None:
 
 def test_a_router_names_the_time_in_which_it_served_without_a_gateway() -> None:
     rig = reaching_both()
+    rig.say(GATEWAY_2, Announce([entry(1, "eve")]))
     rig.core.peer_down(rig.now, GATEWAY_2)
     rig.wait(1_000)
     serve(rig)
     rig.wait(2_000)
-    [(began, ended)] = blind_spells_told(rig)
-    assert began >= 3_000 + LINK_SILENCE_MS_MAX
-    assert ended == 2_000
+    [spell] = blind_spells_told(rig)
+    assert spell.began >= 3_000 + LINK_SILENCE_MS_MAX
+    assert (spell.ended, spell.sessions) == (2_000, [2])
 
 
 def test_a_router_that_served_nothing_meanwhile_names_no_blind_spell() -> None:

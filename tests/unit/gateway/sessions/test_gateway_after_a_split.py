@@ -8,7 +8,7 @@ from helpers.cores.gateway_rig import Rig, to_client, user_row
 
 from zmqim import limits
 from zmqim.bus.effects import Send, View
-from zmqim.bus.messages import Item, OnlineQuery, PresenceDiffers
+from zmqim.bus.messages import BlindSpell, Item, OnlineQuery, PresenceDiffers
 from zmqim.chat.codes import MASTER, Reason
 from zmqim.chat.queries import Probe, UserQuery, decode_query
 from zmqim.chat.results import Done, UserRow
@@ -138,7 +138,8 @@ def test_only_the_router_that_reaches_most_gateways_says_who_is_online(rig: Rig)
 @pytest.mark.promise("P4")
 def test_the_sessions_that_opened_in_a_blind_spell_of_a_router_end(rig: Rig) -> None:
     rig.open_session(2, "bob")
+    rig.open_session(4, "known")
     rig.advance(10)
     rig.open_session(3, "cid")
-    rig.receive(PresenceDiffers([], 2, (10, 1)))
+    rig.receive(PresenceDiffers([], 2, BlindSpell(10, 1, [1, 2, 3, 9])))
     assert closed(rig.turn()) == [CloseClient(2, CloseReason.UNAVAILABLE)]
