@@ -113,6 +113,7 @@ class _Turn:
         "now",
         "partitions",
         "replicas",
+        "stamp",
         "wall_ms",
         "writes_journal",
     )
@@ -120,6 +121,8 @@ class _Turn:
     def __init__(self, now: int, wall_ms: int, looks_at_all: bool) -> None:
         self.now = now
         self.wall_ms = wall_ms
+        self.stamp = wall_ms
+        """The time that the storages agree on, once this turn has read their heartbeats."""
         self.looks_at_all = looks_at_all
         """True if this turn looks at all partitions with messages for routers, and not only at the
         partitions that it changes."""
@@ -426,14 +429,13 @@ class StorageCore:
         self._deliver_inbox(now, turn.wall_ms, effects)
         effects += self.comparison.turn()
         self.multi_raft.tick(now, turn.wall_ms)
+        turn.stamp = self.multi_raft.peers.stamp(now, turn.wall_ms)
 
     def _propose(self, turn: _Turn) -> None:
         now, wall_ms, effects = turn.now, turn.wall_ms, turn.effects
-        self._admit_all(now, wall_ms)
+        self._admit_all(now, turn.stamp)
         if turn.looks_at_all and not self.proposals.is_disk_full:
-            for replica in self.dispatcher.record_acknowledgements(
-                now, self.multi_raft.peers.stamp(now, wall_ms)
-            ):
+            for replica in self.dispatcher.record_acknowledgements(now, turn.stamp):
                 self._touched[replica.partition] = replica
         can_log = not self.proposals.is_disk_full
         for replica in self.sealer.propose(now, wall_ms, can_log=can_log):
@@ -545,13 +547,12 @@ class StorageCore:
             self.held_replicas.create_learner(now, message)
         self.multi_raft.receive(now, wall_ms, source, message)
 
-    def _admit_all(self, now: int, wall_ms: int) -> None:
+    def _admit_all(self, now: int, stamp: int) -> None:
         incoming, self._incoming = self._incoming, []
         if not incoming:
             return
         proposals = self.proposals
         proposals.begin_turn()
-        stamp = self.multi_raft.peers.stamp(now, wall_ms)
         for source, items in incoming:
             for item in items:
                 proposals.admit(now, stamp, source, item)
@@ -616,8 +617,7 @@ class StorageCore:
             self._counters["journal_syncs"] += 1
 
     def _apply_partitions(self, turn: _Turn) -> None:
-        now, backlog = turn.now, self._backlog
-        wall_ms = self.multi_raft.peers.stamp(now, turn.wall_ms)
+        now, wall_ms, backlog = turn.now, turn.stamp, self._backlog
         for replica in turn.partitions.values():
             raft = replica.raft
             if raft.lead is None and raft.commit > raft.applied:

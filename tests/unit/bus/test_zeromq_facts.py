@@ -500,8 +500,10 @@ def test_a_process_survives_the_end_of_a_connection_while_its_queue_is_full(
     command = [sys.executable, "-c", BUSY_CLIENT, ports.router, ports.other]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE) as busy:
         arrivals_until(opened[-1], FromAccepted)
+        until = time.monotonic() + DEADLINE_S
         for _ in range(4 * BUS_RECEIVE_FRAMES_MAX):
             while opened[-1].send_accepted(ROUTE, b"frame") is not Sent.TAKEN:
+                assert time.monotonic() < until
                 time.sleep(0.001)
         opened[-1].close(linger_ms=1_000)
         time.sleep(2.5)  # The first heartbeat makes the kernel reset the connection.
