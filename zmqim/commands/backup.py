@@ -32,8 +32,8 @@ Options:
                  [{"name", "time", "partitions"}], "damaged": [{"partition", "file", "what"}]};
                  restore: {"name", "time", "messages", "channels", "other_backups", "lost":
                  [{"channel_id", "channel_type", "commands", "first", "last"}], "folders":
-                 [{"storage", "host", "folder"}]}; remove: {"removed": [name], "bytes",
-                 "of_gone_hosts": [name]}.
+                 [{"storage", "host", "folder"}], "ahead": [partition]}; remove: {"removed":
+                 [name], "bytes", "of_gone_hosts": [name]}.
   -h --help      Show this.
 
 `create` works while clients chat. Old messages are in files that are called segments. All backups
@@ -83,7 +83,7 @@ from zmqim.backup.folder import BackupSet, all_manifests, backup_set, name_in
 from zmqim.backup.log.archive import Archive, Base, LogReader, log_paths
 from zmqim.backup.log.follower import Follower, Progress
 from zmqim.backup.log.moment import parse_moment, text_of
-from zmqim.backup.log.replay import backup_at, backup_at_end, end_of
+from zmqim.backup.log.replay import NextTimes, backup_at, backup_at_end, end_of
 from zmqim.backup.remove import remove_backups
 from zmqim.backup.restoring.adopt import adopt
 from zmqim.backup.restoring.gaps import Lost, sentence_of_lost
@@ -93,6 +93,7 @@ from zmqim.commands.parts.first_start import print_first_start
 from zmqim.commands.parts.progress import ProgressLine, StatusLine, after_interruption
 from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_FAILED, EXIT_OK, DamagedData, UsageError
+from zmqim.limits import CLOCK_JUMP_MS
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import ranges
@@ -325,7 +326,8 @@ def _restore(arguments: Mapping[str, Any]) -> int:
                 hint="Name another folder with --data. A folder of backups can have nothing else.",
             )
     line = ProgressLine("restored")
-    found, replay, moment = _chosen_moment(arguments, line)
+    next_times: NextTimes = {}
+    found, replay, moment = _chosen_moment(arguments, line, next_times)
     lost: list[Lost] | None = [] if arguments["--force"] else None
     try:
         with after_interruption("Nothing was restored. You can run the command again."):
@@ -340,6 +342,7 @@ def _restore(arguments: Mapping[str, Any]) -> int:
     finally:
         line.clear()
     main = found.main
+    ahead = _warn_of_future_changes(next_times)
     if arguments["--json"]:
         folders = [
             {"storage": one.name, "host": one.host, "folder": str(data.path / one.name)}
@@ -352,6 +355,7 @@ def _restore(arguments: Mapping[str, Any]) -> int:
             "lost": [one._asdict() for one in lost or ()],
             "other_backups": [] if replay else _facts_of_others(found),
             "folders": folders,
+            "ahead": ahead,
         }
         print(json.dumps(facts))
         return EXIT_OK
@@ -365,6 +369,22 @@ def _restore(arguments: Mapping[str, Any]) -> int:
         print(sentence_of_lost(one_lost))
     print_first_start(topology, arguments["TOPOLOGY"], data.path)
     return EXIT_OK
+
+
+def _warn_of_future_changes(next_times: NextTimes) -> list[int]:
+    """Warn if the restore ends before changes that have a time in the future, because nobody knows
+    when they were made. Return their partitions."""
+    future_ms = time() * 1_000 + CLOCK_JUMP_MS
+    ahead = sorted(number for number, at_ms in next_times.items() if at_ms > future_ms)
+    if ahead:
+        first = text_of(min([next_times[number] for number in ahead]))
+        print(
+            f"The next changes of partitions {ranges(ahead)} have a time in the future ({first}),"
+            " because a clock was wrong. They are left out, also if they were made before the"
+            " moment. `--at latest` restores them.",
+            file=sys.stderr,
+        )
+    return ahead
 
 
 def _remove(arguments: Mapping[str, Any]) -> int:
@@ -420,7 +440,7 @@ def _folders(arguments: Mapping[str, Any]) -> list[Path]:
 
 
 def _chosen_moment(
-    arguments: Mapping[str, Any], line: ProgressLine
+    arguments: Mapping[str, Any], line: ProgressLine, next_times: NextTimes
 ) -> tuple[BackupSet, Replay | None, str]:
     """Return the backup to restore, and its time. If an archived log must be applied, also return
     the function that does this."""
@@ -431,7 +451,7 @@ def _chosen_moment(
         return found, None, found.main.time
     if wanted.strip().lower() != _LATEST:
         at_ms = parse_moment(wanted)
-        found, replay = backup_at(Archive(_folders(arguments)), at_ms, line.add)
+        found, replay = backup_at(Archive(_folders(arguments)), at_ms, line.add, next_times)
     else:
         bases = Archive(_folders(arguments)).latest()
         newest = backup_set(_folders(arguments))

@@ -245,7 +245,7 @@ def restored(
     data = DataFolder(folder / "new")
     found, replay = backup_set([folder]), None
     if at_ms is not None:
-        found, replay = backup_at(Archive([folder]), at_ms, lambda size: None)
+        found, replay = backup_at(Archive([folder]), at_ms, lambda size: None, {})
     restore(found, topology, data, lambda size: None, replay)
     names = [one.name for one in topology.storages]
     assert sorted(one.name for one in data.path.iterdir()) == names

@@ -44,6 +44,7 @@ from zmqim.cli import main
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import DAY_MS
 from zmqim.replicated.view import Row
+from zmqim.ring.partitions import partition_of
 from zmqim.storage.snapshots.backup import TAGS
 from zmqim.storage.stores import open_stores
 from zmqim.store.interface import END_OF_KEYS
@@ -91,7 +92,7 @@ def test_the_log_gives_exactly_the_rows_of_the_moment(where: str, tmp_path: Path
     at_ms, wanted = old.now_ms, rows_now(old)
     talk(old, "third")
     old.archive(tmp_path, "3")
-    _, replay = backup_at(Archive([tmp_path]), at_ms, lambda size: None)
+    _, replay = backup_at(Archive([tmp_path]), at_ms, lambda size: None, {})
     for source in replay(tmp_path / "place").sources:
         found = [row for page in read_rows(source.folder, source.partition.rows) for row in page]
         rows = wanted[source.partition.id]
@@ -221,6 +222,25 @@ def test_latest_restores_entries_whose_stamps_are_ahead_of_the_clock(
     old.send("ann", "two")
     old.archive(folder, "1", until_ms=right_ms)
     assert messages_at_latest(tmp_path) == 2
+
+
+@pytest.mark.parametrize("is_ahead", [False, True])
+def test_a_restore_warns_if_it_leaves_out_changes_with_a_time_in_the_future(
+    is_ahead: bool, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    folder, old = tmp_path / "backups", OldCluster()
+    old.add("ann")
+    write_backup(folder, old.save(folder, *ALL))
+    at_ms = old.now_ms + 10_000
+    old.clock += (36_500 * DAY_MS if is_ahead else 20_000) << HLC_COUNTER_BITS
+    old.send("ann", "one")
+    old.archive(folder, "1", until_ms=at_ms + 20_000)
+    new_topology(tmp_path, 2, 1)
+    words = str(folder), str(tmp_path / "topology.toml"), "--data", str(tmp_path / "new")
+    assert main(["backup", "restore", *words, "--at", text_of(at_ms), "--json"]) == 0
+    said = capsys.readouterr()
+    assert json.loads(said.out)["ahead"] == ([partition_of(KEY, len(ALL))] if is_ahead else [])
+    assert ("have a time in the future" in said.err) == is_ahead
 
 
 def test_latest_takes_a_newer_backup_although_the_time_of_the_log_is_ahead(tmp_path: Path) -> None:

@@ -54,24 +54,28 @@ _decode_number: Final = msgspec.msgpack.Decoder(int).decode
 _decode_follower: Final = msgspec.msgpack.Decoder(FollowerRow).decode
 
 Progress = Callable[[int], None]
+NextTimes = dict[int, int]
+"""By partition: the time of the first archived entry that a restore has left out."""
 
 
-def backup_at(archive: Archive, at_ms: int, progress: Progress) -> tuple[BackupSet, Replay]:
+def backup_at(
+    archive: Archive, at_ms: int, progress: Progress, next_times: NextTimes
+) -> tuple[BackupSet, Replay]:
     """Return the backups from which a moment can be restored, and the function that
-    applies the log.
+    applies the log. This function fills `next_times`.
 
     Raise `UsageError` or `DamagedData` if the moment cannot be restored.
     """
     bases = archive.bases_at(at_ms)
     found = _set_of([base.source for base in bases])
-    return found, lambda place: _replayed(bases, at_ms, at_ms, place, progress)
+    return found, lambda place: _replayed(bases, at_ms, at_ms, place, progress, next_times)
 
 
 def backup_at_end(bases: list[Base], progress: Progress) -> tuple[BackupSet, Replay]:
     """Return the backups of `bases`, and the function that applies all their archived entries,
     whatever their stamps are."""
     found = _set_of([base.source for base in bases])
-    return found, lambda place: _replayed(bases, end_of(bases), NEVER, place, progress)
+    return found, lambda place: _replayed(bases, end_of(bases), NEVER, place, progress, {})
 
 
 def end_of(bases: list[Base]) -> int:
@@ -84,7 +88,12 @@ def _set_of(sources: list[Source]) -> BackupSet:
 
 
 def _replayed(
-    bases: list[Base], at_ms: int, last_ms: int, place: Path, progress: Progress
+    bases: list[Base],
+    at_ms: int,
+    last_ms: int,
+    place: Path,
+    progress: Progress,
+    next_times: NextTimes,
 ) -> BackupSet:
     """Return a backup as of a moment, with its rows in the folder `place`.
 
@@ -94,7 +103,10 @@ def _replayed(
     sources = []
     for base in bases:
         source = base.source
-        partition = _Replay(base, len(bases), at_ms, last_ms, place).run(progress)
+        replay = _Replay(base, len(bases), at_ms, last_ms, place)
+        partition = replay.run(progress)
+        if replay.next_ms:
+            next_times[partition.id] = replay.next_ms
         sources.append(Source(source.folder, replace(source.manifest, time=time), partition))
     return _set_of(sources)
 
@@ -115,6 +127,8 @@ class _Replay:
         backup was made."""
         self._stamps = array("Q")
         """The stamps of the entries that were applied to the backup."""
+        self.next_ms = 0
+        """The time of the first entry that was left out, or 0."""
 
     def run(self, progress: Progress) -> StoredPartition:
         folder = self._place / f"{self._old.id:04d}"
@@ -174,6 +188,7 @@ class _Replay:
         size = 0
         for entry in self._base.run.entries(self._old.applied):
             if entry.hlc >> HLC_COUNTER_BITS > self._last_ms:
+                self.next_ms = entry.hlc >> HLC_COUNTER_BITS
                 break
             if entry.kind == OPERATION:
                 state.apply(entry.index, entry.term, entry.hlc, entry.payload, None, quiet=True)
