@@ -55,6 +55,7 @@ from zmqim.node.supervising.service_manager import tell_ready
 from zmqim.node.supervising.supervisor import SUPERVISOR, Supervisor
 from zmqim.ring.document import birth_hash_of, key_digests
 from zmqim.ring.guarantee import guarantee, warnings
+from zmqim.store.folder.disk import free_reserve
 from zmqim.system.process_limits import raise_soft_limits, shortages, too_few_files
 from zmqim.telemetry.logs import file_logger
 from zmqim.topology import (
@@ -102,6 +103,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
     data.create()
     lock_fd = data.lock()
     check_ports(processes, metrics=topology.metrics)
+    _free_reserves(topology, data, processes)
     write_whole(data.topology, topology.text.encode())
     key_path = _make_api_key(topology, data)
     has_bus_key = NO_KEY not in _make_bus_key(topology, data)
@@ -371,6 +373,15 @@ def _check_before_the_first_start(
         read_api_key(key_path)
     if len(topology.hosts) > 1:
         read_bus_keys(topology, data)
+
+
+def _free_reserves(topology: Topology, data: DataFolder, processes: Sequence[Process]) -> None:
+    """On a full disk, make room for the files in `run/` with the reserves of the storages."""
+    for process in processes:
+        if process.role is Role.STORAGE:
+            # A new storage has no folder yet. A storage reports the faults of its disk itself.
+            with suppress(DiskError, OSError):
+                free_reserve(data.path / process.name, topology.limits.disk_free_min_bytes)
 
 
 def _make_api_key(topology: Topology, data: DataFolder) -> Path | None:

@@ -197,8 +197,10 @@ def _identity(topology: Topology, me: Process, folder: Path) -> Peer:
     """Return the identity of this process. Only a storage keeps its identity after a restart."""
     if me.role is Role.STORAGE:
         from zmqim.storage.recovery import recover_identity
+        from zmqim.store.folder.disk import free_reserve
         from zmqim.store.folder.identity import open_node
 
+        free_reserve(folder, topology.limits.disk_free_min_bytes)
         try:
             node = open_node(folder, topology.cluster_id, os.urandom)
         except DamagedData as fault:

@@ -18,6 +18,7 @@ from zmqim.limits import (
     RESERVE_FILE_BYTES,
 )
 from zmqim.store.folder.files import disk_errors, sync_folder
+from zmqim.store.folder.names import RESERVE_NAME
 
 CHECK_BYTES: Final = MB
 """Number of written bytes after which the free space is checked again."""
@@ -105,3 +106,10 @@ class ReserveFile:
             temporary.rename(self._path)
             sync_folder(self._path.parent)
         room.look()
+
+
+def free_reserve(folder: Path, min_bytes: int) -> None:
+    """Delete the reserve in a storage's folder if fewer than `min_bytes` are free. A start needs
+    this before its first write, however small that write is."""
+    room = DiskRoom(folder, warn_bytes=min_bytes, min_bytes=min_bytes)
+    ReserveFile(folder / RESERVE_NAME).prepare_opening(room)

@@ -1,0 +1,72 @@
+"""A cluster on a disk that another program fills to the last byte."""
+
+from __future__ import annotations
+
+import subprocess
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+
+import pytest
+from helpers.clients.http_calls import Api
+from helpers.real.running_cluster import RunningCluster, topology_text
+
+from zmqim.limits import KB, MB
+
+LIMITS = f"""partitions = 2
+[limits]
+reserve_file_bytes = {MB}
+disk_free_min_bytes = {2 * MB}
+disk_free_warn_bytes = {2 * MB}
+"""
+
+pytestmark = pytest.mark.needs_root
+
+
+@pytest.fixture
+def disk(tmp_path: Path) -> Iterator[Path]:
+    folder = tmp_path / "disk"
+    folder.mkdir()
+    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={8 * MB}", "tmpfs", folder], check=True)
+    yield folder
+    subprocess.run(["umount", "--lazy", folder], check=True)
+
+
+@pytest.fixture
+def cluster(tmp_path: Path, disk: Path) -> Iterator[RunningCluster]:
+    """A cluster on `disk`, with one message."""
+    made = RunningCluster(tmp_path, topology_text(extra=LIMITS))
+    made.data = disk / "data"
+    try:
+        made.up()
+        Api(made.http, made.api_key).sent("ann", "bob", "hello")
+        yield made
+    finally:
+        made.close()
+
+
+def fill(disk: Path) -> None:
+    with open(disk / "filler", "wb", buffering=0) as file, suppress(OSError):
+        while file.write(bytes(4 * KB)):
+            pass
+
+
+def check_reads_and_refuses_writes(cluster: RunningCluster) -> None:
+    api = Api(cluster.http, cluster.api_key)
+    found = api.done("/channel/messagesync", login_uid="ann", channel_id="bob", channel_type=1)
+    assert len(found["messages"]) == 1
+    assert api.send("ann", "bob", "again")[1]["code"] == "disk_full"
+
+
+def test_a_storage_restarts_with_its_reserve(cluster: RunningCluster, disk: Path) -> None:
+    fill(disk)
+    cluster.kill("storage-1")
+    cluster.wait_alive()
+    check_reads_and_refuses_writes(cluster)
+
+
+def test_a_cluster_starts_with_the_reserve(cluster: RunningCluster, disk: Path) -> None:
+    cluster.down()
+    fill(disk)
+    cluster.up()
+    check_reads_and_refuses_writes(cluster)
