@@ -28,6 +28,7 @@ import orjson
 from zmqim.bus.keys import NO_KEY
 from zmqim.bus.messages import Role
 from zmqim.commands.parts.browser_link import local_listener, new_link
+from zmqim.commands.parts.printer import Printer
 from zmqim.commands.parts.start_checks import check_hook_secrets, check_stored_data, hooks_of
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
@@ -255,7 +256,7 @@ class Terminal:
         self._path = path
         self._has_bus_key = has_bus_key
         self._began = time.monotonic()
-        self._is_watched = True
+        self._printer = Printer()
 
     def begin(self) -> None:
         """Print which processes start, and warnings about the topology and this machine."""
@@ -278,12 +279,8 @@ class Terminal:
         return [sentence for sentence in found if sentence]
 
     def say(self, line: str) -> None:
-        """Print a line at once, unless the terminal is gone."""
-        if self._is_watched:
-            try:
-                print(line, flush=True)
-            except OSError:
-                self._is_watched = False
+        """Print a line, without waiting for a terminal that is stopped or gone."""
+        self._printer.say(line)
 
     def serves(self, failed: Sequence[NodeName]) -> None:
         """Print the addresses, the guarantee, and a command to try."""
