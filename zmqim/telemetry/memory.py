@@ -11,10 +11,17 @@ _PAGE_BYTES: Final = os.sysconf("SC_PAGE_SIZE")
 
 
 def resident_bytes() -> int:
-    """Return how much of this process is in memory now."""
-    return int(_STATM.read_text().split()[1]) * _PAGE_BYTES
+    """Return how much of this process is in memory now, or 0 if that is unknown."""
+    return _size(1)
 
 
 def virtual_bytes() -> int:
-    """Return the size of this process's address space."""
-    return int(_STATM.read_text().split()[0]) * _PAGE_BYTES
+    """Return the size of this process's address space, or 0 if that is unknown."""
+    return _size(0)
+
+
+def _size(column: int) -> int:
+    try:
+        return int(_STATM.read_text().split()[column]) * _PAGE_BYTES
+    except OSError:
+        return 0  # A process without a free descriptor can still serve its connections.

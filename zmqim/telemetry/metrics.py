@@ -129,12 +129,17 @@ def _texts_of(kind: str, end: str, prefix: str, text: str, read: Reader) -> Iter
 
 def _process_texts(started: float) -> Iterable[str]:
     """Return the metrics that Prometheus expects of every process."""
+    files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
+    try:
+        files = len(os.listdir("/proc/self/fd"))
+    except OSError:
+        files = files_max  # The list needs a descriptor too.
     gauges = {
         "virtual_memory_bytes": ("Virtual memory size in bytes.", virtual_bytes()),
         "resident_memory_bytes": ("Resident memory size in bytes.", resident_bytes()),
         "start_time_seconds": ("Start time of the process, in seconds since 1970.", started),
-        "open_fds": ("Number of open files.", len(os.listdir("/proc/self/fd"))),
-        "max_fds": ("Maximum number of open files.", resource.getrlimit(resource.RLIMIT_NOFILE)[0]),
+        "open_fds": ("Number of open files.", files),
+        "max_fds": ("Maximum number of open files.", files_max),
     }
     for name, (text, value) in gauges.items():
         yield _text_of("gauge", f"process_{name}", text, {"": value})
