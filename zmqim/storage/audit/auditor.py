@@ -106,8 +106,9 @@ class Auditor:
             return
         try:
             self._pause_ms = self._step(wall_ms())
-        except DiskError as error:
-            self._logger.warning("the auditor cannot read a file", why=error.what)
+        except (DiskError, OSError) as error:
+            why = error.what if isinstance(error, DiskError) else str(error)
+            self._logger.warning("the auditor cannot read a file", why=why)
             self._parts = iter(())
             self._pause_ms = AUDIT_SAVE_MS
         self._step_at = now_ms() + self._pause_ms

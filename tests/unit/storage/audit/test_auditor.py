@@ -21,6 +21,7 @@ from helpers.cores.storage_world import (
     storage_peer,
     uuid_of,
 )
+from helpers.disks.descriptors import no_free_descriptor
 from helpers.disks.store_damage import add_unfinished_table, cut, flip_byte, newest_log, tables
 
 from zmqim.chat.machine.sealed import MERGED_TOGETHER
@@ -356,3 +357,13 @@ def test_the_topology_switches_the_auditor_off_but_not_repairs(
     storage.step()
     assert asked == [caught.value.what]
     assert storage.auditor.counters["audit_bytes"] == 0
+
+
+def test_without_a_free_descriptor_the_auditor_finds_no_damage_and_goes_on(
+    storage: Storage,
+) -> None:
+    storage.step()  # This step lists the files.
+    storage.stores.segments.close()
+    with no_free_descriptor():
+        storage.read_all()
+    assert storage.auditor.status()["damages"] == []
