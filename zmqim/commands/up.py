@@ -160,7 +160,8 @@ def _supervise(
                 before=before,
             ).run()
     finally:
-        data.cluster.unlink(missing_ok=True)
+        with suppress(OSError):  # The disk may be read-only.
+            data.cluster.unlink()
         os.close(lock_fd)
     terminal.say(
         "Stopped." if code == EXIT_OK else "Ended, because the cluster cannot serve. See above."

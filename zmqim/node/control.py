@@ -87,7 +87,8 @@ class ControlServer:
             self._drop(fd)
         self._epoll.close()
         self._socket.close()
-        self._path.unlink(missing_ok=True)
+        with contextlib.suppress(OSError):  # An error here would hide why the process ends.
+            self._path.unlink()
 
     def _answer(self, status: Answer, question: str) -> Mapping[str, object]:
         if question == "status":

@@ -145,11 +145,12 @@ class DataFolder:
     def locked(self) -> bool:
         """Return True if a supervisor, or a process that it left behind, is alive."""
         try:
-            fd = os.open(self.run / "lock", os.O_RDWR | os.O_CLOEXEC)
+            # Linux makes a disk read-only after an error, while the cluster runs.
+            fd = os.open(self.run / "lock", os.O_RDONLY | os.O_CLOEXEC)
         except OSError:
             return False
         try:
-            fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            fcntl.flock(fd, fcntl.LOCK_SH | fcntl.LOCK_NB)
         except BlockingIOError:
             return True
         finally:

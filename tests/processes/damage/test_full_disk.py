@@ -1,4 +1,4 @@
-"""A cluster on a disk that another program fills to the last byte."""
+"""A cluster on a disk that another program fills to the last byte, or that becomes read-only."""
 
 from __future__ import annotations
 
@@ -70,3 +70,16 @@ def test_a_cluster_starts_with_the_reserve(cluster: RunningCluster, disk: Path) 
     fill(disk)
     cluster.up()
     check_reads_and_refuses_writes(cluster)
+
+
+def test_a_cluster_on_a_read_only_disk_shows_its_status_and_stops_in_order(
+    cluster: RunningCluster,
+) -> None:
+    # Linux does not remount a disk with open files, so a read-only view covers the disk.
+    subprocess.run(["mount", "--bind", "-o", "ro", cluster.data, cluster.data], check=True)
+    assert set(cluster.states().values()) == {"alive"}
+    supervisor = cluster.process
+    cluster.down()
+    assert supervisor is not None
+    assert supervisor.returncode == 0
+    assert "storage-1 stopped" in cluster.output()

@@ -178,7 +178,8 @@ class Supervisor:
             self._end_children()
             signal.set_wakeup_fd(-1)
             control.close()
-            self._data.pid(SUPERVISOR).unlink(missing_ok=True)
+            with suppress(OSError):  # The disk may be read-only.
+                self._data.pid(SUPERVISOR).unlink()
             self._close_pipes()
         return self._core.exit_code
 
