@@ -80,7 +80,7 @@ from rich.text import Text
 from zmqim import limits
 from zmqim.commands.parts.progress import ProgressLine
 from zmqim.commands.parts.tables import print_table
-from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, NotRunning, UsageError
+from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, DiskError, NotRunning, UsageError
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.node.cluster import running_cluster
 from zmqim.node.control import ask
@@ -103,6 +103,9 @@ RUNS_SHOWN: Final = 20
 SEAL_LOOK_SECONDS: Final = 0.5
 SEAL_SHOWN_SECONDS: Final = 5.0
 """Time between two lines of progress."""
+SEAL_ROOM_SECONDS_MAX: Final = 5.0
+"""Maximum time for which a storage may lack the room to seal. A compaction takes room only for a
+moment. When reached: the command ends with exit code 9."""
 _CHECK_NAME: Final = (
     "Check the name and --type. A person channel has both uids as its name: ann@bob."
 )
@@ -316,11 +319,20 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
     for name in names:
         ask(data.run, name, "seal", wait_ms=limits.SEAL_ANSWER_MS)
     left = names
-    shown_at = monotonic()
+    shown_at = had_room_at = monotonic()
     while left:
         sleep(SEAL_LOOK_SECONDS)
         states = {name: _seal_state(data, name) for name in names}
         left = [name for name, state in states.items() if not state["is_done"]]
+        full = [name for name, state in states.items() if state.get("needs_room")]
+        if not full:
+            had_room_at = monotonic()
+        elif monotonic() - had_room_at > SEAL_ROOM_SECONDS_MAX:
+            raise DiskError(
+                f"{full[0]} cannot seal, because its disk is nearly full.",
+                hint='Make room, then run this command again. See "A full disk" in'
+                " docs/OPERATING.md.",
+            )
         if left and monotonic() >= shown_at:
             shown_at += SEAL_SHOWN_SECONDS
             for name in left:

@@ -7,7 +7,7 @@ from conftest import ClusterMaker
 from helpers.clients.http_calls import Api
 from helpers.clients.raw_client import reason_for
 from helpers.disks.store_damage import flip_byte, newest_log
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 GROUP = 2
 
@@ -84,6 +84,9 @@ def test_on_a_full_disk_writes_get_reason_15_and_reads_go_on(new_cluster: Cluste
     assert answer["reason"] == 15
     assert len(history(api, "g")) == 1
     assert any("disk" in problem for problem in cluster.status()["problems"])
+    sealed = zmqim("segment", "seal", "--data", str(cluster.data))
+    assert sealed.returncode == 9
+    assert "storage-1 cannot seal, because its disk is nearly full" in sealed.stderr
 
 
 @pytest.mark.promise("P8")

@@ -42,9 +42,13 @@ class FullSeal:
         self._next_at = now + SETTLED_MS
 
     def state(self) -> dict[str, object]:
+        core = self._core
+        left = core.sealer.left()
         return {
             "step": self._step.value,
-            "partitions_left": self._core.sealer.left(),
+            "partitions_left": left,
+            # A leader begins a segment with a log entry, and logs nothing on a full disk.
+            "needs_room": core.proposals.is_disk_full and core.led > 0 and left > 0,
             "needs_request": self._step is Step.NO_REQUEST,
             "is_done": self._step is Step.DONE,
             "undone": self._undone,
