@@ -418,7 +418,12 @@ class _Shell:
 
     def _status(self) -> dict[str, object]:
         problems = self._endpoint.problems()
-        if self._disk is DiskState.FULL:
+        if self._disk is DiskState.FULL and not self._core.led:
+            problems.append(
+                f"the disk is nearly full ({self._free_mb()}): this storage leads no partition, but"
+                " still stores new messages, and stops when the disk is full: make room"
+            )
+        elif self._disk is DiskState.FULL:
             problems.append(
                 f"the disk is nearly full ({self._free_mb()}): messages are refused with reason 15"
                 " until you make room"

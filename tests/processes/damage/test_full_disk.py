@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import shutil
 import subprocess
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
 import pytest
+from conftest import ClusterMaker
 from helpers.clients.http_calls import Api
-from helpers.real.running_cluster import RunningCluster, topology_text
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 
 from zmqim.limits import KB, MB
 
@@ -83,3 +85,20 @@ def test_a_cluster_on_a_read_only_disk_shows_its_status_and_stops_in_order(
     assert supervisor is not None
     assert supervisor.returncode == 0
     assert "storage-1 stopped" in cluster.output()
+
+
+def test_the_status_does_not_say_that_a_full_follower_refuses_messages(
+    new_cluster: ClusterMaker, disk: Path
+) -> None:
+    cluster = new_cluster(topology_text(storages=3, replicas=3, extra=LIMITS))
+    cluster.data.mkdir()
+    (cluster.data / "storage-1").symlink_to(disk)
+    cluster.up()
+    (disk / "filler").write_bytes(bytes(shutil.disk_usage(disk).free - MB))
+    wait_for(
+        lambda: any("leads no partition" in one for one in cluster.status()["problems"]),
+        30,
+        lambda: str(cluster.status()["problems"]),
+    )
+    Api(cluster.http, cluster.api_key).sent("ann", "bob", "hello")
+    assert not any("refused" in one for one in cluster.status()["problems"])
