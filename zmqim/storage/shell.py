@@ -282,7 +282,9 @@ class _Shell:
             self._core.disk_state(now, state is DiskState.FULL)
             level = self._context.logger
             tell = level.info if state is DiskState.OK else level.warning
-            tell("disk room", state=state.name, free_mb=self._stores.room.free_bytes // MB)
+            room = self._stores.room
+            inodes = {} if room.inode_state is DiskState.OK else {"free_inodes": room.free_inodes}
+            tell("disk room", state=state.name, free_mb=room.free_bytes // MB, **inodes)
 
     def _timeout_ms(self) -> int:
         now = now_ms()
@@ -413,23 +415,27 @@ class _Shell:
         self._core.log_source.keep_after(now_ms(), positions)
         return {}
 
-    def _free_mb(self) -> str:
-        return f"{self._stores.room.free_bytes // MB:,} MB are free"
+    def _free_room(self) -> str:
+        room = self._stores.room
+        free = f"{room.free_bytes // MB:,} MB are free"
+        if room.inode_state is DiskState.OK:
+            return free
+        return f"{free}, but only {room.free_inodes} inodes for new files"
 
     def _status(self) -> dict[str, object]:
         problems = self._endpoint.problems()
         if self._disk is DiskState.FULL and not self._core.led:
             problems.append(
-                f"the disk is nearly full ({self._free_mb()}): this storage leads no partition, but"
-                " still stores new messages, and stops when the disk is full: make room"
+                f"the disk is nearly full ({self._free_room()}): this storage leads no partition,"
+                " but still stores new messages, and stops when the disk is full: make room"
             )
         elif self._disk is DiskState.FULL:
             problems.append(
-                f"the disk is nearly full ({self._free_mb()}): messages are refused with reason 15"
-                " until you make room"
+                f"the disk is nearly full ({self._free_room()}): messages are refused with"
+                " reason 15 until you make room"
             )
         elif self._disk is DiskState.WARN:
-            problems.append(f"the disk is filling up ({self._free_mb()}): make room")
+            problems.append(f"the disk is filling up ({self._free_room()}): make room")
         counters = self._core.counters
         problems += self._core.comparison.problems
         problems += clock_problems(self._core.multi_raft.peers, now_ms(), wall_ms())

@@ -22,6 +22,10 @@ from zmqim.store.folder.names import RESERVE_NAME
 
 CHECK_BYTES: Final = MB
 """Number of written bytes after which the free space is checked again."""
+INODES_WARN: Final = 1_000
+"""Number of free inodes below which a storage warns. Each new file needs an inode."""
+INODES_MIN: Final = 100
+"""Minimum number of free inodes. Below it, the disk counts as full."""
 
 
 class DiskState(IntEnum):
@@ -52,6 +56,9 @@ class DiskRoom:
         self._written = 0
         self.free_bytes = 0
         self.size_bytes = 0
+        self.free_inodes: int | None = None
+        """None if the file system does not count its inodes."""
+        self.inode_state = DiskState.OK
         self.look()
 
     def state(self, now: int, about_to_write: int = 0) -> DiskState:
@@ -65,17 +72,23 @@ class DiskRoom:
         free = self.free_bytes - self._written
         if free < self.min_bytes:
             return DiskState.FULL
-        return DiskState.WARN if free < self.warn_bytes else DiskState.OK
+        return max(DiskState.WARN, self.inode_state) if free < self.warn_bytes else self.inode_state
 
     def has_room_for(self, size: int) -> bool:
         """Return True if the state would still be OK after a write of `size` bytes."""
-        return self.free_bytes - self._written - size >= self.warn_bytes
+        has_bytes = self.free_bytes - self._written - size >= self.warn_bytes
+        return has_bytes and self.inode_state is DiskState.OK
 
     def look(self) -> None:
         with disk_errors(self._folder):
             figures = os.statvfs(self._folder)
         self.free_bytes = figures.f_bavail * figures.f_frsize
         self.size_bytes = figures.f_blocks * figures.f_frsize
+        # Some file systems, such as btrfs, always report 0 free inodes.
+        if figures.f_favail > 0 or self.free_inodes is not None:
+            self.free_inodes = inodes = figures.f_favail
+            enough = DiskState.WARN if inodes < INODES_WARN else DiskState.OK
+            self.inode_state = DiskState.FULL if inodes < INODES_MIN else enough
 
 
 class ReserveFile:

@@ -103,6 +103,32 @@ def test_announced_bytes_count_as_used_between_two_checks(small_disk: Path) -> N
     assert room.state(2, about_to_write=1) is DiskState.FULL
 
 
+@pytest.mark.needs_root
+def test_a_disk_without_inodes_is_full_unless_it_does_not_count_them(tmp_path: Path) -> None:
+    def states(inodes: int, file_counts: list[int]) -> list[DiskState]:
+        subprocess.run(
+            ["mount", "-t", "tmpfs", "-o", f"nr_inodes={inodes}", "tmpfs", tmp_path], check=True
+        )
+        try:
+            room = DiskRoom(tmp_path, warn_bytes=0, min_bytes=0)
+            found = []
+            for count in file_counts:
+                for number in range(count):
+                    (tmp_path / str(number)).touch()
+                room.look()
+                found.append(room.state(0))
+            return found
+        finally:
+            subprocess.run(["umount", "--lazy", tmp_path], check=True)
+
+    assert states(1_001, [0, 1, 901, 1_000]) == [
+        DiskState.OK,
+        DiskState.WARN,
+        *[DiskState.FULL] * 2,
+    ]
+    assert states(0, [0, 10]) == [DiskState.OK] * 2
+
+
 def room_left(folder: Path) -> int:
     return DiskRoom(folder, warn_bytes=0, min_bytes=0).free_bytes
 
