@@ -13,7 +13,7 @@ import errno
 import fcntl
 import os
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from zmqim.errors import AlreadyRunning, DiskError
@@ -68,12 +68,18 @@ def create_folder(folder: Path) -> None:
 def write_file(path: Path, content: bytes) -> None:
     """Create or replace the file, durably."""
     temporary = path.with_name(path.name + TEMPORARY_SUFFIX)
-    with disk_errors(path), open(temporary, "wb") as file:
-        file.write(content)
-        file.flush()
-        os.fsync(file.fileno())
-        os.rename(temporary, path)
-        sync_folder(path.parent)
+    try:
+        with open(temporary, "wb") as file:
+            file.write(content)
+            file.flush()
+            os.fsync(file.fileno())
+            os.rename(temporary, path)
+            sync_folder(path.parent)
+    except OSError as error:
+        # A caller may retry under another name for as long as the disk is full.
+        with suppress(OSError):
+            temporary.unlink()
+        raise disk_error(path, error) from error
 
 
 class FileLock:

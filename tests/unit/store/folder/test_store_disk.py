@@ -12,6 +12,7 @@ import pytest
 from zmqim.errors import DamagedData, DiskError
 from zmqim.limits import KB, MB, TEST_WRITE_BUFFER_BYTES
 from zmqim.store.folder.disk import DiskRoom, DiskState, ReserveFile
+from zmqim.store.folder.files import write_file
 from zmqim.store.interface import Extent, JournalBatch
 from zmqim.store.journal import LevelJournal, open_journal
 from zmqim.store.rows import open_rows
@@ -252,3 +253,10 @@ def test_a_missing_state_folder_is_damage_unless_it_is_to_be_created(tmp_path: P
         open_rows(tmp_path / "state")
     open_rows(tmp_path / "state", create=True).close()
     open_rows(tmp_path / "state").close()
+
+
+def test_a_failed_write_of_a_small_file_leaves_nothing_behind(tmp_path: Path) -> None:
+    (tmp_path / "letter").mkdir()
+    with pytest.raises(DiskError):
+        write_file(tmp_path / "letter", b"content")
+    assert list(tmp_path.iterdir()) == [tmp_path / "letter"]
