@@ -38,8 +38,9 @@ from zmqim.errors import EXIT_OK, DamagedData, ZmqimError
 from zmqim.ids import Incarnation, NodeUuid
 from zmqim.node.bus_keys import QUESTION, BusKeys
 from zmqim.node.control import Answer, ControlServer
-from zmqim.node.folders import DataFolder, api_key_path, read_api_key, write_whole
+from zmqim.node.folders import DataFolder, api_key_path, read_api_key
 from zmqim.node.joining import secrets_of
+from zmqim.node.learned_topology import LearnedTopology
 from zmqim.node.reports import ReportWriter
 from zmqim.node.stopping import StopRequest
 from zmqim.process import ProcessContext
@@ -136,7 +137,7 @@ def _run(
         secrets=partial(secrets_of, data, bus_keys),
         cluster_status=partial(_cluster_status, data),
         reads_files=reads_files,
-        keep_topology=partial(_keep_topology, data.learned(me.name), reports, logger),
+        keep_topology=LearnedTopology(data.learned(me.name), reports, logger).keep,
     )
     logger.info("starting", incarnation=identity.incarnation, pid=os.getpid())
     gc.collect()
@@ -165,20 +166,6 @@ def _cluster_status(data: DataFolder) -> Mapping[str, object]:
     from zmqim.node.cluster import ask_all, running_cluster  # Only the console needs them.
 
     return ask_all(running_cluster(data.path))
-
-
-def _keep_topology(
-    path: Path, reports: ReportWriter, logger: FilteringBoundLogger, topology: Topology
-) -> None:
-    """Write a newer description of the cluster for the supervisor."""
-    logger.info("learned a newer topology", version=topology.version)
-    try:
-        write_whole(path, topology.text.encode())
-    except ZmqimError as error:
-        # The supervisor gets the description from another process or at the next start.
-        logger.warning(error.what)
-    else:
-        reports.topology()
 
 
 def _shell_of(role: Role) -> Callable[[ProcessContext], None]:

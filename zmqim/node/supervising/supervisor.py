@@ -34,6 +34,7 @@ from zmqim.node.changes.process_changes import host_changes, hosts_before
 from zmqim.node.control import ControlServer
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.node.handover import SIGNALS, Adopted, Handover, can_hand_over, hand_over
+from zmqim.node.learned_topology import RETRY_MS
 from zmqim.node.reports import ReportReader
 from zmqim.node.supervising.supervision import (
     FROM_OUTSIDE,
@@ -135,6 +136,8 @@ class Supervisor:
         """By process that is not ready: why its last life ended."""
         self._unreadable: set[NodeName] = set()
         """Storages whose last life ended because the disk could not read a memory-mapped file."""
+        self._follow_at: dict[NodeName, int] = {}
+        """By process whose description could not be used: the time of the next try."""
         self._poll = select.poll()
         self._pipes = (*os.pipe(), *os.pipe(), *os.pipe()) if before is None else before.pipes
         self._life_read, self._life_write = self._pipes[:2]
@@ -206,10 +209,13 @@ class Supervisor:
         for name, child in list(self._children.items()):
             if child.process.poll() is not None:
                 self._bury(name, child)
+        for name, at in list(self._follow_at.items()):
+            if _now() >= at:
+                self._follow(name)
 
     def _poll_ms(self) -> int | None:
-        wake = self._core.next_wake()
-        return None if wake is None else max(0, wake - _now())
+        wakes = [at for at in (self._core.next_wake(), *self._follow_at.values()) if at is not None]
+        return max(0, min(wakes) - _now()) if wakes else None
 
     def _take_signals(self) -> None:
         with suppress(BlockingIOError):
@@ -380,6 +386,7 @@ class Supervisor:
 
     def _follow(self, name: NodeName) -> None:
         before = self._topology
+        is_retry = self._follow_at.pop(name, None) is not None
         if before is None or self._core.stopping:
             return
         path = self._data.learned(name)
@@ -392,8 +399,10 @@ class Supervisor:
                 return
             write_whole(self._data.topology, topology.text.encode())
         except (OSError, ZmqimError) as error:
-            self._audience.say(f"The changed topology cannot be used on this host. {error}")
-            self._logger.error("the changed topology cannot be used", reason=str(error))
+            self._follow_at[name] = _now() + RETRY_MS  # The disk may be full.
+            if not is_retry:
+                self._audience.say(f"The changed topology cannot be used on this host. {error}")
+                self._logger.error("the changed topology cannot be used", reason=str(error))
             return
         self._topology = topology
         self._serve_metrics()
