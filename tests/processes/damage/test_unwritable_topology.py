@@ -51,3 +51,17 @@ def test_the_host_follows_the_change_when_it_can_write_again(new_cluster: Cluste
     wait_for_line(cluster, "storage-1 stopped; restarting it")
     assert "days = 90" in (run / "topology.toml").read_text()
     assert cluster.output().count("cannot be written") == len(NAMES) + 1
+
+
+def test_a_cluster_file_that_cannot_be_written_does_not_end_the_supervisor(
+    new_cluster: ClusterMaker,
+) -> None:
+    cluster = new_cluster().up()
+    run = cluster.data / "run"
+    learned = [run / f"{name}.toml" for name in NAMES]
+    obstruct(learned)
+    with applying(cluster):
+        wait_for_line(cluster, "cannot be written")
+    obstruct([run / "cluster.json"])
+    learned[0].rmdir()
+    wait_for_line(cluster, "storage-1 stopped; restarting it")

@@ -416,8 +416,8 @@ class Supervisor:
         )
         try:
             self._audience.changed(topology)
-        except OSError as error:
-            self._logger.warning("cluster file not written", reason=error.strerror)
+        except ZmqimError as error:
+            self._logger.warning("cluster file not written", reason=error.what)
         self._processes |= {one.name: one for one in topology.processes(self._host)}
         for process in changes.started:
             self._audience.say(f"Starting {process.name}.")
