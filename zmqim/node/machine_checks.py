@@ -7,11 +7,14 @@ import os
 import resource
 import time
 from collections.abc import Sequence
+from concurrent.futures import Future, wait
 from pathlib import Path
 from tempfile import TemporaryFile
+from threading import Thread
 from typing import Final, NamedTuple
 
 from zmqim.bus.messages import Role
+from zmqim.errors import DiskError
 from zmqim.limits import MB
 from zmqim.store.folder.files import disk_errors
 from zmqim.system.process_limits import file_shares, files_for, shortages
@@ -20,6 +23,8 @@ from zmqim.topology import Process, Topology
 SYNCS_MAX: Final = 200
 SYNC_SECONDS_MAX: Final = 1.0
 """Maximum time for the writes to one disk. When reached: the result comes from fewer writes."""
+DISK_SECONDS_MAX: Final = 10.0
+"""Maximum time for all checks of one disk. When reached: the doctor says that the disk hangs."""
 SYNC_BYTES: Final = 4_096
 SYNC_MS_USUAL_MAX: Final = 10.0
 """Half of the writes should take no longer, because each message waits for a write."""
@@ -46,18 +51,41 @@ def check_machine(
     topology: Topology, processes: Sequence[Process], data: Path, pids: Sequence[int]
 ) -> list[Check]:
     """Check this machine for these processes. `pids` has those of the gateways that run."""
-    storages = [process for process in processes if process.role is Role.STORAGE]
-    folders: dict[int, Path] = {}
-    for folder in [data / storage.name for storage in storages]:
-        there = next(path for path in (folder, *folder.parents) if path.exists())
-        folders.setdefault(there.stat().st_dev, there)
+    devices: set[int] = set()
     found = []
-    for folder in folders.values():
-        found += [check_syncs(str(folder), sync_times(folder)), _room(topology, folder)]
+    for process in processes:
+        if process.role is Role.STORAGE:
+            found += _check_disk(topology, data / process.name, devices)
     found += [check_clock(_clock_is_set()), _memory(0 if pids else len(processes))]
     if any(process.role is Role.GATEWAY for process in processes):
         found.append(_files(topology.limits.sessions_max, pids))
     return found + [Check("limits", "too low", f"{one}.") for one in shortages(len(processes))]
+
+
+def _check_disk(topology: Topology, folder: Path, devices: set[int]) -> list[Check]:
+    """Check the disk of `folder`, unless `devices` has it already.
+
+    Every call on a disk that hangs may block for ever, so a thread makes the calls.
+    """
+    result: Future[list[Check]] = Future()
+
+    def measure() -> None:
+        try:
+            there = next(path for path in (folder, *folder.parents) if path.exists())
+            device = there.stat().st_dev
+            if device in devices:
+                result.set_result([])
+                return
+            devices.add(device)
+            result.set_result([check_syncs(str(there), sync_times(there)), _room(topology, there)])
+        except (DiskError, OSError) as error:
+            result.set_exception(error)
+
+    Thread(target=measure, daemon=True).start()
+    if wait([result], DISK_SECONDS_MAX).done:
+        return result.result()
+    change = f"The disk of {folder} hangs: check it (`dmesg`, SMART), or replace it."
+    return [Check(f"disk of {folder}", f"no answer within {DISK_SECONDS_MAX:.0f} s", change)]
 
 
 def sync_times(folder: Path) -> list[float]:

@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+from threading import Event
+
 import pytest
 
 from zmqim.commands.doctor import _versions, check_host
-from zmqim.node.machine_checks import check_clock, check_syncs
+from zmqim.node import machine_checks
+from zmqim.node.machine_checks import check_clock, check_machine, check_syncs
+from zmqim.topology import load, shipped
 
 
 @pytest.mark.parametrize(
@@ -53,3 +58,13 @@ def test_processes_should_run_the_installed_version() -> None:
     assert not _versions(rows("1+a", "1+a"), "1+a").change
     assert "zmqim restart --all" in _versions(rows("1+a", "1+a"), "1+b").change
     assert "run different versions" in _versions(rows("1+a", "1+b"), "1+b").change
+
+
+def test_a_disk_that_hangs_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    disk_answers = Event()
+    monkeypatch.setattr(machine_checks, "sync_times", lambda _: [float(disk_answers.wait(10))])
+    monkeypatch.setattr(machine_checks, "DISK_SECONDS_MAX", 0.01)
+    topology = load(shipped("quickstart.toml"))
+    checks = check_machine(topology, topology.storages, tmp_path, ())
+    disk_answers.set()
+    assert checks[0].change.startswith(f"The disk of {tmp_path / 'storage-1'} hangs")
