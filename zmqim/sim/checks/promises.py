@@ -171,11 +171,17 @@ def order_of_sending_is_kept(history: History) -> Complaints:
         for seen in _stored(history)
     }
     lanes: dict[tuple[SessionKey, ChannelKey], list[tuple[int, int]]] = defaultdict(list)
+    originals: dict[tuple[ChannelKey, str, str], Sending] = {}
     for number, sending in enumerate(history.sendings):
+        if not sending.attempts:
+            continue
         key = (sending.channel, sending.uid, sending.client_msg_no, sending.payload)
-        # A message that was sent again after its end is stored again, behind later ones.
-        is_again = len(sending.attempts) > 1 and may_be_too_old(history, sending, history.ended)
-        if sending.attempts and key in sequence_of and not is_again:
+        # A message that was sent again after its end is stored again, behind later ones. So is a
+        # message that reuses its client_msg_no, if the gateway retries after a lost refusal.
+        original = originals.setdefault(key[:3], sending)
+        is_again = len(sending.attempts) > 1 or original is not sending
+        may_be_late = is_again and may_be_too_old(history, original, history.ended)
+        if key in sequence_of and not may_be_late:
             first = sending.attempts[0]
             if first.session[0] != "http":
                 lanes[first.session, sending.channel].append((first.began, number))
