@@ -181,6 +181,24 @@ def test_dead_letters_of_the_other_gateway_are_shown_and_deleted(
     wait_for(lambda: not letters.names(), 5, "the letter stays")
 
 
+def test_a_ban_keeps_the_flags_that_changed_while_the_view_was_open(
+    two_gateways: RunningCluster, page: Page
+) -> None:
+    post(two_gateways, "/channel", channel_id="club", channel_type=2)
+    show(page, "channel", "2", "club")
+    page.wait_text("Ban the channel")
+    post(two_gateways, "/channel/delete", channel_id="club", channel_type=2)
+    confirm(page, "Ban the channel")
+    page.wait_text("Lift the ban")
+    assert post(two_gateways, "/cluster/channel", channel_id="club")["disband"] == 1
+    show(page, "user", "mia")
+    page.wait_text("offline", ".badge")
+    post(two_gateways, "/channel/info", channel_id="mia", channel_type=1, send_ban=1)
+    confirm(page, "Ban")
+    page.wait_text("Lift the ban")
+    assert post(two_gateways, "/cluster/user", uid="mia")["send_ban"] == 1
+
+
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:
     supervisor = two_gateways.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the storage again at once.

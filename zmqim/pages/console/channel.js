@@ -83,13 +83,16 @@ function stateOf(channel, state, again) {
 
 function banButton(channel, state, then) {
   const ban = state.ban ? 0 : 1;
-  const { disband, send_ban, large, allow_stranger } = state;
-  const flags = { disband, send_ban, large, allow_stranger };
+  const key = { channel_id: channel.id, channel_type: channel.type };
   return action(
     ban ? "banChannel" : "unbanChannel",
     element("p", {}, say(ban ? "aboutBanChannel" : "aboutUnbanChannel", channel)),
     async () => {
-      await attempt("/channel/info", { channel_id: channel.id, channel_type: channel.type, ban, ...flags });
+      // The call sets all flags, and the others may have changed since the view was drawn.
+      const now = await attempt("/cluster/channel", key);
+      if (!now) return;
+      const { disband, send_ban, large, allow_stranger } = now;
+      await attempt("/channel/info", { ...key, ban, disband, send_ban, large, allow_stranger });
       then();
     },
     { isDangerous: Boolean(ban) },

@@ -63,7 +63,10 @@ function banButton(state, then) {
     name,
     element("p", {}, say(ban ? "aboutBanUser" : "aboutUnbanUser", state)),
     async () => {
-      const flags = { send_ban: state.send_ban, allow_stranger: state.allow_stranger };
+      // The call sets all flags, and the others may have changed since the view was drawn.
+      const now = await attempt("/cluster/user", { uid: state.uid });
+      if (!now) return;
+      const flags = { send_ban: now.send_ban, allow_stranger: now.allow_stranger };
       await attempt("/channel/info", { channel_id: state.uid, channel_type: 1, ban, ...flags });
       then();
     },
