@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from zmqim.gateway.plugin import GatewayPort
+from zmqim.gateway.plugin import GatewayPort, SessionsPage
 from zmqim.http_api.calls.dependencies import GivenPort
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.gateways import ask_others
@@ -18,9 +18,8 @@ async def cluster_connections(data: ConnectionsRequest, port: GivenPort) -> Clus
     here = _connections_here(port, data)
     if data.only_here:
         return here
-    others = await ask_others(
-        port, "/cluster/connections", {"uid": data.uid, "limit": data.limit, "only_here": 1}
-    )
+    body = {"uid": data.uid, "limit": data.limit, "only_here": 1, "whole_uid": data.whole_uid}
+    others = await ask_others(port, "/cluster/connections", body)
     found = [here]
     found += (msgspec.convert(answer, ClusterConnections) for answer in others.answers.values())
     rows = sorted((row for part in found for row in part.connections), key=_age)
@@ -28,7 +27,7 @@ async def cluster_connections(data: ConnectionsRequest, port: GivenPort) -> Clus
 
 
 def _connections_here(port: GatewayPort, data: ConnectionsRequest) -> ClusterConnections:
-    page = port.sessions(data.uid, "age_ms", False, 0, data.limit)
+    page = _page(port, data)
     rows = [
         GatewayConnection(
             port.name,
@@ -47,6 +46,16 @@ def _connections_here(port: GatewayPort, data: ConnectionsRequest) -> ClusterCon
         for row in page.rows
     ]
     return ClusterConnections(rows, page.total, [])
+
+
+def _page(port: GatewayPort, data: ConnectionsRequest) -> SessionsPage:
+    page = port.sessions(data.uid, "age_ms", False, 0, data.limit)
+    if not data.whole_uid:
+        return page
+    if page.total > data.limit:
+        page = port.sessions(data.uid, "age_ms", False, 0, page.total)
+    rows = [row for row in page.rows if row.uid == data.uid]
+    return SessionsPage(rows[: data.limit], len(rows))
 
 
 def _age(row: GatewayConnection) -> int:

@@ -53,6 +53,8 @@ class ConnectionsRequest(JsonObject):
     limit: Annotated[int, Meta(ge=1, le=CONNECTIONS_PAGE_MAX)] = 100
     only_here: Flag = False
     """1: only the connections of this gateway."""
+    whole_uid: Flag = False
+    """1: only the connections of the user `uid`."""
 
 
 class GatewayConnection(Struct):

@@ -284,6 +284,7 @@ FIELD_WORDS: Final = {
     "include_private.",
     "was_known": "false: the cluster had no position of a webhook with this name.",
     "webhook": "Name of the webhook in the topology.",
+    "whole_uid": "1: `uid` is a whole uid, not a part of one.",
     "why": "Reason why the application did not accept the event.",
     "ws_addr": "ws:// address of WKProto over WebSocket. Empty: the gateway has no such listener.",
     "wss_addr": "wss:// address of WKProto over WebSocket with TLS. Empty: the gateway has no such "

@@ -28,7 +28,7 @@ async function show(place, uid) {
   const again = () => show(place, uid);
   const [state, online, conversations] = await Promise.all([
     attempt("/cluster/user", { uid }),
-    attempt("/cluster/connections", { uid, limit: 200 }),
+    attempt("/cluster/connections", { uid, whole_uid: 1, limit: 200 }),
     attempt("/conversation/sync", { uid, version: 0, msg_count: 1 }),
   ]);
   if (!state) return;

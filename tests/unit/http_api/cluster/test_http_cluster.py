@@ -86,6 +86,13 @@ def test_a_user_and_a_channel_show_their_flags(rig: HttpRig) -> None:
     assert page["more"] == 1
 
 
+def test_a_whole_uid_is_found_among_newer_uids_that_contain_it(rig: HttpRig) -> None:
+    for number, uid in enumerate(("u10", "u1", "u11"), 1):
+        rig.gateway.open_session(number, uid)
+    answer = rig.done("/cluster/connections", uid="u1", whole_uid=1, limit=1)
+    assert ([row["uid"] for row in answer["connections"]], answer["total"]) == (["u1"], 1)
+
+
 def _letter(rig: HttpRig) -> dict[str, Any]:
     letters = letters_of(rig.port.context.folder, "im")
     assert letters.keep(letter_of("im", "msg.notify", "HTTP status 400", 1_767_225_600_000, b"[]"))
