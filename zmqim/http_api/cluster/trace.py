@@ -6,6 +6,7 @@ the message, and which got it.
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Mapping
 from contextlib import suppress
 from time import time_ns
@@ -33,8 +34,10 @@ from zmqim.http_api.cluster.shapes import (
     TraceRequest,
 )
 from zmqim.http_api.cluster.status import status_of
+from zmqim.http_api.messages.look_up import next_query
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by
 from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.limits import LOOK_UP_MS_MAX
 from zmqim.ring.partitions import partition_of
 
 HERE: Final = "/cluster/message/here"
@@ -96,7 +99,11 @@ async def _stored(partitions: PartitionCalls, wanted: TracedMessage) -> MessageR
         client_msg_nos=[] if ids else [wanted.client_msg_no],
     )
     key = route_key_of_channel(wanted.channel_type, wanted.channel_id)
+    deadline = asyncio.get_running_loop().time() + LOOK_UP_MS_MAX / 1000
     found = await partitions.read(key, query, MessagesFound)
+    while found.after_uid and not found.messages:
+        query = next_query(query, found, deadline)
+        found = await partitions.read(key, query, MessagesFound)
     return found.messages[0] if found.messages else None
 
 

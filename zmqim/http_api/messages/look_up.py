@@ -93,8 +93,7 @@ async def find_messages(
     because it was too large. Unless `all_of_them` is true, the search ends after the first query
     that finds a message."""
     key = route_key_of_channel(query.channel_type, query.channel_id)
-    loop = asyncio.get_running_loop()
-    deadline = loop.time() + limits.LOOK_UP_MS_MAX / 1000
+    deadline = asyncio.get_running_loop().time() + limits.LOOK_UP_MS_MAX / 1000
     rows: dict[int, MessageRow] = {}
     streams: dict[int, StreamView] = {}
     while True:
@@ -109,18 +108,24 @@ async def find_messages(
             ascending = [rows[sequence] for sequence in sorted(rows)]
             name = channel_shown(query.channel_type, query.channel_id, query.login_uid)
             return stored_messages(ascending, list(streams.values()), name, basic=False), cut
-        if loop.time() > deadline:
-            raise Problem(
-                503,
-                "unavailable",
-                "the channel has too many senders to search all of them in time",
-                hint="find the message by message_id or message_seq",
-            )
-        query = MessagesBy(
-            query.channel_type,
-            query.channel_id,
-            query.login_uid,
-            client_msg_nos=query.client_msg_nos,
-            after_uid=answer.after_uid,
-            streams=query.streams,
+        query = next_query(query, answer, deadline)
+
+
+def next_query(query: MessagesBy, answer: MessagesFound, deadline: float) -> MessagesBy:
+    """Return the query that searches the next senders. Raise `Problem` after `deadline`, which is a
+    time of the event loop."""
+    if asyncio.get_running_loop().time() > deadline:
+        raise Problem(
+            503,
+            "unavailable",
+            "the channel has too many senders to search all of them in time",
+            hint="find the message by message_id or message_seq",
         )
+    return MessagesBy(
+        query.channel_type,
+        query.channel_id,
+        query.login_uid,
+        client_msg_nos=query.client_msg_nos,
+        after_uid=answer.after_uid,
+        streams=query.streams,
+    )

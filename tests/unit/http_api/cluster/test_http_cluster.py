@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from helpers.cores.http_rig import HttpRig
 
+from zmqim.chat.machine import look_up
 from zmqim.errors import NotRunning
 from zmqim.gateway.webhooks.letters import letter_of, letters_of
 from zmqim.http_api.cluster.gateways import address_of
@@ -91,6 +92,19 @@ def test_a_whole_uid_is_found_among_newer_uids_that_contain_it(rig: HttpRig) -> 
         rig.gateway.open_session(number, uid)
     answer = rig.done("/cluster/connections", uid="u1", whole_uid=1, limit=1)
     assert ([row["uid"] for row in answer["connections"]], answer["total"]) == (["u1"], 1)
+
+
+def test_a_message_is_found_among_the_messages_of_many_senders(
+    rig: HttpRig, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(look_up, "LOOK_UP_STEPS_MAX", 2)
+    senders = ["ada", "bob", "eve", "zoe"]
+    rig.done("/channel", channel_id="team", channel_type=2, subscribers=senders)
+    for uid in senders:
+        rig.sent(uid, "team", "hi", f"of {uid}")
+    for uid in senders:
+        found = rig.done("/cluster/message", client_msg_no=f"of {uid}", channel_id="team")
+        assert found["from_uid"] == uid
 
 
 def _letter(rig: HttpRig) -> dict[str, Any]:
