@@ -199,6 +199,16 @@ def test_a_ban_keeps_the_flags_that_changed_while_the_view_was_open(
     assert post(two_gateways, "/cluster/user", uid="mia")["send_ban"] == 1
 
 
+def test_a_second_search_for_the_same_user_reads_again(
+    two_gateways: RunningCluster, page: Page
+) -> None:
+    show(page, "user", "max")
+    page.wait_text("offline", ".badge")
+    post(two_gateways, "/channel/info", channel_id="max", channel_type=1, ban=1)
+    page.click("text=Show")
+    page.wait_text("banned")
+
+
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:
     supervisor = two_gateways.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the storage again at once.

@@ -3,7 +3,7 @@
 import { element } from "../elements.js";
 import { sendButton, shortText } from "./texts_of_messages.js";
 import { say } from "./texts.js";
-import { action, attempt, facts, field, link, number, section, table, time } from "./tools.js";
+import { action, attempt, facts, field, go, link, number, section, table, time } from "./tools.js";
 
 const PERSON = 1;
 const GROUP = 2;
@@ -17,7 +17,7 @@ export function showChannel(place, [type, id]) {
       onsubmit: (event) => {
         event.preventDefault();
         const given = new FormData(form);
-        location.hash = `#/channel/${given.get("type")}/${encodeURIComponent(given.get("channel").trim())}`;
+        go("channel", given.get("type"), given.get("channel").trim());
       },
     },
     field("channel", { required: true, value: id ?? "" }),

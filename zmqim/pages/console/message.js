@@ -2,7 +2,7 @@
 
 import { element, icon } from "../elements.js";
 import { say } from "./texts.js";
-import { attempt, device, field, link, table, time } from "./tools.js";
+import { attempt, device, field, go, link, table, time } from "./tools.js";
 
 const SUCCESS = 1;
 const LOOKS = { acknowledged: "good", waiting: "warn", behind: "warn" };
@@ -16,7 +16,7 @@ export function showMessage(place, [id, type, channel]) {
         event.preventDefault();
         const given = new FormData(form);
         const words = [given.get("id"), given.get("type"), given.get("channel")].map((one) => one.trim());
-        location.hash = `#/message/${words.map(encodeURIComponent).join("/")}`;
+        go("message", ...words);
       },
     },
     field("id", { required: true, value: id ?? "" }),

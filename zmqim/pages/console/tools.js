@@ -63,9 +63,17 @@ export const facts = (rows) =>
 export const section = (heading, ...children) =>
   element("section", { class: "section" }, element("h2", {}, heading), children);
 
+const addressOf = (words) => `#/${words.map(encodeURIComponent).join("/")}`;
+
 /** Return a link to another view. */
-export const link = (view, ...words) =>
-  element("a", { href: `#/${[view, ...words].map(encodeURIComponent).join("/")}` }, words.at(-1));
+export const link = (...words) => element("a", { href: addressOf(words) }, words.at(-1));
+
+/** Open a view. If the view is open already, it reads everything again. */
+export function go(...words) {
+  const before = location.hash;
+  location.hash = addressOf(words);
+  if (location.hash === before) dispatchEvent(new HashChangeEvent("hashchange"));
+}
 
 /** Return a field with its label. `properties` are those of the input. */
 export function field(name, properties = {}) {

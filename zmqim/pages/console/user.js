@@ -4,7 +4,7 @@ import { element } from "../elements.js";
 import { tableOf } from "./connections.js";
 import { sendButton, shortText } from "./texts_of_messages.js";
 import { say } from "./texts.js";
-import { action, attempt, device, field, link, number, section, table, time } from "./tools.js";
+import { action, attempt, device, field, go, link, number, section, table, time } from "./tools.js";
 
 export function showUser(place, [uid]) {
   const form = element(
@@ -13,7 +13,7 @@ export function showUser(place, [uid]) {
       class: "search",
       onsubmit: (event) => {
         event.preventDefault();
-        location.hash = `#/user/${encodeURIComponent(new FormData(form).get("uid").trim())}`;
+        go("user", new FormData(form).get("uid").trim());
       },
     },
     field("uid", { required: true, value: uid ?? "" }),
