@@ -209,6 +209,21 @@ def test_a_second_search_for_the_same_user_reads_again(
     page.wait_text("banned")
 
 
+@pytest.mark.parametrize(
+    ("words", "why"),
+    [
+        (("channel", "1", "ada"), "both uids joined by @"),
+        (("user", "a@b"), "is not valid"),
+        (("message", "n-1", "1", "ada"), "both uids joined by @"),
+    ],
+)
+def test_a_view_that_cannot_read_says_why(page: Page, words: tuple[str, ...], why: str) -> None:
+    show(page, *words)
+    page.wait_text(why, "#view [role=alert]")
+    assert "Nothing here." not in page.run("document.body.innerText")
+    page.errors[:] = [one for one in page.errors if "status of 400" not in one]
+
+
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:
     supervisor = two_gateways.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the storage again at once.

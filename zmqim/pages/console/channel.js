@@ -1,9 +1,10 @@
 // One channel: its flags, members and newest messages, and what an operator can do.
 
+import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { sendButton, shortText } from "./texts_of_messages.js";
 import { say } from "./texts.js";
-import { action, attempt, facts, field, go, link, number, section, table, time } from "./tools.js";
+import { action, attempt, facts, field, fill, go, link, number, section, table, time } from "./tools.js";
 
 const PERSON = 1;
 const GROUP = 2;
@@ -26,31 +27,31 @@ export function showChannel(place, [type, id]) {
   );
   const found = element("div", { class: "stack" });
   place.append(form, element("p", { class: "hint" }, say("aboutTypes")), found);
-  if (id) show(found, { type: Number(type), id });
+  const again = () => fill(found, () => read({ type: Number(type), id }, again));
+  if (id) again();
 }
 
-async function show(place, channel) {
-  const again = () => show(place, channel);
+async function read(channel, again) {
   const key = { channel_id: channel.id, channel_type: channel.type };
   const [state, messages] = await Promise.all([
-    channel.type === PERSON ? null : attempt("/cluster/channel", key),
+    channel.type === PERSON ? null : call("/cluster/channel", key),
     newest(key),
   ]);
-  place.replaceChildren(
+  return [
     ...(state ? stateOf(channel, state, again) : []),
     section(say("messages"), tableOfMessages(channel, messages)),
-  );
+  ];
 }
 
 /** Return the newest messages, also of channels in which nobody here is a member. */
 async function newest(key) {
-  const found = await attempt(`/channel/max_message_seq?${new URLSearchParams(key)}`);
-  const last = found?.message_seq ?? 0;
+  const found = await call(`/channel/max_message_seq?${new URLSearchParams(key)}`);
+  const last = found.message_seq;
   const count = Math.min(last, MESSAGES_SHOWN);
   if (!count) return [];
   const message_seqs = Array.from({ length: count }, (_, index) => last - index);
-  const page = await attempt("/messages", { ...key, message_seqs });
-  return page?.messages ?? [];
+  const page = await call("/messages", { ...key, message_seqs });
+  return page.messages;
 }
 
 function stateOf(channel, state, again) {

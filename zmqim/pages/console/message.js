@@ -1,8 +1,9 @@
 // "Where is my message?": each step of a message, from the sender to the devices of the receivers.
 
+import { call } from "../calls.js";
 import { element, icon } from "../elements.js";
 import { say } from "./texts.js";
-import { attempt, device, field, go, link, table, time } from "./tools.js";
+import { device, field, fill, go, link, table, time } from "./tools.js";
 
 const SUCCESS = 1;
 const LOOKS = { acknowledged: "good", waiting: "warn", behind: "warn" };
@@ -26,23 +27,19 @@ export function showMessage(place, [id, type, channel]) {
   );
   const found = element("section", { class: "stack", role: "status" });
   place.append(form, element("p", { class: "hint" }, say("aboutSearch")), found);
-  if (id) show(found, id, Number(type) || 2, channel ?? "");
+  if (id) fill(found, () => read(id, Number(type) || 2, channel ?? ""));
 }
 
-async function show(place, id, type, channel) {
+async function read(id, type, channel) {
   // The message id stays a text, because a JavaScript number would lose its last digits.
   const named = /^\d{15,19}$/.test(id) ? { message_id: id } : { client_msg_no: id };
   const where = channel ? { channel_id: channel, channel_type: type } : {};
-  const found = await attempt("/cluster/message", { ...named, ...where });
-  if (!found) return;
-  if (!found.channel_id) {
-    place.replaceChildren(element("p", { class: "card" }, say("needsChannel")));
-    return;
-  }
-  place.replaceChildren(
+  const found = await call("/cluster/message", { ...named, ...where });
+  if (!found.channel_id) return element("p", { class: "card" }, say("needsChannel"));
+  return [
     element("ol", { class: "way card" }, sent(found), stored(found), pushed(found)),
     ...found.silent.map((name) => element("p", { class: "hint" }, say("silent", { name }))),
-  );
+  ];
 }
 
 const step = (kind, mark, title, ...children) =>

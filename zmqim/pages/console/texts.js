@@ -7,6 +7,7 @@ export const say = textsOf({
   views: ["Views", "视图"],
   loading: ["Loading …", "正在加载……"],
   nothing: ["Nothing here.", "暂无内容。"],
+  unreadable: ["The console could not read this: {why}", "控制台无法读取此内容：{why}"],
   none: ["none", "无"],
   show: ["Show", "查看"],
   more: ["More", "更多"],

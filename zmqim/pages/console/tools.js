@@ -35,9 +35,21 @@ export async function attempt(path, body) {
   try {
     return await call(path, body);
   } catch (refusal) {
-    toast([refusal.message, refusal.hint].filter(Boolean).join(": "), "bad");
+    toast(sentenceOf(refusal), "bad");
     return undefined;
   }
+}
+
+const sentenceOf = (refusal) => [refusal.message, refusal.hint].filter(Boolean).join(": ");
+
+/** Return a paragraph that stands in the place of something that the console could not read. */
+export const failure = (refusal) =>
+  element("p", { class: "card hint bad", role: "alert" }, say("unreadable", { why: sentenceOf(refusal) }));
+
+/** Fill `place` with the elements that `read` returns, or with the reason why a call failed. */
+export async function fill(place, read) {
+  if (!place.hasChildNodes()) place.append(element("p", { class: "muted" }, say("loading")));
+  place.replaceChildren(...[await read().catch(failure)].flat());
 }
 
 /** Return a table with the names of texts as headings. Each row is a list of cells. */

@@ -1,10 +1,11 @@
 // One user: devices, bans and conversations, and what an operator can do.
 
+import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { tableOf } from "./connections.js";
 import { sendButton, shortText } from "./texts_of_messages.js";
 import { say } from "./texts.js";
-import { action, attempt, device, field, go, link, number, section, table, time } from "./tools.js";
+import { action, attempt, device, failure, field, fill, go, link, number, section, table, time } from "./tools.js";
 
 export function showUser(place, [uid]) {
   const form = element(
@@ -21,19 +22,19 @@ export function showUser(place, [uid]) {
   );
   const found = element("div", { class: "stack" });
   place.append(form, found);
-  if (uid) show(found, uid);
+  const again = () => fill(found, () => read(uid, again));
+  if (uid) again();
 }
 
-async function show(place, uid) {
-  const again = () => show(place, uid);
+async function read(uid, again) {
   const [state, online, conversations] = await Promise.all([
-    attempt("/cluster/user", { uid }),
-    attempt("/cluster/connections", { uid, whole_uid: 1, limit: 200 }),
-    attempt("/conversation/sync", { uid, version: 0, msg_count: 1 }),
+    call("/cluster/user", { uid }),
+    call("/cluster/connections", { uid, whole_uid: 1, limit: 200 }),
+    // The conversations need many partitions. The buttons also work without them.
+    call("/conversation/sync", { uid, version: 0, msg_count: 1 }).then((rows) => tableOfConversations(uid, rows), failure),
   ]);
-  if (!state) return;
-  const connections = (online?.connections ?? []).filter((one) => one.uid === uid);
-  place.replaceChildren(
+  const connections = online.connections.filter((one) => one.uid === uid);
+  return [
     element(
       "div",
       { class: "row" },
@@ -50,8 +51,8 @@ async function show(place, uid) {
       [...new Set(connections.map((one) => one.device_flag))].map((flag) => logoutButton(uid, flag, again)),
     ),
     section(say("connections"), tableOf(connections)),
-    section(say("conversations"), tableOfConversations(uid, conversations ?? [])),
-  );
+    section(say("conversations"), conversations),
+  ];
 }
 
 const badge = (kind, text) => element("span", { class: `badge ${kind}` }, text);
