@@ -7,6 +7,7 @@ import json
 import os
 import signal
 from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 from urllib.request import Request, urlopen
 
@@ -14,6 +15,7 @@ import pytest
 from helpers.real.chromium import Chromium, Page
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from helpers.real.webhook_application import Application, hooked
+from websockets.sync.client import ClientConnection, connect
 
 from zmqim.gateway.webhooks.letters import letter_of, letters_of
 
@@ -67,6 +69,20 @@ def send(cluster: RunningCluster, sender: str, text: str) -> str:
     place = {"channel_id": "team", "channel_type": 2}
     answer = post(cluster, "/message/send", from_uid=sender, payload=payload, **place)
     return str(answer["data"]["message_id"])
+
+
+@contextmanager
+def session_of(cluster: RunningCluster, uid: str, gateway: int = 0) -> Iterator[ClientConnection]:
+    """Log a user in over JSON-RPC."""
+    post(cluster, "/user/token", uid=uid, token="secret", device_flag=0)
+    with connect(cluster.gateways[gateway]["ws"]) as session:
+        assert "result" in request(session, "connect", uid=uid, token="secret")
+        yield session
+
+
+def request(session: ClientConnection, method: str, **params: object) -> Any:
+    session.send(json.dumps({"id": "1", "method": method, "params": params}))
+    return json.loads(session.recv(20))
 
 
 def show(page: Page, *words: str) -> None:
@@ -222,6 +238,17 @@ def test_a_view_that_cannot_read_says_why(page: Page, words: tuple[str, ...], wh
     page.wait_text(why, "#view [role=alert]")
     assert "Nothing here." not in page.run("document.body.innerText")
     page.errors[:] = [one for one in page.errors if "status of 400" not in one]
+
+
+def test_the_way_of_a_message_leaves_out_other_channels_with_the_same_number(
+    two_gateways: RunningCluster,
+) -> None:
+    with session_of(two_gateways, "ian") as ian, session_of(two_gateways, "joe") as joe:
+        message = {"clientMsgNo": "same", "payload": {"type": 1}}
+        request(ian, "send", channelId="nowhere", channelType=2, **message)
+        request(joe, "send", channelId="kim", channelType=1, **message)
+    found = post(two_gateways, "/cluster/message", client_msg_no="same", channel_id="nowhere")
+    assert [(one["uid"], one["reason"]) for one in found["sends"]] == [("ian", 5)]
 
 
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:

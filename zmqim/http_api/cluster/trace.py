@@ -21,7 +21,7 @@ from zmqim.chat.queries import MessagesBy
 from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import MessageRow, MessagesFound
 from zmqim.errors import DeadlinePassed
-from zmqim.gateway.plugin import GatewayPort, MessageTrace, TracedMessage
+from zmqim.gateway.plugin import GatewayPort, MessageTrace, TracedMessage, TracedSend
 from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
@@ -141,6 +141,7 @@ def _answer(
                 sentence_of(sent.reason),
             )
             for sent in trace.sends
+            if _is_in_channel(sent, wanted)
         )
         answer.pushes += (
             GatewayPush(
@@ -155,6 +156,11 @@ def _answer(
             for push in trace.pushes
         )
     return answer
+
+
+def _is_in_channel(sent: TracedSend, wanted: TracedMessage) -> bool:
+    """True if the SEND went to the wanted channel. Other channels may use its client_msg_no too."""
+    return (sent.channel_type, sent.channel_id) == (wanted.channel_type, wanted.channel_id)
 
 
 def _time(now_ms: int, age_ms: int) -> int:
