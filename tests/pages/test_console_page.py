@@ -251,6 +251,24 @@ def test_the_way_of_a_message_leaves_out_other_channels_with_the_same_number(
     assert [(one["uid"], one["reason"]) for one in found["sends"]] == [("ian", 5)]
 
 
+@pytest.mark.parametrize("flag", ["syncOnce", "noPersist"])
+def test_a_message_outside_the_history_is_not_shown_as_lost(
+    two_gateways: RunningCluster, page: Page, flag: str
+) -> None:
+    with session_of(two_gateways, "ian") as ian, session_of(two_gateways, flag, 1) as receiver:
+        message = {"clientMsgNo": flag, "payload": {"type": 99}, "header": {flag: True}}
+        request(ian, "send", channelId=flag, channelType=1, **message)
+        push = json.loads(receiver.recv(20))["params"]
+        receiver.send(json.dumps({"method": "recvack", "params": push}))
+        request(receiver, "ping")
+        show(page, "message", flag)
+        page.wait_text("Accepted, but not in the history", ".way")
+        if flag == "syncOnce":
+            page.wait_text("arrived", ".way .table")
+        else:
+            page.wait_text("Gateways do not remember", ".way")
+
+
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:
     supervisor = two_gateways.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the storage again at once.

@@ -128,7 +128,8 @@ EXAMPLES: Final[dict[str, Example]] = {
             "offline": [],
             "silent": [],
         },
-        "The way of the message. `message_seq` 0 means that no storage has it.",
+        "The way of the message. `message_seq` 0 means that it is not in the history, which "
+        "also holds for commands.",
     ),
     "POST /cluster/message/here": Example(
         {"client_msg_no": "n-1"},

@@ -130,7 +130,7 @@ class GatewayPush(Struct):
 
 
 class TraceAnswer(Struct):
-    """Answer of /cluster/message. `message_seq` is 0 if the message is not stored."""
+    """Answer of /cluster/message. `message_seq` is 0 if the message is not in the history."""
 
     message_idstr: str
     client_msg_no: str

@@ -73,6 +73,13 @@ async def trace_message(
         wanted.age_ms = max(0, time_ns() // 1_000_000 - stored_ms)
         wanted.origin = decode_send(row.operation).origin
     traces, silent = await _ask_all(port, wanted)
+    if not wanted.message_id:
+        # A command is in no history. Only its SEND has the id by which gateways find the pushes.
+        sends = (sent for trace in traces.values() for sent in trace.sends)
+        ids = [sent.message_id for sent in sends if _is_in_channel(sent, wanted)]
+        wanted.message_id = max(ids, default=0)
+        if wanted.message_id:
+            traces, silent = await _ask_all(port, wanted)
     found = _answer(wanted, row, traces, silent)
     if wanted.channel_id:
         await _add_storages(port, wanted, found)

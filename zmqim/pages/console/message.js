@@ -61,7 +61,12 @@ function sent(found) {
 }
 
 function stored(found) {
-  if (!found.message_seq) return step("bad", "disk", say("notStored"), element("p", { class: "muted" }, say("aboutNotStored")));
+  if (!found.message_seq) {
+    const isAccepted = found.sends.some((one) => one.reason === SUCCESS);
+    const title = say(isAccepted ? "onlyAccepted" : "notStored");
+    const about = say(isAccepted ? "aboutOnlyAccepted" : "aboutNotStored");
+    return step(isAccepted ? "" : "bad", "disk", title, element("p", { class: "muted" }, about));
+  }
   return step(
     "good",
     "disk",
@@ -74,7 +79,8 @@ function stored(found) {
 function pushed(found) {
   const offline = found.offline.map((uid) => element("p", {}, say("isOffline", { uid })));
   if (!found.pushes.length) {
-    return step(offline.length ? "warn" : "", "chat", say("notPushed"), offline.length ? offline : element("p", { class: "muted" }, say("aboutNotPushed")));
+    const about = say(found.message_seq ? "aboutNotPushed" : "aboutUnknownPushes");
+    return step(offline.length ? "warn" : "", "chat", say("notPushed"), offline.length ? offline : element("p", { class: "muted" }, about));
   }
   const isGood = found.pushes.every((one) => one.state === "acknowledged");
   return step(

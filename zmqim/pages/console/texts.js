@@ -132,16 +132,25 @@ export const say = textsOf({
     "No gateway remembers this message. Write its channel too, so that the storages can look for it.",
     "没有网关记得这条消息。请同时填写频道，以便在存储中查找。",
   ],
-  notStored: ["Not stored", "未存储"],
+  notStored: ["Not in the history", "不在历史记录中"],
   aboutNotStored: [
-    "No storage has this message. Is the channel right? A refused message is not stored either.",
-    "没有存储节点保存此消息。频道是否正确？被拒绝的消息也不会存储。",
+    "Is the channel right? The history has no refused messages, no commands (sync_once), no messages with no_persist, and none that [retention] has removed.",
+    "频道是否正确？历史记录不包含被拒绝的消息、命令（sync_once）、带 no_persist 的消息，以及已被 [retention] 清除的消息。",
+  ],
+  onlyAccepted: ["Accepted, but not in the history", "已接受，但不在历史记录中"],
+  aboutOnlyAccepted: [
+    "It is a command (sync_once), has no_persist, or [retention] has removed it.",
+    "它是命令（sync_once）、带有 no_persist，或已被 [retention] 清除。",
   ],
   pushed: ["Devices that got it: {count}", "已推送到 {count} 台设备"],
   notPushed: ["Pushed to nobody", "未推送"],
   aboutNotPushed: [
     "No receiver was connected. They find the message in their conversations.",
     "没有接收方在线。他们可以在会话中看到此消息。",
+  ],
+  aboutUnknownPushes: [
+    "Gateways do not remember the pushes of messages with no_persist.",
+    "网关不会记录带 no_persist 的消息的推送。",
   ],
   isOffline: [
     "{uid} is not connected, and finds the message in the conversation later.",
