@@ -110,7 +110,7 @@ def test_a_message_of_a_channel_leads_to_its_way(two_gateways: RunningCluster, p
     page.run("document.querySelector('td a[href^=\"#/message/\"]').click()")
     page.wait_text("Stored at", ".way")
     page.wait_text("storage-1 leads", ".way")
-    page.wait_text("No receiver was connected", ".way")
+    page.wait_text("No push is known", ".way")
     assert page.run("document.querySelector('#field-id').value") == number
     show(page, "message", number)
     page.wait_text("Write its channel too")
@@ -267,6 +267,20 @@ def test_a_message_outside_the_history_is_not_shown_as_lost(
             page.wait_text("arrived", ".way .table")
         else:
             page.wait_text("Gateways do not remember", ".way")
+
+
+def test_the_way_of_a_message_claims_only_the_pushes_that_gateways_know(
+    two_gateways: RunningCluster, page: Page
+) -> None:
+    with session_of(two_gateways, "bob") as bob:
+        number = send(two_gateways, "ada", "hello")
+        bob.recv(20)
+        show(page, "message", number, "2", "team")
+        page.wait_text("waits for the device", ".way")
+        page.wait_text("Pushed to devices: 1", ".way")
+    wait_for(lambda: not post(two_gateways, "/cluster/connections", uid="bob")["total"], 20, "bob")
+    page.click("text=Search")
+    page.wait_text("No push is known", ".way")
 
 
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:

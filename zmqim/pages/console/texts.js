@@ -142,11 +142,11 @@ export const say = textsOf({
     "It is a command (sync_once), has no_persist, or [retention] has removed it.",
     "它是命令（sync_once）、带有 no_persist，或已被 [retention] 清除。",
   ],
-  pushed: ["Devices that got it: {count}", "已推送到 {count} 台设备"],
-  notPushed: ["Pushed to nobody", "未推送"],
+  pushed: ["Pushed to devices: {count}", "已推送到 {count} 台设备"],
+  notPushed: ["No push is known", "没有推送记录"],
   aboutNotPushed: [
-    "No receiver was connected. They find the message in their conversations.",
-    "没有接收方在线。他们可以在会话中看到此消息。",
+    "Either no receiver was connected, or the gateways no longer know. They forget old pushes, pushes that a closed connection did not acknowledge, and everything at a restart.",
+    "可能当时没有接收方在线，也可能网关已无记录。较早的推送、连接关闭前未确认的推送不会保留，网关重启后记录也会清空。",
   ],
   aboutUnknownPushes: [
     "Gateways do not remember the pushes of messages with no_persist.",
