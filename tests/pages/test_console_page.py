@@ -283,6 +283,13 @@ def test_the_way_of_a_message_claims_only_the_pushes_that_gateways_know(
     page.wait_text("No push is known", ".way")
 
 
+def test_the_way_of_a_deleted_message_says_so(two_gateways: RunningCluster, page: Page) -> None:
+    number = send(two_gateways, "ada", "a secret")
+    post(two_gateways, "/message/delete", channel_id="team", channel_type=2, message_ids=[number])
+    show(page, "message", number, "2", "team")
+    page.wait_text("was deleted", ".way")
+
+
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:
     supervisor = two_gateways.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the storage again at once.

@@ -99,6 +99,7 @@ EXAMPLES: Final[dict[str, Example]] = {
             "message_seq": 1,
             "stored_ms": _NOON,
             "is_deleted": 0,
+            "is_expired": 0,
             "partition": 12,
             "leader": "storage-1",
             "storages": ["storage-1", "storage-2", "storage-3"],

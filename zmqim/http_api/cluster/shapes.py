@@ -140,6 +140,7 @@ class TraceAnswer(Struct):
     message_seq: int = 0
     stored_ms: int = 0
     is_deleted: int = 0
+    is_expired: int = 0
     partition: int = 0
     leader: str = ""
     storages: list[str] = msgspec.field(default_factory=list)

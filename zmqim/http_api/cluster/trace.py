@@ -34,6 +34,7 @@ from zmqim.http_api.cluster.shapes import (
     TraceRequest,
 )
 from zmqim.http_api.cluster.status import status_of
+from zmqim.http_api.messages.expiry import has_expired
 from zmqim.http_api.messages.look_up import next_query
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by
 from zmqim.ids import HLC_COUNTER_BITS
@@ -136,6 +137,7 @@ def _answer(
         answer.message_seq = row.sequence
         answer.stored_ms = row.hlc >> HLC_COUNTER_BITS
         answer.is_deleted = int(bool(message.flags & DELETED_FLAG))
+        answer.is_expired = int(has_expired(row, now_ms))
     for gateway, trace in traces.items():
         answer.sends += (
             GatewaySend(

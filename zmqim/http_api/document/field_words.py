@@ -118,6 +118,7 @@ FIELD_WORDS: Final = {
     "is_deleted": "1: the message was deleted for everybody, and its payload is empty. Other "
     "messages do not have this field.",
     "is_erased": "1: the user was erased. 0: never, so check the uid.",
+    "is_expired": "1: the message has expired, so it is no longer pushed or returned.",
     "is_stream": "1: the sender will add events to the message. The same as `setting` 2.",
     "items": "One item for each channel, in the order of the request.",
     "large": "Stored, but without effect: the number of members decides whether a group is large.",

@@ -67,17 +67,20 @@ function stored(found) {
     const about = say(isAccepted ? "aboutOnlyAccepted" : "aboutNotStored");
     return step(isAccepted ? "" : "bad", "disk", title, element("p", { class: "muted" }, about));
   }
+  const gone = found.is_expired ? "isExpired" : found.is_deleted ? "isDeleted" : null;
   return step(
-    "good",
+    gone ? "warn" : "good",
     "disk",
     say("stored", { time: time(found.stored_ms) }),
+    gone && element("p", {}, say(gone)),
     element("p", {}, link("channel", found.channel_type, found.channel_id), ` · ${say("sequence")} ${found.message_seq}`),
     element("p", { class: "muted" }, say("storedBy", { partition: found.partition, storages: found.storages.join(", ") || "?", leader: found.leader || "–" })),
   );
 }
 
 function pushed(found) {
-  const offline = found.offline.map((uid) => element("p", {}, say("isOffline", { uid })));
+  const waiting = found.is_expired || found.is_deleted ? [] : found.offline;
+  const offline = waiting.map((uid) => element("p", {}, say("isOffline", { uid })));
   if (!found.pushes.length) {
     const about = say(found.message_seq ? "aboutNotPushed" : "aboutUnknownPushes");
     return step(offline.length ? "warn" : "", "chat", say("notPushed"), offline.length ? offline : element("p", { class: "muted" }, about));

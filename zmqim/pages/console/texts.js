@@ -124,6 +124,14 @@ export const say = textsOf({
   answered: ["The sender had the answer after {ms} ms.", "{ms} 毫秒后发送方收到应答。"],
   refused: ["Refused with reason {reason}: {text}.", "已拒绝，原因 {reason}：{text}。"],
   stored: ["Stored at {time}", "已于 {time} 存储"],
+  isDeleted: [
+    "The message was deleted for everybody. Nobody gets its content any more.",
+    "此消息已对所有人删除，任何人都无法再获取其内容。",
+  ],
+  isExpired: [
+    "The message has expired. Nobody gets it any more.",
+    "此消息已过期，任何人都不会再收到。",
+  ],
   storedBy: [
     "Partition {partition}, on {storages}. {leader} leads.",
     "分区 {partition}，位于 {storages}，主副本为 {leader}。",

@@ -107,6 +107,15 @@ def test_a_message_is_found_among_the_messages_of_many_senders(
         assert found["from_uid"] == uid
 
 
+def test_the_way_of_a_message_says_that_it_has_expired(rig: HttpRig) -> None:
+    """The clock of the rig's partition is far in the past."""
+    rig.done("/channel", channel_id="team", channel_type=2, subscribers=["ada"])
+    for expire in (0, 1):
+        named = {"channel_id": "team", "channel_type": 2, "client_msg_no": f"n-{expire}"}
+        rig.done("/message/send", named | {"from_uid": "ada", "payload": "e30=", "expire": expire})
+        assert rig.done("/cluster/message", named)["is_expired"] == expire
+
+
 def _letter(rig: HttpRig) -> dict[str, Any]:
     letters = letters_of(rig.port.context.folder, "im")
     assert letters.keep(letter_of("im", "msg.notify", "HTTP status 400", 1_767_225_600_000, b"[]"))
