@@ -103,6 +103,7 @@ EXAMPLES: Final[dict[str, Example]] = {
             "partition": 12,
             "leader": "storage-1",
             "storages": ["storage-1", "storage-2", "storage-3"],
+            "storages_in_doubt": [],
             "sends": [
                 {
                     "gateway": "gateway-1",

@@ -144,7 +144,9 @@ class TraceAnswer(Struct):
     partition: int = 0
     leader: str = ""
     storages: list[str] = msgspec.field(default_factory=list)
-    """The storages with a copy."""
+    """The storages with a replica of the partition."""
+    storages_in_doubt: list[str] = msgspec.field(default_factory=list)
+    """Those of `storages` that may lack the message."""
     sends: list[GatewaySend] = msgspec.field(default_factory=list)
     pushes: list[GatewayPush] = msgspec.field(default_factory=list)
     pushes_total: int = 0

@@ -42,6 +42,8 @@ from zmqim.limits import LOOK_UP_MS_MAX
 from zmqim.ring.partitions import partition_of
 
 HERE: Final = "/cluster/message/here"
+_IN_DOUBT: Final = ("down", "damaged", "snapshot")
+"""States of a replica that may lack a committed message."""
 
 
 @post(HERE, status_code=200, tags=["cluster"])
@@ -188,6 +190,9 @@ async def _add_storages(port: GatewayPort, wanted: TracedMessage, answer: TraceA
         if partition["id"] == answer.partition:
             answer.leader = partition["leader"] or ""
             answer.storages = [replica["name"] for replica in partition["voters"]]
+            answer.storages_in_doubt = [
+                replica["name"] for replica in partition["voters"] if replica["state"] in _IN_DOUBT
+            ]
 
 
 async def _add_offline(port: GatewayPort, wanted: TracedMessage, answer: TraceAnswer) -> None:

@@ -247,7 +247,9 @@ FIELD_WORDS: Final = {
     "status": "200: done. Some calls answer HTTP 200 with another number here, as in WuKongIM: 404 "
     "if something does not exist, 19 if the user is banned. In a refusal this is the HTTP status, "
     "and in /health a word.",
-    "storages": "The storages that have the message.",
+    "storages": "The storages with a replica of the message's partition.",
+    "storages_in_doubt": "Those of `storages` that may lack the message, because their replica is "
+    "down, damaged or being copied.",
     "stored_ms": "Time at which the message was stored, or 0 if it is not stored.",
     "stream_data": "Text of the lane `main`, as base64.",
     "stream_status": "Status of the lane: open, closed, error or cancelled.",

@@ -75,6 +75,7 @@ function stored(found) {
     gone && element("p", {}, say(gone)),
     element("p", {}, link("channel", found.channel_type, found.channel_id), ` · ${say("sequence")} ${found.message_seq}`),
     element("p", { class: "muted" }, say("storedBy", { partition: found.partition, storages: found.storages.join(", ") || "?", leader: found.leader || "–" })),
+    found.storages_in_doubt.map((name) => element("p", {}, say("inDoubt", { name }))),
   );
 }
 

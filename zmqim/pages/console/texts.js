@@ -136,6 +136,10 @@ export const say = textsOf({
     "Partition {partition}, on {storages}. {leader} leads.",
     "分区 {partition}，位于 {storages}，主副本为 {leader}。",
   ],
+  inDoubt: [
+    "{name} may lack the message: its copy is down, damaged or being copied.",
+    "{name} 可能没有此消息：其副本已停止、已损坏或正在复制。",
+  ],
   needsChannel: [
     "No gateway remembers this message. Write its channel too, so that the storages can look for it.",
     "没有网关记得这条消息。请同时填写频道，以便在存储中查找。",

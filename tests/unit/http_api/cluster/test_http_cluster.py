@@ -116,6 +116,17 @@ def test_the_way_of_a_message_says_that_it_has_expired(rig: HttpRig) -> None:
         assert rig.done("/cluster/message", named)["is_expired"] == expire
 
 
+def test_the_way_of_a_message_names_the_storages_that_may_lack_it(rig: HttpRig) -> None:
+    states = {"storage-1": "leader", "storage-2": "replicating", "storage-3": "down"}
+    voters = [{"name": name, "state": state} for name, state in states.items()]
+    count = rig.port.context.topology.partitions
+    partitions = [{"id": one, "leader": "storage-1", "voters": voters} for one in range(count)]
+    rig.port.context.cluster_status = lambda: {"partitions": partitions}
+    rig.sent("ada", "bob", "hi", "n-1", channel_type=1)
+    found = rig.done("/cluster/message", client_msg_no="n-1", channel_id="ada@bob", channel_type=1)
+    assert (found["storages"], found["storages_in_doubt"]) == (list(states), ["storage-3"])
+
+
 def _letter(rig: HttpRig) -> dict[str, Any]:
     letters = letters_of(rig.port.context.folder, "im")
     assert letters.keep(letter_of("im", "msg.notify", "HTTP status 400", 1_767_225_600_000, b"[]"))
