@@ -290,6 +290,18 @@ def test_the_way_of_a_deleted_message_says_so(two_gateways: RunningCluster, page
     page.wait_text("was deleted", ".way")
 
 
+@pytest.mark.parametrize("number", ["1767225600000123", "9999999999999999999"])
+def test_a_client_msg_no_that_looks_like_a_message_id_is_found(
+    two_gateways: RunningCluster, page: Page, number: str
+) -> None:
+    place = {"channel_id": "kim", "channel_type": 1}
+    post(
+        two_gateways, "/message/send", from_uid="ian", client_msg_no=number, payload="e30=", **place
+    )
+    show(page, "message", number, "1", "ian@kim")
+    page.wait_text("Stored at", ".way")
+
+
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:
     supervisor = two_gateways.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the storage again at once.

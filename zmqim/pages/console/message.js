@@ -30,11 +30,17 @@ export function showMessage(place, [id, type, channel]) {
   if (id) fill(found, () => read(id, Number(type) || 2, channel ?? ""));
 }
 
-async function read(id, type, channel) {
+/** Return the way of a message. Digits can be a message id, and also a client_msg_no. */
+async function wayOf(id, where) {
+  const byNumber = () => call("/cluster/message", { client_msg_no: id, ...where });
+  if (!/^\d{15,19}$/.test(id) || BigInt(id) >= 2n ** 63n) return byNumber();
   // The message id stays a text, because a JavaScript number would lose its last digits.
-  const named = /^\d{15,19}$/.test(id) ? { message_id: id } : { client_msg_no: id };
-  const where = channel ? { channel_id: channel, channel_type: type } : {};
-  const found = await call("/cluster/message", { ...named, ...where });
+  const found = await call("/cluster/message", { message_id: id, ...where });
+  return found.message_seq || found.sends.length || found.pushes.length ? found : byNumber();
+}
+
+async function read(id, type, channel) {
+  const found = await wayOf(id, channel ? { channel_id: channel, channel_type: type } : {});
   if (!found.channel_id) return element("p", { class: "card" }, say("needsChannel"));
   return [
     element("ol", { class: "way card" }, sent(found), stored(found), pushed(found)),
