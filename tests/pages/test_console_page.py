@@ -302,6 +302,23 @@ def test_a_client_msg_no_that_looks_like_a_message_id_is_found(
     page.wait_text("Stored at", ".way")
 
 
+def test_the_views_name_a_gateway_that_does_not_answer(
+    two_gateways: RunningCluster, page: Page
+) -> None:
+    supervisor = two_gateways.pid("supervisor")
+    os.kill(supervisor, signal.SIGSTOP)  # It would start the gateway again at once.
+    try:
+        two_gateways.kill("gateway-2")
+        show(page, "message", "unknown")
+        page.wait_text("gateway-2 did not answer", "#view")
+        show(page, "user", "ada")
+        page.wait_text("perhaps online", ".badge")
+        page.wait_text("gateway-2 did not answer", "#view")
+    finally:
+        os.kill(supervisor, signal.SIGCONT)
+    two_gateways.wait_alive()
+
+
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:
     supervisor = two_gateways.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the storage again at once.

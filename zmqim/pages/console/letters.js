@@ -2,7 +2,7 @@
 
 import { element, toast } from "../elements.js";
 import { say } from "./texts.js";
-import { action, attempt, number, table, time } from "./tools.js";
+import { action, attempt, number, silentOf, table, time } from "./tools.js";
 
 export async function showLetters(place, _words, signal) {
   const about = element("p", { class: "muted" }, say("aboutLetters"));
@@ -23,7 +23,7 @@ export async function showLetters(place, _words, signal) {
           element("div", { class: "row" }, replayButton(one, look), dropButton(one, look)),
         ]),
       ),
-      ...found.silent.map((name) => element("p", { class: "hint" }, say("silent", { name }))),
+      ...silentOf(found),
     );
   }
   look();

@@ -3,7 +3,7 @@
 import { call } from "../calls.js";
 import { element, icon } from "../elements.js";
 import { say } from "./texts.js";
-import { device, field, fill, go, link, table, time } from "./tools.js";
+import { device, field, fill, go, link, silentOf, table, time } from "./tools.js";
 
 const SUCCESS = 1;
 const LOOKS = { acknowledged: "good", waiting: "warn", behind: "warn" };
@@ -41,10 +41,10 @@ async function wayOf(id, where) {
 
 async function read(id, type, channel) {
   const found = await wayOf(id, channel ? { channel_id: channel, channel_type: type } : {});
-  if (!found.channel_id) return element("p", { class: "card" }, say("needsChannel"));
+  if (!found.channel_id) return [element("p", { class: "card" }, say("needsChannel")), ...silentOf(found)];
   return [
     element("ol", { class: "way card" }, sent(found), stored(found), pushed(found)),
-    ...found.silent.map((name) => element("p", { class: "hint" }, say("silent", { name }))),
+    ...silentOf(found),
   ];
 }
 

@@ -60,6 +60,7 @@ export const say = textsOf({
   uid: ["User (uid)", "用户（uid）"],
   online: ["online", "在线"],
   offline: ["offline", "离线"],
+  perhapsOnline: ["perhaps online", "可能在线"],
   banned: ["banned", "已封禁"],
   mute: ["may not send", "已禁言"],
   unknownUser: ["has never logged in", "从未登录"],

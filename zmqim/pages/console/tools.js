@@ -67,6 +67,10 @@ export function table(headings, rows) {
   );
 }
 
+/** Return a sentence for each gateway whose part of an answer is missing. */
+export const silentOf = (answer) =>
+  answer.silent.map((name) => element("p", { class: "hint" }, say("silent", { name })));
+
 /** Return a list of facts. Each is the name of a text and a value. */
 export const facts = (rows) =>
   element("dl", { class: "facts" }, rows.map(([name, value]) => element("div", {}, element("dt", {}, say(name)), element("dd", {}, value))));

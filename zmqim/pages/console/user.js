@@ -5,7 +5,7 @@ import { element } from "../elements.js";
 import { tableOf } from "./connections.js";
 import { sendButton, shortText } from "./texts_of_messages.js";
 import { say } from "./texts.js";
-import { action, attempt, device, failure, field, fill, go, link, number, section, table, time } from "./tools.js";
+import { action, attempt, device, failure, field, fill, go, link, number, section, silentOf, table, time } from "./tools.js";
 
 export function showUser(place, [uid]) {
   const form = element(
@@ -38,7 +38,7 @@ async function read(uid, again) {
     element(
       "div",
       { class: "row" },
-      badge(connections.length ? "good" : "", connections.length ? say("online") : say("offline")),
+      connections.length ? badge("good", say("online")) : badge("", say(online.silent.length ? "perhapsOnline" : "offline")),
       state.ban ? badge("bad", say("banned")) : null,
       state.send_ban ? badge("warn", say("mute")) : null,
       state.exists ? null : badge("warn", say("unknownUser")),
@@ -50,7 +50,7 @@ async function read(uid, again) {
       banButton(state, again),
       [...new Set(connections.map((one) => one.device_flag))].map((flag) => logoutButton(uid, flag, again)),
     ),
-    section(say("connections"), tableOf(connections)),
+    section(say("connections"), tableOf(connections), ...silentOf(online)),
     section(say("conversations"), conversations),
   ];
 }
