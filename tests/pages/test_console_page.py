@@ -319,6 +319,15 @@ def test_the_views_name_a_gateway_that_does_not_answer(
     two_gateways.wait_alive()
 
 
+def test_the_first_view_shows_no_old_states_while_its_gateway_is_away(page: Page) -> None:
+    page.wait_text("alive", ".table")
+    page.call("Network.enable")
+    page.call("Network.setBlockedURLs", urls=["*/cluster/*"])
+    page.wait_text("The gateway of this page does not answer", "#view")
+    page.wait("document.querySelector('.table') === null")
+    page.errors[:] = [one for one in page.errors if "net::ERR" not in one]
+
+
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:
     supervisor = two_gateways.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the storage again at once.

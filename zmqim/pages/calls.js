@@ -3,6 +3,12 @@
 // A link such as /chat/#key=… brings the key. This module moves it from the address into
 // sessionStorage, so that nobody copies the key together with the address.
 
+import { textsOf } from "./words.js";
+
+const say = textsOf({
+  unreachable: ["The gateway of this page does not answer ({why})", "此页面的网关没有响应（{why}）"],
+});
+
 /** The address of the API. The pages can also lie below a path of a reverse proxy. */
 export const API = new URL(".", import.meta.url);
 const CALLS_MAX = 200;
@@ -82,7 +88,7 @@ export async function callOnce(path, body, key) {
     made.answer = await answer.text();
     isJson = answer.headers.get("content-type")?.includes("json");
   } catch (error) {
-    throw new Refusal(0, { msg: String(error.message), code: "unreachable" });
+    throw new Refusal(0, { msg: say("unreachable", { why: error.message }), code: "unreachable" });
   } finally {
     made.ms = Math.round(performance.now() - began);
     record(made);

@@ -4,7 +4,7 @@ import { call } from "../calls.js";
 import { element, icon } from "../elements.js";
 import { Chart } from "./chart.js";
 import { say } from "./texts.js";
-import { duration, number, regularly, section, table } from "./tools.js";
+import { duration, failure, number, regularly, section, table } from "./tools.js";
 
 const STATUS_MS = 5_000;
 const LOAD_MS = 2_000;
@@ -33,12 +33,11 @@ export function showHealth(place, _words, signal) {
   regularly(STATUS_MS, signal, async () => {
     const status = await call("/cluster/status").catch((refusal) => ({ refusal }));
     showVerdict(verdict, problems, status);
-    if (status.refusal) return;
-    partitions.replaceChildren(...status.partitions.map(partition));
+    partitions.replaceChildren(...(status.partitions ?? []).map(partition));
   });
   let before = null;
   regularly(LOAD_MS, signal, async () => {
-    const load = await call("/cluster/metrics").catch(() => null);
+    const load = await call("/cluster/metrics").catch((refusal) => processes.replaceChildren(failure(refusal)));
     if (!load) return;
     processes.replaceChildren(tableOf(load.processes));
     if (before) addTo(charts, before, load.processes);
