@@ -160,6 +160,34 @@ def test_a_refused_message_says_why_and_can_be_sent_again(
     alice.wait("!document.querySelector('.message.own:not(.sent)')")
 
 
+def test_messages_from_a_time_without_connection_leave_no_gap(
+    cluster: RunningCluster, people: tuple[Page, Page]
+) -> None:
+    alice, _ = people
+    texts = [f"message {number}" for number in range(44)]
+    group = {"channel_id": "gaps", "channel_type": 2}
+
+    def send(part: list[str]) -> None:
+        for text in part:
+            payload = base64.b64encode(json.dumps({"type": 1, "content": text}).encode()).decode()
+            post(cluster, "/message/send", group | {"from_uid": "Zoe", "payload": payload})
+
+    post(cluster, "/channel", group | {"subscribers": [me(alice), "Zoe"]})
+    send(texts[:1])
+    alice.wait_text(texts[0], "#conversations")
+    post(cluster, "/user/device_quit", {"uid": me(alice), "device_flag": 1})
+    alice.wait_text("Log in here", "#connection")
+    send(texts[1:3])
+    alice.click("text=Log in here")
+    alice.wait_text(texts[2], "#conversations")
+    send(texts[3:])  # More than one page of history.
+    alice.wait_text(texts[-1], "#conversations")
+    alice.click("text=gaps")
+    wait_texts(alice, texts[-40:])
+    alice.wait(f"(document.querySelector('#scroll').scrollTop = 0, {TEXTS}.length === 44)")
+    assert alice.run(TEXTS) == texts
+
+
 STRANGE = (
     b"no JSON", b"null", b"5", b"[]", b"{}", b'{"type": 1}', b'{"type": 77}',
     b'{"type": 1, "content": {"a": 1}}', b'{"type": 1001, "extra": [null, 3]}',

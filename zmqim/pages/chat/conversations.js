@@ -69,11 +69,11 @@ class Conversation {
   /** Take a page of history as the newest messages. Forget older ones if some between them and the
    * page may be missing. */
   putNewest(messages, hasOlder) {
-    const first = messages[0]?.sequence ?? 0;
-    if (!this.messages.some((one) => one.sequence === first - 1)) {
-      this.messages = this.messages.filter((one) => !one.sequence || one.sequence >= first);
-      this.hasOlder = hasOlder;
-    }
+    const known = new Set(this.messages.map((one) => one.sequence));
+    let first = messages[0]?.sequence ?? 0;
+    while (first > 1 && known.has(first - 1)) first -= 1;
+    this.messages = this.messages.filter((one) => !one.sequence || one.sequence >= first);
+    this.hasOlder = hasOlder && first > 1;
     for (const message of messages) this.put(message);
     this.isLoaded = true;
   }
