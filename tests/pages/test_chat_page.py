@@ -188,6 +188,16 @@ def test_messages_from_a_time_without_connection_leave_no_gap(
     assert alice.run(TEXTS) == texts
 
 
+def test_a_banned_person_is_told_so(cluster: RunningCluster, people: tuple[Page, Page]) -> None:
+    alice, _ = people
+    user = {"channel_id": me(alice), "channel_type": 1}
+    post(cluster, "/channel/info", user | {"ban": 1})
+    try:
+        alice.wait_text("is banned", "#connection")
+    finally:
+        post(cluster, "/channel/info", user)
+
+
 STRANGE = (
     b"no JSON", b"null", b"5", b"[]", b"{}", b'{"type": 1}', b'{"type": 77}',
     b'{"type": 1, "content": {"a": 1}}', b'{"type": 1001, "extra": [null, 3]}',

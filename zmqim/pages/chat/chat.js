@@ -23,6 +23,7 @@ import {
 } from "./server.js";
 import { say } from "./texts.js";
 
+const BANNED = 19;
 const COMMAND = 99;
 const GROUP_CREATED = 1001;
 const PEOPLE_ADDED = 1002;
@@ -242,7 +243,7 @@ function showConnection() {
     bar.hidden = true;
   } else if (state === "ended") {
     const logIn = element("button", { class: "button small", onclick: logInHere }, say("logInHere"));
-    bar.replaceChildren(say("elsewhere", { name: me }), logIn);
+    bar.replaceChildren(say(connection.reason === BANNED ? "banned" : "elsewhere", { name: me }), logIn);
     bar.hidden = false;
   } else if (bar.hidden) {
     lostTimer = setTimeout(() => {

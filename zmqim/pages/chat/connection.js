@@ -24,8 +24,10 @@ export class RequestRefused extends Error {
 }
 
 export class Connection extends EventTarget {
-  /** "connecting", "online", "lost" (connects again soon) or "ended" (another login replaced it). */
+  /** "connecting", "online", "lost" (connects again soon) or "ended" (the server ended the login). */
   state = "connecting";
+  /** The reason code with which the server ended or refused the login. */
+  reason = 0;
   #person;
   #address;
   #socket = null;
@@ -86,7 +88,7 @@ export class Connection extends EventTarget {
     try {
       await this.request("connect", { uid, token, deviceId: device, deviceFlag: 1 });
     } catch (error) {
-      if (error instanceof RequestRefused) this.#end();
+      if (error instanceof RequestRefused) this.#end(error.code);
       return;
     }
     this.#pause = PAUSE_MS;
@@ -111,7 +113,7 @@ export class Connection extends EventTarget {
     }
     record({ method: "WS", path: message.method, body: null, answer: text, status: "↓" });
     if (message.method === "disconnect") {
-      this.#end();
+      this.#end(message.params.reasonCode);
       return;
     }
     if (message.method === "recv") {
@@ -137,7 +139,8 @@ export class Connection extends EventTarget {
     this.#pause = Math.min(2 * this.#pause, PAUSE_MS_MAX);
   }
 
-  #end() {
+  #end(reason) {
+    this.reason = reason;
     this.#change("ended");
     this.#drop();
   }

@@ -44,9 +44,10 @@ const TEXTS = {
   ],
   again: ["Connected again", "已重新连接"],
   elsewhere: [
-    "{name} has logged in elsewhere with another token.",
-    "{name} 已在别处用另一个令牌登录。",
+    "{name} was logged out, or has logged in elsewhere with another token.",
+    "{name} 已被强制下线，或已在别处用另一个令牌登录。",
   ],
+  banned: ["{name} is banned.", "{name} 已被封禁。"],
   logInHere: ["Log in here", "在此登录"],
   self: ["You", "你"],
   system: ["System", "系统"],
