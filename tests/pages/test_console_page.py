@@ -328,6 +328,28 @@ def test_the_first_view_shows_no_old_states_while_its_gateway_is_away(page: Page
     page.errors[:] = [one for one in page.errors if "net::ERR" not in one]
 
 
+def test_a_channel_shows_each_kind_of_payload_as_it_is(
+    two_gateways: RunningCluster, page: Page
+) -> None:
+    place = {"channel_id": "odd", "channel_type": 2, "from_uid": "ada"}
+    post(two_gateways, "/channel", subscribers=["ada"], **place)
+    shown = {
+        b"plain words": "plain words",
+        b'{"order": 7277816997830721537}': '{"order": 7277816997830721537}',
+        b"\xff\x00\x01": "(3 bytes that are no text)",
+        b"x" * 60_000: "x" * 500 + " …",
+    }
+    for payload in shown:
+        post(two_gateways, "/message/send", payload=base64.b64encode(payload).decode(), **place)
+    post(two_gateways, "/message/send", payload="e30=", setting=2, client_msg_no="s", **place)
+    event = {"event_id": "e", "event_type": "stream.delta", "client_msg_no": "s"}
+    post(two_gateways, "/message/event", payload={"kind": "text", "delta": "Hi"}, **event, **place)
+    show(page, "channel", "2", "odd")
+    page.wait_text("Its way")
+    texts = page.run("[...document.querySelectorAll('td .text')].map(one => one.textContent)")
+    assert texts[::-1] == [*shown.values(), "Hi"]
+
+
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:
     supervisor = two_gateways.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the storage again at once.

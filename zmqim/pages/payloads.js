@@ -6,11 +6,13 @@ export function encoded(payload) {
   return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 }
 
+/** Return the bytes of a base64 payload. */
+export const bytesOf = (payload) => Uint8Array.from(atob(payload), (sign) => sign.charCodeAt(0));
+
 /** Return the JSON in a base64 payload, or an object without a type if there is no JSON in it. */
 export function decoded(payload) {
   try {
-    const bytes = Uint8Array.from(atob(payload), (sign) => sign.charCodeAt(0));
-    return JSON.parse(new TextDecoder().decode(bytes)) ?? {};
+    return JSON.parse(new TextDecoder().decode(bytesOf(payload))) ?? {};
   } catch {
     return {};
   }

@@ -97,6 +97,7 @@ export const say = textsOf({
   way: ["Its way", "投递轨迹"],
   deleted: ["(deleted)", "（已删除）"],
   picture: ["(picture)", "（图片）"],
+  binary: ["({count} bytes that are no text)", "（{count} 字节的非文本内容）"],
   banChannel: ["Ban the channel", "封禁频道"],
   aboutBanChannel: [
     "Clients cannot send to {id} until you lift the ban. The members still see the old messages.",

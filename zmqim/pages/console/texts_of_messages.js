@@ -1,16 +1,32 @@
 // Stored messages as texts, and the button that sends one as the system.
 
 import { element, toast } from "../elements.js";
-import { decoded, encoded } from "../payloads.js";
+import { bytesOf, decoded, encoded } from "../payloads.js";
 import { say } from "./texts.js";
 import { action, attempt } from "./tools.js";
 
+const CHARACTERS_MAX = 500;
+
 /** Return a short text for a message of any app. */
 export function shortText(message) {
+  const text = textOf(message);
+  const start = Array.from(text).slice(0, CHARACTERS_MAX).join("");
+  return start === text ? text : `${start} …`;
+}
+
+function textOf(message) {
   if (message.is_deleted) return say("deleted");
+  const streamed = message.event_meta?.events.find((one) => one.event_key === "main")?.snapshot?.text;
+  if (streamed) return String(streamed);
   const payload = decoded(message.payload);
   if (typeof payload.content === "string" && payload.type !== 2) return payload.content;
-  return payload.type === 2 ? say("picture") : JSON.stringify(payload);
+  if (payload.type === 2) return say("picture");
+  const bytes = bytesOf(message.payload ?? "");
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+  } catch {
+    return say("binary", { count: bytes.length });
+  }
 }
 
 /** Return a button that sends a text to a user or group as the system. */
