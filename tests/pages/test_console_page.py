@@ -350,6 +350,12 @@ def test_a_channel_shows_each_kind_of_payload_as_it_is(
     assert texts[::-1] == [*shown.values(), "Hi"]
 
 
+def test_a_channel_that_does_not_exist_cannot_be_banned(page: Page) -> None:
+    show(page, "channel", "2", "a typo")
+    page.wait_text("does not exist", "#view")
+    assert page.run("document.querySelector('#view .danger')") is None
+
+
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:
     supervisor = two_gateways.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the storage again at once.

@@ -55,6 +55,10 @@ async function newest(key) {
 }
 
 function stateOf(channel, state, again) {
+  // A ban would create the channel.
+  if (!state.exists && !state.last_message_seq && channel.type === GROUP) {
+    return [element("p", { class: "card" }, say("unknownGroup"))];
+  }
   const members = element("div", { class: "row" });
   const more = element("button", { class: "button small", onclick: addMembers, hidden: !state.more }, say("more"));
   const add = (uids) => members.append(...uids.map((uid) => element("span", { class: "badge" }, link("user", uid))));

@@ -87,6 +87,10 @@ export const say = textsOf({
     "Type 1 is a conversation of two people: write both names joined by @. Type 2 is a group.",
     "类型 1 是两人会话：请用 @ 连接两个用户名。类型 2 是群组。",
   ],
+  unknownGroup: [
+    "This group does not exist. Are its name and type right?",
+    "此群组不存在。名称和类型是否正确？",
+  ],
   members: ["Members", "成员"],
   lastSequence: ["Messages", "消息数"],
   flags: ["Flags", "标志"],
