@@ -356,6 +356,20 @@ def test_a_channel_that_does_not_exist_cannot_be_banned(page: Page) -> None:
     assert page.run("document.querySelector('#view .danger')") is None
 
 
+def test_a_double_click_on_more_shows_no_member_twice(
+    two_gateways: RunningCluster, page: Page
+) -> None:
+    members = [f"member {number:03}" for number in range(101)]
+    post(two_gateways, "/channel", channel_id="many", channel_type=2, subscribers=members)
+    show(page, "channel", "2", "many")
+    page.wait_text("More", ".section")
+    more = "document.querySelector('.section button')"
+    # The second click comes before the answer to the first one.
+    assert page.run(f"{more}.click(), {more}.disabled")
+    page.wait(f"{more}.hidden")
+    assert page.run("[...document.querySelectorAll('.badge')].map(one => one.innerText)") == members
+
+
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:
     supervisor = two_gateways.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the storage again at once.

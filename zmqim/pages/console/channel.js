@@ -65,7 +65,9 @@ function stateOf(channel, state, again) {
   add(state.members);
   async function addMembers() {
     const after_uid = members.lastChild.textContent;
+    more.disabled = true; // A second click would add the same members again.
     const page = await attempt("/cluster/channel", { channel_id: channel.id, channel_type: channel.type, after_uid });
+    more.disabled = false;
     if (!page) return;
     add(page.members);
     more.hidden = !page.more;
