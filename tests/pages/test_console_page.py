@@ -370,6 +370,13 @@ def test_a_double_click_on_more_shows_no_member_twice(
     assert page.run("[...document.querySelectorAll('.badge')].map(one => one.innerText)") == members
 
 
+def test_an_address_written_by_hand_shows_a_view(page: Page) -> None:
+    show(page, "user", "100%")
+    page.wait("document.querySelector('#field-uid')?.value === '100%'")
+    show(page, "constructor")
+    page.wait_text("Health", "h1")
+
+
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:
     supervisor = two_gateways.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the storage again at once.

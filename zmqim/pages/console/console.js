@@ -37,8 +37,8 @@ show();
 function show() {
   ending.abort();
   ending = new AbortController();
-  const [, asked, ...words] = location.hash.split("/").map(decodeURIComponent);
-  const name = asked in VIEWS ? asked : "health";
+  const [, asked, ...words] = location.hash.split("/").map(wordOf);
+  const name = Object.hasOwn(VIEWS, asked) ? asked : "health";
   for (const link of links) {
     if (link.dataset.view === name) {
       link.setAttribute("aria-current", "page");
@@ -48,4 +48,13 @@ function show() {
   place.replaceChildren(element("h1", {}, say(name)));
   place.focus({ preventScroll: true });
   VIEWS[name][1](place, words, ending.signal);
+}
+
+/** Return a word of the address. A word that somebody wrote by hand may have a plain %. */
+function wordOf(part) {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
 }
