@@ -377,6 +377,21 @@ def test_an_address_written_by_hand_shows_a_view(page: Page) -> None:
     page.wait_text("Health", "h1")
 
 
+def test_a_cut_list_of_dead_letters_says_how_many_there_are(
+    two_gateways: RunningCluster, page: Page
+) -> None:
+    letters = letters_of(two_gateways.data / "gateway-2", "im")
+    try:
+        for number in range(101):
+            event = b"[%d]" % number
+            assert letters.keep(letter_of("im", "msg.notify", "no", 1_767_225_600_000, event))
+        show(page, "letters")
+        page.wait_text("The table shows 100 of 101.")
+    finally:
+        for name in letters.names():
+            letters.drop(name)
+
+
 def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> None:
     supervisor = two_gateways.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the storage again at once.

@@ -2,7 +2,7 @@
 
 import { element } from "../elements.js";
 import { say } from "./texts.js";
-import { attempt, device, duration, field, link, number, regularly, table } from "./tools.js";
+import { attempt, cutOf, device, duration, field, link, number, regularly, table } from "./tools.js";
 
 const LOOK_MS = 5_000;
 
@@ -21,7 +21,7 @@ export function showConnections(place, _words, signal) {
       ...found.silent.map((name) => say("silent", { name })),
     ].join(" ");
     // A new table would lose a click that has just begun.
-    if (!rows.matches(":active")) rows.replaceChildren(tableOf(found.connections));
+    if (!rows.matches(":active")) rows.replaceChildren(...cutOf(found.connections, found.total), tableOf(found.connections));
   }
   regularly(LOOK_MS, signal, look);
 }

@@ -2,7 +2,7 @@
 
 import { element, toast } from "../elements.js";
 import { say } from "./texts.js";
-import { action, attempt, number, silentOf, table, time } from "./tools.js";
+import { action, attempt, cutOf, number, silentOf, table, time } from "./tools.js";
 
 export async function showLetters(place, _words, signal) {
   const about = element("p", { class: "muted" }, say("aboutLetters"));
@@ -12,6 +12,7 @@ export async function showLetters(place, _words, signal) {
     const found = await attempt("/cluster/dead_letters", {});
     if (!found || signal.aborted) return;
     rows.replaceChildren(
+      ...cutOf(found.letters, found.total),
       table(
         ["time", "webhook", "event", "why", "size", ""],
         found.letters.map((one) => [

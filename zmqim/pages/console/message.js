@@ -3,7 +3,7 @@
 import { call } from "../calls.js";
 import { element, icon } from "../elements.js";
 import { say } from "./texts.js";
-import { device, field, fill, go, link, silentOf, table, time } from "./tools.js";
+import { cutOf, device, field, fill, go, link, silentOf, table, time } from "./tools.js";
 
 const SUCCESS = 1;
 const LOOKS = { acknowledged: "good", waiting: "warn", behind: "warn" };
@@ -98,6 +98,7 @@ function pushed(found) {
     "chat",
     say("pushed", { count: found.pushes_total }),
     offline,
+    cutOf(found.pushes, found.pushes_total),
     table(
       ["user", "device", "gateway", "state", "pushedAt", "acknowledgedAt"],
       found.pushes.map((one) => [

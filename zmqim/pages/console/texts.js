@@ -8,6 +8,7 @@ export const say = textsOf({
   loading: ["Loading …", "正在加载……"],
   nothing: ["Nothing here.", "暂无内容。"],
   unreadable: ["The console could not read this: {why}", "控制台无法读取此内容：{why}"],
+  cut: ["The table shows {shown} of {total}.", "表格显示 {total} 条中的 {shown} 条。"],
   none: ["none", "无"],
   show: ["Show", "查看"],
   more: ["More", "更多"],

@@ -67,6 +67,10 @@ export function table(headings, rows) {
   );
 }
 
+/** Return a sentence if a table has only `rows` of `total` rows. The list is empty otherwise. */
+export const cutOf = (rows, total) =>
+  rows.length < total ? [element("p", { class: "hint" }, say("cut", { shown: number(rows.length), total: number(total) }))] : [];
+
 /** Return a sentence for each gateway whose part of an answer is missing. */
 export const silentOf = (answer) =>
   answer.silent.map((name) => element("p", { class: "hint" }, say("silent", { name })));
