@@ -251,6 +251,13 @@ def test_the_way_of_a_message_leaves_out_other_channels_with_the_same_number(
     assert [(one["uid"], one["reason"]) for one in found["sends"]] == [("ian", 5)]
 
 
+def test_an_accepted_send_has_no_text_of_a_refusal(two_gateways: RunningCluster) -> None:
+    with session_of(two_gateways, "ian") as ian:
+        request(ian, "send", channelId="kim", channelType=1, clientMsgNo="ok", payload={"type": 1})
+    [sent] = post(two_gateways, "/cluster/message", client_msg_no="ok")["sends"]
+    assert (sent["reason"], sent["text"]) == (1, "")
+
+
 @pytest.mark.parametrize("flag", ["syncOnce", "noPersist"])
 def test_a_message_outside_the_history_is_not_shown_as_lost(
     two_gateways: RunningCluster, page: Page, flag: str

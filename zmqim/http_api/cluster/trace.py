@@ -15,7 +15,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.channels import peers_of, route_key_of_channel, shown_sender
-from zmqim.chat.codes import ChannelType
+from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.operations import DELETED_FLAG, decode_send
 from zmqim.chat.queries import MessagesBy
 from zmqim.chat.refusals import sentence_of
@@ -149,7 +149,7 @@ def _answer(
                 now_ms - sent.age_ms,
                 now_ms - sent.answered_age_ms,
                 sent.reason,
-                sentence_of(sent.reason),
+                "" if sent.reason == Reason.SUCCESS else sentence_of(sent.reason),
             )
             for sent in trace.sends
             if _is_in_channel(sent, wanted)
