@@ -174,6 +174,18 @@ class MultiRaft:
         cores = [self.cores[partition] for partition in self._lead_since]
         return [core for core in cores if core.lead is not None]
 
+    def led_without_room(self) -> dict[int, list[str]]:
+        """Return the groups led here in which no majority has room, because the disks of other
+        voters are nearly full. Each group comes with the names of these storages."""
+        full = [name for name, peer in self.peers.by_name.items() if not peer.has_room]
+        found = {}
+        for core in self.led() if full else []:
+            voters = core.config.voters
+            names = [place.name for place in voters if place.name in full]
+            if 2 * len(names) >= len(voters):
+                found[core.identity.partition] = names
+        return found
+
     # ---- messages --------------------------------------------------------------------------------
 
     def receive(self, now: int, wall_ms: int, source: NodeName, message: GroupBody) -> None:

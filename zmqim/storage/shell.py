@@ -32,7 +32,7 @@ from zmqim.storage.birth_check import check_birth
 from zmqim.storage.clocks import now_ms, wall_ms
 from zmqim.storage.cluster.birth import StorageBirth, begin
 from zmqim.storage.cluster.description import adopt_published, notes, progress, propose
-from zmqim.storage.cluster.status import clock_problems, stamp_problems
+from zmqim.storage.cluster.status import clock_problems, room_problems, stamp_problems
 from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import (
     FinishSegment,
@@ -437,6 +437,7 @@ class _Shell:
         elif self._disk is DiskState.WARN:
             problems.append(f"the disk is filling up ({self._free_room()}): make room")
         counters = self._core.counters
+        problems += room_problems(self._core.multi_raft)
         problems += self._core.comparison.problems
         problems += clock_problems(self._core.multi_raft.peers, now_ms(), wall_ms())
         problems += stamp_problems(self._core.multi_raft, now_ms(), wall_ms())

@@ -46,6 +46,7 @@ from zmqim.ids import NodeName
 from zmqim.limits import FOLLOWER_APPLY_MS, HAND_HOME_MS, NODE_HEARTBEAT_MS
 from zmqim.raft.entry import EntryKind, decode_entry
 from zmqim.raft.state import HardState
+from zmqim.storage.cluster.status import room_problems
 from zmqim.storage.effects import Effect, WriteJournal, WriteState
 
 
@@ -536,11 +537,11 @@ def test_a_later_router_does_not_hear_of_a_lost_leadership() -> None:
 @pytest.mark.promise("P9")
 def test_storages_with_full_disks_follow_and_lead_but_refuse_writes() -> None:
     trio = Trio()
-    for name in (TWO, THREE):
-        trio[name].core.disk_state(trio.now, True)
+    trio[TWO].core.disk_state(trio.now, True)
     _talk(trio)
     trio.until(trio.applied_alike)
     assert len(trio.digests()) == 1
+    trio[THREE].core.disk_state(trio.now, True)
     trio.crash(ONE)
     trio.until(lambda: trio.leads(TWO) or trio.leads(THREE))
     leader = TWO if trio.leads(TWO) else THREE
@@ -551,6 +552,27 @@ def test_storages_with_full_disks_follow_and_lead_but_refuse_writes() -> None:
     stored = result_of(trio.answered(trio.put(leader, message("alice", "g", "0"))))
     assert isinstance(stored, Sent)
     assert stored.duplicate
+
+
+@pytest.mark.promise("P9")
+@pytest.mark.parametrize("is_stopped", [False, True])
+def test_a_leader_refuses_writes_while_no_majority_has_room(is_stopped: bool) -> None:
+    trio = Trio()
+    _talk(trio)
+    for name in (TWO, THREE):
+        trio[name].core.disk_state(trio.now, True)
+    trio.run(2 * NODE_HEARTBEAT_MS)
+    if is_stopped:
+        trio.crash(THREE)
+    assert trio.answered(trio.put(ONE, message("alice", "g", "x"))).code == OutcomeCode.DISK_FULL
+    assert isinstance(result_of(trio.answered(trio.put(ONE, message("alice", "g", "0")))), Sent)
+    (problem,) = room_problems(trio[ONE].core.multi_raft)
+    assert problem.endswith(f"Make room on the disks of {TWO} and {THREE}.")
+
+    trio[TWO].core.disk_state(trio.now, False)
+    trio.run(2 * NODE_HEARTBEAT_MS)
+    assert isinstance(result_of(trio.answered(trio.put(ONE, message("alice", "g", "x")))), Sent)
+    assert room_problems(trio[ONE].core.multi_raft) == []
 
 
 @pytest.mark.parametrize("is_full", [False, True])
@@ -576,8 +598,9 @@ def test_a_leader_without_room_hands_over_until_there_is_room_again() -> None:
     asked = trio.put(ONE, message("alice", "g", "x"))
     assert trio.answered(asked).code in (OutcomeCode.UNAVAILABLE, OutcomeCode.NOT_LEADER)
     trio.until(lambda: trio.leads(TWO))
-    assert isinstance(result_of(trio.answered(trio.put(TWO, message("alice", "g", "x")))), Sent)
+    trio[THREE].core.disk_state(trio.now, False)
     trio.run(3 * HAND_HOME_MS)
+    assert isinstance(result_of(trio.answered(trio.put(TWO, message("alice", "g", "x")))), Sent)
     assert trio.leads(TWO)
     trio[ONE].core.disk_state(trio.now, False)
     trio.until(lambda: trio.leads(ONE))

@@ -110,6 +110,20 @@ def stamp_problems(multi_raft: MultiRaft, now: int, wall_ms: int) -> list[str]:
     ]
 
 
+def room_problems(multi_raft: MultiRaft) -> list[str]:
+    """Return a sentence about the partitions that this storage leads, and that refuse writes
+    because the disks of their followers are nearly full."""
+    found = multi_raft.led_without_room()
+    found.pop(multi_raft.meta_group, None)
+    if not found or not multi_raft.has_room:
+        return []
+    names = sorted({name for storages in found.values() for name in storages})
+    return [
+        f"Partitions {ranges(sorted(found))} refuse messages with reason 15, because no majority"
+        f" of their replicas has room. Make room on the disks of {' and '.join(names)}."
+    ]
+
+
 def _duration(ms: int) -> str:
     if ms < 2 * MINUTE_MS:
         return f"{round(ms / 1_000)} seconds"

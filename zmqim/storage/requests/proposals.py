@@ -11,7 +11,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from typing import Final
 
 from msgspec.structs import replace
@@ -103,11 +103,15 @@ class Proposals:
         self._blocked: set[int] = set()
         """Partitions that refused a write in this turn because of a damaged segment. They also
         refuse all later writes of the turn."""
+        self._without_room: Container[int] = ()
+        """Partitions in which no majority has room. More writes would fill the disks of the
+        followers, and without these followers nobody could read either."""
 
     def begin_turn(self) -> None:
         """Let the partitions that refused a write in the last turn accept writes again."""
         self._busy.clear()
         self._blocked.clear()
+        self._without_room = self._multi_raft.led_without_room()
         self._uncommitted = sum([g.uncommitted for g in self._partitions.values() if g.uncommitted])
 
     def take_touched(self) -> dict[int, Partition]:
@@ -237,7 +241,7 @@ class Proposals:
         size = len(body)
         if self._is_repeat(replica, source, item):
             return
-        if self.is_disk_full:
+        if self.is_disk_full or item.partition in self._without_room:
             self._refuse_write(replica, source, item, OutcomeCode.DISK_FULL)
             return
         if (
