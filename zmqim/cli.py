@@ -41,6 +41,7 @@ Exit codes:
 
 from __future__ import annotations
 
+import errno
 import importlib
 import os
 import re
@@ -50,7 +51,7 @@ from typing import Any
 
 from docopt import DocoptExit, docopt
 
-from zmqim.errors import EXIT_INTERRUPTED, EXIT_OK, UsageError, ZmqimError
+from zmqim.errors import EXIT_DISK, EXIT_INTERRUPTED, EXIT_OK, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.limits import BACKGROUND_NICENESS
 from zmqim.version import version_text
@@ -83,8 +84,22 @@ _OPTION = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
 def main(argv: Sequence[str] | None = None) -> int:
     """Run one command, print its error as a sentence, and return the exit code."""
     words = list(sys.argv[1:] if argv is None else argv)
+    if argv is None:
+        _open_closed_streams()
     if argv is None and words[:1] == ["apply"]:
         os.nice(BACKGROUND_NICENESS)  # Lower the priority before the slow imports.
+    try:
+        return _run(words)
+    except OSError as error:
+        if error.errno not in (errno.ENOSPC, errno.EDQUOT):
+            raise
+        _drop_output()
+        where = error.filename or "The output"
+        print(f"zmqim: {where} cannot be written: {error.strerror}. Make room.", file=sys.stderr)
+        return EXIT_DISK
+
+
+def _run(words: list[str]) -> int:
     try:
         code = _dispatch(words)
     except ZmqimError as error:
@@ -98,9 +113,26 @@ def main(argv: Sequence[str] | None = None) -> int:
     try:
         sys.stdout.flush()
     except BrokenPipeError:
-        # Python writes the rest of the output when it exits.
-        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+        _drop_output()
     return code
+
+
+def _drop_output() -> None:
+    """Drop the output that could not be written, because Python tries again when it exits."""
+    try:
+        sys.stdout.flush()
+    except OSError:
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+
+
+def _open_closed_streams() -> None:
+    """Put /dev/null in the place of each standard stream that is closed, as after `>&-`.
+    Otherwise the next file would get its descriptor, and a child would write into this file."""
+    for name, mode in (("stdin", "r"), ("stdout", "w"), ("stderr", "w")):
+        if getattr(sys, name) is None:
+            stream = open(os.devnull, mode)  # noqa: SIM115 - it stays open until the end.
+            os.set_inheritable(stream.fileno(), True)
+            setattr(sys, name, stream)
 
 
 def _dispatch(words: list[str]) -> int:

@@ -49,3 +49,20 @@ def test_a_reader_that_ends_early_is_no_failure(words: list[str], code: int) -> 
     )
     os.close(writer)
     assert (ended.returncode, ended.stderr) == (code, b"")
+
+
+@pytest.mark.parametrize(
+    ("redirection", "code", "said"),
+    [
+        (">&-", 0, ""),
+        (">/dev/full", 9, "zmqim: The output cannot be written: No space left on device."),
+    ],
+)
+def test_an_output_that_is_closed_or_full_gives_no_traceback(
+    redirection: str, code: int, said: str
+) -> None:
+    line = f'"$0" -m zmqim.cli check quickstart {redirection}'
+    ended = subprocess.run(
+        ["sh", "-c", line, sys.executable], check=False, capture_output=True, text=True, timeout=60
+    )
+    assert (ended.returncode, ended.stderr.removesuffix(" Make room.\n")) == (code, said)

@@ -75,8 +75,6 @@ class Printer:
 def _write(line: str) -> None:
     """Write a line. Drop it if the reader is gone or the disk is full."""
     output = sys.stdout
-    if output is None:
-        return
     rest = f"{line}\n".encode(output.encoding, "backslashreplace")
     # A blocked `print` would hold the lock of `sys.stdout`, which Python needs for its exit.
     with suppress(OSError):
