@@ -102,3 +102,31 @@ def test_the_status_does_not_say_that_a_full_follower_refuses_messages(
     )
     Api(cluster.http, cluster.api_key).sent("ann", "bob", "hello")
     assert not any("refused" in one for one in cluster.status()["problems"])
+
+
+@pytest.mark.promise("P9")
+def test_a_leader_with_room_does_not_fill_the_disks_of_both_followers(
+    new_cluster: ClusterMaker, disk: Path
+) -> None:
+    cluster = new_cluster(topology_text(storages=3, replicas=3, extra=LIMITS))
+    cluster.data.mkdir()
+    for name in ("storage-1", "storage-2"):
+        (disk / name).mkdir()
+        (cluster.data / name).symlink_to(disk / name)
+    cluster.up()
+    api = Api(cluster.http, cluster.api_key)
+    api.sent("ann", "bob", "hello")
+
+    def refusing() -> list[str]:
+        return [one for one in cluster.status()["problems"] if "no majority" in one]
+
+    (disk / "filler").write_bytes(bytes(shutil.disk_usage(disk).free - MB))
+    wait_for(
+        lambda: any("Partitions 0-1" in one for one in refusing()), 30, lambda: str(refusing())
+    )
+    assert refusing()[0].endswith("the disks of storage-1 and storage-2.")
+    check_reads_and_refuses_writes(cluster)
+
+    (disk / "filler").unlink()
+    wait_for(lambda: not refusing(), 30, lambda: str(refusing()))
+    api.sent("ann", "bob", "again")
