@@ -87,6 +87,9 @@ closed without a DISCONNECT."""
 REDELIVERY_PAUSES_MS = (5_000, 10_000, 20_000, 40_000, 80_000)
 """The pause before each repetition of a RECV that has no RECVACK. After the last repetition the
 gateway gives up."""
+REDELIVERY_BACKLOG_BYTES_MIN = 4 * KB
+"""Size of a session's RECVs without a RECVACK from which they may still wait on a slow link. When
+reached: each RECVACK starts the pauses of the later RECVs anew."""
 WRITE_BUFFER_BYTES_MAX = 1 * MB
 """Maximum size of the write buffer per client. When reached: the session gets no messages until the
 buffer drains."""

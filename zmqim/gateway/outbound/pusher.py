@@ -230,8 +230,9 @@ class Pusher:
         else:
             self._sessions.tell(session, recv)
         due = now + _FIRST_PAUSE
-        outbound.window[message.message_id] = Unacked(recv, due, message.size, message.expires_at)
-        outbound.pushes += 1
+        outbound.pushes = number = outbound.pushes + 1
+        unacked = Unacked(recv, due, message.size, message.expires_at, number)
+        outbound.window[message.message_id] = unacked
         outbound.push_bytes += message.size
         self._counters.pushed += 1
         if not outbound.redeliver_at or due < outbound.redeliver_at:
@@ -258,8 +259,11 @@ class Pusher:
     def acknowledged(self, now: int, session: Session, message_id: int) -> None:
         """Remove an acknowledged message from the window. A lagging session may then continue."""
         outbound = session.outbound
+        outbound.acknowledged_at = now
         unacked = outbound.window.pop(message_id, None)
         if unacked is not None:
+            if unacked.number > outbound.acknowledged_number:
+                outbound.acknowledged_number = unacked.number
             if unacked.recv.flags & _SYNC_ONCE:
                 self._command_acks.note(now, session, unacked.recv)
             outbound.push_bytes_done += unacked.size

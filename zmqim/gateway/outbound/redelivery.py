@@ -3,6 +3,11 @@
 The gateway repeats a message up to five times, after pauses of 5, 10, 20, 40 and 80 s. Then the
 client has to read the message over HTTP. Messages with NO_PERSIST and events of streams are never
 repeated.
+
+A client on a slow link has no RECVACK for a message because the message is still on its way.
+Example: at 8 KB a second, a window of 256 KB takes 32 s. Repetitions would queue behind the window
+and delay the next messages, which would then be repeated too. So while a client works through a
+backlog, the pause of each message that the client has not reached begins anew with each RECVACK.
 """
 
 from __future__ import annotations
@@ -55,8 +60,11 @@ class Redelivery:
         ):
             return
         next_due = 0
+        has_backlog = outbound.window_bytes >= limits.REDELIVERY_BACKLOG_BYTES_MIN
         for message_id, unacked in list(outbound.window.items()):
             due = unacked.due
+            if has_backlog and unacked.number > outbound.acknowledged_number:
+                due = max(due, outbound.acknowledged_at + _PAUSES[unacked.tries])
             if due <= now and self._is_over(now, unacked.expires_at):
                 del outbound.window[message_id]
                 outbound.push_bytes_done += unacked.size

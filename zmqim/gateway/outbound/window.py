@@ -17,10 +17,12 @@ their own."""
 class Unacked:
     """A push that waits for its RECVACK."""
 
-    __slots__ = ("due", "expires_at", "recv", "size", "tries")
+    __slots__ = ("due", "expires_at", "number", "recv", "size", "tries")
 
-    def __init__(self, recv: Recv, due: int, size: int, expires_at: int) -> None:
+    def __init__(self, recv: Recv, due: int, size: int, expires_at: int, number: int) -> None:
         self.recv = recv
+        self.number = number
+        """The place among the pushes to the session, from 1."""
         self.expires_at = expires_at
         self.due = due
         self.size = size
@@ -64,6 +66,8 @@ class Outbound:
     """The cursors and the window of one session."""
 
     __slots__ = (
+        "acknowledged_at",
+        "acknowledged_number",
         "behind",
         "behind_count",
         "cursors",
@@ -102,6 +106,10 @@ class Outbound:
         """`pushes` counts the pushed messages, `push_bytes` the bytes put into the window, and
         `push_bytes_done` the bytes that left it."""
         self.push_bytes_done = 0
+        self.acknowledged_at = 0
+        """Time of the last RECVACK, also of one for a repetition."""
+        self.acknowledged_number = 0
+        """The highest `Unacked.number` that the client has acknowledged."""
         self.redeliver_at = 0
         self.behind: dict[ChannelKey, Behind] = {}
         self.behind_count = 0

@@ -292,6 +292,37 @@ class TestRedelivery:
         again = [r.message_seq for r in self.keep_alive(rig, 10_000)]
         assert sorted(again) == [1, 2]
 
+    def backlog(self, rig: Rig) -> list[Recv]:
+        """Push 20 messages of 5 KB to session 1."""
+        for sequence in range(1, 21):
+            rig.push(sequence, [1], payload=b"x" * 5_000)
+        return recvs(rig.turn(), 1)
+
+    def test_a_backlog_is_repeated_only_when_its_recvacks_stop(self, rig: Rig) -> None:
+        for recv in self.backlog(rig)[:10]:
+            assert recvs(rig.advance(3_000), 1) == []
+            rig.acknowledge(1, recv)
+        assert recvs(rig.advance(4_500), 1) == []
+        assert sequences(rig.advance(1_000), 1) == list(range(11, 21))
+
+    def test_a_backlog_behind_repetitions_is_not_repeated(self, rig: Rig) -> None:
+        first = self.backlog(rig)
+        repeated = recvs(rig.advance(5_500), 1)
+        assert len(repeated) == len(first)
+        rig.acknowledge(1, *first)
+        for sequence in (21, 22):
+            rig.push(sequence, [1], payload=b"x" * 5_000)
+        assert sequences(rig.turn(), 1) == [21, 22]
+        for recv in repeated:
+            assert recvs(rig.advance(1_000), 1) == []
+            rig.acknowledge(1, recv)
+
+    def test_a_skipped_message_of_a_backlog_is_repeated_in_time(self, rig: Rig) -> None:
+        got = self.backlog(rig)
+        rig.advance(4_000)
+        rig.acknowledge(1, got[0], got[2])
+        assert sequences(rig.advance(1_500), 1) == [2]
+
     def test_a_session_that_takes_nothing_is_tried_later(self, rig: Rig) -> None:
         rig.push(1, [1])
         rig.turn()
