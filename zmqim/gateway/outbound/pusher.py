@@ -25,7 +25,7 @@ from zmqim.bus.messages import DirtyChannel, ItemKind
 from zmqim.chat.channels import peer_of, route_key_of_channel, shown_sender
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.encoding import encode
-from zmqim.chat.operations import SendMessage, decode_send
+from zmqim.chat.operations import DELETED_FLAG, SendMessage, decode_send
 from zmqim.chat.queries import MembershipQuery, MessagesQuery
 from zmqim.chat.results import Done, MessageRow, MessagesPage, decode_result
 from zmqim.errors import WireError
@@ -461,13 +461,14 @@ class Pusher:
         for message in messages:
             if message.sequence > behind.certain:
                 break
-            if message.sequence > outbound.cursors[key]:
+            if message.sequence > outbound.cursors[key] and not message.flags & DELETED_FLAG:
                 if outbound.lagging or not _has_room(outbound):
                     outbound.lagging = True
                     break
                 self._put(now, session, message)
         else:
-            # Skip sequences that the leader no longer has.
+            # Skip sequences that the leader no longer has, and those of deleted messages: a RECV
+            # cannot say that its message is deleted.
             outbound.cursors[key] = max(outbound.cursors[key], min(reached, behind.certain))
         cursor = outbound.cursors[key]
         outbound.behind_count -= cursor - before

@@ -33,7 +33,7 @@ from zmqim.bus.messages import (
 )
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.encoding import encode
-from zmqim.chat.operations import SendMessage
+from zmqim.chat.operations import DELETED_FLAG, SendMessage
 from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import MessageRow, MessagesPage, Rejected
 from zmqim.gateway.effects import ToClient
@@ -159,6 +159,17 @@ class TestOrder:
         rig.answer(rig.asked[0], page(4, 5))
         rig.push(10, [1])
         assert sequences(rig.turn(), 1) == [4, 5, 10]
+
+    def test_markers_of_deleted_messages_are_skipped(self, rig: Rig) -> None:
+        rig.push(1, [1])
+        rig.push(4, [1])
+        rig.turn()
+        first, _, last = page(2, 4, payload=b"{}", flags=DELETED_FLAG).messages
+        rig.answer(rig.asked[0], MessagesPage([first, *page(3, 3).messages, last], False, 4))
+        rig.push(5, [1])
+        effects = rig.turn()
+        assert sequences(effects, 1) == [3, 5]
+        assert queries(effects) == []
 
     def test_a_page_that_goes_on_is_read_on(self, rig: Rig) -> None:
         rig.push(1, [1])
