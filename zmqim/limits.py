@@ -79,8 +79,14 @@ UNACKED_BYTES_MAX = 256 * KB
 """Maximum size of all RECVs per session without a RECVACK. When reached: as for
 UNACKED_PUSHES_MAX."""
 LAGGING_MESSAGES_MAX = 1_000
-"""Maximum number of messages that a session may miss. When reached: it is closed without a
-DISCONNECT."""
+"""Maximum number of messages that a session may miss if its write buffer is full or its client
+acknowledges nothing. When reached: the session is closed without a DISCONNECT."""
+LAGGING_BURST_MAX = 5_000
+"""Maximum number of messages that a session may miss while its client acknowledges messages. When
+reached: as for LAGGING_MESSAGES_MAX."""
+LAGGING_QUIET_MS_MAX = 10_000
+"""Maximum time without a RECVACK for a session that misses messages. When reached:
+LAGGING_MESSAGES_MAX applies to the next message."""
 LAGGING_UNWRITABLE_MS_MAX = 60_000
 """Maximum time for which the write buffer of a client may stay full. When reached: the session is
 closed without a DISCONNECT."""
@@ -892,7 +898,9 @@ assert SEND_DEADLINE_MS < SEND_BATCH_MS_MAX
 assert CUT_OFF_MS < LEADERS_SILENT_MS_MAX < GATEWAY_AWAY_MS_MAX
 # The gateway does not close a client that pings.
 assert CLIENT_PING_MS + CLIENT_PONG_MS_MAX < IDLE_MS_MAX
-assert UNACKED_PUSHES_MAX < LAGGING_MESSAGES_MAX
+assert UNACKED_PUSHES_MAX < LAGGING_MESSAGES_MAX < LAGGING_BURST_MAX
+# The burst of one sender closes no receiver.
+assert SEND_BURST_MAX < LAGGING_BURST_MAX
 assert CONNECT_FRAME_BYTES_MAX < FRAME_BYTES_MAX
 assert CONNACK_DEADLINE_MS < CONNECT_DEADLINE_MS
 

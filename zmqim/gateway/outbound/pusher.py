@@ -324,6 +324,8 @@ class Pusher:
         outbound = session.outbound
         behind = outbound.behind.get(key)
         if behind is None:
+            if not outbound.behind:
+                outbound.fell_behind_at = now
             behind = outbound.behind[key] = Behind(outbound.cursors[key])
         version_before = outbound.member_versions.get(key, version)
         if first > behind.last + 1 and version != version_before:
@@ -336,7 +338,7 @@ class Pusher:
 
     def _pull_or_end(self, now: int, session: Session) -> None:
         outbound = session.outbound
-        if outbound.behind_count > limits.LAGGING_MESSAGES_MAX:
+        if outbound.behind_count > limits.LAGGING_MESSAGES_MAX and not _may_catch_up(now, outbound):
             self._sessions.end(session, CloseReason.TOO_FAR_BEHIND)
         elif not outbound.lagging:
             self._pull(now, session)
@@ -485,6 +487,16 @@ def _has_room(outbound: Outbound) -> bool:
         outbound.writable
         and len(outbound.window) < _WINDOW_MAX
         and outbound.push_bytes - outbound.push_bytes_done < _WINDOW_BYTES_MAX
+    )
+
+
+def _may_catch_up(now: int, outbound: Outbound) -> bool:
+    # One sender's burst arrives faster than the RECVACKs of any client.
+    quiet_ms = now - max(outbound.acknowledged_at, outbound.fell_behind_at)
+    return (
+        outbound.writable
+        and quiet_ms < limits.LAGGING_QUIET_MS_MAX
+        and outbound.behind_count <= limits.LAGGING_BURST_MAX
     )
 
 

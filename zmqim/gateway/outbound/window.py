@@ -72,6 +72,7 @@ class Outbound:
         "behind_count",
         "cursors",
         "event_cursors",
+        "fell_behind_at",
         "lagging",
         "member_versions",
         "pulls",
@@ -114,6 +115,8 @@ class Outbound:
         self.behind: dict[ChannelKey, Behind] = {}
         self.behind_count = 0
         """Number of missing messages, without those in holes."""
+        self.fell_behind_at = 0
+        """Time since which `behind` is not empty."""
         self.pulls = 0
 
     @property

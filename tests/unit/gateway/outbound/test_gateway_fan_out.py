@@ -424,6 +424,19 @@ class TestLagging:
         assert closed(effects) == {1: CloseReason.TOO_FAR_BEHIND}
         assert to_client(effects, 1) == []
 
+    def test_only_a_client_that_acknowledges_outlasts_a_burst(self, rig: Rig) -> None:
+        for sequence in range(1, limits.SEND_BURST_MAX + 1):
+            rig.push(sequence, [1, 2])
+        effects = rig.turn()
+        assert closed(effects) == {}
+        rig.advance(limits.LAGGING_QUIET_MS_MAX)
+        rig.acknowledge(1, recvs(effects, 1)[0])
+        last = limits.UNACKED_PUSHES_MAX + limits.LAGGING_BURST_MAX
+        rig.push(last, [1, 2])
+        assert closed(rig.turn()) == {2: CloseReason.TOO_FAR_BEHIND}
+        rig.push(last + 1, [1])
+        assert closed(rig.turn()) == {1: CloseReason.TOO_FAR_BEHIND}
+
     def test_not_writable_for_a_minute_is_closed(self, rig: Rig) -> None:
         rig.core.writable(rig.now, 1, False)
         rig.core.writable(rig.now, 2, False)

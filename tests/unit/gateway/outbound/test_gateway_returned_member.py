@@ -59,7 +59,7 @@ def test_a_member_who_stayed_gets_the_gap(rig: Rig) -> None:
     assert served(rig, JOINED) == [2, 3, 4]
 
 
-@pytest.mark.parametrize("missed", [2, 2 * limits.LAGGING_MESSAGES_MAX])
+@pytest.mark.parametrize("missed", [2, 2 * limits.LAGGING_BURST_MAX])
 def test_a_member_who_returned_gets_only_the_new_messages(rig: Rig, missed: int) -> None:
     push(rig, missed + 2, LATER)
     push(rig, missed + 3, LATER)
@@ -110,7 +110,7 @@ def test_a_member_who_stayed_gets_a_gap_with_a_late_dirty_mark(rig: Rig) -> None
 
 
 def test_a_member_who_stayed_and_missed_too_much_must_reconnect(rig: Rig) -> None:
-    push(rig, 2 * limits.LAGGING_MESSAGES_MAX, LATER)
+    push(rig, 2 * limits.LAGGING_BURST_MAX, LATER)
     rig.turn()
     rig.answer(rig.asked[0], Done(JOINED))
     assert closed(rig.turn()) == {1: CloseReason.TOO_FAR_BEHIND}
