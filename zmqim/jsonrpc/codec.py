@@ -35,7 +35,7 @@ from zmqim.jsonrpc.refusal import (
     Refusal,
 )
 from zmqim.jsonrpc.request_ids import id_for_answer, id_for_refusal
-from zmqim.jsonrpc.spelling import usual_spelling
+from zmqim.jsonrpc.spelling import usual_flags, usual_spelling
 from zmqim.limits import (
     CONNECT_FRAME_BYTES_MAX,
     FRAME_BYTES_MAX,
@@ -76,6 +76,7 @@ _SETTINGS: Final = (
     (_TOPIC, "topic", "topic"),
     (int(Setting.STREAM), "stream", "stream"),
 )
+_USUAL_FLAGS: Final = frozenset(["dup", *[name for one in _FLAGS + _SETTINGS for name in one[1:]]])
 _LOGIN_SENTENCES: Final[dict[int, str]] = {
     Reason.SYSTEM_ERROR: "the uid is empty, too long, or has a character that none may have",
     Reason.BANNED: "the user is banned",
@@ -331,6 +332,8 @@ def _short(name: str, text: str) -> str:
 
 
 def _bits(given: Mapping[str, object], names: tuple[tuple[int, str, str], ...]) -> int:
+    if not _USUAL_FLAGS.issuperset(given):
+        given = usual_flags(given)
     found = 0
     for bit, camel, snake in names:
         if given.get(camel, given.get(snake)):

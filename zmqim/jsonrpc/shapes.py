@@ -96,6 +96,7 @@ _READERS: Final[dict[type[Params], JsonReader[Params]]] = {
     for shape in (Connecting, Sending, Acknowledging, Leaving)
 }
 _NAMES: Final = {_camel(name): name for shape in _READERS for name in shape.__struct_fields__}
+_BY_SMALL_LETTERS: Final = {camel.lower(): name for camel, name in _NAMES.items()}
 
 
 def _in_snake_case(members: dict[str, object]) -> dict[str, object]:
@@ -103,7 +104,7 @@ def _in_snake_case(members: dict[str, object]) -> dict[str, object]:
     for name, value in members.items():
         ours = _NAMES.get(name)
         if ours is None:
-            found.setdefault(name, value)
+            found.setdefault(_BY_SMALL_LETTERS.get(name.lower(), name), value)
         else:
             found[ours] = value
     return found

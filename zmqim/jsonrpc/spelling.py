@@ -1,19 +1,19 @@
 """Corrects the capitals in the names of a client's message.
 
 WuKongIM's reader ignores capitals, so a client in C# may write `Method` and `ChannelId`. The codec
-uses this module only for a message that it would otherwise refuse.
+uses `usual_spelling` only for a message that it would otherwise refuse.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import Final
+from typing import Final, TypeVar
 
 import msgspec
 from msgspec import Raw
 
-_Members = dict[str, Raw]
-_decode: Final = msgspec.json.Decoder(_Members).decode
+_Value = TypeVar("_Value")
+_decode: Final = msgspec.json.Decoder(dict[str, Raw]).decode
 _encode: Final = msgspec.json.Encoder().encode
 
 
@@ -43,9 +43,6 @@ def usual_spelling(message: bytes) -> bytes:
         outer = _respelled(_decode(message), _OUTER)
         if bytes(outer.get("params", b""))[:1] == b"{":
             params = _respelled(_decode(outer["params"]), _PARAMS)
-            for name in ("header", "setting"):
-                if bytes(params.get(name, b""))[:1] == b"{":
-                    params[name] = Raw(_encode(_respelled(_decode(params[name]), _FLAGS)))
             outer["params"] = Raw(_encode(params))
         found = _encode(outer)
         return message if found == _encode(_decode(message)) else found
@@ -53,7 +50,12 @@ def usual_spelling(message: bytes) -> bytes:
         return message
 
 
-def _respelled(members: _Members, names: Mapping[str, str]) -> _Members:
+def usual_flags(flags: Mapping[str, object]) -> dict[str, object]:
+    """Return a header or a setting with the names of its flags in their usual capitals."""
+    return _respelled(flags, _FLAGS)
+
+
+def _respelled(members: Mapping[str, _Value], names: Mapping[str, str]) -> dict[str, _Value]:
     return {
         name if name in names.values() else names.get(name.lower(), name): value
         for name, value in members.items()

@@ -448,6 +448,16 @@ def test_capitals_in_the_name_of_the_payload_alone_do_not_matter() -> None:
     assert json.loads(packet.payload) == OBJECT
 
 
+def test_capitals_in_the_names_of_optional_params_alone_do_not_matter() -> None:
+    login = message("connect", "c", uid="alice", Token="secret", deviceID="desk")
+    expected = Connect(LATEST_VERSION, 0, "desk", "alice", "secret", 0, "")
+    assert packet_of(ServerCodec().take(login)) == expected
+    params = {"channelId": "bob", "channelType": 1, "payload": "aGk=", "ClientMsgNo": "n1"}
+    send = message("send", "s1", **params, header={"NoPersist": True, "red_dot": True})
+    sent = Send(1, "n1", "bob", 1, b"hi", 0, NO_PERSIST | RED_DOT)
+    assert packet_of(connected().take(send)) == sent
+
+
 def test_capitals_in_names_do_not_matter() -> None:
     header = {"NoPersist": False, "RedDot": True}
     sharp = {"ChannelId": "bob", "ChannelType": 1, "ClientMsgNo": "n1", "Payload": OBJECT}
