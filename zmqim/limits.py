@@ -870,10 +870,11 @@ CLIENT_CONNACK_MS_MAX = 10_000
 CLIENT_PING_MS = 30_000
 """Interval at which a client sends a PING."""
 CLIENT_PONG_MS_MAX = 10_000
-"""Maximum time without an answer to a PING. When reached: the client connects again and repeats its
-unanswered SENDs."""
+"""Maximum time without a byte from the server while a PING has no answer. When reached: the client
+connects again and repeats its unanswered SENDs."""
 CLIENT_SENDACK_MS_MAX = 20_000
-"""Maximum time without an answer to a SEND. When reached: as for CLIENT_PONG_MS_MAX."""
+"""Maximum time without a byte from the server while a SEND has no answer. When reached: as for
+CLIENT_PONG_MS_MAX."""
 CLIENT_API_MS_MAX = 20_000
 """Maximum time for a call of the HTTP API. When reached: an error."""
 CLIENT_RETRY_MS_MIN = 250

@@ -329,6 +329,7 @@ class Client:
             self._perform_effects()
             while data := await reader.read(READ_BYTES):
                 now = self._now()
+                self._core.heard(now)
                 for packet in codec.feed(data):
                     self._core.received(now, packet)
                 self._perform_effects()

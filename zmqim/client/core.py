@@ -149,6 +149,7 @@ class ClientCore:
         self._connack_due = 0
         self._ping_at = 0
         self._pong_due = 0
+        self._heard_at = 0
         self._client_seq = 0
         self._outbox: dict[int, _Outgoing] = {}
         self._recent: OrderedDict[int, bool] = OrderedDict()
@@ -198,6 +199,13 @@ class ClientCore:
         pause = min(CLIENT_RETRY_MS_MIN << min(self._failures, 10), CLIENT_RETRY_MS_MAX)
         self._failures += 1
         self.retry_at = now + pause - int(self._random.random() * pause / 2)
+
+    def heard(self, now: int) -> None:
+        """Note that bytes have arrived. On a slow link a PONG or a SENDACK waits behind them, so
+        the time for these answers begins anew."""
+        self._heard_at = now
+        if self._pong_due:
+            self._pong_due = now + CLIENT_PONG_MS_MAX
 
     def received(self, now: int, packet: FromServer) -> None:
         """Handle a packet from the server."""
@@ -337,7 +345,7 @@ class ClientCore:
 
     def _sendack_due(self) -> int:
         for outgoing in self._outbox.values():
-            return outgoing.sent_at + CLIENT_SENDACK_MS_MAX
+            return max(outgoing.sent_at, self._heard_at) + CLIENT_SENDACK_MS_MAX
         return self._ping_at + CLIENT_PING_MS  # Nothing is due before the next PING.
 
     # ---- receiving -------------------------------------------------------------------------------

@@ -259,6 +259,20 @@ def test_without_a_sendack_the_client_hangs_up_and_sends_again() -> None:
     assert core.next_wake() == 30_000 + CLIENT_SENDACK_MS_MAX
 
 
+def test_the_client_waits_for_answers_while_bytes_arrive() -> None:
+    core = online()
+    send(core, "m1", now=1)
+    core.turn()
+    effects = []
+    for now in range(5_000, 55_000, 5_000):
+        core.wake(now)
+        core.heard(now)
+        effects += core.turn()
+    assert effects == [Transmit([Ping()])]
+    core.wake(now + CLIENT_PONG_MS_MAX)
+    assert core.turn() == [HangUp("no PONG in time")]
+
+
 def test_without_a_connack_the_client_hangs_up() -> None:
     core = offline()
     assert core.next_wake() is None
