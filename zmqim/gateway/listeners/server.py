@@ -74,8 +74,9 @@ class Connections(Generic[ConnectionT]):
         soon as everything is written, without waiting for the client.
         """
         has_room = len(self._lingering) < self.lingering_max
-        loop = asyncio.get_running_loop()
-        self._lingering[connection] = loop.call_later(CLOSE_GRACE_SECONDS, connection.abort)
+        if connection not in self._lingering:
+            loop = asyncio.get_running_loop()
+            self._lingering[connection] = loop.call_later(CLOSE_GRACE_SECONDS, connection.abort)
         return has_room
 
     def remove(self, connection: ConnectionT) -> None:

@@ -166,6 +166,8 @@ class WebSocketConnection(WSListener):
         elif kind == WSMsgType.CLOSE:
             self._client.leave()
             transport.send_close(WSCloseCode.OK)
+            if transport.underlying_transport.get_write_buffer_size():
+                self._connections.linger(self)  # `disconnect` waits until all is written.
             transport.disconnect()
 
     def _take_other(self, transport: WSTransport, frame: WSFrame) -> None:

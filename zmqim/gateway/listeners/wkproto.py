@@ -92,6 +92,12 @@ class _Connection(asyncio.Protocol):
         if not self._client.take(data):
             self.abort()
 
+    def eof_received(self) -> None:
+        """Limit the time for the last packets. The transport closes only after it has written
+        them, and a client that has closed its direction may never read them."""
+        if self._transport is not None and self._transport.get_write_buffer_size():
+            self._connections.linger(self)
+
     def pause_writing(self) -> None:
         """Report that the client reads too slowly."""
         self._client.writable(False)
