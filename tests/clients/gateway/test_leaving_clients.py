@@ -72,3 +72,12 @@ def test_a_client_that_closes_and_reads_nothing_keeps_no_socket(cluster: Any) ->
         web.sendall(CLOSE)
         ends = [(one.getpeername()[1], one.getsockname()[1]) for one in (tcp, web)]
         wait_for(lambda: not any(map(has_file, ends)), DEADLINE_SECONDS, "closed sockets")
+
+
+def test_a_message_just_before_the_close_frame_is_sent_on(cluster: Any) -> None:
+    api = Api(cluster.http, cluster.api_key)
+    ada, bob, group = fresh("ada"), fresh("bob"), fresh("group")
+    api.done("/channel", channel_id=group, channel_type=2, subscribers=[ada, bob])
+    with RawClient.login(cluster, api, bob) as reader, web_connection(cluster, api, ada) as web:
+        web.sendall(request("send", channelId=group, channelType=2, payload="Ynll") + CLOSE)
+        assert [one.payload for one in reader.receive()] == [b"bye"]

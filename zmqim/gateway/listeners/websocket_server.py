@@ -164,7 +164,7 @@ class WebSocketConnection(WSListener):
         elif kind in _DATA:
             self._take_other(transport, frame)
         elif kind == WSMsgType.CLOSE:
-            self._client.leave()
+            # The session ends with the connection. So a SEND just before this frame gets its turn.
             transport.send_close(WSCloseCode.OK)
             if transport.underlying_transport.get_write_buffer_size():
                 self._connections.linger(self)  # `disconnect` waits until all is written.
