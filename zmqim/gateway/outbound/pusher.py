@@ -49,6 +49,9 @@ CURSORS_MAX = 10_000
 channel in which the session misses nothing. The session may then get a message twice. Tests change
 this value and `_WINDOW_MAX`, so they are not `Final`: compiled code copies the value of a
 `Final`."""
+READ_COUNT_MIN: Final = 8
+"""Minimum of `Behind.read_count`. After a full window, the gateway reads twice as many messages as
+the window took last time. Otherwise it would read 4 MB of large messages to push 3 of them."""
 PUSH_OVERHEAD_BYTES: Final = 64
 
 _FIRST_PAUSE: Final = limits.REDELIVERY_PAUSES_MS[0]
@@ -326,7 +329,7 @@ class Pusher:
         if behind is None:
             if not outbound.behind:
                 outbound.fell_behind_at = now
-            behind = outbound.behind[key] = Behind(outbound.cursors[key])
+            behind = outbound.behind[key] = Behind(outbound.cursors[key], _WINDOW_MAX)
         version_before = outbound.member_versions.get(key, version)
         if first > behind.last + 1 and version != version_before:
             behind.holes.append(Hole(behind.last + 1, first - 1, version_before))
@@ -415,7 +418,7 @@ class Pusher:
             return
         self._pulls[(key, start)] = [session]
         channel_type, channel_id, command = key
-        end = min(last + 1, start + _WINDOW_MAX)
+        end = min(last + 1, start + session.outbound.behind[key].read_count)
         query = MessagesQuery(channel_type, channel_id, "", start, end, _WINDOW_MAX, 1, command)
         self._requests.ask(
             now,
@@ -466,12 +469,14 @@ class Pusher:
             if message.sequence > outbound.cursors[key] and not message.flags & DELETED_FLAG:
                 if outbound.lagging or not _has_room(outbound):
                     outbound.lagging = True
+                    behind.read_count = outbound.cursors[key] - before
                     break
                 self._put(now, session, message)
         else:
             # Skip sequences that the leader no longer has, and those of deleted messages: a RECV
             # cannot say that its message is deleted.
             outbound.cursors[key] = max(outbound.cursors[key], min(reached, behind.certain))
+        behind.read_count = min(max(2 * behind.read_count, READ_COUNT_MIN), _WINDOW_MAX)
         cursor = outbound.cursors[key]
         outbound.behind_count -= cursor - before
         if cursor >= behind.last:

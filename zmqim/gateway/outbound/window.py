@@ -43,10 +43,12 @@ class Hole(NamedTuple):
 class Behind:
     """Marks a channel in which a session misses messages up to the sequence `last`."""
 
-    __slots__ = ("holes", "last", "pulling")
+    __slots__ = ("holes", "last", "pulling", "read_count")
 
-    def __init__(self, last: int) -> None:
+    def __init__(self, last: int, read_count: int) -> None:
         self.last = last
+        self.read_count = read_count
+        """Maximum number of messages in the next read."""
         self.pulling = False
         self.holes: list[Hole] = []
 

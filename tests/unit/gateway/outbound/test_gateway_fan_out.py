@@ -381,6 +381,16 @@ class TestLagging:
         rig.packets(1, Recvack(5_006, 6))
         assert queries(rig.turn()) == [pull(9, 9)]
 
+    def test_reads_shrink_for_large_messages_and_grow_for_small_ones(self, rig: Rig) -> None:
+        rig.push(1, [1])
+        rig.push(100, [1])
+        rig.acknowledge(1, *recvs(rig.turn(), 1))
+        rig.answer(rig.asked[0], page(2, 20, more=True, payload=b"x" * 60_000))
+        rig.acknowledge(1, *recvs(rig.turn(), 1))
+        assert queries(rig.turn()) == [pull(7, 16)]
+        rig.answer(rig.asked[0], page(7, 16))
+        assert queries(rig.turn()) == [pull(17, 36)]
+
     def test_other_channels_wait_as_well_and_come_in_order(self, rig: Rig) -> None:
         for sequence in range(1, 6):
             rig.push(sequence, [1], payload=b"x" * 60_000)
