@@ -56,6 +56,14 @@ class NeverHearsOfRemovals(RouterCore):
         super().receive(now, source, message)
 
 
+class CountsOriginsFromZero(RouterCore):
+    """Gives the same origins in each life, so it passes on answers for its earlier life."""
+
+    def __init__(self, *arguments: Any) -> None:
+        super().__init__(*arguments)
+        self.routing.own_origin = self.routing._last_origin = 0
+
+
 def _without_removals(batch: Notices) -> Notices:
     items = [kept for item in batch.items if (kept := _forgetting(item)) is not None]
     return Notices(batch.partition, batch.term, batch.previous, items)
@@ -96,6 +104,11 @@ def _removing(plan: Plan) -> Plan:
     return dataclasses.replace(with_faults(plan), fickle=True)
 
 
+def _restarting_routers(plan: Plan) -> Plan:
+    """Return a plan in which routers restart while writes wait for a paused follower."""
+    return dataclasses.replace(with_faults(plan, "kill_router", "pause"), storages=2, replicas=2)
+
+
 ALL_MUTANTS = (
     *MUTANTS,
     *READING_MUTANTS,
@@ -105,6 +118,11 @@ ALL_MUTANTS = (
         Seeds(Cores(gateway=TellsNoDigests), _losing_frames),
     ),
     Mutant("removals not heard", "I-11 ", Seeds(Cores(router=NeverHearsOfRemovals), _removing)),
+    Mutant(
+        "origins of an earlier life",
+        "AssertionError: stray answers",
+        Seeds(Cores(router=CountsOriginsFromZero), _restarting_routers),
+    ),
     Mutant("absence not skipped", "I-11 ", Seeds(Cores(gateway=FillsEveryHole), _removing)),
 )
 

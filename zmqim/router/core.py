@@ -67,7 +67,7 @@ class RouterCore:
         self._partitions = ring.partitions
         plans = Plans(random.getrandbits(PLAN_NUMBER_BITS))
         self.presence = Presence(self._partition_of_uid, plans)
-        self.routing = Routing(ring, self._partition_of)
+        self.routing = Routing(ring, self._partition_of, random)
         self.fanout = Fanout(plans, self.presence.places, self.routing.ask)
         self._peers: dict[NodeName, Peer] = {}
         self._linked: dict[NodeName, None] = {}

@@ -6,12 +6,16 @@ order of the ring.
 
 The router sends an item to at most one storage and never retries it. The process that submitted the
 item retries.
+
+An item carries an `origin`: the router's number for the present life of the process that submitted
+the item. A storage may answer an item of this router's earlier life, and all processes count their
+requests from 1. So each life of a router begins its origins at a random number.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Final, Protocol
+from typing import TYPE_CHECKING, Final, Protocol
 
 from msgspec.structs import astuple
 
@@ -30,9 +34,11 @@ from zmqim.bus.messages import (
 )
 from zmqim.ids import NodeName, PartitionId
 
-OWN_ORIGIN: Final = 0
-"""An item carries an `origin`: a number for the present life of the process that submitted the
-item. This number stands for the router itself."""
+if TYPE_CHECKING:
+    from random import Random
+
+ORIGIN_BITS: Final = 30
+"""Size of the first origin. A larger number would need more bytes in each item."""
 PARTITION_CACHE_MAX = 65_536
 """Maximum number of route keys whose partition is cached. When reached: the cache is emptied. Tests
 set this value, so it is not `Final`."""
@@ -54,7 +60,9 @@ class Ring(Protocol):
 class Routing:
     """Routes items to storages and their outcomes back. `partition_of` hashes a route key."""
 
-    def __init__(self, ring: Ring, partition_of: Callable[[bytes], PartitionId]) -> None:
+    def __init__(
+        self, ring: Ring, partition_of: Callable[[bytes], PartitionId], random: Random
+    ) -> None:
         self._partition_of = partition_of
         self._partitions: dict[bytes, PartitionId] = {}
         self._voters = [ring.voters_of(PartitionId(one)) for one in range(ring.partitions)]
@@ -74,7 +82,9 @@ class Routing:
         self._own_outcomes: list[Outcome] = []
         self._origins: dict[NodeName, tuple[Peer, int]] = {}
         self._names: dict[int, NodeName] = {}
-        self._last_origin = OWN_ORIGIN
+        self.own_origin = random.getrandbits(ORIGIN_BITS)
+        """The origin of the router's own queries."""
+        self._last_origin = self.own_origin
         self.items_routed = 0
         self.items_in_flight = 0
         self.items_refused = 0
@@ -97,6 +107,7 @@ class Routing:
         if known is None or known[0] != peer:
             if known is not None:
                 del self._names[known[1]]
+                self._answers.pop(name, None)  # They belong to the requests of the old life.
             self._last_origin += 1
             self._origins[name] = (peer, self._last_origin)
             self._names[self._last_origin] = name
@@ -190,7 +201,7 @@ class Routing:
         """Send a query of the router itself. `take_own_outcomes` returns the outcome."""
         storage = self._targets[partition]
         self.items_in_flight += 1
-        item = RoutedItem(OWN_ORIGIN, request, partition, ItemKind.READ, query)
+        item = RoutedItem(self.own_origin, request, partition, ItemKind.READ, query)
         if storage is None:
             self._refuse(item, OutcomeCode.UNAVAILABLE)
         else:
@@ -214,7 +225,7 @@ class Routing:
             origin, request, partition, code, result = _fields_of(item)
             if code == _NOT_LEADER:
                 self._change_target(source, partition, result)
-            if origin == OWN_ORIGIN:
+            if origin == self.own_origin:
                 self._own_outcomes.append(item)
             else:
                 self._answer(origin, request, code, result)
@@ -239,8 +250,8 @@ class Routing:
     def _refuse(self, item: RoutedItem, code: OutcomeCode) -> None:
         self.items_refused += 1
         self.items_in_flight = max(0, self.items_in_flight - 1)
-        if item.origin == OWN_ORIGIN:
-            outcome = Outcome(OWN_ORIGIN, item.request, item.partition, code, b"")
+        if item.origin == self.own_origin:
+            outcome = Outcome(self.own_origin, item.request, item.partition, code, b"")
             self._own_outcomes.append(outcome)
         else:
             self._answer(item.origin, item.request, code, b"")

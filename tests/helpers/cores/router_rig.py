@@ -134,14 +134,16 @@ class Rig:
     """A router linked to two gateways and the ring's storages.
 
     With `settled` the router already knows who is online. With `told` the home leaders have
-    reported that they lead, in term 1.
+    reported that they lead, in term 1. Another `seed` gives another life of the router.
     """
 
     def __init__(
-        self, ring: RingDocument = RING, *, settled: bool = True, told: bool = True
+        self, ring: RingDocument = RING, *, settled: bool = True, told: bool = True, seed: int = 7
     ) -> None:
         self.now = Milliseconds(1_000_000)
-        self.core = RouterCore(ROUTER, ring, Random(7))
+        self.core = RouterCore(ROUTER, ring, Random(seed))
+        self.origin = self.core.routing.own_origin
+        """The origin of the router's own queries."""
         storages = tuple(sorted({name for owners in ring.placement for name in owners}))
         self.core.view_changed(self.now, View((GATEWAY_1, GATEWAY_2), (ROUTER,), storages))
         for name in (*storages, GATEWAY_1, GATEWAY_2):

@@ -253,7 +253,7 @@ class FanoutModel(RuleBasedStateMachine):
             version, held = self.versions[-1]
             found = sorted(uid for uid in held if uid > query.after_uid)
             result = MembersPage(version, len(held), found[:page], len(found) > page)
-            outcome = Outcome(0, request, PARTITION, 0, encode(result))
+            outcome = Outcome(self.rig.origin, request, PARTITION, 0, encode(result))
             self.perform(self.rig.say(STORAGE_2, Outcomes([outcome])))
 
     # Gateways ------------------------------------------------------------------------------------

@@ -147,7 +147,7 @@ def answer_query(rig: Rig, send: Send, page: MembersPage) -> list[Send]:
 
     assert isinstance(send.message, Propose)
     request = send.message.items[0].request
-    return rig.say(STORAGE_2, Outcomes([Outcome(0, request, PARTITION, 0, encode(page))]))
+    return rig.say(STORAGE_2, Outcomes([Outcome(rig.origin, request, PARTITION, 0, encode(page))]))
 
 
 def test_at_the_limit_of_marks_those_of_the_oldest_channel_are_dropped_and_counted(

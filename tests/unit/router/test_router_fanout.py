@@ -80,7 +80,9 @@ def page(
     (propose,) = [send.message for send in sends if isinstance(send.message, Propose)]
     (item,) = propose.items
     result = encode(MembersPage(version, len(uids), uids, more))
-    return rig.say(STORAGE_2, Outcomes([Outcome(0, item.request, item.partition, 0, result)]))
+    return rig.say(
+        STORAGE_2, Outcomes([Outcome(rig.origin, item.request, item.partition, 0, result)])
+    )
 
 
 def queries(sends: list[Send]) -> list[object]:
@@ -380,8 +382,8 @@ def test_an_unanswered_or_refused_member_query_is_repeated() -> None:
     (send,) = sends
     assert isinstance(send.message, Propose)
     request = send.message.items[0].request
-    late = Outcome(0, request - 1, PARTITION, 0, encode(MembersPage(5, 1, ["ann"], False)))
-    busy = Outcome(0, request, PARTITION, OutcomeCode.BUSY, b"")
+    late = Outcome(rig.origin, request - 1, PARTITION, 0, encode(MembersPage(5, 1, ["ann"], False)))
+    busy = Outcome(rig.origin, request, PARTITION, OutcomeCode.BUSY, b"")
     assert rig.say(STORAGE_2, Outcomes([late, busy])) == []
     assert queries(rig.wait(NOT_LEADER_RETRY_MS - 1)) == []
     again = rig.wait_until(lambda sends: bool(queries(sends)))
@@ -404,9 +406,9 @@ def test_a_channel_whose_members_cannot_be_read_delays_no_other_message(
     (send,) = rig.say(STORAGE_2, notices(PARTITION, 0, (7, group)))
     assert isinstance(send.message, Propose)
     request = send.message.items[0].request
-    assert rig.say(STORAGE_2, Outcomes([Outcome(0, request, PARTITION, code, result)])) == [
-        Send(STORAGE_2, ack_of(PARTITION, 1, 7))
-    ]
+    assert rig.say(
+        STORAGE_2, Outcomes([Outcome(rig.origin, request, PARTITION, code, result)])
+    ) == [Send(STORAGE_2, ack_of(PARTITION, 1, 7))]
 
 
 def test_members_are_requested_when_the_link_to_the_leader_is_back() -> None:
@@ -512,7 +514,9 @@ def test_members_are_read_from_the_new_leader_at_once(is_silent: bool) -> None:
     (asked,) = to(sends, STORAGE_2, Propose)
     if not is_silent:
         code = OutcomeCode.NOT_LEADER
-        rig.say(STORAGE_2, Outcomes([Outcome(0, asked.items[0].request, PARTITION, code, b"")]))  # type: ignore[union-attr]
+        rig.say(
+            STORAGE_2, Outcomes([Outcome(rig.origin, asked.items[0].request, PARTITION, code, b"")])
+        )  # type: ignore[union-attr]
     sends = rig.say(STORAGE_3, Leading([(PARTITION, 3)]))
     (again,) = to(sends, STORAGE_3, Propose)
     assert [decode_query(item.body) for item in again.items] == [  # type: ignore[union-attr]
@@ -520,7 +524,7 @@ def test_members_are_read_from_the_new_leader_at_once(is_silent: bool) -> None:
     ]
     page = encode(MembersPage(5, 1, ["ann"], False))
     request = again.items[0].request  # type: ignore[union-attr]
-    sends = rig.say(STORAGE_3, Outcomes([Outcome(0, request, PARTITION, 0, page)]))
+    sends = rig.say(STORAGE_3, Outcomes([Outcome(rig.origin, request, PARTITION, 0, page)]))
     assert to(sends, GATEWAY_2, Deliver) == [Deliver(1, [delivery(group, [1])])]
 
 
@@ -545,7 +549,7 @@ def test_items_of_gateways_and_own_queries_share_a_propose() -> None:
     assert isinstance(send.message, Propose)
     assert send.message.items == [
         RoutedItem(
-            0,
+            rig.origin,
             1,
             PARTITION,
             1,

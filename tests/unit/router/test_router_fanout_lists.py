@@ -72,7 +72,9 @@ class LargeRig(Rig):
         if sends and isinstance(sends[-1].message, Propose):
             (item,) = sends[-1].message.items
             page = encode(MembersPage(VERSION, 202, ["ann", "bob", *CROWD], False))
-            sends = self.say(STORAGE_2, Outcomes([Outcome(0, item.request, PARTITION, 0, page)]))
+            sends = self.say(
+                STORAGE_2, Outcomes([Outcome(self.origin, item.request, PARTITION, 0, page)])
+            )
         return sends
 
     def started(self) -> int:

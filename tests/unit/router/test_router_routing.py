@@ -32,7 +32,7 @@ from zmqim.bus.messages import (
     Submit,
 )
 from zmqim.bus.replication import Leading
-from zmqim.ids import NodeName
+from zmqim.ids import NodeName, PartitionId
 from zmqim.limits import BATCH_BYTES_MAX, BATCH_ITEMS_MAX
 from zmqim.ring.partitions import partition_of
 from zmqim.router import routing
@@ -126,6 +126,29 @@ def test_answers_for_an_earlier_life_of_a_gateway_are_dropped() -> None:
     rig.core.peer_down(rig.now, GATEWAY_1)
     rig.core.peer_up(rig.now, peer(GATEWAY_1, 2))
     assert rig.say(STORAGE_1, Outcomes([Outcome(origin, 1, 0, 0, b"")])) == []
+
+
+def test_an_answer_of_this_turn_does_not_reach_the_next_life_of_its_gateway() -> None:
+    rig = Rig()
+    origin = origin_of(rig.say(GATEWAY_1, Submit([Item(1, key_in(0), 0, b"")])))
+    rig.core.receive(rig.now, STORAGE_1, Outcomes([Outcome(origin, 1, 0, 0, b"")]))
+    rig.core.peer_down(rig.now, GATEWAY_1)
+    rig.core.peer_up(rig.now, peer(GATEWAY_1, 2))
+    assert to(rig.turn(), GATEWAY_1, Answers) == []
+
+
+@pytest.mark.promise("P1")
+def test_answers_for_an_earlier_life_of_the_router_are_dropped() -> None:
+    origin = origin_of(Rig().say(GATEWAY_1, Submit([Item(1, key_in(0), 0, b"")])))
+    assert Rig(seed=8).say(STORAGE_1, Outcomes([Outcome(origin, 1, 0, 0, b"")])) == []
+
+
+def test_a_router_takes_no_answer_to_a_query_of_its_earlier_life() -> None:
+    earlier, later = Rig(), Rig(seed=8)
+    earlier.core.routing.ask(PartitionId(0), 1, b"members")
+    outcome = Outcome(origin_of(earlier.turn()), 1, 0, 0, b"")
+    later.core.routing.outcomes(STORAGE_1, [outcome])
+    assert later.core.routing.take_own_outcomes() == []
 
 
 def test_answers_for_the_same_life_arrive_after_its_link_was_down() -> None:

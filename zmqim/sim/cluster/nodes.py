@@ -11,8 +11,9 @@ from functools import partial
 from typing import Final, Generic, NamedTuple, Protocol, TypeVar
 
 from zmqim.bus.effects import Peer, Send, View
-from zmqim.bus.endpoint import BusCore, Endpoint, feed, perform_send
-from zmqim.bus.messages import Message, Role
+from zmqim.bus.endpoint import BusCore, BusEvent, Endpoint, feed, perform_send
+from zmqim.bus.messages import Answers, Message, Role, Submit
+from zmqim.bus.peers.link_events import Received
 from zmqim.errors import NotAdmitted
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.effects import (
@@ -275,6 +276,7 @@ class Node(Generic[CoreT]):
         now = self.now()
         try:
             events = self.endpoint.turn(now, self.wall())
+            self._watch(events)
             feed(self.core, now, events)
             self._has_events = bool(events)
             self._turn(now)
@@ -282,6 +284,9 @@ class Node(Generic[CoreT]):
             if not self.cluster.has_removed(self.name):
                 raise
             self.kill()
+
+    def _watch(self, events: Sequence[BusEvent]) -> None:
+        """Look at the events that the core gets next."""
 
     def _turn(self, now: Milliseconds) -> None:
         """End the core's turn and perform its effects. Then call `_rest`."""
@@ -355,9 +360,20 @@ class IdleNode(Node[IdleCore]):
 
 
 class RouterNode(Node[RouterCore]):
-    """A router."""
+    """A router. The run ends if it answers a request that this life did not get: the process
+    could take such an answer for the answer to another request."""
+
+    def _watch(self, events: Sequence[BusEvent]) -> None:
+        for event in events:
+            if isinstance(event, Received) and isinstance(event.message, Submit):
+                self._requests.update([(event.source, one.request) for one in event.message.items])
+
+    def _check_answers(self, to: NodeName, answers: Answers) -> None:
+        strays = [one.request for one in answers.items if (to, one.request) not in self._requests]
+        assert not strays, f"stray answers: {to} did not send {self.name} the requests {strays}"
 
     def _make_core(self) -> RouterCore:
+        self._requests: set[tuple[NodeName, int]] = set()
         return self.cluster.cores.router(self.name, ring_of(self.topology), self.world.fork())
 
     def _turn(self, now: Milliseconds) -> None:
@@ -366,6 +382,8 @@ class RouterNode(Node[RouterCore]):
             self.core.wake(now)
         again = False
         for effect in self.core.turn(now):
+            if isinstance(effect.message, Answers):
+                self._check_answers(effect.to, effect.message)
             again |= not self._send(now, effect)
         self._rest(now, again)
 
