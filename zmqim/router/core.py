@@ -104,6 +104,8 @@ class RouterCore:
             if known != peer:
                 self._gateway_gone(name)
                 self._blind_spells.end(now, name)
+                # The new life uses the same numbers for other sessions and requests.
+                self._sends = [send for send in self._sends if send.to != name]
             elif name in self._linked:
                 self.fanout.gateway_down(name)
                 self._blind_spells.begin(now, name)

@@ -24,6 +24,8 @@ from zmqim.bus.messages import (
     Answers,
     Item,
     LeaderMoved,
+    OnlineAnswer,
+    OnlineQuery,
     Outcome,
     OutcomeCode,
     Outcomes,
@@ -132,9 +134,11 @@ def test_an_answer_of_this_turn_does_not_reach_the_next_life_of_its_gateway() ->
     rig = Rig()
     origin = origin_of(rig.say(GATEWAY_1, Submit([Item(1, key_in(0), 0, b"")])))
     rig.core.receive(rig.now, STORAGE_1, Outcomes([Outcome(origin, 1, 0, 0, b"")]))
+    rig.core.receive(rig.now, GATEWAY_1, OnlineQuery(2, ["ann"]))
     rig.core.peer_down(rig.now, GATEWAY_1)
     rig.core.peer_up(rig.now, peer(GATEWAY_1, 2))
-    assert to(rig.turn(), GATEWAY_1, Answers) == []
+    sends = rig.turn()
+    assert to(sends, GATEWAY_1, Answers) == to(sends, GATEWAY_1, OnlineAnswer) == []
 
 
 @pytest.mark.promise("P1")
