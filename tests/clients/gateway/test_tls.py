@@ -16,6 +16,7 @@ from urllib.parse import urlsplit
 
 import pytest
 from helpers.clients.easy_user import User
+from helpers.clients.hostile import HANDSHAKE, message
 from helpers.clients.raw_client import WEB, fresh
 from helpers.clients.sdk_user import CONNECTED, EASY, NEW, OLD, SdkUser
 from helpers.real.certificates import DAY, Authority, replace_link
@@ -178,6 +179,27 @@ def test_clients_learn_addresses_with_tls(secure: SecureCluster) -> None:
         "wss_addr": running.ws,
         "node_id": 1,
     }
+
+
+def test_a_close_frame_ends_the_session_before_tls_has_ended(secure: SecureCluster) -> None:
+    running, uid = secure.running, fresh("ada")
+    params = {"uid": uid, "token": asyncio.run(secure.token_for(uid))}
+    login = json.dumps({"id": 1, "method": "connect", "params": params}).encode()
+
+    def connections() -> object:
+        path, key = "/cluster/connections", running.api_key
+        asked = call(running.http, path, {"uid": uid}, key=key, ssl_context=secure.context)
+        return asyncio.run(asked)["total"]
+
+    with secure.connect("ws") as web:
+        web.sendall(HANDSHAKE)
+        assert web.recv(4_096).endswith(b"\r\n\r\n")
+        web.sendall(message(0x81, login))
+        assert b'"result"' in web.recv(4_096)
+        assert connections() == 1
+        web.sendall(message(0x88, b"\x03\xe8"))
+        assert web.recv(4_096) == b"\x88\x02\x03\xe8"
+        assert connections() == 0
 
 
 def test_strangers_who_do_not_finish_a_handshake_fill_no_log(secure: SecureCluster) -> None:

@@ -16,6 +16,7 @@ protocol gets 1002 or 1009.
 
 from __future__ import annotations
 
+import asyncio
 import socket
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -164,7 +165,8 @@ class WebSocketConnection(WSListener):
         elif kind in _DATA:
             self._take_other(transport, frame)
         elif kind == WSMsgType.CLOSE:
-            # The session ends with the connection. So a SEND just before this frame gets its turn.
+            # A SEND just before this frame gets its turn first. The connection may last longer.
+            asyncio.get_running_loop().call_soon(self._client.leave)
             transport.send_close(WSCloseCode.OK)
             if transport.underlying_transport.get_write_buffer_size():
                 self._connections.linger(self)  # `disconnect` waits until all is written.
