@@ -47,7 +47,7 @@ import os
 import re
 import sys
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, TextIO
 
 from docopt import DocoptExit, docopt
 
@@ -93,9 +93,9 @@ def main(argv: Sequence[str] | None = None) -> int:
     except OSError as error:
         if error.errno not in (errno.ENOSPC, errno.EDQUOT):
             raise
-        _drop_output()
+        _drop_output(sys.stdout)
         where = error.filename or "The output"
-        print(f"zmqim: {where} cannot be written: {error.strerror}. Make room.", file=sys.stderr)
+        _complain(f"zmqim: {where} cannot be written: {error.strerror}. Make room.")
         return EXIT_DISK
 
 
@@ -103,26 +103,34 @@ def _run(words: list[str]) -> int:
     try:
         code = _dispatch(words)
     except ZmqimError as error:
-        print(f"zmqim: {error}", file=sys.stderr)
+        _complain(f"zmqim: {error}")
         return error.exit_code
     except KeyboardInterrupt:
-        print(file=sys.stderr)
+        _complain("")
         return EXIT_INTERRUPTED
     except BrokenPipeError:
         code = EXIT_OK  # The program that read our output has ended.
     try:
         sys.stdout.flush()
     except BrokenPipeError:
-        _drop_output()
+        _drop_output(sys.stdout)
     return code
 
 
-def _drop_output() -> None:
+def _complain(line: str) -> None:
+    """Print a line to the standard error. If that fails, only the exit code tells the reason."""
+    try:
+        print(line, file=sys.stderr)
+    except OSError:
+        _drop_output(sys.stderr)
+
+
+def _drop_output(stream: TextIO) -> None:
     """Drop the output that could not be written, because Python tries again when it exits."""
     try:
-        sys.stdout.flush()
+        stream.flush()
     except OSError:
-        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+        os.dup2(os.open(os.devnull, os.O_WRONLY), stream.fileno())
 
 
 def _open_closed_streams() -> None:

@@ -56,6 +56,8 @@ def test_a_reader_that_ends_early_is_no_failure(words: list[str], code: int) -> 
     [
         (">&-", 0, ""),
         (">/dev/full", 9, "zmqim: The output cannot be written: No space left on device."),
+        (">/dev/full 2>&1", 9, ""),
+        ("--no-such-option 2>/dev/full", 2, ""),
     ],
 )
 def test_an_output_that_is_closed_or_full_gives_no_traceback(
