@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterator
+from contextlib import suppress
 from typing import Final
 
 import msgspec
@@ -139,6 +140,8 @@ class Fanout:
         self.notices_taken += len(items) - repeated
         if repeated:
             self.notices_repeated += repeated
+            if queue:
+                _renew(queue, items)
             self._answer(partition, stream)
         if queue and not self.is_held:
             self._read_members(now, partition, queue[0][1])
@@ -386,3 +389,15 @@ def audience_of(channel_type: int, channel_id: str) -> Channel:
     """Return the channel whose members get the messages of a channel. For a community topic this is
     the community."""
     return members_channel(channel_type, channel_id.removesuffix(COMMAND_SUFFIX))
+
+
+def _renew(queue: deque[tuple[int, Notice | None]], items: list[NoticeItem]) -> None:
+    """Replace waiting notices with their repetitions. A message may have been deleted meanwhile,
+    and then its repetition is a marker."""
+    bodies = {item.index: item.body for item in items if item.index != TRANSIENT}
+    for _ in range(len(queue)):
+        index, notice = queue.popleft()
+        if index in bodies:
+            with suppress(msgspec.DecodeError, ValueError):
+                notice = _decode_notice(bodies[index])
+        queue.append((index, notice))

@@ -374,6 +374,17 @@ def test_a_reset_replaces_all_members_and_an_old_change_nothing() -> None:
     ]
 
 
+def test_a_message_that_is_deleted_while_it_waits_for_the_members_loses_its_content() -> None:
+    rig = rig_with_people()
+    group = message("group", 1, channel_type=2, member_version=5)
+    marker = message("group", 1, channel_type=2, member_version=5, payload=b"{}")
+    asked = rig.say(STORAGE_2, notices(PARTITION, 0, (7, group)))
+    rig.say(STORAGE_2, notices(PARTITION, 0, (7, marker)))
+    assert to(page(rig, asked, 5, ["bob"]), GATEWAY_2, Deliver) == [
+        Deliver(1, [delivery(marker, [2])])
+    ]
+
+
 def test_an_unanswered_or_refused_member_query_is_repeated() -> None:
     rig = rig_with_people()
     group = message("group", 1, channel_type=2, member_version=5)

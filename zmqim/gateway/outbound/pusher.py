@@ -59,6 +59,7 @@ _WINDOW_MAX = limits.UNACKED_PUSHES_MAX
 _WINDOW_BYTES_MAX: Final = limits.UNACKED_BYTES_MAX
 _RECV_SETTING: Final = 0xFF & ~int(Setting.OLD_STREAM)
 _RECV_FLAGS: Final = int(MessageFlag.NO_PERSIST | MessageFlag.RED_DOT | MessageFlag.SYNC_ONCE)
+_DELETED: Final = int(DELETED_FLAG)
 _RED_DOT: Final = int(MessageFlag.RED_DOT)
 _SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
 _PERSON: Final = int(ChannelType.PERSON)
@@ -219,10 +220,11 @@ class Pusher:
         self._sessions.tell(session, message.for_uid(session.uid))
 
     def _put(self, now: int, session: Session, message: Message) -> None:
-        # The session gets no message that it sent itself, and none that has expired.
+        # The session gets no message that it sent itself, and none that has expired. It gets no
+        # marker either, because a RECV cannot say that its message is deleted.
         outbound = session.outbound
         outbound.cursors[message.key] = message.sequence
-        if message.origin == self._origin | session.number:
+        if message.origin == self._origin | session.number or message.flags & _DELETED:
             return
         if self._is_over(now, message.expires_at):
             return
@@ -466,15 +468,14 @@ class Pusher:
         for message in messages:
             if message.sequence > behind.certain:
                 break
-            if message.sequence > outbound.cursors[key] and not message.flags & DELETED_FLAG:
+            if message.sequence > outbound.cursors[key]:
                 if outbound.lagging or not _has_room(outbound):
                     outbound.lagging = True
                     behind.read_count = outbound.cursors[key] - before
                     break
                 self._put(now, session, message)
         else:
-            # Skip sequences that the leader no longer has, and those of deleted messages: a RECV
-            # cannot say that its message is deleted.
+            # Skip sequences that the leader no longer has.
             outbound.cursors[key] = max(outbound.cursors[key], min(reached, behind.certain))
         behind.read_count = min(max(2 * behind.read_count, READ_COUNT_MIN), _WINDOW_MAX)
         cursor = outbound.cursors[key]

@@ -171,6 +171,14 @@ class TestOrder:
         assert sequences(effects, 1) == [3, 5]
         assert queries(effects) == []
 
+    def test_a_marker_from_a_router_is_skipped_too(self, rig: Rig) -> None:
+        rig.push(1, [1])
+        rig.push(2, [1], payload=b"{}", flags=DELETED_FLAG)
+        rig.push(3, [1])
+        effects = rig.turn()
+        assert sequences(effects, 1) == [1, 3]
+        assert queries(effects) == []
+
     def test_a_page_that_goes_on_is_read_on(self, rig: Rig) -> None:
         rig.push(1, [1])
         rig.push(9, [1])
