@@ -266,7 +266,8 @@ def removed_hear_nothing(history: History) -> Complaints:
     """P5: a removed member gets no message that was sent after the removal.
 
     A member who has returned does not get the messages of the time between either. This part is
-    skipped in a run with faults: a new leader sends old messages to the present members.
+    skipped in a run with faults or deletions: a leader that reads notices from its log again sends
+    old messages to the present members.
     """
     sendings = {
         _identity(sending.channel, sending.uid, sending.client_msg_no, sending.payload): sending
