@@ -111,6 +111,8 @@ class Source(NamedTuple):
     folder: Path
     manifest: Manifest
     partition: StoredPartition
+    others: tuple[Path, ...] = ()
+    """Further folders that may have copies of its segments."""
 
 
 class BackupSet(NamedTuple):
@@ -123,7 +125,7 @@ class BackupSet(NamedTuple):
     def others(self) -> list[tuple[Manifest, list[int]]]:
         """Return each backup except `main` that gives partitions, with their numbers."""
         found: dict[str, tuple[Manifest, list[int]]] = {}
-        for _, manifest, partition in self.sources:
+        for _, manifest, partition, _ in self.sources:
             if manifest.name != self.main.name:
                 found.setdefault(manifest.name, (manifest, []))[1].append(partition.id)
         return [found[name] for name in sorted(found)]

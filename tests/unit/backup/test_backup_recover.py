@@ -240,6 +240,32 @@ def test_damaged_messages_become_deleted_ones_if_the_operator_allows_it(
         assert is_lost or send.payload.startswith(b"text %d " % (row.sequence - 1))
 
 
+@pytest.mark.parametrize("allows_losses", [False, True])
+def test_a_damaged_segment_is_read_from_the_other_storages(
+    allows_losses: bool, tmp_path: Path
+) -> None:
+    """Each storage lacks another file, and another block of a third file."""
+    fill(tmp_path / NAME, ("g",), 800)
+    shutil.copytree(tmp_path / NAME, tmp_path / "storage-2")
+    for number in (1, 2):
+        paths = sorted((tmp_path / f"storage-{number}").glob("segments/*/*.segment"))
+        flip_byte(paths[0], paths[0].stat().st_size * number // 3)
+        paths[number].unlink()
+    done = recovered(tmp_path, allows_losses=allows_losses)
+    assert (done.content.messages, done.lost) == (805, [])
+    texts = [decode_send(row.operation).payload.split()[1] for row in messages_in(tmp_path, "g")]
+    assert texts == [b"%d" % number for number in range(805)]
+
+
+def test_a_file_with_another_segment_costs_only_its_messages(tmp_path: Path) -> None:
+    fill(tmp_path / NAME, ("g",), 800)
+    first, second, *_ = sorted((tmp_path / NAME).glob("segments/*/*.segment"))
+    shutil.copyfile(second, first)
+    done = recovered(tmp_path, allows_losses=True)
+    assert done.content.messages == 805
+    assert [(one.channel_id, one.first) for one in done.lost] == [("g", 1)]
+
+
 @pytest.mark.parametrize("is_index_damaged", [False, True])
 def test_entries_after_one_that_needs_a_damaged_part_are_recovered(
     is_index_damaged: bool, tmp_path: Path

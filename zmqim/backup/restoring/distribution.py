@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Callable
+from contextlib import ExitStack
 from typing import Final
 
 import msgspec
@@ -122,22 +123,24 @@ class Distribution:
                 followers[name] = min(stamp, followers.get(name, stamp))
 
     def _take_segment(self, source: Source, stored: StoredFile) -> None:
-        path = source.folder / stored.file
-        with open_segment(path) as segment:
-            if segment.info.digest.hex() != stored.digest:
-                raise damaged_file(path, "has other messages than the manifest says")
-            for number in range(segment.block_count):
-                for chan16, sequence, body in self._records(segment, number):
+        with ExitStack() as opened:
+            copies = _copies_of(source, stored, opened)
+            for number in range(copies[0].block_count):
+                for chan16, sequence, body in self._records(copies, number):
                     self._put_message(source, chan16, sequence.to_bytes(8, "big"), body)
                 self._new.flush()
 
-    def _records(self, segment: Segment, number: int) -> list[tuple[bytes, int, bytes]]:
-        try:
-            return segment.read_block(number).records()
-        except DamagedData:
-            if self._lost is None:
-                raise
-            return []
+    def _records(self, copies: list[Segment], number: int) -> list[tuple[bytes, int, bytes]]:
+        """Return the records of a block, from the first copy in which the block is whole."""
+        faults: list[DamagedData] = []
+        for segment in copies:
+            try:
+                return segment.read_block(number).records()
+            except DamagedData as fault:
+                faults.append(fault)
+        if self._lost is None:
+            raise faults[0]
+        return []
 
     def put_followers(self, last: int, logs: list[list[Logged]]) -> None:
         """Give each webhook its position in the new logs, which end at index `last`.
@@ -243,6 +246,27 @@ class Distribution:
 
     def _put(self, partition: NewPartition, key: bytes, body: bytes) -> None:
         partition.view.put(partition.keys.prefix + key, body)
+
+
+def _copies_of(source: Source, stored: StoredFile, opened: ExitStack) -> list[Segment]:
+    """Return the copies of a segment that open and have the same blocks. Raise `DamagedData` if no
+    copy opens."""
+    copies: list[Segment] = []
+    faults: list[DamagedData] = []
+    for folder in (source.folder, *source.others):
+        path = folder / stored.file
+        try:
+            segment = opened.enter_context(open_segment(path))
+        except DamagedData as fault:
+            faults.append(fault)
+            continue
+        if segment.info.digest.hex() != stored.digest:
+            faults.append(damaged_file(path, "has other messages than the manifest says"))
+        elif not copies or segment.first_keys == copies[0].first_keys:
+            copies.append(segment)
+    if not copies:
+        raise faults[0]
+    return copies
 
 
 def _forget_stream(partition: NewPartition, place: bytes) -> None:

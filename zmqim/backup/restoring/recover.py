@@ -89,10 +89,13 @@ def remains_of(data: DataFolder, *, allows_losses: bool = False) -> Iterator[Rem
         _put_back(data)
         storages: list[StoppedStorage] = []
         faults: list[str] = []
-        folders = sorted(data.path.glob(f"*/{BIRTH_NAME}"))
-        for folder in [path.parent for path in folders]:
+        folders = [path.parent for path in sorted(data.path.glob(f"*/{BIRTH_NAME}"))]
+        for folder in folders:
+            others = [other for other in folders if other != folder]
             try:
-                storage = opened.enter_context(stopped_storage(folder, allows_losses=allows_losses))
+                storage = opened.enter_context(
+                    stopped_storage(folder, allows_losses=allows_losses, others=others)
+                )
             except DamagedData as fault:
                 faults.append(f"{folder.name} cannot be read: {fault.what}")
                 continue
@@ -227,7 +230,7 @@ def _sources(remains: Remains, topology: Topology, place: Path) -> list[Source]:
         if storage is not None:
             stored = storage.write_partition(left.partition, place, moment)
             manifest = _manifest(remains, topology, moment)
-            sources.append(Source(storage.folder, manifest, stored))
+            sources.append(Source(storage.folder, manifest, stored, storage.others))
         else:
             # No storage has this partition, so it becomes empty.
             rows = RowsWriter(place, str(place / f"{left.partition:04d}.rows")).finish()

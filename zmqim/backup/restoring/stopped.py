@@ -16,6 +16,7 @@ from typing import Final, NamedTuple
 import msgspec
 
 from zmqim.backup.folder import StoredFile, StoredPartition
+from zmqim.backup.restoring.segment_copies import SegmentCopies
 from zmqim.backup.rows_file import RowsWriter
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.errors import DamagedData, SegmentDamaged, UsageError
@@ -36,7 +37,6 @@ from zmqim.store.interface import RowStore
 from zmqim.store.journal import LevelJournal, open_journal
 from zmqim.store.mark import DurableMark
 from zmqim.store.rows import open_rows
-from zmqim.store.segments import SegmentFiles
 from zmqim.store.stopped.blanking import LostBlock, blank_damage
 from zmqim.store.stopped.read_only import Twin, twin_of
 
@@ -66,14 +66,17 @@ class StoppedStorage:
         lost: Sequence[LostBlock],
         *,
         allows_losses: bool,
+        others: Sequence[Path],
     ) -> None:
         """Open the replicas. `rows` are open in `twin`, a second folder with the same rows, but
         without the damaged blocks in `lost`.
 
-        With `allows_losses`, segments that do not open are left out.
+        If a segment does not open, a copy from the storages in `others` takes its place. With
+        `allows_losses`, segments without such a copy are left out.
         """
         self.name = folder.name
         self.folder = folder
+        self.others = tuple(others)
         self.record = record
         disk = disk_of(folder)
         assert disk is not None, "a storage writes NODE before BIRTH"
@@ -89,7 +92,7 @@ class StoppedStorage:
         """The node uuids of this storage and of all storages that this storage ever met."""
         self._journal = journal
         self._rows = rows
-        self._segments = SegmentFiles(folder / SEGMENTS_NAME, twin.path)
+        self._segments = SegmentCopies([folder, *others], twin.path)
         self._partitions: dict[int, Partition] = {}
         rowless = {group for block in lost for group in block.groups}
         self.faults += [block.what for block in lost]
@@ -128,6 +131,7 @@ class StoppedStorage:
             self._partitions[number] = partition
             applied = partition.state.applied
             self.ends[number] = LogPlace(applied.term, applied.index, applied.hlc)
+        self.faults += self._segments.faults.values()
         self._check_mark(twin)
 
     @property
@@ -258,9 +262,11 @@ def _is_about_a_block(partition: Partition, fault: SegmentDamaged) -> bool:
 
 @contextmanager
 def stopped_storage(
-    folder: Path, *, allows_losses: bool = False
+    folder: Path, *, allows_losses: bool = False, others: Sequence[Path] = ()
 ) -> Iterator[StoppedStorage | None]:
     """Lock the folder of a storage and open the storage. Yield None if it never stored anything.
+
+    `others` are the folders of the storages that may have copies of its segments.
 
     Raise `AlreadyRunning` if the storage runs, `UsageError` if it was restored or recovered and
     never started, and `DamagedData` if the journal or the rows do not open.
@@ -291,7 +297,14 @@ def stopped_storage(
         except DamagedData as fault:
             raise journal_twin.error(rows_twin.error(fault)) from None
         storage = StoppedStorage(
-            folder, record, journal, rows, rows_twin, lost, allows_losses=allows_losses
+            folder,
+            record,
+            journal,
+            rows,
+            rows_twin,
+            lost,
+            allows_losses=allows_losses,
+            others=others,
         )
         opened.callback(storage.close)
         yield storage
