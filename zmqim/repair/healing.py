@@ -27,7 +27,7 @@ from zmqim.repair.folders import Place, partition_of_file, segment_name_of
 from zmqim.repair.losses import Run
 from zmqim.repair.messages import Messages
 from zmqim.repair.records import Gap
-from zmqim.repair.segment_file import opened
+from zmqim.repair.segment_file import WrongSegment, opened
 from zmqim.ring.document import ring_of
 from zmqim.storage.segments.requested_check import CHECK_QUESTION
 from zmqim.store.folder.files import disk_errors, sync_folder
@@ -90,7 +90,11 @@ class Repairer:
         with closing(Messages(self._places)) as messages:
             for place in chosen:
                 for damage in check_segments(place, messages, progress):
-                    if self._has_copy(damage, messages):
+                    if _is_another_segment(damage.path):
+                        # A running storage finds no fault in such a file, but misses a lost one.
+                        text = "Move the file out of the data folder, and repeat the command."
+                        yield Repair(damage, Outcome.LEFT, text)
+                    elif self._has_copy(damage, messages):
                         healable.append(damage)
                     else:
                         yield self._salvage(damage, messages)
@@ -217,6 +221,15 @@ class Repairer:
                 is_told = True
             sleep(_PAUSE_SECONDS)
         return True
+
+
+def _is_another_segment(path: Path) -> bool:
+    try:
+        with opened(path) as file:
+            file.segment()
+    except (DamagedData, FileNotFoundError) as fault:
+        return isinstance(fault, WrongSegment)
+    return False
 
 
 def _write_readable(

@@ -17,17 +17,23 @@ import zstandard
 
 from zmqim.errors import DamagedData
 from zmqim.limits import MB
+from zmqim.repair.folders import partition_of_file
 from zmqim.repair.records import ABOVE_KEYS, Gap, Parts, Record, key_behind
 from zmqim.segments.block import Block
-from zmqim.segments.layout import HEADER
+from zmqim.segments.layout import HEADER, segment_name
 from zmqim.segments.numbers import PAGE_BYTES, NumberIndex
 from zmqim.segments.segment import BlockCache, Segment
 from zmqim.store.folder.files import disk_errors
+from zmqim.store.folder.names import SEGMENTS_NAME
 
 _FRAME_START: Final = b"\x28\xb5\x2f\xfd"
 _BLOCK_BYTES_MAX: Final = 16 * MB
 """Maximum size of a block in a file without a description. When reached: the bytes do not count as
 a block."""
+
+
+class WrongSegment(DamagedData):
+    """A file has a segment that belongs to another name or partition, as after a wrong `cp`."""
 
 
 class SegmentFile:
@@ -47,8 +53,17 @@ class SegmentFile:
         return found
 
     def segment(self) -> Segment:
-        """Return the segment. Raise `DamagedData` if the file has no readable description."""
-        return Segment(str(self.path), self.read, self.size, BlockCache(0))
+        """Return the segment. Raise `DamagedData` if the file has no readable description, and
+        `WrongSegment` if the description does not fit the path."""
+        segment = Segment(str(self.path), self.read, self.size, BlockCache(0))
+        path, info = self.path, segment.info
+        # A single file that an operator has put elsewhere can be in a folder of any name.
+        is_in_storage = path.parent.parent.name == SEGMENTS_NAME
+        is_misplaced = is_in_storage and partition_of_file(path) not in (None, info.partition)
+        if is_misplaced or not path.name.startswith(segment_name(info)):
+            what = f"{path} is another segment: {segment_name(info)} of partition {info.partition}."
+            raise WrongSegment(what, path=str(path))
+        return segment
 
     def check(self) -> Iterator[int]:
         """Check the file, and yield the size of each part that was read. Raise `DamagedData`."""
@@ -75,6 +90,8 @@ class SegmentFile:
         read."""
         try:
             segment = self.segment()
+        except WrongSegment as fault:
+            return iter([Gap(self.path, fault.what, first, stop)])
         except DamagedData as fault:
             return _within(self._parts_without_description(fault.what), first, stop)
         return _within(self._parts_of(segment, first, stop), first, stop)

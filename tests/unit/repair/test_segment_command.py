@@ -274,6 +274,29 @@ def test_a_flipped_byte_in_the_description_costs_no_message(data: Path, segment:
     assert not missing(segment("export"))
 
 
+def test_a_file_with_the_content_of_another_segment_is_named(data: Path, segment: Command) -> None:
+    path = with_blocks(data)
+    shutil.copyfile(next(one for one in segments(data) if one != path), path)
+    (damage,) = segment("verify", "--json").json["damages"]
+    assert damage["what"].startswith(f"{path} is another segment")
+    done = segment("export")
+    assert (done.code, segment("list").code) == (EXIT_DATA_DAMAGED, EXIT_DATA_DAMAGED)
+    assert lost(damage) == missing(done) != {}
+    (repair,) = segment("repair", "--json").json
+    assert (repair["outcome"], repair["text"][:13]) == ("left", "Move the file")
+
+
+def test_a_segment_in_the_folder_of_another_partition_is_not_exported(
+    data: Path, segment: Command, tmp_path: Path
+) -> None:
+    first, *_, last = segments(data)
+    stray = shutil.copy(first, last.parent)
+    assert [one["path"] for one in segment("verify", "--json").json["damages"]] == [stray]
+    assert exported(segment("export")) == {one: list(range(1, COUNT + 1)) for one in CHANNELS}
+    (tmp_path / "2026").mkdir()
+    assert segment("verify", "--folder", shutil.copy(first, tmp_path / "2026")).code == EXIT_OK
+
+
 def test_a_missing_segment_is_named(data: Path, segment: Command) -> None:
     path = with_blocks(data)
     path.unlink()
