@@ -44,6 +44,12 @@ class Place:
     runs: bool = False
     """True if the storage runs, or may start at any time."""
 
+    @property
+    def is_born(self) -> bool:
+        """True if the folder has a birth record. Then missing rows or a missing journal are
+        damage."""
+        return (self.folder / BIRTH_NAME).exists()
+
     @contextmanager
     def stopped(self) -> Iterator[bool]:
         """Yield True if the storage is stopped, and keep it from starting. Yield False if it

@@ -34,6 +34,8 @@ from zmqim.repair.records import (
 from zmqim.repair.rows import StoredRows, opened_rows
 from zmqim.repair.sealed_ends import sealed_ends_at
 from zmqim.repair.segment_file import opened
+from zmqim.store.folder.damage import damaged
+from zmqim.store.folder.names import ROWS_NAME
 
 _key: attrgetter[bytes] = attrgetter("key")
 
@@ -168,7 +170,7 @@ class Messages:
 
     def _add(self, place: Place) -> None:
         self._add_copies(place.segments)
-        if place.rows is None and place.journal is None:
+        if place.rows is None and place.journal is None and not place.is_born:
             return
         if not self._held.enter_context(place.stopped()):
             self.running.append(place.name)
@@ -176,6 +178,8 @@ class Messages:
             return
         self.stopped.append(place.name)
         if place.rows is None:
+            if place.is_born:
+                self.unopened[place.name] = damaged(place.folder / ROWS_NAME, "is missing")
             return
         try:
             rows = self._held.enter_context(opened_rows(place.rows))

@@ -378,6 +378,18 @@ def test_without_a_manifest_all_tables_are_checked(data: Path, segment: Command,
     assert str(table) in {one["path"] for one in segment("verify", "--json").json["damages"]}
 
 
+@pytest.mark.parametrize("names", [["state"], ["raft"], ["state", "raft"]])
+def test_missing_rows_and_a_missing_journal_are_named(
+    data: Path, segment: Command, names: list[str]
+) -> None:
+    paths = [str(data / "storage-1" / name) for name in names]
+    for path in paths:
+        shutil.rmtree(path)
+    damages = segment("verify", "--json").json["damages"]
+    assert [one["what"] for one in damages] == [f"{path} is missing." for path in paths]
+    assert segment("export").code == (EXIT_DATA_DAMAGED if "state" in names else EXIT_OK)
+
+
 def test_a_damaged_journal_and_mark_are_named(data: Path, segment: Command) -> None:
     (generation,) = (path for path in (data / "storage-1/raft").iterdir() if path.is_dir())
     table = max(tables(generation), key=lambda path: path.stat().st_size)

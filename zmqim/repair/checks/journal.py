@@ -18,7 +18,7 @@ from zmqim.repair.messages import Messages
 from zmqim.segments.layout import segment_name
 from zmqim.store.folder.damage import damaged
 from zmqim.store.folder.identity import cluster_of, read_birth
-from zmqim.store.folder.names import MARK_NAME, NODE_NAME, SEGMENTS_NAME
+from zmqim.store.folder.names import JOURNAL_NAME, MARK_NAME, NODE_NAME, SEGMENTS_NAME
 from zmqim.store.interface import End, Extent, LoadedPartition
 from zmqim.store.journal import LevelJournal, open_journal
 from zmqim.store.mark import DurableMark
@@ -33,6 +33,8 @@ def check_journal(place: Place, messages: Messages, progress: Progress) -> Itera
     """Yield each damage of the journal, the identity, the birth record and the durable mark in
     `place`."""
     if place.journal is None:
+        if place.is_born:
+            yield _damage(place, damaged(place.folder / JOURNAL_NAME, "is missing"))
         return
     with twin_of(place.journal) as twin:
         try:
