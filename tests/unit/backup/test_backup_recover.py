@@ -179,6 +179,16 @@ def test_a_replica_that_cannot_be_read_does_not_count_towards_a_majority(tmp_pat
         assert remains.is_majority
 
 
+@pytest.mark.parametrize("name", ["NODE", "raft", "state"])
+def test_a_storage_that_lacks_a_part_does_not_stop_the_others(name: str, tmp_path: Path) -> None:
+    two_of_three(tmp_path)
+    path = tmp_path / "storage-2" / name
+    path.rename(tmp_path / "gone")
+    with remains_of(DataFolder(tmp_path)) as remains:
+        assert [one.name for one in remains.storages] == [NAME]
+        assert remains.faults == [f"storage-2 cannot be read: {path} is missing."]
+
+
 def test_a_partition_that_nobody_has_begins_anew(tmp_path: Path) -> None:
     fill(tmp_path / NAME, ("g", "h", "i"), 400)
     gone = partition_of(route_key_of_channel(GROUP, "g"), 2)

@@ -30,9 +30,18 @@ from zmqim.segments.layout import SegmentInfo, segment_name
 from zmqim.storage.partition.opening import meta_of, open_group
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.snapshots.backup import PartitionReader
+from zmqim.store.folder.damage import damaged
 from zmqim.store.folder.files import FileLock
 from zmqim.store.folder.identity import disk_of, read_birth
-from zmqim.store.folder.names import JOURNAL_NAME, LOCK_NAME, MARK_NAME, ROWS_NAME, SEGMENTS_NAME
+from zmqim.store.folder.names import (
+    JOURNAL_NAME,
+    LOCK_NAME,
+    MARK_NAME,
+    NODE_NAME,
+    RESTORED_NAME,
+    ROWS_NAME,
+    SEGMENTS_NAME,
+)
 from zmqim.store.interface import RowStore
 from zmqim.store.journal import LevelJournal, open_journal
 from zmqim.store.mark import DurableMark
@@ -269,7 +278,7 @@ def stopped_storage(
     `others` are the folders of the storages that may have copies of its segments.
 
     Raise `AlreadyRunning` if the storage runs, `UsageError` if it was restored or recovered and
-    never started, and `DamagedData` if the journal or the rows do not open.
+    never started, and `DamagedData` if ``NODE``, the journal or the rows are missing or damaged.
     """
     with ExitStack() as opened:
         if (folder / LOCK_NAME).exists():
@@ -279,13 +288,16 @@ def stopped_storage(
         if record is None:
             yield None
             return
-        if disk_of(folder) is None:
+        if disk_of(folder) is None and (folder / RESTORED_NAME).exists():
             raise UsageError(
                 f"{folder} was restored or recovered, and never started.",
                 hint="Start it with `zmqim up`. To recover again, for example with another"
                 " topology, first remove the storages here, and move those in before-recovery-TIME"
                 " back.",
             )
+        for name in (NODE_NAME, JOURNAL_NAME, ROWS_NAME):
+            if not (folder / name).exists():
+                raise damaged(folder / name, "is missing")
         journal_twin = opened.enter_context(twin_of(folder / JOURNAL_NAME))
         rows_twin = opened.enter_context(twin_of(folder / ROWS_NAME))
         try:
