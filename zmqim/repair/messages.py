@@ -158,15 +158,19 @@ class Messages:
         return record
 
     def _deletions_in(self, partition: int | None) -> list[Deletions]:
-        known: list[Deletions] | None = None
+        known: list[Deletions] = []
+        has_all = False
         if partition is not None:
             for rows in self.rows.values():
-                known = [*(known or ()), *rows.deletions(partition)]
+                known += rows.deletions(partition)
+                has_all |= rows.has_all_deletions(partition)
             for place in self._places:
-                if place.name in self.running:
-                    known = deletions_at(place, partition) if known is None else known
-        self.knows_deletions &= known is not None
-        return [one for one in known or () if one.count]
+                if place.name in self.running and not has_all:
+                    told = deletions_at(place, partition)
+                    known += told or ()
+                    has_all = told is not None
+        self.knows_deletions &= has_all
+        return [one for one in known if one.count]
 
     def _add(self, place: Place) -> None:
         self._add_copies(place.segments)

@@ -81,6 +81,12 @@ class StoredRows:
         """Return the deletions in a partition, one object for each install number."""
         return [Deletions(keys, RowView(self)) for keys in self._keys.get(partition, ())]
 
+    def has_all_deletions(self, partition: int) -> bool:
+        """Return True if the partition has rows here, and no damaged block can have deletions."""
+        found = self._keys.get(partition, ())
+        parts = (part for keys in found for part in self.read(*keys.deletions()))
+        return bool(found) and not any(isinstance(part, Gap) for part in parts)
+
     def held_segments(self, partition: int, install: int) -> list[SegmentInfo]:
         """Return the segments whose files the storage should have, as far as the rows can be
         read."""

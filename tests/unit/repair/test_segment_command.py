@@ -350,6 +350,27 @@ def test_damaged_rows_are_named_and_the_others_are_read(data: Path, segment: Com
     }
 
 
+def test_export_warns_if_damage_can_hide_a_deletion(data: Path, segment: Command) -> None:
+    shutil.rmtree(data / "storage-1")
+    world = DiskWorld(data / "storage-1")
+    world.add("g", "ann")
+    world.write_messages(("g",), range(200))
+    world.seal()
+    world.write(key_of(message("ann", "g", "")), DeleteMessages(2, "g", list(range(1, 151))))
+    world.write_messages(("g",), range(200, 220))
+    world.close()
+    open_rows(data / "storage-1/state").close()  # LevelDB moves its log into a table.
+    path = max(tables(data / "storage-1/state"))
+    whole, warned = path.read_bytes(), []
+    for place in range(100, len(whole), 4_000):
+        flip_byte(path, place)
+        done = segment("export")
+        if '"payload":"dGV4dCAw' in done.out:  # "text 0"
+            warned.append("Messages that were deleted can be among these" in done.err)
+        path.write_bytes(whole)
+    assert set(warned) == {True}
+
+
 def test_a_flipped_byte_in_any_part_of_a_table_is_named(data: Path, segment: Command) -> None:
     """Behind the rows, a table has a filter, two indexes and a footer."""
     path = max(tables(data / "storage-1/state"), key=lambda one: one.stat().st_size)
