@@ -411,6 +411,7 @@ def _show(places: list[Place], arguments: Mapping[str, Any]) -> int:
             _print_messages([record for _, record in found])
         is_complete = len(found) == last - max(first, 1) + 1
         if is_complete and messages.knows_deletions:
+            _tell_unapplied(messages)
             return EXIT_OK
         return _tell_missing(messages)
 
@@ -499,6 +500,7 @@ def _tell_nothing(name: ChannelName, messages: Messages, elsewhere: Elsewhere, h
         return _tell_missing(messages)
     if messages.running and not storages:
         hint += " The newest messages are in rows, which only a stopped storage shows."
+    _tell_unapplied(messages)
     raise UsageError(what, hint=hint)
 
 
@@ -511,6 +513,7 @@ def _tell_missing(messages: Messages) -> int:
             " stopped storage.",
             file=sys.stderr,
         )
+    _tell_unapplied(messages)
     if not messages.knows_deletions:
         print(
             "Messages that were deleted can be among these: no storage says which ones.",
@@ -523,6 +526,16 @@ def _tell_missing(messages: Messages) -> int:
     if faults:
         print("`zmqim segment verify` names the messages that are missing.", file=sys.stderr)
     return EXIT_DATA_DAMAGED if faults else EXIT_OK
+
+
+def _tell_unapplied(messages: Messages) -> None:
+    if partitions := messages.unapplied():
+        print(
+            "The newest messages and deletions can be missing: only the journal has the last"
+            f" changes in partitions {ranges(partitions)}, as after a crash. A storage moves them"
+            " into its rows when it starts.",
+            file=sys.stderr,
+        )
 
 
 def _number(arguments: Mapping[str, Any], option: str, highest: int) -> int:

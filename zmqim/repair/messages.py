@@ -34,6 +34,7 @@ from zmqim.repair.records import (
 from zmqim.repair.rows import StoredRows, opened_rows
 from zmqim.repair.sealed_ends import sealed_ends_at
 from zmqim.repair.segment_file import opened
+from zmqim.repair.unapplied import unapplied_partitions
 from zmqim.store.folder.damage import damaged
 from zmqim.store.folder.names import ROWS_NAME
 
@@ -79,6 +80,10 @@ class Messages:
             *(number for rows in self.rows.values() for number in rows.partitions),
         }
         return sorted(found, key=lambda number: -1 if number is None else number)
+
+    def unapplied(self) -> list[int]:
+        """Return the partitions in which `read` lacks changes that only a journal has."""
+        return unapplied_partitions(self._places, self.rows)
 
     def read(
         self,

@@ -77,6 +77,11 @@ class StoredRows:
         """Return the last log entry that the rows of a partition contain."""
         return read_applied(Keys(partition, install).applied, RowView(self))
 
+    def last_applied(self, partition: int) -> int:
+        """Return the index of the last log entry in any rows of a partition."""
+        found = self._keys.get(partition, ())
+        return max((read_applied(keys.applied, RowView(self)).index for keys in found), default=0)
+
     def deletions(self, partition: int) -> list[Deletions]:
         """Return the deletions in a partition, one object for each install number."""
         return [Deletions(keys, RowView(self)) for keys in self._keys.get(partition, ())]

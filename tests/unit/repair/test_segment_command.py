@@ -28,6 +28,7 @@ from zmqim.raft.entry import decode_entry
 from zmqim.replicated.applied import decode_applied
 from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import partition_of
+from zmqim.storage.sizes import Sizes
 from zmqim.store.folder.files import FileLock
 from zmqim.store.folder.names import LOCK_NAME
 from zmqim.store.interface import Extent, JournalBatch
@@ -193,6 +194,17 @@ def test_a_deleted_message_is_marked_in_the_table(data: Path, segment: Command) 
     world.close()
     lines = [line for line in segment("show", "short").out.splitlines() if "ann" in line]
     assert ["(deleted)" in line for line in lines] == [True, False]
+
+
+def test_changes_that_only_the_journal_has_are_named(data: Path, segment: Command) -> None:
+    assert segment("export").err == ""
+    shutil.rmtree(data / "storage-1")
+    world = DiskWorld(data / "storage-1", Sizes(rows_wait_ms=1_000_000))
+    world.add("g", "ann")
+    world.write_messages(("g",), range(3))
+    world.kill()
+    for words in (["export"], ["show", "g"]):
+        assert "only the journal has the last changes in partitions" in segment(*words).err
 
 
 def test_a_running_storage_shows_only_its_segments(data: Path, segment: Command) -> None:
