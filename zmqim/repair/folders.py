@@ -25,6 +25,7 @@ from zmqim.store.folder.names import (
 )
 from zmqim.store.leveldb.database import is_created
 from zmqim.store.segments import SUFFIX
+from zmqim.store.stopped.entries import entries_of
 
 _SEGMENT: Final = re.compile(r"(\d{6,}-[0-9a-f]{16})\.segment(\.aside\d+)?")
 _OWN_NAMES: Final = (NODE_NAME, BIRTH_NAME, JOURNAL_NAME, ROWS_NAME, SEGMENTS_NAME, MARK_NAME)
@@ -91,7 +92,7 @@ def places_of(data: str, storage: str | None) -> list[Place]:
         _place(
             entry, entry.name, [*entry.glob(f"{SEGMENTS_NAME}/*/*{SUFFIX}")], entry.name in running
         )
-        for entry in sorted(folder.iterdir())
+        for entry in entries_of(folder)
         if entry.is_dir() and any((entry / name).exists() for name in _OWN_NAMES)
     ]
     if not found:

@@ -13,6 +13,7 @@ from pathlib import Path
 import msgspec
 import pytest
 from helpers.cores.storage_world import message
+from helpers.disks.permissions import forbidden
 from helpers.disks.store_damage import flip_byte
 from helpers.disks.stored_folder import TOPOLOGY, DiskWorld, fill
 
@@ -322,6 +323,14 @@ def test_an_interrupted_recovery_is_undone(tmp_path: Path) -> None:
         assert remains.faults == []
     data.check_restored()
     assert names_in(tmp_path / NAME) == before
+
+
+def test_a_recovery_is_undone_beside_lost_and_found(tmp_path: Path) -> None:
+    two_of_three(tmp_path)
+    for name in ("lost+found", ".recovering"):
+        (tmp_path / name).mkdir()
+    with forbidden(tmp_path / "lost+found"), remains_of(DataFolder(tmp_path)):
+        assert not (tmp_path / ".recovering").exists()
 
 
 def test_a_recovered_storage_that_never_started_is_refused(tmp_path: Path) -> None:

@@ -19,6 +19,7 @@ from helpers.disks.old_cluster import (
     restored,
     write_backup,
 )
+from helpers.disks.permissions import forbidden
 from helpers.disks.store_damage import flip_byte
 
 from zmqim.backup.folder import (
@@ -291,6 +292,14 @@ def test_a_restore_that_was_killed_can_be_repeated(tmp_path: Path) -> None:
         data.check_restored()
     restore(backup_set([tmp_path]), topology, data, lambda size: None)
     assert [one.name for one in data.path.iterdir()] == ["storage-1"]
+
+
+def test_a_backup_is_restored_beside_lost_and_found(tmp_path: Path) -> None:
+    whole_backup(tmp_path)
+    topology, data = new_topology(tmp_path, 2, 1), DataFolder(tmp_path / "new")
+    (data.path / "lost+found").mkdir(parents=True)
+    with forbidden(data.path / "lost+found"):
+        assert restore(backup_set([tmp_path]), topology, data, lambda size: None).messages == 5
 
 
 def test_a_cluster_that_runs_is_never_a_target(tmp_path: Path) -> None:

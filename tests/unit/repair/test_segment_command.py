@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 import pytest
 from helpers.cores.storage_world import key_of, message
+from helpers.disks.permissions import forbidden
 from helpers.disks.store_damage import add_unfinished_table, cut, flip_byte, newest_log, tables
 from helpers.disks.stored_folder import TOPOLOGY, DiskWorld, fill
 from helpers.real.running_cluster import on_hosts
@@ -484,6 +485,12 @@ def test_data_that_was_set_aside_is_read(data: Path, segment: Command, tmp_path:
     for name in ("raft", "state", "segments", "NODE", "BIRTH", "durable.mark"):
         (storage / name).rename(quarantine / name)
     assert not missing(segment("export", "--folder", str(quarantine)))
+
+
+def test_lost_and_found_in_the_data_folder_is_not_opened(data: Path, segment: Command) -> None:
+    (data / "lost+found").mkdir()
+    with forbidden(data / "lost+found"):
+        assert segment("verify").code == EXIT_OK
 
 
 def test_a_wrong_folder_or_channel_gets_a_sentence(

@@ -21,7 +21,7 @@ from typing import Final, NamedTuple
 
 from zmqim.backup.folder import FORMAT, TIME_FORMAT, Manifest, Source, StoredPartition
 from zmqim.backup.restoring.gaps import Lost
-from zmqim.backup.restoring.restore import Restored, write_storages
+from zmqim.backup.restoring.restore import Restored, remove_unstarted, write_storages
 from zmqim.backup.restoring.stopped import LogPlace, StoppedStorage, stopped_storage, time_of
 from zmqim.backup.rows_file import RowsWriter
 from zmqim.errors import DamagedData, NotRunning, UsageError
@@ -30,7 +30,7 @@ from zmqim.meta.record import BirthRecord
 from zmqim.node.folders import DataFolder
 from zmqim.store.folder.damage import HINT
 from zmqim.store.folder.files import FileLock, create_folder, disk_errors, sync_folder
-from zmqim.store.folder.names import BIRTH_NAME, NODE_NAME, RESTORED_NAME
+from zmqim.store.folder.names import BIRTH_NAME
 from zmqim.topology import Topology
 from zmqim.version import version_text
 
@@ -287,10 +287,7 @@ def _put_back(data: DataFolder) -> None:
     if not place.exists():
         return
     with disk_errors(data.path):
-        # No storage ever started on the new folders.
-        for path in data.path.iterdir():
-            if (path / RESTORED_NAME).exists() and not (path / NODE_NAME).exists():
-                rmtree(path)
+        remove_unstarted(data)
         for path in place.iterdir():
             if path.name not in (_NEW, _ROWS):
                 path.rename(data.path / path.name)

@@ -23,6 +23,7 @@ from zmqim.ring.partitions import ranges
 from zmqim.storage.snapshots.backup import SETTLED_MS
 from zmqim.store.folder.files import FileLock, create_folder, disk_errors, sync_folder
 from zmqim.store.folder.names import NODE_NAME, RESTORED_NAME
+from zmqim.store.stopped.entries import entries_of
 from zmqim.topology import Topology
 
 _LOCK: Final = "lock"
@@ -110,8 +111,12 @@ def _remove_remains(data: DataFolder) -> None:
     for path in data.restoring.iterdir():
         if path.name != _LOCK:
             rmtree(path)
-    # No storage ever started on these folders.
-    for path in data.path.iterdir():
+    remove_unstarted(data)
+
+
+def remove_unstarted(data: DataFolder) -> None:
+    """Remove the new folders on which no storage has ever started."""
+    for path in entries_of(data.path):
         if (path / RESTORED_NAME).exists() and not (path / NODE_NAME).exists():
             rmtree(path)
 
