@@ -45,11 +45,13 @@ from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_OK, UsageError
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.ring.partitions import ranges
+from zmqim.store.stopped.entries import permission_errors
 from zmqim.topology import Topology, find, load, without_layout
 
 _TIME = "%Y-%m-%d %H:%M:%S"
 
 
+@permission_errors()
 def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     os.umask(0o077)

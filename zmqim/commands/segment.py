@@ -95,6 +95,7 @@ from zmqim.repair.messages import Messages
 from zmqim.repair.records import SEQUENCE_MAX, ChannelName, Record, name_of, named, ranges_of
 from zmqim.ring.partitions import ranges
 from zmqim.store.folder.names import RESERVE_NAME
+from zmqim.store.stopped.entries import permission_errors
 
 SHOWN: Final = 50
 TEXT_SHOWN: Final = 80
@@ -113,6 +114,7 @@ _CHECK_RANGE: Final = "Leave out --from and --to to see the last messages."
 _encode: Final = msgspec.json.Encoder().encode
 
 
+@permission_errors()
 def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     places = _places(arguments)

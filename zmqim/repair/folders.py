@@ -89,9 +89,7 @@ def places_of(data: str, storage: str | None) -> list[Place]:
         )
     running = _running(folder)
     found = [
-        _place(
-            entry, entry.name, [*entry.glob(f"{SEGMENTS_NAME}/*/*{SUFFIX}")], entry.name in running
-        )
+        _place(entry, entry.name, _segments_in(entry), entry.name in running)
         for entry in entries_of(folder)
         if entry.is_dir() and any((entry / name).exists() for name in _OWN_NAMES)
     ]
@@ -134,6 +132,19 @@ def partition_of_file(path: Path) -> int | None:
     """Return the partition of a segment file, or None if its folder is not named after a
     partition."""
     return int(path.parent.name) if path.parent.name.isdecimal() else None
+
+
+def _segments_in(folder: Path) -> list[Path]:
+    # `glob` would leave out a folder that this user may not open.
+    partitions = _entries(folder / SEGMENTS_NAME)
+    return [path for one in partitions for path in _entries(one) if path.suffix == SUFFIX]
+
+
+def _entries(folder: Path) -> list[Path]:
+    try:
+        return entries_of(folder)
+    except (FileNotFoundError, NotADirectoryError):
+        return []
 
 
 def _place(folder: Path, name: str, segments: list[Path], runs: bool = False) -> Place:

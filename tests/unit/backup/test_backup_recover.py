@@ -23,7 +23,8 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import DELETED_FLAG, decode_send
 from zmqim.chat.results import MessageRow
-from zmqim.errors import AlreadyRunning, DamagedData, DiskError, NotRunning, UsageError
+from zmqim.cli import main
+from zmqim.errors import EXIT_DISK, AlreadyRunning, DamagedData, DiskError, NotRunning, UsageError
 from zmqim.limits import MB
 from zmqim.meta.record import born
 from zmqim.node.folders import DataFolder
@@ -331,6 +332,16 @@ def test_a_recovery_is_undone_beside_lost_and_found(tmp_path: Path) -> None:
         (tmp_path / name).mkdir()
     with forbidden(tmp_path / "lost+found"), remains_of(DataFolder(tmp_path)):
         assert not (tmp_path / ".recovering").exists()
+
+
+def test_a_storage_that_the_user_may_not_open_does_not_count_as_lost(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    two_of_three(tmp_path)
+    words = ["recover", str(tmp_path / "new.toml"), "--data", str(tmp_path), "--dry-run"]
+    with forbidden(tmp_path / "storage-2"):
+        assert main(words) == EXIT_DISK
+    assert "storage-2/BIRTH: Permission denied" in capsys.readouterr().err
 
 
 def test_a_recovered_storage_that_never_started_is_refused(tmp_path: Path) -> None:

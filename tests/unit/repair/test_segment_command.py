@@ -23,7 +23,7 @@ from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.operations import STREAM_SETTING, AppendEvent, DeleteMessages
 from zmqim.chat.results import EventAppended, Sent
 from zmqim.cli import main
-from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_NOT_RUNNING, EXIT_OK, EXIT_USAGE
+from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_DISK, EXIT_NOT_RUNNING, EXIT_OK, EXIT_USAGE
 from zmqim.node.folders import DataFolder
 from zmqim.raft.entry import decode_entry
 from zmqim.replicated.applied import decode_applied
@@ -491,6 +491,19 @@ def test_lost_and_found_in_the_data_folder_is_not_opened(data: Path, segment: Co
     (data / "lost+found").mkdir()
     with forbidden(data / "lost+found"):
         assert segment("verify").code == EXIT_OK
+
+
+@pytest.mark.parametrize(
+    ("name", "command"), [("", "export"), ("state", "verify"), ("segments/0001", "list")]
+)
+def test_a_folder_that_the_user_may_not_open_is_named(
+    data: Path, segment: Command, name: str, command: str
+) -> None:
+    path = data / "storage-1" / name
+    with forbidden(path):
+        done = segment(command)
+    assert (done.code, done.out) == (EXIT_DISK, "")
+    assert done.err.startswith(f"zmqim: {path}")
 
 
 def test_a_wrong_folder_or_channel_gets_a_sentence(

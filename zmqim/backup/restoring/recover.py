@@ -31,6 +31,7 @@ from zmqim.node.folders import DataFolder
 from zmqim.store.folder.damage import HINT
 from zmqim.store.folder.files import FileLock, create_folder, disk_errors, sync_folder
 from zmqim.store.folder.names import BIRTH_NAME
+from zmqim.store.stopped.entries import entries_of
 from zmqim.topology import Topology
 from zmqim.version import version_text
 
@@ -89,7 +90,8 @@ def remains_of(data: DataFolder, *, allows_losses: bool = False) -> Iterator[Rem
         _put_back(data)
         storages: list[StoppedStorage] = []
         faults: list[str] = []
-        folders = [path.parent for path in sorted(data.path.glob(f"*/{BIRTH_NAME}"))]
+        # With `glob`, a storage that this user may not open would count as lost.
+        folders = [path for path in entries_of(data.path) if (path / BIRTH_NAME).exists()]
         for folder in folders:
             others = [other for other in folders if other != folder]
             try:

@@ -21,6 +21,7 @@ from zmqim.errors import DamagedData
 from zmqim.store.folder.files import disk_errors
 from zmqim.store.leveldb.manifest import tables_in_use
 from zmqim.store.leveldb.tables import Block, empty_block
+from zmqim.store.stopped.entries import permission_errors
 
 _NOT_COPIED: Final = frozenset({"LOCK", "LOG", "LOG.old"})
 _SUFFIXES_NOT_COPIED: Final = frozenset({".ldb", ".lock"})
@@ -65,7 +66,7 @@ def twin_of(folder: Path) -> Iterator[Twin]:
     """
     with TemporaryDirectory(prefix="zmqim-") as temporary:
         path = Path(temporary) / folder.name
-        with disk_errors(path):
+        with disk_errors(path), permission_errors():
             _link(folder.absolute(), path)
         yield Twin(folder, path)
 
