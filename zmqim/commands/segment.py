@@ -80,7 +80,15 @@ from rich.text import Text
 from zmqim import limits
 from zmqim.commands.parts.progress import ProgressLine
 from zmqim.commands.parts.tables import print_table
-from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, DiskError, NotRunning, UsageError
+from zmqim.errors import (
+    EXIT_DATA_DAMAGED,
+    EXIT_OK,
+    DamagedData,
+    DiskError,
+    NotRunning,
+    UsageError,
+    ZmqimError,
+)
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.node.cluster import running_cluster
 from zmqim.node.control import ask
@@ -94,7 +102,9 @@ from zmqim.repair.listing import Listed, copies_agree, list_segments
 from zmqim.repair.messages import Messages
 from zmqim.repair.records import SEQUENCE_MAX, ChannelName, Record, name_of, named, ranges_of
 from zmqim.ring.partitions import ranges
+from zmqim.storage.audit.record import Repair
 from zmqim.store.folder.names import RESERVE_NAME
+from zmqim.store.segments import SUFFIX
 from zmqim.store.stopped.entries import permission_errors
 
 SHOWN: Final = 50
@@ -107,6 +117,9 @@ SEAL_SHOWN_SECONDS: Final = 5.0
 SEAL_ROOM_SECONDS_MAX: Final = 5.0
 """Maximum time for which a storage may lack the room to seal. A compaction takes room only for a
 moment. When reached: the command ends with exit code 9."""
+SEAL_DAMAGED_SECONDS_MAX: Final = 30.0
+"""Maximum time for which only partitions with damaged segments may be left on a storage. Other
+storages replace a damaged part in less time. When reached: the command ends with exit code 6."""
 _CHECK_NAME: Final = (
     "Check the name and --type. A person channel has both uids as its name: ann@bob."
 )
@@ -321,7 +334,7 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
     for name in names:
         ask(data.run, name, "seal", wait_ms=limits.SEAL_ANSWER_MS)
     left = names
-    shown_at = had_room_at = monotonic()
+    shown_at = had_room_at = could_seal_at = monotonic()
     while left:
         sleep(SEAL_LOOK_SECONDS)
         states = {name: _seal_state(data, name) for name in names}
@@ -342,6 +355,11 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
                 count = state["partitions_left"]
                 what = f"{count} partitions left" if count else state["step"]
                 print(f"{name}: {what}", file=sys.stderr, flush=True)
+            faults = [_blocking_damage(data, one, states[one]["partitions_left"]) for one in left]
+            if not all(faults):
+                could_seal_at = monotonic()
+            elif monotonic() - could_seal_at > SEAL_DAMAGED_SECONDS_MAX:
+                raise faults[0][0]
     after = sum(_stored_bytes(place) for place in places)
     # A storage of an earlier version does not report `undone`.
     undone = dict(sorted(pair for state in states.values() for pair in state.get("undone", [])))
@@ -378,6 +396,32 @@ def _seal_state(data: DataFolder, name: str) -> Mapping[str, Any]:
         f"{name} has ended before all its messages were sealed.",
         hint="See `zmqim status`, then run this command again.",
     )
+
+
+def _blocking_damage(data: DataFolder, name: str, partitions_left: int) -> list[DamagedData]:
+    """Return the damaged segments of a storage, if they can explain all partitions that are left.
+
+    A storage cannot write a damaged segment again, so it waits until it has a good copy.
+    """
+    if not partitions_left:
+        return []
+    try:
+        damages = ask(data.run, name, "status").get("damages", [])
+    except ZmqimError:
+        return []  # The storage is busy or restarts.
+    assert isinstance(damages, list)
+    found = {
+        Path(one["file"]).parent: DamagedData(
+            f"{name} does not finish, and has a damaged segment: {one['what']}",
+            path=one["file"],
+            hint="The content of deleted messages can stay in this file. Stop the storage, and"
+            ' replace the file. Then start it, and run this command again. See "A damaged disk" in'
+            " docs/OPERATING.md.",
+        )
+        for one in damages
+        if one.get("repair") == Repair.NONE and one["file"].endswith(SUFFIX)
+    }
+    return list(found.values()) if len(found) >= partitions_left else []
 
 
 def _print_leaders(counts: Counter[str]) -> None:

@@ -199,6 +199,21 @@ def test_sealing_asks_a_storage_again_after_its_restart(
     assert main(words) == EXIT_NOT_RUNNING
 
 
+@pytest.mark.slow
+@pytest.mark.timeout(120)
+def test_sealing_ends_if_a_damaged_segment_keeps_deleted_messages(
+    new_cluster: Any, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    cluster = new_cluster(topology_text(extra=LIMITS)).up()
+    path = largest(sealed(cluster, 1), "storage-1")
+    segment(cluster, "seal")
+    flip_byte(path, path.stat().st_size // 2)
+    Api(cluster.http, cluster.api_key).done("/user/erase", uid="ann")
+    monkeypatch.setattr("zmqim.commands.segment.SEAL_DAMAGED_SECONDS_MAX", 0.0)
+    assert main(["segment", "seal", "--data", str(cluster.data)]) == EXIT_DATA_DAMAGED
+    assert f"has a damaged segment: {path}" in capsys.readouterr().err
+
+
 def test_sealing_waits_for_a_storage_that_stalls(new_cluster: Any) -> None:
     cluster = new_cluster(topology_text(extra=LIMITS)).up()
     Api(cluster.http, cluster.api_key).sent("ann", "bob", "hello")
