@@ -37,8 +37,8 @@ class ErasureSearch:
         """The streams that must be deleted, each as the `chan16` and the sequence of its
         message."""
         self.is_done = False
-        self.is_blocked = False
-        """True if the search left out a damaged segment."""
+        self.left_out: set[int] = set()
+        """Numbers of the segments that the search left out, because they were damaged."""
         self._clean: set[int] = set()
         self._steps = self._search()
 
@@ -57,7 +57,7 @@ class ErasureSearch:
         while (segment := self._next_segment()) is not None:
             number = segment.info.number
             if number in sealed.damaged:
-                self.is_blocked = True
+                self.left_out.add(number)
                 self._clean.add(number)
                 continue
             for has_content in self._read(segment):

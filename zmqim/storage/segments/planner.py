@@ -236,9 +236,10 @@ class Planner:
         if search.streams:
             streams, search.streams = search.streams, []
             return Erased(0, streams)
-        if search.is_done and not search.is_blocked:
+        if search.is_done and search.left_out.isdisjoint(state.sealed.damaged):
+            # If the damaged segments are whole again, the next search reads them.
             del self._searches[partition]
-            return Erased(search.upto) if search.upto else None
+            return Erased(search.upto) if search.upto and not search.left_out else None
         return None
 
     def _is_seal_due(self, replica: Partition) -> bool:

@@ -155,6 +155,21 @@ def contents(trio: Trio, name: NodeName) -> bytes:
     return b"".join(found)
 
 
+def test_deleted_content_leaves_a_damaged_segment_when_the_segment_is_whole_again() -> None:
+    trio = chatting(60, SIZES._replace(erase_wait_ms=500))
+    trio.until(lambda: is_sealed(trio, *NAMES, segments=2))
+    state = trio.group(ONE).state
+    state.sealed.damaged.update([info.number for info in state.sealed.current()])
+    assert isinstance(trio.write(DeleteMessages(GROUP, "g", [5])), Done)
+    trio.run(3_000)
+    assert trio.leads(ONE)
+    assert state.deletions.count
+
+    state.sealed.damaged.clear()
+    trio.until(lambda: not state.deletions.count)
+    assert contents(trio, ONE).count(b"text 4 ") == 5, "only channel h has it"
+
+
 @pytest.mark.parametrize("is_late", [False, True])
 def test_the_content_of_deleted_messages_leaves_all_storages(is_late: bool) -> None:
     """Also a storage that dies meanwhile, and one that is added later, have no content."""
