@@ -78,6 +78,8 @@ COMMANDS = (
     "render",
     "probe",
 )
+_HIDDEN = "\0"
+"""Hides a dash from docopt. No word of a command line can have this character."""
 _OPTION = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
 
 
@@ -152,9 +154,24 @@ def _dispatch(words: list[str]) -> int:
     version = f"zmqim {version_text()}"
     found = _parsed(__doc__ or "", words, version=version, options_first=True)
     command = importlib.import_module(f"zmqim.commands.{found['COMMAND']}")
-    code = command.run(_parsed(command.__doc__ or "", words))
+    code = command.run(_arguments(command.__doc__ or "", words))
     assert isinstance(code, int), "a command returns its exit code"
     return code
+
+
+def _arguments(doc: str, words: list[str]) -> dict[str, Any]:
+    """Return the arguments of a command. Words after `--` are no options, as in `-- -100123`."""
+    if "--" not in words[:-1]:
+        return _parsed(doc, words)
+    end = words.index("--")
+    hidden = [_HIDDEN + word if word.startswith("-") else word for word in words[end + 1 :]]
+
+    def shown(value: object) -> object:
+        if isinstance(value, list):
+            return [shown(one) for one in value]
+        return value.removeprefix(_HIDDEN) if isinstance(value, str) else value
+
+    return {name: shown(value) for name, value in _parsed(doc, words[:end] + hidden).items()}
 
 
 def _parsed(doc: str, words: list[str], **how: Any) -> dict[str, Any]:
@@ -165,7 +182,10 @@ def _parsed(doc: str, words: list[str], **how: Any) -> dict[str, Any]:
         fault = str(error).removesuffix(usage).strip()
         if not fault or fault.startswith("Warning:"):  # docopt shows its parse there.
             fault = _unknown_option(doc, words) or "Something is missing, or does not belong there"
-        hint = "`zmqim COMMAND --help` explains each option."
+        hint = (
+            "`zmqim COMMAND --help` explains each option. Write -- before a name or text that"
+            " begins with a dash."
+        )
         raise UsageError(f"{fault}.\n{usage}", hint=hint) from None
 
 

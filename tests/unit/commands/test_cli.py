@@ -9,6 +9,7 @@ import sys
 import pytest
 
 from zmqim.cli import main
+from zmqim.commands import send
 from zmqim.errors import EXIT_USAGE
 
 FAILING = "from zmqim import cli; cli._dispatch = lambda _: print('!') or 5; exit(cli.main())"
@@ -34,6 +35,14 @@ def test_a_wrong_command_line_causes_a_clear_sentence(
     assert "zmqim send --as UID (--to UID | --group ID) [options] TEXT" in said
     assert "Argument(" not in said
     assert "Option(" not in said
+
+
+def test_words_after_two_dashes_are_no_options(monkeypatch: pytest.MonkeyPatch) -> None:
+    texts: list[str] = []
+    monkeypatch.setattr(send, "run", lambda arguments: texts.append(arguments["TEXT"]) or 0)
+    for text in ("-5 degrees", "--help", "hello"):
+        assert main(["send", "--as", "ada", "--group=-100", "--", text]) == 0
+    assert texts == ["-5 degrees", "--help", "hello"]
 
 
 @pytest.mark.parametrize(
