@@ -54,9 +54,16 @@ def acknowledged_is_stored(history: History) -> Complaints:
 
 
 def stored_was_sent(history: History) -> Complaints:
-    """P1: each message in the log was sent, and at least one attempt to send it was not refused."""
+    """P1: each message in the log was sent, and at least one attempt to send it was not refused.
+
+    The check excuses a message that was refused for the client_msg_no of an old message. The
+    gateway's retry may arrive after the old message has ended.
+    """
     sent = defaultdict(list)
+    originals: dict[tuple[ChannelKey, str, str], Sending] = {}
     for sending in history.sendings:
+        if sending.attempts:
+            originals.setdefault((sending.channel, sending.uid, sending.client_msg_no), sending)
         for payload in (sending.payload, MARKER):
             sent[_identity(sending.channel, sending.uid, sending.client_msg_no, payload)].append(
                 sending
@@ -66,7 +73,9 @@ def stored_was_sent(history: History) -> Complaints:
         if not found:
             yield f"{seen} is in the log, and nobody sent it"
         elif all(sending.is_refused or sending.transient for sending in found):
-            yield f"{seen} is in the log, and every attempt was refused"
+            original = originals.get((seen.channel, seen.from_uid, seen.client_msg_no), found[0])
+            if original in found or not may_be_too_old(history, original, history.ended):
+                yield f"{seen} is in the log, and every attempt was refused"
 
 
 def one_sequence_per_message(history: History) -> Complaints:
