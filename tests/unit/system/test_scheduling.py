@@ -27,7 +27,11 @@ def threads():
 
 usual = wishes(0)
 go_first()
+before = threads()
 socket = zmq.Context().socket(zmq.PUB)
+for thread in threads() - before:  # A thread of ZeroMQ names itself when it first runs.
+    while not open(f"/proc/self/task/{thread}/comm").read().startswith("ZMQ"):
+        os.sched_yield()
 threading.Thread(target=threading.Event().wait, daemon=True).start()
 others = threads()
 database = plyvel.DB(sys.argv[1], create_if_missing=True)
