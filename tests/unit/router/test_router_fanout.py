@@ -524,10 +524,11 @@ def test_members_are_read_from_the_new_leader_at_once(is_silent: bool) -> None:
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (8, group), term=2))
     (asked,) = to(sends, STORAGE_2, Propose)
     if not is_silent:
-        code = OutcomeCode.NOT_LEADER
-        rig.say(
-            STORAGE_2, Outcomes([Outcome(rig.origin, asked.items[0].request, PARTITION, code, b"")])
-        )  # type: ignore[union-attr]
+        assert isinstance(asked, Propose)
+        refusal = Outcome(
+            rig.origin, asked.items[0].request, PARTITION, OutcomeCode.NOT_LEADER, b""
+        )
+        rig.say(STORAGE_2, Outcomes([refusal]))
     sends = rig.say(STORAGE_3, Leading([(PARTITION, 3)]))
     (again,) = to(sends, STORAGE_3, Propose)
     assert [decode_query(item.body) for item in again.items] == [  # type: ignore[union-attr]

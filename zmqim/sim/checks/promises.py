@@ -60,10 +60,8 @@ def stored_was_sent(history: History) -> Complaints:
     gateway's retry may arrive after the old message has ended.
     """
     sent = defaultdict(list)
-    originals: dict[tuple[ChannelKey, str, str], Sending] = {}
+    originals = _originals(history)
     for sending in history.sendings:
-        if sending.attempts:
-            originals.setdefault((sending.channel, sending.uid, sending.client_msg_no), sending)
         for payload in (sending.payload, MARKER):
             sent[_identity(sending.channel, sending.uid, sending.client_msg_no, payload)].append(
                 sending
@@ -74,8 +72,15 @@ def stored_was_sent(history: History) -> Complaints:
             yield f"{seen} is in the log, and nobody sent it"
         elif all(sending.is_refused or sending.transient for sending in found):
             original = originals.get((seen.channel, seen.from_uid, seen.client_msg_no), found[0])
-            if original in found or not may_be_too_old(history, original, history.ended):
+            is_reuse = original not in found and not all(one.transient for one in found)
+            if not is_reuse or not may_be_too_old(history, original, history.ended):
                 yield f"{seen} is in the log, and every attempt was refused"
+
+
+def _originals(history: History) -> dict[tuple[ChannelKey, str, str], Sending]:
+    """Return the first message that was sent under each (channel, sender, client_msg_no)."""
+    sent = [one for one in reversed(history.sendings) if one.attempts]
+    return {(one.channel, one.uid, one.client_msg_no): one for one in sent}
 
 
 def one_sequence_per_message(history: History) -> Complaints:
@@ -180,14 +185,14 @@ def order_of_sending_is_kept(history: History) -> Complaints:
         for seen in _stored(history)
     }
     lanes: dict[tuple[SessionKey, ChannelKey], list[tuple[int, int]]] = defaultdict(list)
-    originals: dict[tuple[ChannelKey, str, str], Sending] = {}
+    originals = _originals(history)
     for number, sending in enumerate(history.sendings):
         if not sending.attempts:
             continue
         key = (sending.channel, sending.uid, sending.client_msg_no, sending.payload)
         # A message that was sent again after its end is stored again, behind later ones. So is a
         # message that reuses its client_msg_no, if the gateway retries after a lost refusal.
-        original = originals.setdefault(key[:3], sending)
+        original = originals[key[:3]]
         is_again = len(sending.attempts) > 1 or original is not sending
         may_be_late = is_again and may_be_too_old(history, original, history.ended)
         if key in sequence_of and not may_be_late:
