@@ -222,6 +222,11 @@ def push_to_who_was_removed(history: History) -> None:
     history.absences[1] = Absence("bob", GROUP, 2 * SECOND, 10 * SECOND)
 
 
+def push_the_time_between_to_a_returned_member(history: History) -> None:
+    history.is_calm = True
+    history.absences[1] = Absence("bob", GROUP, 2 * SECOND - 5, 2 * SECOND + 15)
+
+
 def stamp_with_a_wrong_clock(history: History) -> None:
     history.stamps.append(Gauge(SECOND, "storage-1", "partition 0", 3_600_000, 5_000))
 
@@ -385,6 +390,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-10", forget_to_push_again),
     ("I-10", push_too_often),
     ("I-11", push_to_who_was_removed),
+    ("I-11", push_the_time_between_to_a_returned_member),
     ("I-13", differ_from_the_other_replicas),
     ("I-16", grow_beyond_a_bound),
     ("I-17", wait_for_ever),
@@ -445,6 +451,15 @@ def test_a_deleted_message_leaves_a_marker_and_an_old_one_nothing() -> None:
     history.deletions.append(deletion)
     history.keep_us, history.firsts[GROUP] = 20 * SECOND, 2
     history.viewed.clear()
+    assert check(history) == []
+
+
+def test_only_a_deletion_at_that_time_excuses_a_push_of_the_time_between() -> None:
+    history = valid()
+    push_the_time_between_to_a_returned_member(history)
+    history.deletions.append(Deletion(SECOND, sender="eve", answered=SECOND + 10))
+    assert {complaint.split()[0] for complaint in check(history)} == {"I-11"}
+    history.deletions.append(Deletion(2 * SECOND + 5, sender="eve", answered=3 * SECOND))
     assert check(history) == []
 
 

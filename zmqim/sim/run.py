@@ -347,8 +347,7 @@ class Simulation:
                 self.world, self.history, self.gateways, self.backend, self.channels, people
             )
         self.history.may_miss_pushes = self.plan.may_miss_pushes
-        is_faultless = not self.plan.faults and not self.plan.may_miss_pushes
-        self.history.is_calm = is_faultless and not self.plan.deletes
+        self.history.is_calm = not self.plan.faults and not self.plan.may_miss_pushes
         self.history.keep_us = max([ms for _, ms in self.plan.sizes.keep_ms], default=0) * MS
         self._sample()
 

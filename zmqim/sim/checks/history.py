@@ -310,7 +310,7 @@ class History:
     may_miss_pushes: bool = True
     """True if an open session may miss a message. Then the checks do not demand each push."""
     is_calm: bool = False
-    """True if the run has no faults and no deletions, and loses no frames."""
+    """True if the run has no faults, and loses no frames."""
     missing: list[str] = field(default_factory=list)
     """The conditions that should have become true and did not, as sentences."""
     differing: list[str] = field(default_factory=list)

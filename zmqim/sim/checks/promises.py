@@ -280,8 +280,8 @@ def removed_hear_nothing(history: History) -> Complaints:
     """P5: a removed member gets no message that was sent after the removal.
 
     A member who has returned does not get the messages of the time between either. This part is
-    skipped in a run with faults or deletions: a leader that reads notices from its log again sends
-    old messages to the present members.
+    skipped in a run with faults, and for a message that was on its way during a deletion: a leader
+    that reads notices from its log again sends old messages to the present members.
     """
     sendings = {
         _identity(sending.channel, sending.uid, sending.client_msg_no, sending.payload): sending
@@ -301,8 +301,17 @@ def removed_hear_nothing(history: History) -> Complaints:
             # After its retention a retried message is stored again, under another sequence.
             is_same_message = answer is not None and answer.sequence == seen.sequence
             is_from_then = answer is not None and is_same_message and answer.at < absence.until
-            if push.at < absence.until or (is_from_then and history.is_calm):
+            if push.at < absence.until or (
+                is_from_then
+                and history.is_calm
+                and not _has_deletion_between(history, sending.attempts[0].began, push.at)
+            ):
                 yield f"{absence} got {seen}"
+
+
+def _has_deletion_between(history: History, since: int, until: int) -> bool:
+    """Return True if a request to delete messages was open at some time in this period."""
+    return any(one.began <= until and since <= (one.answered or until) for one in history.deletions)
 
 
 def bounds_are_kept(history: History) -> Complaints:
