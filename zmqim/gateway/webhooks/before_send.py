@@ -24,6 +24,7 @@ import msgspec
 from msgspec import Meta
 
 from zmqim.chat.codes import MessageFlag, Reason
+from zmqim.errors import WireError
 from zmqim.formats.base64_text import base64_bytes
 from zmqim.formats.json_reader import BASE64, JsonObject, JsonReader
 from zmqim.gateway.plugin import ALLOWED, Draft, HookVerdict
@@ -42,6 +43,7 @@ FAILED = HookVerdict(
     int(Reason.SYSTEM_ERROR), text="the application that must allow messages gave no usable answer"
 )
 _TEXT_CHARACTERS_MAX = 512
+"""Maximum length of the text of a refusal. When reached: the gateway cuts the text."""
 _EMPTY_PAYLOAD = re.compile(rb'"payload"\s*:\s*""')
 
 
@@ -60,14 +62,20 @@ class Question(msgspec.Struct):
     expire: int
 
 
-class Reply(JsonObject):
+class Decision(JsonObject):
+    """The part of the application's answer that says whether the message is refused."""
+
+    refuse: Annotated[int, Meta(ge=0, le=255)] | None = None
+
+
+class Reply(Decision):
     """The body of the application's answer. A field that is null counts as left out."""
 
     payload: Annotated[str, Meta(extra=BASE64)] | None = None
-    refuse: Annotated[int, Meta(ge=0, le=255)] | None = None
-    text: Annotated[str, Meta(max_length=_TEXT_CHARACTERS_MAX)] | None = None
+    text: str | None = None
 
 
+_DECISION = JsonReader[Decision](Decision, "the answer")
 _REPLY = JsonReader[Reply](Reply, "the answer")
 
 
@@ -172,11 +180,11 @@ def verdict_of(answer: bytes) -> HookVerdict | None:
     if not answer.strip():
         return ALLOWED
     try:
-        reply = _REPLY.read(answer)
+        reply = _reply_in(answer)
         if reply.refuse == Reason.SUCCESS:
             return None
         if reply.refuse:
-            return HookVerdict(reply.refuse, text=reply.text or "")
+            return HookVerdict(reply.refuse, text=(reply.text or "")[:_TEXT_CHARACTERS_MAX])
         if reply.payload is None or not (reply.payload or _empties_payload(answer, reply)):
             return ALLOWED
         payload = base64_bytes(reply.payload)
@@ -185,6 +193,18 @@ def verdict_of(answer: bytes) -> HookVerdict | None:
     if len(payload) > PAYLOAD_BYTES_MAX:
         return None
     return HookVerdict(int(Reason.SUCCESS), payload)
+
+
+def _reply_in(answer: bytes) -> Reply:
+    """Read an answer. Keep a refusal even if its other fields are wrong, because `fail = "open"`
+    would let the refused message pass."""
+    try:
+        return _REPLY.read(answer)
+    except WireError:
+        refuse = _DECISION.read(answer).refuse
+        if not refuse:
+            raise
+        return Reply(refuse)
 
 
 def _empties_payload(answer: bytes, reply: Reply) -> bool:

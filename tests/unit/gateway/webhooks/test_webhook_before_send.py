@@ -128,6 +128,20 @@ def test_each_answer_has_its_verdict(answer: bytes, verdict: HookVerdict | None)
     assert verdict_of(answer) == verdict
 
 
+@pytest.mark.parametrize(
+    ("answer", "text"),
+    [
+        (b'{"refuse": 11, "text": "' + 600 * b"x" + b'"}', 512 * "x"),
+        ('{"refuse": 11, "text": "敏感词"}'.encode("gbk"), ""),
+        (b'{"refuse": 11, "text": ["spam", "links"]}', ""),
+        (b'{"refuse": 11, "payload": {"type": 1}}', ""),
+    ],
+    ids=["long", "gbk", "list", "payload"],
+)
+def test_a_refusal_stands_whatever_its_other_fields_are(answer: bytes, text: str) -> None:
+    assert ask(Application(answer=answer), fails_open=True) == HookVerdict(11, text=text)
+
+
 def test_a_payload_above_the_bound_is_no_answer() -> None:
     def of(size: int) -> bytes:
         return json.dumps({"payload": base64.b64encode(bytes(size)).decode()}).encode()
