@@ -26,7 +26,7 @@ from msgspec import Meta
 from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.errors import WireError
 from zmqim.formats.base64_text import base64_bytes
-from zmqim.formats.json_reader import BASE64, JsonObject, JsonReader
+from zmqim.formats.json_reader import BASE64, JsonObject, JsonReader, plain_text
 from zmqim.gateway.plugin import ALLOWED, Draft, HookVerdict
 from zmqim.gateway.stored_message import HeaderAnswer
 from zmqim.gateway.webhooks.delivery import Reporter
@@ -65,7 +65,7 @@ class Question(msgspec.Struct):
 class Decision(JsonObject):
     """The part of the application's answer that says whether the message is refused."""
 
-    refuse: Annotated[int, Meta(ge=0, le=255)] | None = None
+    refuse: Annotated[int, Meta(ge=0, le=255)] | bool | None = None
 
 
 class Reply(Decision):
@@ -177,7 +177,7 @@ def question_of(draft: Draft) -> bytes:
 def verdict_of(answer: bytes) -> HookVerdict | None:
     """Return the verdict in an answer, or None if the answer is invalid. An empty answer allows the
     message."""
-    if not answer.strip():
+    if plain_text(answer).strip() in (b"", b"null"):
         return ALLOWED
     try:
         reply = _reply_in(answer)

@@ -96,6 +96,11 @@ def test_the_question_is_spelled_like_a_message() -> None:
     [
         (b"", ALLOWED),
         (b"{}", ALLOWED),
+        (b"null\n", ALLOWED),
+        (b"\xef\xbb\xbf", ALLOWED),
+        (b'{"refuse": false}', ALLOWED),
+        (b'{"refuse": false, "payload": ""}', ALLOWED),
+        (b'{"refuse": true}', None),
         (b'{"more": 1}', ALLOWED),
         (b'{"payload": "aGk="}', HookVerdict(1, b"hi")),
         (b'{"payload": [104, 105]}', HookVerdict(1, b"hi")),
