@@ -131,9 +131,10 @@ class BeforeSend:
             return self._no_answer("no answer in time")
         if verdict.taken is not Taken.YES:
             return self._no_answer(verdict.why)
-        found = verdict_of(answer)
-        if found is None:
-            return self._no_answer("an answer that cannot be read")
+        try:
+            found = verdict_of(answer)
+        except WireError as error:
+            return self._no_answer(f"an answer that cannot be read ({error})")
         self._port.count("hook_refused" if found.reason != Reason.SUCCESS else "hook_allowed")
         self._port.report("before_send", "")
         return found
@@ -174,24 +175,27 @@ def question_of(draft: Draft) -> bytes:
     )
 
 
-def verdict_of(answer: bytes) -> HookVerdict | None:
-    """Return the verdict in an answer, or None if the answer is invalid. An empty answer allows the
-    message."""
+def verdict_of(answer: bytes) -> HookVerdict:
+    """Return the verdict in an answer. An empty answer allows the message.
+
+    Raise `WireError` if the answer is invalid. The error goes to the log, so it quotes nothing of
+    the answer.
+    """
     if plain_text(answer).strip() in (b"", b"null"):
         return ALLOWED
+    reply = _reply_in(answer)
+    if reply.refuse == Reason.SUCCESS:
+        raise WireError("refuse must be a reason code from 2 to 255")
+    if reply.refuse:
+        return HookVerdict(reply.refuse, text=(reply.text or "")[:_TEXT_CHARACTERS_MAX])
+    if reply.payload is None or not (reply.payload or _empties_payload(answer, reply)):
+        return ALLOWED
     try:
-        reply = _reply_in(answer)
-        if reply.refuse == Reason.SUCCESS:
-            return None
-        if reply.refuse:
-            return HookVerdict(reply.refuse, text=(reply.text or "")[:_TEXT_CHARACTERS_MAX])
-        if reply.payload is None or not (reply.payload or _empties_payload(answer, reply)):
-            return ALLOWED
         payload = base64_bytes(reply.payload)
-    except ValueError:  # WireError is a ValueError.
-        return None
+    except ValueError:
+        raise WireError("payload is not base64") from None
     if len(payload) > PAYLOAD_BYTES_MAX:
-        return None
+        raise WireError(f"payload is larger than {PAYLOAD_BYTES_MAX:,} bytes")
     return HookVerdict(int(Reason.SUCCESS), payload)
 
 

@@ -10,6 +10,7 @@ import pytest
 import structlog
 
 from zmqim.chat.codes import Reason
+from zmqim.errors import WireError
 from zmqim.gateway.plugin import Draft, HookVerdict
 from zmqim.gateway.webhooks.before_send import (
     ALLOWED,
@@ -130,7 +131,7 @@ def test_the_question_is_spelled_like_a_message() -> None:
     ],
 )
 def test_each_answer_has_its_verdict(answer: bytes, verdict: HookVerdict | None) -> None:
-    assert verdict_of(answer) == verdict
+    assert ask(Application(answer=answer)) == (verdict or FAILED)
 
 
 @pytest.mark.parametrize(
@@ -152,7 +153,8 @@ def test_a_payload_above_the_bound_is_no_answer() -> None:
         return json.dumps({"payload": base64.b64encode(bytes(size)).decode()}).encode()
 
     assert verdict_of(of(PAYLOAD_BYTES_MAX)) == HookVerdict(1, bytes(PAYLOAD_BYTES_MAX))
-    assert verdict_of(of(PAYLOAD_BYTES_MAX + 1)) is None
+    with pytest.raises(WireError, match="payload is larger"):
+        verdict_of(of(PAYLOAD_BYTES_MAX + 1))
 
 
 @pytest.mark.parametrize(
@@ -161,7 +163,10 @@ def test_a_payload_above_the_bound_is_no_answer() -> None:
         (judge(500), b"", "HTTP status 500"),
         (judge(403), b"{}", "HTTP status 403"),
         (Verdict(Taken.NOBODY, "the gateway cannot connect to it"), b"", "cannot connect"),
-        (YES, b"nonsense", "cannot be read"),
+        (YES, b"nonsense", "cannot be read (the answer is not JSON"),
+        (YES, b'{"refuse": 403}', "refuse: Expected `int` <= 255"),
+        (YES, b'{"refuse": true}', "refuse must be a reason code from 2 to 255"),
+        (YES, b'{"payload": "no base64!"}', "payload is not base64"),
     ],
 )
 def test_without_an_answer_the_topology_decides_and_status_shows_it(
