@@ -838,8 +838,8 @@ not set it."""
 HOOK_TIMEOUT_MS_MAX = 5_000
 """Maximum of `timeout_ms` in [before_send]. A larger value is refused at the start."""
 HOOK_ASKED_MAX = 64
-"""Maximum number of open [before_send] questions per gateway. When reached: the others wait, within
-the same timeout."""
+"""Maximum number of open [before_send] questions per gateway. When reached: the others wait for
+their turn, at most for the timeout of [before_send]."""
 HOOK_WAITING_MAX = 16_384
 """Maximum number of SENDs per gateway that wait for an answer to [before_send]. When reached:
 SENDACK with reason 22."""

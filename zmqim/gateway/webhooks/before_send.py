@@ -123,12 +123,19 @@ class BeforeSend:
         self._asking = asyncio.Semaphore(HOOK_ASKED_MAX)
 
     async def ask(self, draft: Draft) -> HookVerdict:
-        """Return the verdict on a message, at the latest after the timeout in the topology."""
+        """Return the verdict on a message.
+
+        The wait for a turn has the topology's timeout, and so has the answer. With one timeout for
+        both, a long queue would leave no question enough time for its answer.
+        """
+        why = "too many messages wait for the application"
         try:
-            async with asyncio.timeout(self._seconds), self._asking:
+            async with asyncio.timeout(self._seconds) as timeout, self._asking:
+                why = "no answer in time"
+                timeout.reschedule(asyncio.get_running_loop().time() + self._seconds)
                 verdict, answer = await self._exchange(EVENT, question_of(draft))
         except TimeoutError:
-            return self._no_answer("no answer in time")
+            return self._no_answer(why)
         if verdict.taken is not Taken.YES:
             return self._no_answer(verdict.why)
         try:

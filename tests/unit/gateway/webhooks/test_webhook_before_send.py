@@ -220,3 +220,37 @@ def test_no_more_questions_than_the_bound_are_on_their_way_at_once() -> None:
 
     assert set(asyncio.run(many())) == {ALLOWED}
     assert application.most == HOOK_ASKED_MAX
+
+
+def verdicts_by_own_clock(hook: BeforeSend, senders: list[str]) -> list[HookVerdict]:
+    """Ask about one message of each sender at once. The clock gains 1 ms a loop iteration, so the
+    speed of the machine does not matter."""
+
+    class Loop(asyncio.SelectorEventLoop):
+        now = 0.0
+
+        def time(self) -> float:
+            return self.now
+
+    async def all_at_once() -> list[HookVerdict]:
+        loop = asyncio.get_running_loop()
+        assert isinstance(loop, Loop)
+        drafts = [Draft(uid, 1, "bob", "n", b"hi", 0, 0, "", 0) for uid in senders]
+        asked = asyncio.gather(*map(hook.ask, drafts))
+        while not asked.done():
+            loop.now += 0.001
+            await asyncio.sleep(0)
+        return asked.result()
+
+    with asyncio.Runner(loop_factory=Loop) as runner:
+        return runner.run(all_at_once())
+
+
+def test_a_question_that_waited_for_its_turn_has_the_whole_timeout_for_its_answer() -> None:
+    application = Application(seconds=0.6)
+    senders = [f"user-{number}" for number in range(2 * HOOK_ASKED_MAX + 1)]
+    verdicts = verdicts_by_own_clock(application.hook(timeout_ms=1_000), senders)
+    assert verdicts == 2 * HOOK_ASKED_MAX * [ALLOWED] + [FAILED]
+    assert application.logged == [
+        "warning: before_send: too many messages wait for the application; messages are refused"
+    ]
