@@ -19,6 +19,7 @@ import binascii
 import re
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Annotated, Protocol
+from weakref import WeakValueDictionary
 
 import msgspec
 from msgspec import Meta
@@ -121,6 +122,8 @@ class BeforeSend:
         self._seconds = timeout_ms / 1_000
         self._failed = ALLOWED if fails_open else FAILED
         self._asking = asyncio.Semaphore(HOOK_ASKED_MAX)
+        self._of_sender: WeakValueDictionary[str, asyncio.Semaphore] = WeakValueDictionary()
+        """A burst of one sender waits here first. So other senders do not queue behind it."""
 
     async def ask(self, draft: Draft) -> HookVerdict:
         """Return the verdict on a message.
@@ -128,9 +131,10 @@ class BeforeSend:
         The wait for a turn has the topology's timeout, and so has the answer. With one timeout for
         both, a long queue would leave no question enough time for its answer.
         """
+        own = self._of_sender.setdefault(draft.from_uid, asyncio.Semaphore(HOOK_ASKED_MAX))
         why = "too many messages wait for the application"
         try:
-            async with asyncio.timeout(self._seconds) as timeout, self._asking:
+            async with asyncio.timeout(self._seconds) as timeout, own, self._asking:
                 why = "no answer in time"
                 timeout.reschedule(asyncio.get_running_loop().time() + self._seconds)
                 verdict, answer = await self._exchange(EVENT, question_of(draft))

@@ -254,3 +254,9 @@ def test_a_question_that_waited_for_its_turn_has_the_whole_timeout_for_its_answe
     assert application.logged == [
         "warning: before_send: too many messages wait for the application; messages are refused"
     ]
+
+
+def test_a_burst_of_one_sender_leaves_a_turn_for_the_other_senders() -> None:
+    hook = Application(seconds=0.3).hook(timeout_ms=1_000)
+    verdicts = verdicts_by_own_clock(hook, 10 * HOOK_ASKED_MAX * ["ada"] + ["cid"])
+    assert verdicts[-2:] == [FAILED, ALLOWED]
