@@ -64,6 +64,8 @@ class _Batch:
     async def send(self) -> SendBatchAnswer:
         left = iter(self._uids)
         count = min(len(self._uids), limits.HTTP_SENDS_AT_ONCE_MAX)
+        if self._port.context.topology.before_send is not None:
+            count = min(count, limits.HOOK_ASKED_MAX)  # Further copies could time out in the queue.
         await asyncio.gather(*[self._send_some(left) for _ in range(count)])
         failed = [uid for uid in self._uids if uid in self._failed]
         return SendBatchAnswer(failed, [self._failed[uid] for uid in failed])

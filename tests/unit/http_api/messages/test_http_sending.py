@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+import asyncio
 import base64
 from collections.abc import Iterator
+from itertools import accumulate
 from typing import Any
 
 import pytest
-from helpers.cores.http_rig import HttpRig
+from helpers.cores.http_rig import TOPOLOGY, HttpRig
 
 from zmqim import limits
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.codes import Reason
-from zmqim.gateway.plugin import HookVerdict
+from zmqim.gateway.plugin import Draft, HookVerdict
+from zmqim.topology import parse
 
 PAYLOAD = base64.b64encode(b"hi").decode()
 
@@ -126,6 +129,27 @@ def test_the_application_is_asked_for_each_of_many(rig: HttpRig) -> None:
     ]
     rig.port.verdict = HookVerdict(Reason.NOT_ALLOWED, text="not these words")
     assert batch(rig, "dan") == (200, {"fail_uids": ["dan"], "reason": ["not these words"]})
+
+
+def test_a_batch_asks_no_more_questions_at_once_than_the_application_gets(
+    rig: HttpRig, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    hook = (
+        '[before_send]\nurl = "webhook://127.0.0.1:9000/ask"\nfail = "open"\nsecret_env = "SECRET"'
+    )
+    rig.port.context.topology = parse(TOPOLOGY + hook, "http.toml", api_key_given=True)
+    changes: list[int] = []
+
+    async def before_send(_draft: Draft) -> HookVerdict:
+        changes.append(1)
+        await asyncio.sleep(0)
+        changes.append(-1)
+        return rig.port.verdict
+
+    monkeypatch.setattr(rig.port, "before_send", before_send)
+    uids = [f"user-{number}" for number in range(2 * limits.HOOK_ASKED_MAX)]
+    assert batch(rig, *uids) == (200, {"fail_uids": [], "reason": []})
+    assert max(accumulate(changes)) == limits.HOOK_ASKED_MAX
 
 
 @pytest.mark.parametrize(
