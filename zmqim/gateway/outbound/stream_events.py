@@ -1,7 +1,8 @@
 """Push events of streams to sessions, as EVENT packets.
 
 The gateway never repeats an EVENT. The events of a message are numbered, so a client can read
-missed events with /message/eventsync.
+missed events with /message/eventsync. A session that is behind with its messages gets only the
+events that end a lane. Without them, its client would not notice that the last events are missing.
 
 After a fault, routers send some events again, or late. So each session has a cursor for each
 stream, and the gateway drops events at or below the cursor.
@@ -66,16 +67,19 @@ class Events:
             if session is None or session.phase is not OPEN:
                 continue
             outbound = session.outbound
-            is_behind = outbound.lagging or not outbound.writable or key in outbound.behind
-            if is_behind or not session.takes_events:
+            if not outbound.writable or not session.takes_events:
                 self._counters.count("events_dropped")
                 continue
+            is_behind = outbound.lagging or key in outbound.behind
             shown = pushed.channel_id
             if pushed.channel_type == _PERSON:
                 shown = peer_of(shown, session.uid)
             for place, event in enumerate(pushed.events):
                 is_private = event.only not in ("", session.uid)
                 if is_private and event.event_type != EventType.FINISH:
+                    continue
+                if is_behind and not _ends_followed_lane(outbound.event_cursors, event):
+                    self._counters.count("events_dropped")
                     continue
                 if not _advance_cursor(outbound.event_cursors, event):
                     self._counters.deliver_repeats += 1
@@ -87,6 +91,12 @@ class Events:
                     made[place, shown, is_private] = packet
                 self._counters.count("events_pushed")
                 self._sessions.tell(session, packet)
+
+
+def _ends_followed_lane(cursors: dict[int, int], event: PushedEvent) -> bool:
+    """Return True if the event ends a lane, and the session got an earlier event of the message.
+    Then the event cannot overtake its message."""
+    return event.status != StreamStatus.OPEN and event.message_id in cursors
 
 
 def _advance_cursor(cursors: dict[int, int], event: PushedEvent) -> bool:

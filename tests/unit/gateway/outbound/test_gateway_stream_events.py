@@ -148,6 +148,17 @@ def test_old_clients_and_unwritable_sessions_get_no_event(rig: Rig) -> None:
     assert numbers(rig.turn(), 2) == [2]
 
 
+def test_a_session_that_is_behind_gets_the_end_of_a_stream_that_it_follows(rig: Rig) -> None:
+    rig.push(1, [2])
+    rig.deliver(of_channel([2], pushed(1)))
+    assert numbers(rig.turn(), 2) == [1]
+    rig.push(5, [2])
+    close = replace(pushed(3), event_type=EventType.CLOSE, status=StreamStatus.CLOSED)
+    of_missed_message = replace(close, message_id=78, sequence=9)
+    rig.deliver(of_channel([2], pushed(2), close, of_missed_message))
+    assert numbers(rig.turn(), 2) == [3]
+
+
 def test_while_messages_of_the_channel_are_pulled_no_event_overtakes_them(rig: Rig) -> None:
     rig.push(1, [2])
     rig.turn()
