@@ -57,9 +57,13 @@ def has_file(ends: tuple[int, int]) -> bool:
 
 def test_a_client_that_closes_and_reads_nothing_keeps_no_socket(cluster: Any) -> None:
     api = Api(cluster.http, cluster.api_key)
-    ada, bob, eve, group = (fresh(name) for name in ("ada", "bob", "eve", "group"))
-    api.done("/channel", channel_id=group, channel_type=2, subscribers=[ada, bob, eve])
-    with narrow_connection(cluster.tcp_address) as tcp, web_connection(cluster, api, bob) as web:
+    ada, bob, cid, eve, group = (fresh(name) for name in ("ada", "bob", "cid", "eve", "group"))
+    api.done("/channel", channel_id=group, channel_type=2, subscribers=[ada, bob, cid, eve])
+    with (
+        narrow_connection(cluster.tcp_address) as tcp,
+        web_connection(cluster, api, bob) as web,
+        web_connection(cluster, api, cid) as web_without_frame,
+    ):
         codec = ClientCodec(secrets.token_bytes(32))
         login = Connect(6, APP, "phone", ada, token_for(api, ada), 0, codec.client_key)
         tcp.sendall(codec.encode_one(login))
@@ -70,8 +74,10 @@ def test_a_client_that_closes_and_reads_nothing_keeps_no_socket(cluster: Any) ->
             witness.receive(4)
         tcp.shutdown(socket.SHUT_WR)
         web.sendall(CLOSE)
-        ends = [(one.getpeername()[1], one.getsockname()[1]) for one in (tcp, web)]
-        wait_for(lambda: not any(map(has_file, ends)), DEADLINE_SECONDS, "closed sockets")
+        web_without_frame.shutdown(socket.SHUT_WR)
+        clients = (tcp, web, web_without_frame)
+        ends = [(one.getpeername()[1], one.getsockname()[1]) for one in clients]
+        wait_for(lambda: not any(map(has_file, ends)), 30, "closed sockets")
 
 
 def test_a_message_just_before_the_close_frame_is_sent_on(cluster: Any) -> None:

@@ -9,21 +9,55 @@ import asyncio
 import socket
 from collections.abc import Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from zmqim.gateway.listeners.bounded_socket import BoundedSocket
 from zmqim.gateway.listeners.entrance import LateServer, Server
-from zmqim.gateway.listeners.server import Closable, ServerListener
+from zmqim.gateway.listeners.server import ServerListener
 
 if TYPE_CHECKING:
-    from zmqim.gateway.listeners.websocket_server import WebSocketServers
+    from zmqim.gateway.listeners.websocket_server import (
+        WebSocketConnection,  # noqa: F401 - The base class of the listener names it.
+        WebSocketServers,
+    )
+
+LOOK_PAUSE_SECONDS: Final = 2.0
+"""Pause between two looks for connections that their clients have ended."""
+LOOK_CONNECTIONS_MAX: Final = 500
+"""Maximum number of connections that the listener looks at in one go. When reached: it pauses for
+LOOK_BREAK_SECONDS, so that messages do not wait."""
+LOOK_BREAK_SECONDS: Final = 0.1
 
 
-class WebSocketListener(ServerListener[Closable]):
+class WebSocketListener(ServerListener["WebSocketConnection"]):
     """The listener for the schemes ``ws`` and ``wss``."""
 
+    _looking: asyncio.Task[None] | None = None
+
+    async def close(self) -> None:
+        """Close every connection."""
+        if self._looking is not None:
+            self._looking.cancel()
+        await super().close()
+
     async def _serve(self) -> Sequence[Server]:
-        return await self._serve_bounded(self._serve_on)
+        servers = await self._serve_bounded(self._serve_on)
+        self._looking = asyncio.create_task(self._look_for_ended_connections())
+        return servers
+
+    async def _look_for_ended_connections(self) -> None:
+        """Limit the time for the last packets to clients that sent a FIN without a close frame.
+
+        picows does not report the FIN. Its transport closes only after it has written everything,
+        and such a client may never read.
+        """
+        while True:
+            await asyncio.sleep(LOOK_PAUSE_SECONDS)
+            for count, connection in enumerate(self._connections, 1):
+                if connection.is_closing:
+                    self._connections.linger(connection)
+                if count % LOOK_CONNECTIONS_MAX == 0:
+                    await asyncio.sleep(LOOK_BREAK_SECONDS)
 
     async def _serve_on(self, listening: BoundedSocket, **tls: Any) -> Server:
         return LateServer(listening, partial(self._start_server, **tls))

@@ -38,7 +38,7 @@ from zmqim.gateway.listeners.client_address import TrustedProxies
 from zmqim.gateway.listeners.client_protocols import Client, JsonClient, Sharing, WkprotoClient
 from zmqim.gateway.listeners.entrance import Server
 from zmqim.gateway.listeners.library_log import library_log
-from zmqim.gateway.listeners.server import BACKLOG, Closable, Connections
+from zmqim.gateway.listeners.server import BACKLOG, Connections
 from zmqim.gateway.plugin import CloseReason, GatewayPort
 from zmqim.wkproto.packets import FromServer
 
@@ -64,7 +64,7 @@ class WebSocketServers:
         self,
         port: GatewayPort,
         sharing: Sharing,
-        connections: Connections[Closable],
+        connections: Connections[WebSocketConnection],
         proxies: TrustedProxies,
     ) -> None:
         self._port = port
@@ -122,7 +122,7 @@ class WebSocketConnection(WSListener):
         self,
         port: GatewayPort,
         client: WkprotoClient,
-        connections: Connections[Closable],
+        connections: Connections[WebSocketConnection],
     ) -> None:
         self._port = port
         self._client: Client = client
@@ -211,6 +211,11 @@ class WebSocketConnection(WSListener):
         self._connections.remove(self)
         self._client.leave()
         self._transport = None
+
+    @property
+    def is_closing(self) -> bool:
+        """True if the transport only writes its last bytes."""
+        return self._transport is not None and self._transport.underlying_transport.is_closing()
 
     @property
     def _talking(self) -> WSTransport | None:
