@@ -144,7 +144,7 @@ def test_an_operator_finds_a_connection_and_ends_it(
         page.run(f"{count}.textContent = ''")
         page.wait(f"{count}.textContent")
     page.wait_text("online", ".badge")
-    confirm(page, "Log out")
+    confirm(page, "Log out on Web")
     page.wait_text("offline", ".badge")
     person.close()
 

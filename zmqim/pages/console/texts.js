@@ -75,7 +75,7 @@ export const say = textsOf({
   ],
   unbanUser: ["Lift the ban", "解除封禁"],
   aboutUnbanUser: ["{uid} can log in and send again.", "{uid} 可以重新登录和发送消息。"],
-  logout: ["Log out", "强制下线"],
+  logout: ["Log out on {device}", "强制下线（{device}）"],
   aboutLogout: [
     "{uid} is logged out on {device}. The login token no longer works: your backend must give a new one.",
     "{uid} 将在 {device} 上退出登录。登录令牌随即失效，需要由您的后端重新发放。",

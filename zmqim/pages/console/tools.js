@@ -102,21 +102,21 @@ export function field(name, properties = {}) {
 }
 
 /** Return a button that explains in a dialog what it does, and then does it. */
-export function action(name, explanation, act, { isDangerous = true } = {}) {
+export function action(name, explanation, act, { isDangerous = true, label = say(name) } = {}) {
   const ask = () => {
     const dialog = element(
       "dialog",
-      { class: "dialog", "aria-label": say(name) },
+      { class: "dialog", "aria-label": label },
       element(
         "form",
         { method: "dialog", onsubmit: (event) => act(new FormData(event.target)) },
-        element("h2", {}, say(name)),
+        element("h2", {}, label),
         explanation,
         element(
           "div",
           { class: "row end" },
           element("button", { class: "button", type: "button", onclick: () => dialog.close() }, say("cancel")),
-          element("button", { class: `button ${isDangerous ? "danger" : "primary"}` }, say(name)),
+          element("button", { class: `button ${isDangerous ? "danger" : "primary"}` }, label),
         ),
       ),
     );
@@ -124,5 +124,5 @@ export function action(name, explanation, act, { isDangerous = true } = {}) {
     document.body.append(dialog);
     dialog.showModal();
   };
-  return element("button", { class: `button small ${isDangerous ? "danger" : ""}`, onclick: ask }, say(name));
+  return element("button", { class: `button small ${isDangerous ? "danger" : ""}`, onclick: ask }, label);
 }

@@ -75,11 +75,14 @@ function banButton(state, then) {
   );
 }
 
-const logoutButton = (uid, flag, then) =>
-  action("logout", element("p", {}, say("aboutLogout", { uid, device: device(flag) })), async () => {
+function logoutButton(uid, flag, then) {
+  const values = { uid, device: device(flag) };
+  const logOut = async () => {
     await attempt("/user/device_quit", { uid, device_flag: flag });
     setTimeout(then, 500);
-  });
+  };
+  return action("logout", element("p", {}, say("aboutLogout", values)), logOut, { label: say("logout", values) });
+}
 
 const tableOfConversations = (uid, conversations) =>
   table(
