@@ -130,6 +130,15 @@ def test_an_operator_bans_a_user_and_lifts_the_ban(
     assert post(two_gateways, "/cluster/user", uid="eve")["ban"] == 0
 
 
+def test_an_erased_user_is_shown_as_erased(two_gateways: RunningCluster, page: Page) -> None:
+    show(page, "user", "ivy")
+    page.wait_text("has never logged in")
+    post(two_gateways, "/user/token", uid="joe", token="secret")
+    post(two_gateways, "/user/erase", uid="joe")
+    show(page, "user", "joe")
+    page.wait_text("was erased")
+
+
 def test_an_operator_finds_a_connection_and_ends_it(
     two_gateways: RunningCluster, page: Page, chromium: Chromium
 ) -> None:

@@ -65,6 +65,7 @@ export const say = textsOf({
   banned: ["banned", "已封禁"],
   mute: ["may not send", "已禁言"],
   unknownUser: ["has never logged in", "从未登录"],
+  erasedUser: ["was erased", "已被删除"],
   conversations: ["Conversations", "会话"],
   unread: ["Unread", "未读"],
   last: ["Last message", "最后一条消息"],

@@ -41,7 +41,7 @@ async function read(uid, again) {
       connections.length ? badge("good", say("online")) : badge("", say(online.silent.length ? "perhapsOnline" : "offline")),
       state.ban ? badge("bad", say("banned")) : null,
       state.send_ban ? badge("warn", say("mute")) : null,
-      state.exists ? null : badge("warn", say("unknownUser")),
+      state.exists ? null : badge("warn", say((await wasErased(uid)) ? "erasedUser" : "unknownUser")),
     ),
     element(
       "div",
@@ -54,6 +54,9 @@ async function read(uid, again) {
     section(say("conversations"), conversations),
   ];
 }
+
+// The call needs all partitions. The view also works without them.
+const wasErased = (uid) => call(`/user/erase?${new URLSearchParams({ uid })}`).then((answer) => answer.is_erased, () => false);
 
 const badge = (kind, text) => element("span", { class: `badge ${kind}` }, text);
 
