@@ -51,8 +51,9 @@ at("#logout").addEventListener("click", async () => {
 
 sdk.connectManager.addConnectStatusListener(async (status) => {
   const isOnline = status === ConnectStatus.Connected;
-  at("#status").textContent = isOnline ? "online" : "connecting …";
-  if (status === ConnectStatus.ConnectKick) at("#status").textContent = "logged out elsewhere";
+  // After the server has ended or refused the login, the SDK does not connect again.
+  const away = sdk.connectManager.needReconnect ? "connecting …" : "logged out elsewhere";
+  at("#status").textContent = isOnline ? "online" : away;
   if (isOnline) await show(open); // Messages of the time without a connection are in the history.
 });
 

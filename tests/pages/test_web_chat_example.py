@@ -133,3 +133,15 @@ def test_two_people_chat_in_the_browser(web_chat: WebChat, chromium: Chromium) -
         30,
         web_chat.output.read_text,
     )
+
+
+@pytest.mark.needs_chromium
+@pytest.mark.needs_node
+def test_a_tab_says_that_another_tab_logged_out(web_chat: WebChat, chromium: Chromium) -> None:
+    first = web_chat.page(chromium, "127.0.0.1")
+    log_in(first, "Ada")
+    second = web_chat.page(chromium, "127.0.0.1")
+    second.wait_text("online", "#status")
+    first.click("#logout")
+    second.wait("wk.WKSDK.shared().connectManager.status === wk.ConnectStatus.Disconnect")
+    assert second.run("document.querySelector('#status').textContent") == "logged out elsewhere"
