@@ -102,6 +102,9 @@ def test_two_people_chat_in_the_browser(web_chat: WebChat, chromium: Chromium) -
 
     second = web_chat.page(chromium, "127.0.0.1")  # The same cookie, so nobody logs in.
     second.wait_text("hello <b>everybody</b>", "#messages")
+    bob.write("#find [name=uid]", "ada@example.com")
+    assert bob.run("document.querySelector('#find').checkValidity()") is False
+    bob.run("document.querySelector('#find').reset()")
     bob.write("#find [name=uid]", "ada")
     bob.press("Enter")
     say(bob, "only for you")
