@@ -195,10 +195,11 @@ def verdict_of(answer: bytes) -> HookVerdict:
     if plain_text(answer).strip() in (b"", b"null"):
         return ALLOWED
     reply = _reply_in(answer)
-    if reply.refuse == Reason.SUCCESS:
-        raise WireError("refuse must be a reason code from 2 to 255")
-    if reply.refuse:
-        return HookVerdict(reply.refuse, text=(reply.text or "")[:_TEXT_CHARACTERS_MAX])
+    reason = int(Reason.NOT_ALLOWED) if reply.refuse is True else reply.refuse
+    if reason == Reason.SUCCESS:
+        raise WireError("refuse must be true, or a reason code from 2 to 255")
+    if reason:
+        return HookVerdict(reason, text=(reply.text or "")[:_TEXT_CHARACTERS_MAX])
     if reply.payload is None or not (reply.payload or _empties_payload(answer, reply)):
         return ALLOWED
     try:

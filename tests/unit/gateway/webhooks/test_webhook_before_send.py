@@ -101,7 +101,7 @@ def test_the_question_is_spelled_like_a_message() -> None:
         (b"\xef\xbb\xbf", ALLOWED),
         (b'{"refuse": false}', ALLOWED),
         (b'{"refuse": false, "payload": ""}', ALLOWED),
-        (b'{"refuse": true}', None),
+        (b'{"refuse": true, "text": "no"}', HookVerdict(11, text="no")),
         (b'{"more": 1}', ALLOWED),
         (b'{"payload": "aGk="}', HookVerdict(1, b"hi")),
         (b'{"payload": [104, 105]}', HookVerdict(1, b"hi")),
@@ -165,7 +165,7 @@ def test_a_payload_above_the_bound_is_no_answer() -> None:
         (Verdict(Taken.NOBODY, "the gateway cannot connect to it"), b"", "cannot connect"),
         (YES, b"nonsense", "cannot be read (the answer is not JSON"),
         (YES, b'{"refuse": 403}', "refuse: Expected `int` <= 255"),
-        (YES, b'{"refuse": true}', "refuse must be a reason code from 2 to 255"),
+        (YES, b'{"refuse": 1}', "refuse must be true, or a reason code from 2 to 255"),
         (YES, b'{"payload": "no base64!"}', "payload is not base64"),
     ],
 )
