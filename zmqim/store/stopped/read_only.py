@@ -6,11 +6,15 @@ deletes a table there, only the link is gone.
 
 An unfinished table gets no link. LevelDB may give its number to a new table, and would then write
 through the link.
+
+The copies have the content of messages, which may be deleted later. So a small process removes the
+copies even if the command is killed.
 """
 
 from __future__ import annotations
 
 import shutil
+import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -25,6 +29,7 @@ from zmqim.store.stopped.entries import permission_errors
 
 _NOT_COPIED: Final = frozenset({"LOCK", "LOG", "LOG.old"})
 _SUFFIXES_NOT_COPIED: Final = frozenset({".ldb", ".lock"})
+_REMOVE_AFTER_INPUT: Final = 'trap "" HUP INT TERM; read -r line; rm -rf -- "$1"'
 
 
 class Twin:
@@ -64,11 +69,22 @@ def twin_of(folder: Path) -> Iterator[Twin]:
 
     The caller has the lock of the storage, so nobody changes the folder meanwhile.
     """
-    with TemporaryDirectory(prefix="zmqim-") as temporary:
+    with TemporaryDirectory(prefix="zmqim-") as temporary, _start_remover(temporary):
         path = Path(temporary) / folder.name
         with disk_errors(path), permission_errors():
             _link(folder.absolute(), path)
         yield Twin(folder, path)
+
+
+def _start_remover(folder: str) -> subprocess.Popen[bytes]:
+    """Start a process that removes `folder` when its input ends, at the latest with our process."""
+    return subprocess.Popen(
+        ["/bin/sh", "-c", _REMOVE_AFTER_INPUT, "zmqim", folder],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+        start_new_session=True,  # A signal for our whole process group must not reach it.
+    )
 
 
 def _link(folder: Path, path: Path) -> None:

@@ -2,13 +2,27 @@
 
 from __future__ import annotations
 
+import os
+import signal
+import subprocess
+import sys
 from pathlib import Path
 
+import pytest
 from helpers.disks.store_damage import newest_log
+from helpers.real.running_cluster import wait_for
 
 from zmqim.errors import SegmentDamaged
 from zmqim.store.rows import open_rows
 from zmqim.store.stopped.read_only import twin_of
+
+KILLED_WITH_A_TWIN = """
+import os, pathlib, sys
+from zmqim.store.stopped.read_only import twin_of
+
+with twin_of(pathlib.Path(sys.argv[1])):
+    os.killpg(0, int(sys.argv[2]))
+"""
 
 
 def test_an_error_about_a_twin_becomes_the_same_error_about_the_original(tmp_path: Path) -> None:
@@ -40,4 +54,25 @@ def test_a_twin_does_not_write_into_an_unfinished_table_of_the_original(tmp_path
         rows = open_rows(twin.path)
         assert rows.get(b"in a table") == rows.get(b"in the log") == b"row"
         rows.close()
+    assert {path: path.read_bytes() for path in folder.iterdir()} == before
+
+
+@pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGTERM])
+def test_a_killed_command_leaves_no_twin(number: int, tmp_path: Path) -> None:
+    folder, temporary = tmp_path / "state", tmp_path / "temporary files"
+    temporary.mkdir()
+    for key in (b"in a table", b"in the log"):
+        rows = open_rows(folder, create=True)
+        rows.write([(key, b"row")])
+        rows.close()
+    before = {path: path.read_bytes() for path in folder.iterdir()}
+    done = subprocess.run(
+        [sys.executable, "-P", "-c", KILLED_WITH_A_TWIN, str(folder), str(int(number))],
+        env=os.environ | {"TMPDIR": str(temporary)},
+        start_new_session=True,
+        timeout=60,
+        check=False,
+    )
+    assert done.returncode == -number
+    wait_for(lambda: not any(temporary.iterdir()), 10, "the twin is removed")
     assert {path: path.read_bytes() for path in folder.iterdir()} == before
