@@ -140,13 +140,7 @@ class Repairer:
             count, lost = _write_readable(damage, messages, lambda line: None)
         else:
             self._tell_storage(damage)
-            temporary = target.with_name(target.name + TEMPORARY_SUFFIX)
-            with disk_errors(target), open(temporary, "wb", opener=_open_private) as file:
-                count, lost = _write_readable(damage, messages, file.write)
-                file.flush()
-                os.fsync(file.fileno())
-                temporary.replace(target)
-                sync_folder(target.parent)
+            count, lost = _save_readable(damage, messages, target)
         if count or lost:
             damage = damage._replace(messages=tuple(lost))
         text = "No storage has a good copy."
@@ -230,6 +224,23 @@ def _is_another_segment(path: Path) -> bool:
     except (DamagedData, FileNotFoundError) as fault:
         return isinstance(fault, WrongSegment)
     return False
+
+
+def _save_readable(damage: Damage, messages: Messages, target: Path) -> tuple[int, list[Run]]:
+    temporary = target.with_name(target.name + TEMPORARY_SUFFIX)
+    try:
+        with disk_errors(target), open(temporary, "wb", opener=_open_private) as file:
+            found = _write_readable(damage, messages, file.write)
+            file.flush()
+            os.fsync(file.fileno())
+            temporary.replace(target)
+            sync_folder(target.parent)
+    except BaseException:
+        # The file is much larger than the segment, and may have filled the disk of the storage.
+        with suppress(OSError):
+            temporary.unlink()
+        raise
+    return found
 
 
 def _write_readable(

@@ -546,6 +546,16 @@ def test_a_storage_that_joined_the_cluster_later_can_have_a_good_copy(
     assert "Other storages can have a good copy" in damage["text"]
 
 
+def test_repair_leaves_no_unfinished_file_on_a_full_disk(data: Path, segment: Command) -> None:
+    path = with_blocks(data)
+    flip_byte(path, 100)
+    before = set(path.parent.iterdir())
+    path.with_name(path.name + ".salvaged.jsonl.tmp").symlink_to("/dev/full")
+    done = segment("repair")
+    assert (done.code, "The disk is full" in done.err) == (EXIT_DISK, True)
+    assert set(path.parent.iterdir()) == before
+
+
 def test_the_commands_name_what_only_other_storages_have(data: Path, segment: Command) -> None:
     folder = DataFolder(data)
     folder.create()
