@@ -6,6 +6,7 @@ there. Otherwise the command saves the readable messages beside the damaged file
 
 from __future__ import annotations
 
+import filecmp
 import os
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing, suppress
@@ -33,6 +34,7 @@ from zmqim.storage.segments.requested_check import CHECK_QUESTION
 from zmqim.store.folder.files import disk_errors, sync_folder
 from zmqim.store.folder.identity import read_birth
 from zmqim.store.folder.names import TEMPORARY_SUFFIX
+from zmqim.store.folder.quarantine import set_store_aside
 from zmqim.topology import load
 
 HEAL_SECONDS_MAX: Final = 600.0
@@ -148,6 +150,8 @@ class Repairer:
             text += f" {count:,} messages can be read."
             return Repair(damage, Outcome.CAN_SALVAGE, text)
         text += f" The {count:,} readable messages are in {target}. The damaged file is as it was."
+        if earlier := sorted(map(str, target.parent.glob(f"{target.name}.aside*"))):
+            text += f" Earlier repairs saved other messages in {', '.join(earlier)}."
         return Repair(damage, Outcome.SALVAGED, text)
 
     def _tell_storage(self, damage: Damage) -> None:
@@ -233,6 +237,9 @@ def _save_readable(damage: Damage, messages: Messages, target: Path) -> tuple[in
             found = _write_readable(damage, messages, file.write)
             file.flush()
             os.fsync(file.fileno())
+            if target.exists() and not filecmp.cmp(temporary, target, shallow=False):
+                # Damage can grow. Then only the earlier file has some of the messages.
+                set_store_aside(target)
             temporary.replace(target)
             sync_folder(target.parent)
     except BaseException:

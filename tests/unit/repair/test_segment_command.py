@@ -556,6 +556,23 @@ def test_repair_leaves_no_unfinished_file_on_a_full_disk(data: Path, segment: Co
     assert set(path.parent.iterdir()) == before
 
 
+def test_repair_keeps_the_messages_that_an_earlier_repair_saved(
+    data: Path, segment: Command
+) -> None:
+    path = with_blocks(data)
+    saved = path.with_name(path.name + ".salvaged.jsonl")
+    flip_byte(path, 100)
+    segment("repair")
+    first = saved.read_bytes()
+    segment("repair")
+    assert list(path.parent.glob("*.salvaged*")) == [saved]
+    flip_byte(path, path.stat().st_size // 2)
+    (repair,) = segment("repair", "--json").json
+    assert 0 < saved.stat().st_size < len(first)
+    assert Path(f"{saved}.aside1").read_bytes() == first
+    assert f"{saved}.aside1" in repair["text"]
+
+
 def test_the_commands_name_what_only_other_storages_have(data: Path, segment: Command) -> None:
     folder = DataFolder(data)
     folder.create()
