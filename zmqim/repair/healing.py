@@ -23,6 +23,7 @@ from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
 from zmqim.node.status.summary import merged
 from zmqim.repair.checks.damage import Damage, Progress
+from zmqim.repair.checks.journal import check_journal
 from zmqim.repair.checks.segment_checks import check_segments
 from zmqim.repair.folders import Place, partition_of_file, segment_name_of
 from zmqim.repair.losses import Run
@@ -35,6 +36,7 @@ from zmqim.store.folder.files import disk_errors, sync_folder
 from zmqim.store.folder.identity import read_birth
 from zmqim.store.folder.names import TEMPORARY_SUFFIX
 from zmqim.store.folder.quarantine import set_store_aside
+from zmqim.store.segments import SUFFIX
 from zmqim.topology import load
 
 HEAL_SECONDS_MAX: Final = 600.0
@@ -91,7 +93,7 @@ class Repairer:
         healable = []
         with closing(Messages(self._places)) as messages:
             for place in chosen:
-                for damage in check_segments(place, messages, progress):
+                for damage in _damaged_segments(place, messages, progress):
                     if _is_another_segment(damage.path):
                         # A running storage finds no fault in such a file, but misses a lost one.
                         text = "Move the file out of the data folder, and repeat the command."
@@ -137,14 +139,21 @@ class Repairer:
     # ---- without another copy --------------------------------------------------------------------
 
     def _salvage(self, damage: Damage, messages: Messages) -> Repair:
+        if not self._dry_run:
+            self._tell_storage(damage)
+        parts = messages.of_segment(damage.partition, segment_name_of(damage.path))
+        if all(isinstance(part, Gap) for part in parts):
+            text = (
+                "No storage has a good copy, and no message can be read. A backup may have the"
+                ' file. See "A damaged disk" in docs/OPERATING.md.'
+            )
+            return Repair(damage, Outcome.LEFT, text)
         target = damage.path.with_name(damage.path.name + SALVAGED_SUFFIX)
         if self._dry_run:
             count, lost = _write_readable(damage, messages, lambda line: None)
         else:
-            self._tell_storage(damage)
             count, lost = _save_readable(damage, messages, target)
-        if count or lost:
-            damage = damage._replace(messages=tuple(lost))
+        damage = damage._replace(messages=tuple(lost))
         text = "No storage has a good copy."
         if self._dry_run:
             text += f" {count:,} messages can be read."
@@ -219,6 +228,14 @@ class Repairer:
                 is_told = True
             sleep(_PAUSE_SECONDS)
         return True
+
+
+def _damaged_segments(place: Place, messages: Messages, progress: Progress) -> Iterator[Damage]:
+    yield from check_segments(place, messages, progress)
+    if place.name in messages.stopped:
+        # Only the journal says which rows are in use, and so which segments are missing.
+        damages = check_journal(place, messages, lambda size: None)
+        yield from (damage for damage in damages if damage.path.suffix == SUFFIX)
 
 
 def _is_another_segment(path: Path) -> bool:

@@ -573,6 +573,17 @@ def test_repair_keeps_the_messages_that_an_earlier_repair_saved(
     assert f"{saved}.aside1" in repair["text"]
 
 
+def test_repair_names_a_missing_segment_of_a_stopped_storage(data: Path, segment: Command) -> None:
+    path = with_blocks(data)
+    path.unlink()
+    before = content(data)
+    done = segment("repair", "--json")
+    assert done.code == EXIT_DATA_DAMAGED
+    assert [(one["path"], one["outcome"]) for one in done.json] == [(str(path), "left")]
+    assert "A backup may have the file" in done.json[0]["text"]
+    assert content(data) == before
+
+
 def test_the_commands_name_what_only_other_storages_have(data: Path, segment: Command) -> None:
     folder = DataFolder(data)
     folder.create()
