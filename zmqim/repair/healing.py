@@ -94,12 +94,11 @@ class Repairer:
         with closing(Messages(self._places)) as messages:
             for place in chosen:
                 for damage in _damaged_segments(place, messages, progress):
-                    if _is_another_segment(damage.path):
-                        # A running storage finds no fault in such a file, but misses a lost one.
+                    if self._has_copy(damage, messages):
+                        healable.append(damage)
+                    elif _is_another_segment(damage.path):
                         text = "Move the file out of the data folder, and repeat the command."
                         yield Repair(damage, Outcome.LEFT, text)
-                    elif self._has_copy(damage, messages):
-                        healable.append(damage)
                     else:
                         yield self._salvage(damage, messages)
         for damage in healable:
@@ -299,7 +298,7 @@ def _reason_to_leave(answer: dict[str, Any]) -> str:
     if "error" in answer:
         return "The storage runs another version of zmqim. Restart it and repeat the command."
     if not answer["is_held"]:
-        return "The storage does not use this file."
+        return "The storage does not use this file. Move it out of the data folder."
     if not answer["fault"]:
         return "The storage can read the file. Check memory, cables and disk, then repeat."
     return "No other storage has the damaged part at the moment. See `zmqim status`, then repeat."

@@ -6,6 +6,7 @@ from __future__ import annotations
 import base64
 import json
 import os
+import shutil
 import signal
 from itertools import count
 from pathlib import Path
@@ -109,6 +110,25 @@ def test_damaged_segments_are_healed_from_another_storage(new_cluster: Any) -> N
     assert {largest(listed, storage).read_bytes() for storage in STORAGES} == {whole}
     assert segment(cluster, "verify")["whole"]
     assert history(cluster) == list(range(1, len(history(cluster)) + 1))
+
+
+@pytest.mark.timeout(300)
+def test_a_file_with_the_content_of_another_segment_is_healed(
+    new_cluster: Any, tmp_path: Path
+) -> None:
+    cluster = new_cluster(topology_text(storages=3, replicas=3, extra=LIMITS)).up()
+    api = Api(cluster.http, cluster.api_key)
+    for text in ("hello", "a longer text"):
+        api.sent("ann", "bob", text)
+        segment(cluster, "seal")
+    for storage, put in (("storage-2", shutil.copyfile), ("storage-3", shutil.move)):
+        path, other = sorted((cluster.data / storage).glob("segments/*/*.segment"))
+        whole = path.read_bytes()
+        put(shutil.copyfile(other, tmp_path / "copy"), path)
+        (done,) = segment(cluster, "repair")
+        assert (done["path"], done["outcome"]) == (str(path), "healed")
+        assert path.read_bytes() == whole
+        assert Path(f"{path}.aside1").read_bytes() == other.read_bytes()
 
 
 @pytest.mark.slow

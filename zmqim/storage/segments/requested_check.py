@@ -18,6 +18,7 @@ from zmqim.process import Control
 from zmqim.segments.segment import Segment
 from zmqim.storage.core import StorageCore
 from zmqim.storage.stores import Stores
+from zmqim.store.folder.damage import HINT
 
 HELD_QUESTION = "segments"
 CHECK_QUESTION = "check-segment"
@@ -113,11 +114,15 @@ class RequestedCheck:
         can have hundreds of MB, so this does not read all blocks at once.
         """
         name, _, number = what.partition(" ")
-        if all(_name(segment) != name for segment in self._core.segments):
+        held = next((one for one in self._core.segments if _name(one) == name), None)
+        if held is None:
             return {"is_held": False}
         partition, _, file = name.partition("/")
         try:
             segment = self._stores.segments.open(int(partition), file)
+            if segment.info != held.info:
+                what = f"{segment.path} is another segment."
+                raise SegmentDamaged(what, path=segment.path, hint=HINT)
             segment.read_block(int(number))
             segment.check_numbers()
         except SegmentDamaged as fault:
