@@ -10,7 +10,7 @@ Options:
                  although `zmqim up` could start these storages. Damaged messages then count as
                  deleted.
   --yes NAME     Do not ask. NAME is the name of the cluster.
-  --dry-run      Only show what is left and what would be lost.
+  --dry-run      Only show what is left and what would be lost. This reads all segments.
   --json         For programs: {"cluster", "missing", "faults", "partitions": [{"partition",
                  "storage", "last_entry", "time", "is_whole"}], "recovered"}. "recovered" is null
                  or {"messages", "channels", "lost": [{"channel_id", "channel_type", "commands",
@@ -38,7 +38,7 @@ from rich.table import Table
 
 from zmqim.backup.restoring.adopt import answering
 from zmqim.backup.restoring.gaps import sentence_of_lost
-from zmqim.backup.restoring.recover import Recovered, Remains, recover, remains_of
+from zmqim.backup.restoring.recover import Recovered, Remains, damaged_blocks, recover, remains_of
 from zmqim.commands.parts.first_start import print_first_start
 from zmqim.commands.parts.progress import ProgressLine, after_interruption
 from zmqim.commands.parts.tables import print_table
@@ -65,6 +65,8 @@ def run(arguments: Mapping[str, Any]) -> int:
     is_forced = arguments["--force"]
     with remains_of(data, allows_losses=is_forced) as remains:
         _check_cluster(remains, topology)
+        if arguments["--dry-run"]:
+            _add_damaged_blocks(remains)
         if not is_json:
             _show(remains)
         if not arguments["--dry-run"]:
@@ -110,6 +112,14 @@ def _check_cluster(remains: Remains, topology: Topology) -> None:
             f"The storages here do not belong to the cluster {topology.cluster!r}.",
             hint="Use a topology with the same `cluster` and `id` as before.",
         )
+
+
+def _add_damaged_blocks(remains: Remains) -> None:
+    line = ProgressLine("checked")
+    try:
+        remains.faults.extend(damaged_blocks(remains, line.add))
+    finally:
+        line.clear()
 
 
 def _check_need(remains: Remains, topology: Topology) -> None:

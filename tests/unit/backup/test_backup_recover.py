@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 import subprocess
@@ -24,7 +25,15 @@ from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import DELETED_FLAG, decode_send
 from zmqim.chat.results import MessageRow
 from zmqim.cli import main
-from zmqim.errors import EXIT_DISK, AlreadyRunning, DamagedData, DiskError, NotRunning, UsageError
+from zmqim.errors import (
+    EXIT_DISK,
+    EXIT_OK,
+    AlreadyRunning,
+    DamagedData,
+    DiskError,
+    NotRunning,
+    UsageError,
+)
 from zmqim.limits import MB
 from zmqim.meta.record import born
 from zmqim.node.folders import DataFolder
@@ -33,7 +42,7 @@ from zmqim.raft.replica_meta import ReplicaStatus
 from zmqim.replicated.view import RowView
 from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import partition_of
-from zmqim.segments.layout import END
+from zmqim.segments.layout import END, HEADER
 from zmqim.storage.cluster.genesis import FIRST_INSTALL
 from zmqim.storage.partition.opening import meta_of
 from zmqim.storage.sizes import Sizes
@@ -267,6 +276,28 @@ def test_a_damaged_segment_is_read_from_the_other_storages(
     assert (done.content.messages, done.lost) == (805, [])
     texts = [decode_send(row.operation).payload.split()[1] for row in messages_in(tmp_path, "g")]
     assert texts == [b"%d" % number for number in range(805)]
+
+
+def test_a_dry_run_names_the_damaged_blocks_that_no_storage_has(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    fill(tmp_path / NAME, ("g",), 800)
+    shutil.copytree(tmp_path / NAME, tmp_path / "storage-2")
+    topology_of(tmp_path)
+    words = ["recover", str(tmp_path / "new.toml"), "--data", str(tmp_path), "--dry-run", "--json"]
+
+    def faults_after_damage_in(storage: str) -> list[str]:
+        for path in sorted((tmp_path / storage).glob("segments/*/*.segment"))[:2]:
+            flip_byte(path, 100)
+        assert main(words) == EXIT_OK
+        return list(json.loads(capsys.readouterr().out)["faults"])
+
+    assert faults_after_damage_in("storage-2") == []
+    assert faults_after_damage_in(NAME) == [
+        f"storage-2: {path} has a damaged block 0 at byte {HEADER.size}. No storage here has a good"
+        " copy."
+        for path in sorted((tmp_path / "storage-2").glob("segments/*/*.segment"))[:2]
+    ]
 
 
 def test_a_file_with_another_segment_costs_only_its_messages(tmp_path: Path) -> None:

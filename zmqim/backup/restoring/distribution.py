@@ -8,8 +8,9 @@ the heads of all channels, because the other rows only have a hash of their chan
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import ExitStack
+from pathlib import Path
 from typing import Final
 
 import msgspec
@@ -31,6 +32,7 @@ from zmqim.chat.operations import DeriveConversations, decode_operation
 from zmqim.errors import DamagedData
 from zmqim.replicated.view import RowView
 from zmqim.ring.partitions import partition_of
+from zmqim.segments.block import Block
 from zmqim.segments.segment import Segment
 from zmqim.storage.partition.opening import NoRows
 
@@ -124,23 +126,20 @@ class Distribution:
 
     def _take_segment(self, source: Source, stored: StoredFile) -> None:
         with ExitStack() as opened:
-            copies = _copies_of(source, stored, opened)
+            copies = copies_of([source.folder, *source.others], stored, opened)
             for number in range(copies[0].block_count):
                 for chan16, sequence, body in self._records(copies, number):
                     self._put_message(source, chan16, sequence.to_bytes(8, "big"), body)
                 self._new.flush()
 
     def _records(self, copies: list[Segment], number: int) -> list[tuple[bytes, int, bytes]]:
-        """Return the records of a block, from the first copy in which the block is whole."""
-        faults: list[DamagedData] = []
-        for segment in copies:
-            try:
-                return segment.read_block(number).records()
-            except DamagedData as fault:
-                faults.append(fault)
-        if self._lost is None:
-            raise faults[0]
-        return []
+        """Return the records of a block, or none if the block is damaged and may be lost."""
+        try:
+            return whole_block(copies, number).records()
+        except DamagedData:
+            if self._lost is None:
+                raise
+            return []
 
     def put_followers(self, last: int, logs: list[list[Logged]]) -> None:
         """Give each webhook its position in the new logs, which end at index `last`.
@@ -248,12 +247,12 @@ class Distribution:
         partition.view.put(partition.keys.prefix + key, body)
 
 
-def _copies_of(source: Source, stored: StoredFile, opened: ExitStack) -> list[Segment]:
+def copies_of(folders: Iterable[Path], stored: StoredFile, opened: ExitStack) -> list[Segment]:
     """Return the copies of a segment that open and have the same blocks. Raise `DamagedData` if no
     copy opens."""
     copies: list[Segment] = []
     faults: list[DamagedData] = []
-    for folder in (source.folder, *source.others):
+    for folder in folders:
         path = folder / stored.file
         try:
             segment = opened.enter_context(open_segment(path))
@@ -267,6 +266,17 @@ def _copies_of(source: Source, stored: StoredFile, opened: ExitStack) -> list[Se
     if not copies:
         raise faults[0]
     return copies
+
+
+def whole_block(copies: list[Segment], number: int) -> Block:
+    """Return a block from the first copy in which it is whole. Otherwise raise `DamagedData`."""
+    faults: list[DamagedData] = []
+    for segment in copies:
+        try:
+            return segment.read_block(number)
+        except DamagedData as fault:
+            faults.append(fault)
+    raise faults[0]
 
 
 def _forget_stream(partition: NewPartition, place: bytes) -> None:

@@ -19,7 +19,8 @@ from pathlib import Path
 from shutil import rmtree
 from typing import Final, NamedTuple
 
-from zmqim.backup.folder import FORMAT, TIME_FORMAT, Manifest, Source, StoredPartition
+from zmqim.backup.folder import FORMAT, TIME_FORMAT, Manifest, Source, StoredFile, StoredPartition
+from zmqim.backup.restoring.distribution import copies_of, whole_block
 from zmqim.backup.restoring.gaps import Lost
 from zmqim.backup.restoring.restore import Restored, remove_unstarted, write_storages
 from zmqim.backup.restoring.stopped import LogPlace, StoppedStorage, stopped_storage, time_of
@@ -161,6 +162,31 @@ def _has_majority(storages: list[StoppedStorage], number: int, disks: set[NodeUu
         2 * sum(place.node_uuid in disks for place in config.voters) > len(config.voters)
         for config in configs
     )
+
+
+def damaged_blocks(remains: Remains, progress: Callable[[int], None]) -> Iterator[str]:
+    """Read the segments that `recover` would read. Yield a sentence for each segment with blocks
+    that are whole in no storage."""
+    storages = {storage.name: storage for storage in remains.storages}
+    for left in remains.partitions:
+        if storage := storages.get(left.storage):
+            for stored in storage.segments_of(left.partition):
+                if faults := _faults_in(storage, stored):
+                    more = f" Further damaged blocks: {len(faults) - 1:,}." if faults[1:] else ""
+                    yield f"{storage.name}: {faults[0]} No storage here has a good copy.{more}"
+                progress(stored.bytes)
+
+
+def _faults_in(storage: StoppedStorage, stored: StoredFile) -> list[str]:
+    faults = []
+    with ExitStack() as opened:
+        copies = copies_of([storage.folder, *storage.others], stored, opened)
+        for number in range(copies[0].block_count):
+            try:
+                whole_block(copies, number)
+            except DamagedData as fault:
+                faults.append(fault.what)
+    return faults
 
 
 class Recovered(NamedTuple):

@@ -175,15 +175,19 @@ class StoppedStorage:
             applied.hlc,
             applied.last_message_id,
             stored,
-            [
-                StoredFile(
-                    f"{SEGMENTS_NAME}/{number:04d}/{segment_name(segment.info)}",
-                    segment.size,
-                    segment.info.digest.hex(),
-                )
-                for segment in partition.state.sealed.held
-            ],
+            self.segments_of(number),
         )
+
+    def segments_of(self, number: int) -> list[StoredFile]:
+        """Return the segments of a partition, with their paths in the folder of a storage."""
+        return [
+            StoredFile(
+                f"{SEGMENTS_NAME}/{number:04d}/{segment_name(segment.info)}",
+                segment.size,
+                segment.info.digest.hex(),
+            )
+            for segment in self._partitions[number].state.sealed.held
+        ]
 
     def close(self) -> None:
         self._segments.close()
