@@ -13,7 +13,7 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Final
 
-from zmqim.backup.folder import LOCKS
+from zmqim.backup.folder import LOCKS, LOG
 from zmqim.errors import AlreadyRunning
 from zmqim.store.folder.files import FileLock
 
@@ -51,6 +51,11 @@ def lock_for_removal(folder: Path, waiting: Waiting) -> ExitStack:
         yield from folder.glob(f"?*{LOCKS}")
 
     return _awaited(folder, waiting, paths)
+
+
+def lock_of_follower(folder: Path, host: str) -> Path:
+    """Return the file that `zmqim backup follow` locks while it runs on this host."""
+    return folder / LOG / f"{host or 'follow'}{LOCKS}"
 
 
 def _awaited(folder: Path, waiting: Waiting, paths: Callable[[], Iterable[Path]]) -> ExitStack:

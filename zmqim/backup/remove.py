@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Collection, Sequence
+from contextlib import suppress
 from pathlib import Path
 from shutil import rmtree
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
-from zmqim.backup.folder import ROWS, SEGMENTS, SUFFIX, Manifest, manifests, name_in
-from zmqim.backup.locks import Waiting, lock_for_removal
+from zmqim.backup.folder import LOG, ROWS, SEGMENTS, SUFFIX, Manifest, manifests, name_in
+from zmqim.backup.locks import Waiting, lock_for_removal, lock_of_follower
 from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.log_file import LogFile
-from zmqim.errors import DamagedData, TopologyError, UsageError
-from zmqim.store.folder.files import disk_errors, sync_folder
+from zmqim.errors import AlreadyRunning, DamagedData, TopologyError, UsageError
+from zmqim.store.folder.files import FileLock, disk_errors, sync_folder
 from zmqim.topology import read_learned
+
+_NAME: Final = r"\d{8}-\d{6}(?:-(?P<host>.+))?"
+"""The name of a backup, and of a file of the archived log without its endings."""
 
 
 class Removed(NamedTuple):
@@ -64,6 +69,8 @@ def remove_backups(
 
     All segments and log files stay while another backup has a damaged manifest, because that backup
     may need them. Wait while a backup is being made.
+
+    Also remove the unfinished files of killed commands, because these files have messages too.
     """
     with lock_for_removal(folder, waiting):
         found, damaged = manifests(folder)
@@ -80,8 +87,8 @@ def remove_backups(
             for name in chosen:
                 (folder / (name + SUFFIX)).unlink()
             sync_folder(folder)
-            size = 0
-            for name in chosen:
+            size = _remove_unfinished_log(folder)
+            for name in {*chosen, *_unfinished_backups(folder)}:
                 rows = folder / ROWS / name
                 if rows.exists():
                     size += sum(path.stat().st_size for path in rows.iterdir())
@@ -89,6 +96,34 @@ def remove_backups(
             if not left:
                 size += _remove_segments(folder, kept) + _remove_log(folder, kept)
     return Removed(chosen, size, left, of_gone_hosts(kept))
+
+
+def _remove_unfinished_log(folder: Path) -> int:
+    """Remove the unfinished log files of hosts on which no `zmqim backup follow` runs. Return their
+    size."""
+    size = 0
+    for path in (folder / LOG).glob("*"):
+        found = re.fullmatch(_NAME + r"\.log\.tmp", path.name)
+        if found and (lock_path := lock_of_follower(folder, found["host"] or "")).exists():
+            with suppress(AlreadyRunning, FileNotFoundError):
+                lock = FileLock(lock_path, folder)
+                try:
+                    size += path.stat().st_size
+                    path.unlink()
+                finally:
+                    lock.release()
+    return size
+
+
+def _unfinished_backups(folder: Path) -> list[str]:
+    """Return the names of the backups that have rows, but no manifest."""
+    return [
+        rows.name
+        for rows in (folder / ROWS).glob("*/")
+        if re.fullmatch(_NAME, rows.name)
+        and not (folder / (rows.name + SUFFIX)).exists()
+        and all(path.suffix == ".rows" for path in rows.iterdir())
+    ]
 
 
 def _remove_segments(folder: Path, kept: Collection[Manifest]) -> int:

@@ -56,7 +56,8 @@ partitions and hosts than the old one. Then `zmqim up TOPOLOGY --data FOLDER` st
 
 `remove` also removes the segments and the parts of the archived log that no other backup needs. If
 another backup has a damaged manifest, these all stay, and the exit code is 6. Then remove the
-damaged backup by its name. `remove` and `create` wait for each other, for an hour at most.
+damaged backup by its name. `remove` and `create` wait for each other, for an hour at most. `remove`
+also removes the unfinished files of a `create`, `follow` or `remove` that was killed.
 
 `adopt` allows a cluster with one storage to run on a plain copy of its data folder. Make the copy
 while the cluster is stopped, and never start the original again.

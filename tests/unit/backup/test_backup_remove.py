@@ -22,6 +22,7 @@ from zmqim.backup.locks import lock_for_backup, lock_for_removal
 from zmqim.backup.remove import remove_backups
 from zmqim.cli import main
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, AlreadyRunning, UsageError
+from zmqim.store.folder.files import FileLock
 
 
 def make(folder: Path, name: str, host: str, *segments: str, topology: str = "") -> None:
@@ -80,6 +81,28 @@ def test_a_named_backup_is_removed(folder: Path) -> None:
     assert left(folder)[2] == {"s1", "s2", "s3", "s9"}
     with pytest.raises(UsageError, match="has no backup 'a-2'"):
         remove_backups(folder, ["a-2"], None)
+
+
+def test_the_files_of_killed_commands_are_removed(folder: Path) -> None:
+    """Host b is gone, so no `create` or `follow` removes its files. `follow` runs on host a."""
+    killed = ["rows/20260101-040000-b/0000.rows", "log/20260101-040000-b.log.tmp"]
+    others = [
+        "log/20260101-040000-a.log.tmp",
+        "log/notes.tmp",
+        "rows/old/0000.rows",
+        "rows/20260102-040000-b/notes",
+    ]
+    for name in (*killed, *others):
+        (folder / name).parent.mkdir(exist_ok=True)
+        (folder / name).write_bytes(b"text")
+    make(folder, "20260101-040001", "", "s1")
+    FileLock(folder / "log" / "b.lock", folder).release()
+    follower = FileLock(folder / "log" / "a.lock", folder)
+    before = set(folder.rglob("*"))
+    assert remove_backups(folder, [], 3) == ([], 4 + 4, [], [])
+    follower.release()
+    gone = {str(path.relative_to(folder)) for path in before - set(folder.rglob("*"))}
+    assert gone == {*killed, "rows/20260101-040000-b"}
 
 
 def must_not_wait() -> None:

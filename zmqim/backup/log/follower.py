@@ -32,7 +32,8 @@ from zmqim.backup.create import (
     sentence_of_missing,
     storages_of,
 )
-from zmqim.backup.folder import LOCKS, LOG, manifests
+from zmqim.backup.folder import LOG, manifests
+from zmqim.backup.locks import lock_of_follower
 from zmqim.backup.log.archive import History, LogReader
 from zmqim.backup.log.confirmed_times import ConfirmedTimes
 from zmqim.backup.log.log_file import (
@@ -119,7 +120,7 @@ class Follower:
         host = self._running.host
         self._ending = f"-{host}{SUFFIX}" if host else SUFFIX
         try:
-            self._lock = FileLock(folder / LOG / f"{host or 'follow'}{LOCKS}", folder)
+            self._lock = FileLock(lock_of_follower(folder, host), folder)
         except AlreadyRunning:
             raise AlreadyRunning(
                 f"`zmqim backup follow` already archives into {folder}.",
