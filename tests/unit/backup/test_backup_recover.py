@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -12,6 +13,7 @@ from itertools import pairwise
 from pathlib import Path
 
 import msgspec
+import plyvel
 import pytest
 from helpers.cores.storage_world import message
 from helpers.disks.permissions import forbidden
@@ -225,6 +227,25 @@ def test_a_damaged_block_of_rows_costs_only_its_partition(tmp_path: Path) -> Non
         (fault,) = remains.faults
         assert fault.startswith(f"{NAME}: {table} has a damaged block at byte")
     assert recovered(tmp_path, allows_losses=True).content.messages == 405 * len(left)
+
+
+def damage_entries(folder: Path) -> Path:
+    """Damage the entries of the messages 100 to 199 in the journal, and return their table."""
+    # The opening reads the first block of each table, so put all entries into one table.
+    (generation,) = folder.glob("raft/g*/")
+    with plyvel.DB(str(generation), compression=None) as database:
+        database.compact_range(start=b"\0", stop=b"\xff")
+    (table,) = generation.glob("*.ldb")
+    for found in re.finditer(rb"text 1\d\d ", table.read_bytes()):
+        flip_byte(table, found.start())
+    return table
+
+
+def test_damaged_entries_cost_nothing_if_the_rows_contain_them(tmp_path: Path) -> None:
+    fill(tmp_path / NAME, ("g",), 300)
+    damage_entries(tmp_path / NAME)
+    done = recovered(tmp_path)
+    assert (done.content.messages, done.lost) == (305, [])
 
 
 def test_a_damaged_segment_is_named_and_nothing_changes(tmp_path: Path) -> None:

@@ -29,7 +29,7 @@ from zmqim.replicated.view import RowView
 from zmqim.segments.layout import SegmentInfo, segment_name
 from zmqim.storage.partition.opening import meta_of, open_group
 from zmqim.storage.partition.partition import Partition
-from zmqim.storage.snapshots.backup import PartitionReader
+from zmqim.storage.snapshots.backup import NOTHING_SETTLED, PartitionReader
 from zmqim.store.folder.damage import damaged
 from zmqim.store.folder.files import FileLock
 from zmqim.store.folder.identity import disk_of, read_birth
@@ -158,7 +158,11 @@ class StoppedStorage:
         writer = RowsWriter(place, str(place / f"{number:04d}.rows"))
         try:
             reader = PartitionReader(partition, moment)
-            writer.add([reader.first_row(self._journal)])
+            try:
+                first_row = reader.first_row(self._journal)
+            except DamagedData:
+                first_row = NOTHING_SETTLED  # The damaged entries are applied, so nothing is lost.
+            writer.add([first_row])
             is_last = False
             while not is_last:
                 page, is_last = reader.read(rows, self._journal)

@@ -56,6 +56,8 @@ _MESSAGE: Final = b"M"
 _FOLLOWER: Final = b"Z"
 encode_rows: Final = msgspec.msgpack.Encoder().encode
 decode_follower: Final = msgspec.msgpack.Decoder(FollowerRow).decode
+NOTHING_SETTLED: Final = _SETTLED, encode_rows(0)
+"""Row `A` if the log does not tell its value. A restore then checks all reports."""
 
 Page = tuple[list[tuple[bytes, bytes]], bool]
 """(key without its prefix, body) of some rows, and True for the last page."""
@@ -125,7 +127,7 @@ class PartitionReader:
                 low = middle
             else:
                 high = middle - 1
-        return _SETTLED, encode_rows(low if low >= first else 0)
+        return (_SETTLED, encode_rows(low)) if low >= first else NOTHING_SETTLED
 
     def _stamp_of(self, index: int, journal: JournalReader) -> int:
         (entry,) = journal.read(self.replica.partition, index, index, 1)
