@@ -248,6 +248,18 @@ def test_damaged_entries_cost_nothing_if_the_rows_contain_them(tmp_path: Path) -
     assert (done.content.messages, done.lost) == (305, [])
 
 
+def test_a_damaged_entry_that_the_rows_lack_is_named_with_its_file(tmp_path: Path) -> None:
+    world = DiskWorld(tmp_path / NAME, Sizes(rows_wait_ms=1_000_000))
+    world.add("g", "ann")
+    world.write_messages(("g",), range(300))
+    world.kill()
+    table = damage_entries(tmp_path / NAME)
+    with remains_of(DataFolder(tmp_path)) as remains:
+        assert [one.storage for one in remains.partitions] == [NAME, ""]
+        (fault,) = remains.faults
+    assert fault.startswith(f"{NAME}: {table} cannot be read")
+
+
 def test_a_damaged_segment_is_named_and_nothing_changes(tmp_path: Path) -> None:
     fill(tmp_path / NAME, ("g",), 400)
     segment = next((tmp_path / NAME).glob("segments/*/*.segment"))

@@ -70,6 +70,7 @@ class StoppedStorage:
         folder: Path,
         record: BirthRecord,
         journal: LevelJournal,
+        journal_twin: Twin,
         rows: RowStore,
         twin: Twin,
         lost: Sequence[LostBlock],
@@ -100,6 +101,7 @@ class StoppedStorage:
         self.known_disks = {self.node_uuid, *record.node_uuids.values(), *journal.peers()}
         """The node uuids of this storage and of all storages that this storage ever met."""
         self._journal = journal
+        self._journal_twin = journal_twin
         self._rows = rows
         self._segments = SegmentCopies([folder, *others], twin.path)
         self._partitions: dict[int, Partition] = {}
@@ -131,7 +133,7 @@ class StoppedStorage:
                     segments=self._segments,
                 )
             except DamagedData as fault:
-                self.faults.append(twin.error(fault).what)
+                self.faults.append(journal_twin.error(twin.error(fault)).what)
                 continue
             if not partition.raft.has_rows:
                 self.faults.append(f"The rows of partition {number} are damaged or missing.")
@@ -168,6 +170,8 @@ class StoppedStorage:
                 page, is_last = reader.read(rows, self._journal)
                 writer.add(page)
             stored = writer.finish()
+        except DamagedData as fault:
+            raise self._journal_twin.error(fault) from None
         finally:
             writer.close()
             rows.close()
@@ -314,17 +318,18 @@ def stopped_storage(
             lost = blank_damage(rows_twin)
             rows = open_rows(rows_twin.path)
             opened.callback(rows.close)
+            storage = StoppedStorage(
+                folder,
+                record,
+                journal,
+                journal_twin,
+                rows,
+                rows_twin,
+                lost,
+                allows_losses=allows_losses,
+                others=others,
+            )
         except DamagedData as fault:
             raise journal_twin.error(rows_twin.error(fault)) from None
-        storage = StoppedStorage(
-            folder,
-            record,
-            journal,
-            rows,
-            rows_twin,
-            lost,
-            allows_losses=allows_losses,
-            others=others,
-        )
         opened.callback(storage.close)
         yield storage
