@@ -328,7 +328,6 @@ class Terminal:
         """Let the other commands find the changed processes."""
         self._topology = topology
         self._key_path = api_key_path(topology, self._data)
-        self.say("The topology of the cluster has changed.")
         description = _description(topology, self._host, self._path, self._key_path)
         write_json(self._data.cluster, description)
 

@@ -53,7 +53,7 @@ def test_the_host_follows_the_change_when_it_can_write_again(new_cluster: Cluste
     assert cluster.output().count("cannot be written") == len(NAMES) + 1
 
 
-def test_a_cluster_file_that_cannot_be_written_does_not_end_the_supervisor(
+def test_the_supervisor_goes_on_and_writes_the_cluster_file_when_it_can(
     new_cluster: ClusterMaker,
 ) -> None:
     cluster = new_cluster().up()
@@ -65,3 +65,6 @@ def test_a_cluster_file_that_cannot_be_written_does_not_end_the_supervisor(
     obstruct([run / "cluster.json"])
     learned[0].rmdir()
     wait_for_line(cluster, "storage-1 stopped; restarting it")
+    (run / "cluster.json").rmdir()
+    wait_for((run / "cluster.json").exists, 30, cluster.output)
+    assert cluster.output().count("The topology of the cluster has changed.") == 1

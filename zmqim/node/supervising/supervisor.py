@@ -84,7 +84,8 @@ class Audience(Protocol):
         ...
 
     def changed(self, topology: Topology) -> None:
-        """Take over the changed topology of the running cluster."""
+        """Take over the changed topology of the running cluster. After a ZmqimError the supervisor
+        repeats this call."""
         ...
 
 
@@ -138,6 +139,8 @@ class Supervisor:
         """Storages whose last life ended because the disk could not read a memory-mapped file."""
         self._follow_at: dict[NodeName, int] = {}
         """By process whose description could not be used: the time of the next try."""
+        self._announce_at: int | None = None
+        """The time of the next try, if the audience could not take over the changed topology."""
         self._poll = select.poll()
         self._pipes = (*os.pipe(), *os.pipe(), *os.pipe()) if before is None else before.pipes
         self._life_read, self._life_write = self._pipes[:2]
@@ -212,9 +215,12 @@ class Supervisor:
         for name, at in list(self._follow_at.items()):
             if _now() >= at:
                 self._follow(name)
+        if self._announce_at is not None and _now() >= self._announce_at:
+            self._announce()
 
     def _poll_ms(self) -> int | None:
-        wakes = [at for at in (self._core.next_wake(), *self._follow_at.values()) if at is not None]
+        times = (self._core.next_wake(), self._announce_at, *self._follow_at.values())
+        wakes = [at for at in times if at is not None]
         return max(0, min(wakes) - _now()) if wakes else None
 
     def _take_signals(self) -> None:
@@ -414,10 +420,8 @@ class Supervisor:
             stops=changes.stopped,
             restarts=changes.restarted,
         )
-        try:
-            self._audience.changed(topology)
-        except ZmqimError as error:
-            self._logger.warning("cluster file not written", reason=error.what)
+        self._audience.say("The topology of the cluster has changed.")
+        self._announce()
         self._processes |= {one.name: one for one in topology.processes(self._host)}
         for process in changes.started:
             self._audience.say(f"Starting {process.name}.")
@@ -427,6 +431,18 @@ class Supervisor:
             self._perform(self._core.remove(_now(), stopped))
         wait_ms = limits.HOST_TURN_MS * hosts_before(before, topology, self._host)
         self._perform(self._core.renew(_now(), changes.restarted, wait_ms))
+
+    def _announce(self) -> None:
+        """Give the changed topology to the audience, which writes it for the other commands."""
+        assert self._topology is not None
+        try:
+            self._audience.changed(self._topology)
+        except ZmqimError as error:
+            if self._announce_at is None:
+                self._logger.warning("cluster file not written", reason=error.what)
+            self._announce_at = _now() + RETRY_MS  # The disk may be full.
+        else:
+            self._announce_at = None
 
     def _forget(self, name: NodeName) -> None:
         process = self._processes[name]
