@@ -82,11 +82,19 @@ class DataFolder:
         self._create(self.secrets)
 
     def _create(self, *folders: Path) -> None:
+        """Create folders in the data folder. If root does this, the new folders belong to the
+        owner of the data folder, whose processes must use them."""
         try:
-            for folder in (self.path, *folders):
-                folder.mkdir(parents=True, exist_ok=True)
+            self.path.mkdir(parents=True, exist_ok=True)
+            owner = self.path.stat()
+            for folder in folders:
+                is_new = not folder.exists()
+                folder.mkdir(exist_ok=True)
                 if folder in (self.secrets, self.run):
                     folder.chmod(0o700)
+                if is_new and os.geteuid() == 0:
+                    with suppress(PermissionError):  # A container can deny this to root.
+                        os.chown(folder, owner.st_uid, owner.st_gid)
         except OSError as error:
             raise UsageError(
                 f"The data folder {str(self.path)!r} cannot be used: {error.strerror} "
