@@ -17,6 +17,7 @@ from zmqim.errors import UsageError
 from zmqim.layout import joined, parted
 from zmqim.topology import Topology, is_loopback, parse
 from zmqim.topology_values import ANY_ADDRESS
+from zmqim.webhook_settings import SCHEME as WEBHOOK_SCHEME
 
 NAME_CHARACTERS_MAX = 28
 """Maximum length of the name of the StatefulSet. The names of its pods, which are the hosts of the
@@ -64,8 +65,8 @@ def _opened(listener: Any) -> Any:
 
 def _opened_url(url: str) -> str:
     found = re.fullmatch(r"([a-z+]+)://(\[[^]]*\]|[^:/]+):(\d+)/?", url)
-    if found is None:
-        return url  # A webhook has a path.
+    if found is None or found[1] == WEBHOOK_SCHEME:
+        return url
     scheme, host, port = found.groups()
     if host.strip("[]") in ANY_ADDRESS:
         return url

@@ -89,6 +89,12 @@ def test_pods_listen_for_other_pods_unless_callers_need_no_key() -> None:
     assert [one["port"] for one in ports] == [5100, 5200, 5001]
 
 
+@pytest.mark.parametrize("url", ["webhook://app.example.com:8080", "webhook://127.0.0.1:8080/"])
+def test_pods_call_a_webhook_without_a_path_at_its_own_address(url: str) -> None:
+    topology = with_listeners(HOOK.replace("webhook://10.0.0.9:80/im", url))
+    assert pod_topology(topology).gateways[0].listeners[0] == topology.gateways[0].listeners[0]
+
+
 def test_pods_with_different_ports_have_a_service_each() -> None:
     text = shipped("two-hosts.toml").read_text()
     head, tail = text.split('name = "gateway-2"')
