@@ -38,7 +38,9 @@ def _compose(
     cluster: str, words: Sequence[str], needs: HostNeeds, folders: Sequence[str], image: str
 ) -> str:
     # JSON is YAML too. Its quotation marks keep a name such as 2026 from becoming a number.
-    mounts = "".join(f"      - {folder}:{folder}:ro\n" for folder in folders)
+    volumes = [json.dumps(f"{folder}:{folder}:ro", ensure_ascii=False) for folder in folders]
+    # Compose takes a single `$` for the start of a variable.
+    mounts = "".join(f"      - {volume}\n" for volume in volumes).replace("$", "$$")
     capability = "    cap_add: [NET_BIND_SERVICE]\n" if needs.has_low_ports else ""
     return f"""\
 # `zmqim render compose` wrote this file. docs/DEPLOYING.md says how to use it.

@@ -6,6 +6,7 @@ storages wait for each other.
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Mapping, Sequence
 from textwrap import indent
@@ -247,9 +248,11 @@ def _readiness(topology: Topology) -> str:
 
 
 def _file_mounts(topology: Topology) -> str:
+    # JSON is YAML too. Its quotation marks keep a path with `,` or `#` whole.
+    paths = [json.dumps(folder, ensure_ascii=False) for folder in file_folders(topology)]
     return "".join(
-        f"            - {{name: files-{number}, mountPath: {folder}, readOnly: true}}\n"
-        for number, folder in enumerate(file_folders(topology), 1)
+        f"            - {{name: files-{number}, mountPath: {path}, readOnly: true}}\n"
+        for number, path in enumerate(paths, 1)
     )
 
 

@@ -23,11 +23,15 @@ NAME_CHARACTERS_MAX = 28
 """Maximum length of the name of the StatefulSet. The names of its pods, which are the hosts of the
 topology, have up to three more characters, and at most 32."""
 PROCESSES = ("gateway", "router", "storage")
+YAML_WORDS = ("y", "n", "yes", "no", "on", "off", "true", "false", "null")
+"""Names that Kubernetes would read as a boolean or as no value."""
 
 
 def cluster_name(topology: Topology) -> str:
     """Return the name of the cluster's objects in Kubernetes, which begins with a letter."""
-    name = topology.cluster if topology.cluster[0].isalpha() else f"im-{topology.cluster}"
+    name = topology.cluster
+    if not name[0].isalpha() or name in YAML_WORDS:
+        name = f"im-{name}"
     return name[:NAME_CHARACTERS_MAX].rstrip("-")
 
 

@@ -8,6 +8,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from string import Template
 from typing import Any
 
 import pytest
@@ -124,6 +125,24 @@ def test_files_with_secrets_are_mounted_and_not_copied(tmp_path: Path) -> None:
     mounts = container(topology)["volumeMounts"]
     assert {"name": "files-1", "mountPath": str(tmp_path), "readOnly": True} in mounts
     assert "secret content" not in compose + str(container(topology))
+
+
+@pytest.mark.parametrize(
+    "folder", ["/etc/a,b", "/etc/a #1", "/etc/a [new]", "/etc/$a", "/etc/证书"]
+)
+def test_a_folder_is_mounted_under_its_whole_name(folder: str) -> None:
+    topology = with_listeners(TLS % (f"{folder}/cert.pem", f"{folder}/key.pem"))
+    mounts = container(topology)["volumeMounts"]
+    assert mounts[-1] == {"name": "files-1", "mountPath": folder, "readOnly": True}
+    compose = yaml.safe_load(files_for_compose(topology, "zmqim:1")["compose.yaml"])
+    mount = Template(compose["services"]["zmqim"]["volumes"][-1])  # Compose reads `$` like this.
+    assert mount.substitute() == f"{folder}:{folder}:ro"
+
+
+@pytest.mark.parametrize("name", ["no", "on", "null"])
+def test_a_name_with_a_meaning_in_yaml_stays_a_text_for_kubernetes(name: str) -> None:
+    text = shipped("quickstart.toml").read_text().replace('"quickstart"', f'"{name}"')
+    assert ("StatefulSet", f"im-{name}") in manifests(parse(text, "test"))
 
 
 def test_names_of_digits_stay_texts_for_compose() -> None:
