@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+from pathlib import PurePosixPath
+
+from zmqim.errors import UsageError
 from zmqim.render.needs import STOP_SECONDS, HostNeeds, file_folders, needs_of
 from zmqim.topology import Topology
 
 PROGRAM = "/opt/zmqim/bin/zmqim"
 SETTINGS = "/etc/zmqim"
 DATA = "/var/lib/zmqim"
+HIDDEN = ("/home", "/root", "/run/user", "/tmp", "/var/tmp")
+"""Folders that the service does not see, because of ProtectHome and PrivateTmp."""
 
 
 def files_for_systemd(topology: Topology) -> dict[str, str]:
     """Return the files of each host. With several hosts, each one has a folder."""
-    file_folders(topology)
+    _check_files(topology)
     found = {}
     for host in topology.hosts:
         is_alone = len(topology.hosts) == 1
@@ -24,6 +29,17 @@ def files_for_systemd(topology: Topology) -> dict[str, str]:
         found[f"{folder}zmqim-check.timer"] = CHECK_TIMER
         found[f"{folder}topology.toml"] = topology.text
     return found
+
+
+def _check_files(topology: Topology) -> None:
+    """Raise UsageError if the service could not find a file that the topology names."""
+    for folder, (name, *_) in file_folders(topology).items():
+        path = PurePosixPath(folder, name)
+        for hidden in filter(path.is_relative_to, HIDDEN):
+            raise UsageError(
+                f"The unit hides {hidden} from the service, which would not find {str(path)!r}.",
+                hint=f"Put the file into another folder, for example {SETTINGS}/{name}.",
+            )
 
 
 def _service(cluster: str, words: str, needs: HostNeeds) -> str:

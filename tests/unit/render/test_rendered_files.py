@@ -163,6 +163,12 @@ def test_a_file_that_a_service_would_not_find_is_refused(path: str) -> None:
         assert "/etc/zmqim/cert.pem" in fault.value.hint
 
 
+@pytest.mark.parametrize("path", ["/home/me/tls/cert.pem", "/root/tls/cert.pem", "/tmp/a/cert.pem"])
+def test_a_file_that_the_unit_hides_from_the_service_is_refused(path: str) -> None:
+    with pytest.raises(UsageError, match="The unit hides"):
+        files_for_systemd(with_listeners(TLS % (path, path)))
+
+
 def test_a_topology_survives_being_written_as_toml() -> None:
     for name in shipped_names():
         topology = load(shipped(name), key_needed=False)
