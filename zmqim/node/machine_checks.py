@@ -170,8 +170,8 @@ def _memory(new_processes: int) -> Check:
 def _files(sessions_max: int, pids: Sequence[int]) -> Check:
     """Check the number of open files of the gateways, or that of this process if none runs."""
     files = min(
-        [resource.prlimit(pid, resource.RLIMIT_NOFILE)[0] for pid in pids]
-        or [resource.getrlimit(resource.RLIMIT_NOFILE)[1]]
+        filter(None, map(_files_max_of, pids)),
+        default=resource.getrlimit(resource.RLIMIT_NOFILE)[1],
     )
     clients = file_shares(sessions_max, files).clients
     change = ""
@@ -182,3 +182,14 @@ def _files(sessions_max: int, pids: Sequence[int]) -> Check:
             f" {sessions_max:,} clients, or lower sessions_max in [limits] of the topology."
         )
     return Check("open files", f"{files:,}, enough for {clients:,} clients", change)
+
+
+def _files_max_of(pid: int) -> int:
+    """Return how many files a process may open, or 0 if it has ended. Everybody may read this from
+    /proc, but `prlimit` for another user's process needs a capability that root can lack."""
+    try:
+        text = Path(f"/proc/{pid}/limits").read_text(encoding="ascii")
+    except OSError:
+        return 0
+    words = text.partition("Max open files")[2].split()
+    return int(words[0]) if words else 0

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import os
+import resource
+import subprocess
 from pathlib import Path
 from threading import Event
 
@@ -68,3 +71,18 @@ def test_a_disk_that_hangs_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPa
     checks = check_machine(topology, topology.storages, tmp_path, ())
     disk_answers.set()
     assert checks[0].change.startswith(f"The disk of {tmp_path / 'storage-1'} hangs")
+
+
+def test_the_doctor_finds_the_open_files_of_a_gateway_and_skips_one_that_has_ended() -> None:
+    with subprocess.Popen(["true"]) as ended:
+        pass
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as gateway:
+        resource.prlimit(gateway.pid, resource.RLIMIT_NOFILE, (512, 1_024))
+        assert machine_checks._files(50_000, [ended.pid, gateway.pid])[1].startswith("512, ")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can act as another user")
+def test_the_doctor_finds_the_open_files_of_another_users_gateway() -> None:
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE, user=12_345) as gateway:
+        files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
+        assert machine_checks._files(50_000, [gateway.pid])[1].startswith(f"{files:,}, ")
