@@ -12,13 +12,8 @@ from collections.abc import Mapping, Sequence
 from textwrap import indent
 
 from zmqim.limits import HOST_TURN_MS
-from zmqim.render.needs import (
-    PRIVILEGED_PORTS,
-    STOP_SECONDS,
-    file_folders,
-    needs_of,
-    variables_of,
-)
+from zmqim.node.supervising.ports import PRIVILEGED_PORTS
+from zmqim.render.needs import STOP_SECONDS, file_folders, needs_of, variables_of
 from zmqim.render.pods import cluster_name, pod_topology
 from zmqim.topology import Topology, is_loopback
 

@@ -10,6 +10,7 @@ from zmqim import limits
 from zmqim.bus.messages import Role
 from zmqim.errors import UsageError
 from zmqim.node.bus_keys import BUS_KEY_VARIABLE
+from zmqim.node.supervising.ports import PRIVILEGED_PORTS
 from zmqim.node.supervising.supervision import STOP_ORDER
 from zmqim.system.process_limits import files_for
 from zmqim.topology import API_KEY_VARIABLE, Topology
@@ -22,8 +23,6 @@ STOP_SPARE_S = 15
 """Time between the last SIGKILL of `zmqim up` and that of the service manager."""
 STOP_SECONDS = len(STOP_ORDER) * limits.DRAIN_MS_MAX // 1_000 + STOP_SPARE_S
 """Time that a service manager must give `zmqim up` to stop its processes in order."""
-PRIVILEGED_PORTS = 1_024
-"""Only a process with a capability may listen on lower ports."""
 
 
 @dataclass(frozen=True, slots=True)

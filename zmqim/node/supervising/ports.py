@@ -10,6 +10,9 @@ from zmqim.bus.messages import Role
 from zmqim.errors import PortInUse
 from zmqim.topology import Gateway, Process
 
+PRIVILEGED_PORTS = 1_024
+"""Only a process with a capability may listen on lower ports."""
+
 
 def check_ports(
     processes: Sequence[Process], running: Iterable[Process] = (), metrics: str = ""
@@ -80,5 +83,10 @@ def _why_not(host: str, port: int) -> str:
             return "the port is in use"
         if error.errno == errno.EADDRNOTAVAIL:
             return "this machine does not have that address"
+        if error.errno == errno.EACCES and 0 < port < PRIVILEGED_PORTS:
+            return (
+                "this user may not use such a low port. Root can allow it on the machine with "
+                f"`sysctl net.ipv4.ip_unprivileged_port_start={port}`"
+            )
         return str(error.strerror)
     return ""

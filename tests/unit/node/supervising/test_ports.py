@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import socket
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
+from helpers.real.ordinary_user import ordinary_user
 
 from zmqim.errors import PortInUse
 from zmqim.node.supervising.ports import check_ports
@@ -49,3 +51,11 @@ def test_a_wrong_address_is_refused_although_the_port_stays(taken: list[int]) ->
     check_ports(gateways("0.0.0.0", a=taken[0]), present)
     with pytest.raises(PortInUse, match="this machine does not have that address"):
         check_ports(gateways("192.0.2.1", a=taken[0]), present)
+
+
+def test_a_user_who_may_not_use_a_low_port_learns_how_to_allow_it() -> None:
+    if int(Path("/proc/sys/net/ipv4/ip_unprivileged_port_start").read_text()) <= 443:
+        pytest.skip("everybody may use port 443 on this machine")
+    processes = gateways(a=443)
+    with ordinary_user(), pytest.raises(PortInUse, match="ip_unprivileged_port_start=443"):
+        check_ports(processes)
