@@ -67,6 +67,7 @@ _NAME = re.compile(r"[a-z0-9][a-z0-9-]{0,31}")
 def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     data = DataFolder(arguments["--data"])
+    data.check_access()
     commands: dict[str, Callable[[], None]] = {
         "bus": lambda: bus_keys.run(arguments, data),
         "show": lambda: _show(data),

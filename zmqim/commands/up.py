@@ -86,6 +86,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
     wanted = load(path, key_needed=False)
     raise_soft_limits()
     data = DataFolder(arguments["--data"] or wanted.data_folder)
+    data.check_access()
     if not data.api_key.exists():
         load(path)  # Several hosts need the same API key, so the first start cannot make one.
     data.check_restored()

@@ -177,6 +177,7 @@ def running_cluster(data: str | Path) -> Running:
     folder = DataFolder(data)
     hint = "Start one with `zmqim up`, or name its folder with --data."
     if not folder.locked():
+        folder.check_access(NotRunning)
         raise NotRunning(f"No cluster runs on {str(folder.path)!r}.", hint=hint)
     try:
         found = orjson.loads(folder.cluster.read_bytes())

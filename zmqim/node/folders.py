@@ -60,6 +60,18 @@ class DataFolder:
                 hint="Name the right folder with --data. `zmqim up` creates the folder.",
             )
 
+    def check_access(self, fault: type[ZmqimError] = UsageError) -> None:
+        """Raise `fault` if the folder is closed to this user, as that of a service is."""
+        try:
+            (self.run / "lock").stat()
+        except PermissionError:
+            raise fault(
+                f"This user may not read the data folder {str(self.path)!r}.",
+                hint="Run the command as the owner of the folder, or as root.",
+            ) from None
+        except OSError:
+            return
+
     def check_restored(self) -> None:
         """Raise UsageError if a restore or a recovery of this folder is not finished."""
         if self.recovering.exists():

@@ -11,7 +11,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from helpers.real.ordinary_user import ordinary_user
 
+from zmqim.cli import main
 from zmqim.errors import AlreadyRunning, NotRunning, UsageError, ZmqimError
 from zmqim.node.folders import DataFolder, new_api_key, read_api_key, write_whole
 
@@ -103,3 +105,19 @@ def test_folders_that_root_creates_belong_to_the_owner_of_the_data_folder(tmp_pa
     data.create()
     owners = {(one.stat().st_uid, one.stat().st_gid) for one in (data.logs, data.secrets, data.run)}
     assert owners == {(12_345, 12_346)}
+
+
+@pytest.mark.parametrize(("command", "code"), [("status", 3), ("keys list", 2)])
+def test_a_user_who_may_not_read_the_data_folder_is_told_so(
+    data: DataFolder, capsys: pytest.CaptureFixture[str], command: str, code: int
+) -> None:
+    words = [*command.split(), "--data"]
+    main([*words, "/dev/null/data"])  # Imports the modules, which the other user may not read.
+    capsys.readouterr()
+    data.run.chmod(0)
+    try:
+        with ordinary_user():
+            assert main([*words, str(data.path)]) == code
+    finally:
+        data.run.chmod(0o700)
+    assert "This user may not read the data folder" in capsys.readouterr().err
