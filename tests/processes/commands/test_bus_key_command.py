@@ -64,6 +64,18 @@ def test_the_bus_key_changes_while_messages_travel(new_cluster: ClusterMaker, ex
     assert keys(running, "forget").returncode == 2
 
 
+def test_no_key_file_is_made_for_a_cluster_that_has_its_key_from_the_environment(
+    new_cluster: ClusterMaker,
+) -> None:
+    running = new_cluster(topology_text(extra="encrypt_bus = true"))
+    running.up(limits=f"export ZMQIM_BUS_KEY={'k' * 32}")
+    for word in ("new", "show"):
+        refused = keys(running, word)
+        assert "The running cluster has its bus key from ZMQIM_BUS_KEY" in refused.stderr
+        assert refused.returncode == 2
+    assert not (running.data / "secrets" / "bus_key").exists()
+
+
 def test_a_running_cluster_needs_the_key_before_the_topology_demands_it(
     cluster: RunningCluster, tmp_path: Path
 ) -> None:

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Mapping
+from contextlib import suppress
 from typing import Any
 
 from zmqim.bus.keys import NO_KEY
-from zmqim.errors import NotRunning, UsageError
+from zmqim.errors import DeadlinePassed, NotRunning, UsageError
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import (
     BUS_KEY_VARIABLE,
@@ -19,12 +20,16 @@ from zmqim.node.bus_keys import (
     write_bus_keys,
 )
 from zmqim.node.cluster import running_cluster
+from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
+from zmqim.node.supervising.supervisor import SUPERVISOR, VARIABLE
 from zmqim.topology import load
 
 
 def run(arguments: Mapping[str, Any], data: DataFolder) -> None:
     """Print the bus keys, or change them in the data folder."""
+    if not given_bus_key():
+        _check_running_cluster_uses_file(data)
     stored = stored_bus_keys(data)
     if arguments["show"]:
         keys = given_bus_key().split() or stored
@@ -38,8 +43,7 @@ def run(arguments: Mapping[str, Any], data: DataFolder) -> None:
     if given_bus_key():
         raise UsageError(
             f"{BUS_KEY_VARIABLE} is set, so the key in the data folder is not used.",
-            hint=f"Write the value of {BUS_KEY_VARIABLE} into {data.bus_key}, and restart the "
-            "processes without the variable.",
+            hint=_hint_to_use_file(data),
         )
     if arguments["new"]:
         keys, done = _with_new_key(data, stored)
@@ -63,6 +67,25 @@ def run(arguments: Mapping[str, Any], data: DataFolder) -> None:
     write_bus_keys(data, keys)
     wait_for_processes(data, keys)
     print(done, file=sys.stderr)
+
+
+def _check_running_cluster_uses_file(data: DataFolder) -> None:
+    """Raise UsageError if a cluster runs whose key came from the environment. The shell of an
+    operator does not have the variables of a service."""
+    with suppress(NotRunning, DeadlinePassed):
+        if ask(data.run, SUPERVISOR, f"{VARIABLE} {BUS_KEY_VARIABLE}").get("characters"):
+            raise UsageError(
+                f"The running cluster has its bus key from {BUS_KEY_VARIABLE}. The key in the data "
+                "folder is not used.",
+                hint=_hint_to_use_file(data),
+            )
+
+
+def _hint_to_use_file(data: DataFolder) -> str:
+    return (
+        f"To use a file, write the value of {BUS_KEY_VARIABLE} into {data.bus_key}. Then stop this "
+        "host, and start it without the variable."
+    )
 
 
 def _check_other_hosts(data: DataFolder, old_key: str) -> None:
