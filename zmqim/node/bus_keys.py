@@ -123,17 +123,21 @@ def wait_for_processes(data: DataFolder, keys: Sequence[str]) -> None:
         while _keys_of(data, name) not in (wanted, None):
             if time.monotonic() > until:
                 raise DeadlinePassed(
-                    f"{name} still uses other bus keys.",
+                    f"The key file has changed, but {name} has not confirmed the change.",
                     hint=f"See {data.log(name)}, or restart it with `zmqim restart {name}`.",
                 )
             time.sleep(0.1)
 
 
 def _keys_of(data: DataFolder, name: str) -> object:
-    """Return the digest of a process's keys, or None if the process does not run."""
-    with suppress(NotRunning):
+    """Return the digest of a process's keys, or None if the process does not run. Return an empty
+    string if the process does not answer in time."""
+    try:
         return ask(data.run, name, QUESTION).get("keys", "")
-    return None
+    except NotRunning:
+        return None
+    except DeadlinePassed:
+        return ""
 
 
 def _checked(text: str, source: str, topology: Topology) -> tuple[str, ...]:

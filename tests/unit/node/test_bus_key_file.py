@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
+import socket
 from pathlib import Path
 
 import pytest
 
 from zmqim.bus.keys import NO_KEY
-from zmqim.errors import UsageError
+from zmqim.errors import DeadlinePassed, UsageError
 from zmqim.node import bus_keys
 from zmqim.node.bus_keys import BusKeys, generation_of, new_bus_key, read_bus_keys, write_bus_keys
 from zmqim.node.folders import DataFolder
@@ -86,3 +87,16 @@ def test_a_process_reads_a_changed_file_and_ignores_an_invalid_one(data: DataFol
     assert keys() == (one, other)
     data.bus_key.unlink()
     assert keys() == (one, other)
+
+
+def test_a_silent_process_does_not_hide_that_the_file_has_changed(
+    data: DataFolder, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(bus_keys, "BUS_KEY_COMMAND_MS", 0)
+    data.create()
+    monkeypatch.chdir(data.run)  # The path of a socket must be short.
+    with socket.socket(socket.AF_UNIX) as paused:
+        paused.bind("storage-1.sock")
+        paused.listen()
+        with pytest.raises(DeadlinePassed, match="The key file has changed, but storage-1"):
+            bus_keys.wait_for_processes(data, [new_bus_key()])
