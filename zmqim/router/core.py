@@ -332,7 +332,8 @@ class RouterCore:
 
     @property
     def items_in_flight(self) -> int:
-        """Number of routed items without an outcome, including items lost with a dead storage."""
+        """Number of items for which a linked storage owes an outcome. An item that was lost on its
+        way counts until this link ends."""
         return self.routing.items_in_flight
 
     # Metrics -------------------------------------------------------------------------------------

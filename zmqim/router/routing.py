@@ -85,10 +85,16 @@ class Routing:
         self.own_origin = random.getrandbits(ORIGIN_BITS)
         """The origin of the router's own queries."""
         self._last_origin = self.own_origin
+        self._in_flight: dict[NodeName, int] = {}
+        """For each storage the number of items without an outcome, on its present link."""
         self.items_routed = 0
-        self.items_in_flight = 0
         self.items_refused = 0
         self.leader_moves = 0
+
+    @property
+    def items_in_flight(self) -> int:
+        """Number of items without an outcome, on the present links."""
+        return sum(self._in_flight.values())
 
     def change_ring(self, ring: Ring) -> None:
         """Take over a newer placement. Known leaders stay, because replicas move one by one."""
@@ -103,6 +109,7 @@ class Routing:
         """Register a linked process. Each new life of a process gets a new origin number."""
         name = peer.name
         self._linked.add(name)
+        self._in_flight.pop(name, None)
         known = self._origins.get(name)
         if known is None or known[0] != peer:
             if known is not None:
@@ -118,6 +125,7 @@ class Routing:
     def peer_down(self, name: NodeName) -> None:
         """Note that a link is down, and choose other targets."""
         self._linked.discard(name)
+        self._in_flight.pop(name, None)
         for partition, target in enumerate(self._targets):
             if target == name:
                 self._ask_next(partition, name)
@@ -177,7 +185,6 @@ class Routing:
         partitions = self._partitions
         targets = self._targets
         parts: dict[NodeName, list[RoutedItem]] = {}
-        self.items_in_flight += len(items)
         for item in items:
             request, key, kind, body = _fields_of(item)
             partition = partitions.get(key)
@@ -200,7 +207,6 @@ class Routing:
     def ask(self, partition: PartitionId, request: int, query: bytes) -> None:
         """Send a query of the router itself. `take_own_outcomes` returns the outcome."""
         storage = self._targets[partition]
-        self.items_in_flight += 1
         item = RoutedItem(self.own_origin, request, partition, ItemKind.READ, query)
         if storage is None:
             self._refuse(item, OutcomeCode.UNAVAILABLE)
@@ -209,6 +215,11 @@ class Routing:
 
     def _propose(self, storage: NodeName, part: list[RoutedItem]) -> None:
         self._proposals.setdefault(storage, []).append(part)
+        self._in_flight[storage] = self._in_flight.get(storage, 0) + len(part)
+
+    def _count_as_done(self, storage: NodeName, count: int) -> None:
+        # A storage can also answer items of an earlier link, which no longer count.
+        self._in_flight[storage] = max(0, self._in_flight.get(storage, 0) - count)
 
     def _remember(self, key: bytes) -> PartitionId:
         if len(self._partitions) >= PARTITION_CACHE_MAX:
@@ -220,7 +231,7 @@ class Routing:
 
     def outcomes(self, source: NodeName, items: Sequence[Outcome]) -> None:
         """Pass a storage's outcomes to the processes that asked. NOT_LEADER changes the target."""
-        self.items_in_flight = max(0, self.items_in_flight - len(items))
+        self._count_as_done(source, len(items))
         for item in items:
             origin, request, partition, code, result = _fields_of(item)
             if code == _NOT_LEADER:
@@ -244,12 +255,12 @@ class Routing:
     def undelivered(self, to: NodeName, proposal: Propose) -> None:
         """Refuse the items of a `Propose` that the bus did not send. None of them was proposed."""
         code = OutcomeCode.BUSY if to in self._linked else OutcomeCode.UNAVAILABLE
+        self._count_as_done(to, len(proposal.items))
         for item in proposal.items:
             self._refuse(item, code)
 
     def _refuse(self, item: RoutedItem, code: OutcomeCode) -> None:
         self.items_refused += 1
-        self.items_in_flight = max(0, self.items_in_flight - 1)
         if item.origin == self.own_origin:
             outcome = Outcome(self.own_origin, item.request, item.partition, code, b"")
             self._own_outcomes.append(outcome)

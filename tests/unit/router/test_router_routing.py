@@ -116,6 +116,20 @@ def test_a_propose_that_the_bus_refused_is_answered(linked: bool, code: OutcomeC
     assert rig.core.items_in_flight == 0
 
 
+def test_items_of_a_lost_link_are_no_longer_in_flight() -> None:
+    rig = Rig()
+    rig.say(GATEWAY_1, Submit([Item(1, key_in(0), 0, b""), Item(2, key_in(0), 0, b"")]))
+    origin = origin_of(rig.say(GATEWAY_1, Submit([Item(3, key_in(1), 0, b"")])))
+    assert rig.core.items_in_flight == 3
+    rig.core.peer_down(rig.now, STORAGE_1)
+    assert rig.core.items_in_flight == 1
+    rig.core.peer_up(rig.now, peer(STORAGE_1))
+    rig.say(STORAGE_1, Outcomes([Outcome(origin, 1, 0, 0, b"late")]))
+    assert rig.core.items_in_flight == 1
+    rig.say(STORAGE_2, Outcomes([Outcome(origin, 3, 1, 0, b"")]))
+    assert rig.core.items_in_flight == 0
+
+
 def test_an_outcome_for_a_partition_that_does_not_exist_corrects_nothing() -> None:
     rig = Rig()
     rig.say(STORAGE_1, Outcomes([Outcome(77, 1, 999, OutcomeCode.NOT_LEADER, b"storage-2")]))
