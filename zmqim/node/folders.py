@@ -106,7 +106,7 @@ class DataFolder:
                     folder.chmod(0o700)
                 if is_new and os.geteuid() == 0:
                     with suppress(PermissionError):  # A container can deny this to root.
-                        os.chown(folder, owner.st_uid, owner.st_gid)
+                        os.chown(folder, owner.st_uid, owner.st_gid, follow_symlinks=False)
         except OSError as error:
             raise UsageError(
                 f"The data folder {str(self.path)!r} cannot be used: {error.strerror} "
