@@ -132,7 +132,11 @@ class Client:
     # ---- life ------------------------------------------------------------------------------------
 
     async def __aenter__(self) -> Self:
-        await self.connect()
+        try:
+            await self.connect()
+        except asyncio.CancelledError:
+            await self.close()  # Python does not call `__aexit__` now.
+            raise
         return self
 
     async def __aexit__(

@@ -321,6 +321,32 @@ def test_connect_ends_at_its_deadline_with_the_reason() -> None:
     run(body)
 
 
+def test_a_cancelled_async_with_leaves_no_client_behind() -> None:
+    async def body() -> None:
+        connected, closed = asyncio.Event(), asyncio.Event()
+
+        async def silent(connection: Connection, number: int) -> None:
+            await connection.expect(Connect)
+            connected.set()
+            await connection.reader.read()
+            closed.set()
+
+        async def bot(address: str) -> None:
+            async with Client(address, "alice", "token"):
+                pass
+
+        async with Server(silent) as address:
+            entering = asyncio.create_task(bot(address))
+            await connected.wait()
+            entering.cancel()
+            await asyncio.wait([entering])
+            assert entering.cancelled()
+            assert "zmqim client alice" not in [task.get_name() for task in asyncio.all_tasks()]
+            await closed.wait()
+
+    run(body)
+
+
 def test_closing_ends_open_sends_and_iteration() -> None:
     async def script(connection: Connection, number: int) -> None:
         await connection.login()
