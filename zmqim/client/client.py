@@ -39,7 +39,7 @@ from zmqim.client.messages import (
     payload_bytes,
 )
 from zmqim.errors import DeadlinePassed, UsageError, WireError, ZmqimError
-from zmqim.limits import CLIENT_OPEN_MS_MAX, CLIENT_OUTBOX_MAX
+from zmqim.limits import CLIENT_CONNACK_MS_MAX, CLIENT_OPEN_MS_MAX, CLIENT_OUTBOX_MAX
 from zmqim.wkproto.codec import LATEST_VERSION, ClientCodec
 from zmqim.wkproto.crypto import KEY_BYTES
 from zmqim.wkproto.packets import Setting
@@ -108,7 +108,7 @@ class Client:
         check_types(str, uid=uid, token=token, device_id=device_id)
         check_types(int, device_flag=device_flag)
         self.uid = uid
-        self._endpoints = cycle([endpoint(one) for one in addresses])
+        self._endpoints = [endpoint(one) for one in addresses]
         self._api = api
         self._api_key = api_key
         self._ssl_context = ssl_context
@@ -308,10 +308,13 @@ class Client:
     async def _run(self) -> None:
         core = self._core
         try:
-            for there in self._endpoints:
+            for count, there in enumerate(cycle(self._endpoints), 1):
                 await asyncio.sleep(max(0, core.retry_at - self._now()) / 1000)
+                # A gateway that hangs must leave `connect` some time for the untried addresses.
+                hurries = count < len(self._endpoints) and not self._online.is_set()
+                connack_ms = CLIENT_OPEN_MS_MAX if hurries else CLIENT_CONNACK_MS_MAX
                 try:
-                    await self._use_connection(there)
+                    await self._use_connection(there, connack_ms)
                     self._fault = self._fault or "the server closed the connection"
                 except (OSError, WireError) as error:
                     self._fault = f"{there.host}:{there.port}: {error or type(error).__name__}"
@@ -322,14 +325,15 @@ class Client:
             core.stop(ClientClosed(f"the client of {self.uid} ended"))
             self._perform_effects()
 
-    async def _use_connection(self, there: Endpoint) -> None:
+    async def _use_connection(self, there: Endpoint, connack_ms: int) -> None:
         async with asyncio.timeout(CLIENT_OPEN_MS_MAX / 1000):
             tls = (self._ssl_context or True) if there.has_tls else None
             reader, writer = await asyncio.open_connection(there.host, there.port, ssl=tls)
         codec = ClientCodec(token_bytes(KEY_BYTES), self._version)
         self._codec, self._writer, self._fault = codec, writer, ""
         try:
-            self._core.opened(self._now(), int(time.time() * 1000), codec.client_key, self._version)
+            wall_ms = int(time.time() * 1000)
+            self._core.opened(self._now(), wall_ms, codec.client_key, self._version, connack_ms)
             self._perform_effects()
             while data := await reader.read(READ_BYTES):
                 now = self._now()

@@ -175,10 +175,17 @@ class ClientCore:
 
     # ---- the connection --------------------------------------------------------------------------
 
-    def opened(self, now: int, wall_ms: int, client_key: str, version: int) -> None:
-        """Send CONNECT on a new connection."""
+    def opened(
+        self,
+        now: int,
+        wall_ms: int,
+        client_key: str,
+        version: int,
+        connack_ms: int = CLIENT_CONNACK_MS_MAX,
+    ) -> None:
+        """Send CONNECT on a new connection. The server has `connack_ms` for its answer."""
         self.state = State.CONNECTING
-        self._connack_due = now + CLIENT_CONNACK_MS_MAX
+        self._connack_due = now + connack_ms
         connect = Connect(
             version,
             self._device_flag,

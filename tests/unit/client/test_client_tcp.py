@@ -321,6 +321,24 @@ def test_connect_ends_at_its_deadline_with_the_reason() -> None:
     run(body)
 
 
+def test_connect_has_time_for_the_next_gateway_if_the_first_hangs(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("zmqim.client.client.CLIENT_OPEN_MS_MAX", 200)
+
+    async def hanging(connection: Connection, number: int) -> None:
+        await connection.reader.read()
+
+    async def body() -> None:
+        async with Server(hanging) as one, Server(echo) as other:
+            alice = Client([one, other], "alice", "token")
+            await alice.connect(deadline_seconds=5)
+            assert await alice.send("bob", "hello") == Sent(1, 1)
+            await alice.close()
+
+    run(body)
+
+
 def test_a_cancelled_async_with_leaves_no_client_behind() -> None:
     async def body() -> None:
         connected, closed = asyncio.Event(), asyncio.Event()
