@@ -23,7 +23,7 @@ from zmqim.errors import (
     ZmqimError,
 )
 from zmqim.formats.saved_text import as_seen
-from zmqim.limits import CLIENT_API_MS_MAX, HTTP_BODY_BYTES_MAX
+from zmqim.limits import CLIENT_API_MS_MAX, CLIENT_OPEN_MS_MAX, HTTP_BODY_BYTES_MAX
 
 DEADLINE_SECONDS = CLIENT_API_MS_MAX / 1000
 ANSWER_BYTES_MAX = 2 * HTTP_BODY_BYTES_MAX
@@ -66,9 +66,11 @@ async def call(
     nobody: NotRunning | UsageError = UsageError("The address of the HTTP API is missing.")
     try:
         async with asyncio.timeout(deadline_seconds):
-            for one in apis:
+            for count, one in enumerate(apis, 1):
+                # A machine that is switched off must leave some time for the other addresses.
+                open_seconds = CLIENT_OPEN_MS_MAX / 1000 if count < len(apis) else None
                 try:
-                    return await _post(one, path, body, key, ssl_context)
+                    return await _post(one, path, body, key, ssl_context, open_seconds)
                 except NotRunning as error:
                     nobody = error
     except TimeoutError:
@@ -82,11 +84,13 @@ async def _post(
     body: Mapping[str, Any] | list[Any],
     key: str,
     ssl_context: SSLContext | None,
+    open_seconds: float | None,
 ) -> Any:
     headers = {"token": as_seen(key)} if key else {}  # A key from a file may end with a newline.
+    timeout = aiohttp.ClientTimeout(sock_connect=open_seconds)
     try:
         async with (
-            aiohttp.ClientSession(headers=headers) as session,
+            aiohttp.ClientSession(headers=headers, timeout=timeout) as session,
             session.post(
                 f"{api.rstrip('/')}{path}",
                 json=body,

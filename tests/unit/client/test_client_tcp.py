@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import socket
 from collections.abc import Awaitable, Callable
 from os import urandom
 from typing import Any
@@ -541,6 +542,24 @@ def test_the_next_api_is_asked_when_the_first_is_dead_or_dies(is_listening: bool
 
     run(body)
     assert len(asked) == 2
+
+
+def test_the_next_api_is_asked_when_the_machine_of_the_first_is_silent(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("zmqim.client.http.CLIENT_OPEN_MS_MAX", 200)
+
+    async def body() -> None:
+        # Linux drops each further SYN while the backlog is full.
+        with (
+            socket.create_server(("127.0.0.1", 0), backlog=0) as full,
+            socket.create_connection(full.getsockname()),
+        ):
+            async with Server(http_answering("200 OK", {"is": "good"}, [])) as good:
+                apis = [f"http://127.0.0.1:{full.getsockname()[1]}", good.replace("tcp", "http")]
+                assert await client_http.call(apis, "/x", {}, deadline_seconds=5) == {"is": "good"}
+
+    run(body)
 
 
 def test_a_refusal_of_the_first_api_is_not_asked_of_the_next() -> None:
