@@ -102,7 +102,7 @@ async def _post(
             while chunk := await answer.content.read(ANSWER_BYTES_MAX + 1 - len(content)):
                 content += chunk
             return _judge(f"{api}{path}", answer.status, content)
-    except aiohttp.ClientConnectionError as error:
+    except (aiohttp.ClientConnectionError, aiohttp.ClientPayloadError) as error:
         raise NotRunning(
             f"no HTTP API answers at {api}: {error}", hint="Is the cluster up? See `zmqim status`."
         ) from None

@@ -562,6 +562,20 @@ def test_the_next_api_is_asked_when_the_machine_of_the_first_is_silent(
     run(body)
 
 
+def test_the_next_api_is_asked_when_the_first_dies_during_its_answer() -> None:
+    async def dying(connection: Connection, number: int) -> None:
+        await connection.reader.readuntil(b"{}")
+        connection.writer.write(b'HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n{"is": ')
+
+    async def body() -> None:
+        answer = http_answering("200 OK", {"is": "good"}, [])
+        async with Server(dying) as dead, Server(answer) as good:
+            apis = [address.replace("tcp", "http") for address in (dead, good)]
+            assert await client_http.call(apis, "/x", {}) == {"is": "good"}
+
+    run(body)
+
+
 def test_a_refusal_of_the_first_api_is_not_asked_of_the_next() -> None:
     asked: list[bytes] = []
 
