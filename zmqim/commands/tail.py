@@ -33,6 +33,7 @@ from typing import Any
 from zmqim.chat.codes import ChannelType
 from zmqim.client import Message
 from zmqim.commands.parts.access import Access, access_of
+from zmqim.commands.parts.line_editor import CONTROL
 from zmqim.errors import EXIT_OK, UsageError
 
 
@@ -61,7 +62,7 @@ def line_of(message: Message) -> str:
     """Return a message as a line for people. U+FFFD replaces characters that control a terminal."""
     where = "" if message.channel_type == ChannelType.PERSON else f"[{message.channel_id}] "
     line = f"{where}{message.from_uid}: {message.text}"
-    return "".join(sign if sign.isprintable() else "\N{REPLACEMENT CHARACTER}" for sign in line)
+    return CONTROL.sub("\N{REPLACEMENT CHARACTER}", line)
 
 
 def line_of_json(message: Message) -> str:

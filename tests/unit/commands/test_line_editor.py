@@ -49,6 +49,13 @@ def test_keys_make_the_line(keys: bytes, line: str) -> None:
     assert Screen().editor.typed(keys) == [line]
 
 
+def test_a_pasted_line_keeps_its_spaces_tabs_and_joiners() -> None:
+    screen = Screen()
+    line = "你\u3000好\xa0!\t👩\u200d💻 \U0001fae9"
+    assert screen.editor.typed(f"{line}\n".encode()) == [line]
+    assert "\t" not in screen.take(), "the width of a tab is unknown"
+
+
 def test_a_character_may_come_in_pieces() -> None:
     screen = Screen()
     assert screen.editor.typed("ü".encode()[:1]) == []

@@ -18,3 +18,8 @@ def test_messages_of_persons_and_groups_look_different() -> None:
 def test_a_message_cannot_control_the_terminal() -> None:
     shown = line_of(message("\x1b[2Jgone\r\nmallory: hi\x9b1m\u202e"))
     assert shown == "bob: \ufffd[2Jgone\ufffd\ufffdmallory: hi\ufffd1m\ufffd"
+
+
+def test_spaces_tabs_joiners_and_new_emoji_are_shown() -> None:
+    text = "你\u3000好\xa0!\t👩\u200d💻 \U0001fae9"
+    assert line_of(message(text)) == f"bob: {text}"

@@ -12,6 +12,11 @@ from collections.abc import Callable
 
 from rich.cells import cell_len
 
+CONTROL = re.compile(
+    r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]"
+)
+"""A character that controls a terminal, ends a line or changes the direction of text, or half of a
+surrogate pair. `str.isprintable` also rejects Chinese spaces, joiners and new emoji."""
 _SEQUENCE = re.compile(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|O.|.)?", re.DOTALL)
 """A key that sends several characters, such as an arrow."""
 _LAST_WORD = re.compile(r"\S*\s*$")
@@ -46,7 +51,7 @@ class LineEditor:
                     self._text = _LAST_WORD.sub("", self._text, count=1)
                 case "\x04" if not self._text:
                     lines.append(None)
-                case _ if character.isprintable() and len(self._text) < CHARACTERS_MAX:
+                case _ if not CONTROL.match(character) and len(self._text) < CHARACTERS_MAX:
                     self._text += character
         self._draw()
         return lines
@@ -58,8 +63,9 @@ class LineEditor:
         self._draw()
 
     def _draw(self, after: str = "") -> None:
-        self._write(f"{self._erasing()}{self._text}{after}")
-        self._drawn = self._text
+        shown = self._text.replace("\t", " ")  # The width of a tab depends on its place.
+        self._write(f"{self._erasing()}{shown}{after}")
+        self._drawn = shown
 
     def _erasing(self) -> str:
         rows_above = max(0, cell_len(self._drawn) - 1) // max(1, self._columns())
