@@ -176,7 +176,7 @@ class Lines:
         if not data and self._rest:
             lines.append(self._rest)
         for line in lines:
-            self._lines.put_nowait(line.decode("utf-8", "replace"))
+            self._lines.put_nowait(line.removesuffix(b"\r").decode("utf-8", "replace"))
         if not data:
             self._ended = True
             self._lines.put_nowait(None)

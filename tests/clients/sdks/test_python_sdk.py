@@ -265,7 +265,7 @@ def test_a_second_terminal_of_a_user_does_not_lock_out_the_first(cluster: Any, a
 def test_a_pipe_is_sent_line_by_line_and_its_end_ends_chat(cluster: Any, api: Api) -> None:
     alice, bob = fresh("alice"), fresh("bob")
     terminal = Terminal(cluster, "chat", "--as", alice, "--with", bob)
-    terminal.process.communicate("one\n\ntwo\nthree without an end", DEADLINE_SECONDS)
+    terminal.process.communicate("one\n\ntwo\r\nthree without an end", DEADLINE_SECONDS)
     assert terminal.process.returncode == 0
     assert api.history(alice, bob) == [
         (number, text_payload(text).decode())
