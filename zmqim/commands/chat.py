@@ -30,6 +30,7 @@ import sys
 import termios
 import tty
 from collections.abc import Mapping
+from io import TextIOWrapper
 from typing import Any, TextIO
 
 from zmqim.chat.codes import ChannelType
@@ -50,6 +51,8 @@ def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     if not arguments["--history"].isdigit():
         raise UsageError(f"--history must be a number, not {arguments['--history']!r}.")
+    if isinstance(sys.stdout, TextIOWrapper):
+        sys.stdout.reconfigure(errors="replace")  # For example, GBK has no emoji.
     try:
         asyncio.run(_chat(access_of(arguments), arguments))
     except KeyboardInterrupt:

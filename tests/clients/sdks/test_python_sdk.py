@@ -273,6 +273,17 @@ def test_a_pipe_is_sent_line_by_line_and_its_end_ends_chat(cluster: Any, api: Ap
     ]
 
 
+def test_chat_shows_a_character_that_its_output_lacks_as_a_question_mark(
+    cluster: Any, api: Api, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    alice, bob = fresh("alice"), fresh("bob")
+    api.sent(bob, alice, "hi 😀")
+    monkeypatch.setenv("PYTHONIOENCODING", "gbk")
+    terminal = Terminal(cluster, "chat", "--as", alice, "--with", bob)
+    line = terminal.line()
+    assert (line, terminal.end()[0]) == (f"{bob}: hi ?", 0)
+
+
 def test_a_group_chat_creates_its_group(cluster: Any) -> None:
     group, alice, bob = fresh("group"), fresh("alice"), fresh("bob")
     one = Terminal(cluster, "chat", "--as", alice, "--group", group)
