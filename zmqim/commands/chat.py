@@ -38,7 +38,7 @@ from zmqim.client import Client, Message, text_payload
 from zmqim.commands.parts.access import Access, access_of
 from zmqim.commands.parts.line_editor import LineEditor
 from zmqim.commands.tail import line_of
-from zmqim.errors import EXIT_OK, RefusedByServer, UsageError
+from zmqim.errors import EXIT_OK, RefusedByServer, UsageError, ZmqimError
 
 STDIN = 0
 READ_BYTES = 1 << 16
@@ -89,6 +89,13 @@ async def _chat(access: Access, arguments: Mapping[str, Any]) -> None:
         for task in pending:
             task.cancel()
         for task in done:
+            if isinstance(task.exception(), BrokenPipeError) and lines.has_waiting:
+                # Otherwise Python would write the rest again when it exits.
+                os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+                raise ZmqimError(
+                    "The output was closed, so the last lines of the input were not sent.",
+                    hint="If you do not need the output, redirect it to /dev/null.",
+                )
             task.result()
 
 
@@ -132,6 +139,11 @@ class Lines:
             self._watched = True
         except PermissionError:  # A regular file is always readable, and epoll rejects it.
             self._watched = False
+
+    @property
+    def has_waiting(self) -> bool:
+        """True if some lines were read, but `next` has not returned them yet."""
+        return self._lines.qsize() > int(self._ended)
 
     async def next(self) -> str | None:
         """Return the next line, or None at the end."""

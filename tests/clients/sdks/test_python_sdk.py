@@ -284,6 +284,19 @@ def test_chat_shows_a_character_that_its_output_lacks_as_a_question_mark(
     assert (line, terminal.end()[0]) == (f"{bob}: hi ?", 0)
 
 
+def test_chat_fails_if_a_closed_output_leaves_lines_unsent(cluster: Any, api: Api) -> None:
+    alice, bob = fresh("alice"), fresh("bob")
+    terminal = Terminal(cluster, "chat", "--as", alice, "--with", bob)
+    terminal.until("Ctrl-D ends")
+    assert terminal.process.stdout
+    terminal.process.stdout.close()
+    terminal.type("x\n" * 20_000)
+    wait_for(lambda: api.history(alice, bob), DEADLINE_SECONDS, "the first line is stored")
+    api.sent(bob, alice, "nobody reads this")
+    code, rest = terminal.end()
+    assert (code, "were not sent" in rest) == (1, True)
+
+
 def test_a_group_chat_creates_its_group(cluster: Any) -> None:
     group, alice, bob = fresh("group"), fresh("alice"), fresh("bob")
     one = Terminal(cluster, "chat", "--as", alice, "--group", group)
