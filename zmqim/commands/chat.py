@@ -113,6 +113,8 @@ async def _say(client: Client, lines: Lines, channel_id: str, channel_type: int)
     while (line := await lines.next()) is not None:
         if not line.strip():
             continue
+        if not client.is_online:
+            lines.show("No connection. Your lines wait for it. Ctrl-C drops them.", sys.stderr)
         try:
             await client.send(channel_id, text_payload(line), channel_type)
         except RefusedByServer as error:

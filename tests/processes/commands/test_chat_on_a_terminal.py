@@ -84,3 +84,17 @@ def test_ctrl_c_leaves_the_terminal_as_it_was(terminal: Terminal) -> None:
     terminal.process.send_signal(2)
     assert terminal.process.wait(SECONDS) == 0
     assert termios.tcgetattr(terminal.theirs) == terminal.before
+
+
+def test_a_line_that_waits_for_a_connection_is_reported(
+    cluster: RunningCluster, terminal: Terminal
+) -> None:
+    terminal.until("Ctrl-D ends")
+    cluster.down()
+    terminal.press("anybody there?\n")
+    terminal.until("No connection")
+    cluster.up()
+    terminal.press("\x04")
+    assert terminal.process.wait(SECONDS) == 0
+    again = zmqim("chat", "--as", "bob", "--with", "alice", "--data", str(cluster.data))
+    assert again.stdout.splitlines()[-1] == "alice: anybody there?"
