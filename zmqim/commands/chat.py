@@ -30,14 +30,13 @@ import sys
 import termios
 import tty
 from collections.abc import Mapping
-from io import TextIOWrapper
 from typing import Any, TextIO
 
 from zmqim.chat.codes import ChannelType
 from zmqim.client import Client, Message, text_payload
 from zmqim.commands.parts.access import Access, access_of
 from zmqim.commands.parts.line_editor import LineEditor
-from zmqim.commands.tail import line_of
+from zmqim.commands.tail import line_of, replace_missing_characters
 from zmqim.errors import EXIT_OK, RefusedByServer, UsageError, ZmqimError
 
 STDIN = 0
@@ -51,8 +50,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     if not arguments["--history"].isdigit():
         raise UsageError(f"--history must be a number, not {arguments['--history']!r}.")
-    if isinstance(sys.stdout, TextIOWrapper):
-        sys.stdout.reconfigure(errors="replace")  # For example, GBK has no emoji.
+    replace_missing_characters()
     try:
         asyncio.run(_chat(access_of(arguments), arguments))
     except KeyboardInterrupt:

@@ -24,9 +24,11 @@ from __future__ import annotations
 
 import asyncio
 import json
+import sys
 from base64 import b64encode
 from collections.abc import Callable, Mapping
 from contextlib import suppress
+from io import TextIOWrapper
 from itertools import count
 from typing import Any
 
@@ -43,6 +45,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     if limit is not None and not limit.isdigit():
         raise UsageError(f"--count must be a number, not {limit!r}.")
     show = line_of_json if arguments["--json"] else line_of
+    replace_missing_characters()
     with suppress(KeyboardInterrupt):
         asyncio.run(_follow(access_of(arguments), arguments["--as"], show, limit))
     return EXIT_OK
@@ -56,6 +59,12 @@ async def _follow(
             if limit is not None and seen > int(limit):
                 return
             print(show(await anext(client)), flush=True)
+
+
+def replace_missing_characters() -> None:
+    """Make the output show `?` for a character that its encoding lacks. GBK has no emoji."""
+    if isinstance(sys.stdout, TextIOWrapper):
+        sys.stdout.reconfigure(errors="replace")
 
 
 def line_of(message: Message) -> str:
@@ -79,5 +88,5 @@ def line_of_json(message: Message) -> str:
             "text": message.text,
             "payload": b64encode(message.payload).decode(),
         },
-        ensure_ascii=False,
+        ensure_ascii=sys.stdout.encoding.lower() != "utf-8",  # An escape loses no character.
     )

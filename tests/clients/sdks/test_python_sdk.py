@@ -332,6 +332,22 @@ def test_tail_follows_in_json_and_ends_after_its_count(cluster: Any, api: Api) -
     assert tail.end()[0] == 0
 
 
+@pytest.mark.parametrize(
+    ("words", "shown"), [((), "hi ?"), (("--json",), r'"text": "hi \ud83d\ude00"')]
+)
+def test_tail_goes_on_after_a_character_that_its_output_lacks(
+    cluster: Any, api: Api, monkeypatch: pytest.MonkeyPatch, words: tuple[str, ...], shown: str
+) -> None:
+    alice, bob = fresh("alice"), fresh("bob")
+    monkeypatch.setenv("PYTHONIOENCODING", "gbk")
+    tail = Terminal(cluster, "tail", "--as", bob, "--count", "1", *words)
+    tail.until("Logged in")
+    wait_until_online(api, bob)
+    api.sent(alice, bob, "hi 😀")
+    assert shown in tail.line()
+    assert tail.end()[0] == 0
+
+
 def test_ctrl_c_ends_tail_without_a_traceback(cluster: Any, api: Api) -> None:
     bob = fresh("bob")
     tail = Terminal(cluster, "tail", "--as", bob)
