@@ -126,12 +126,14 @@ def _check_need(remains: Remains, topology: Topology) -> None:
     """Raise `UsageError` if a recovery would lose more than necessary."""
     gone = [left.partition for left in remains.partitions if not left.storage]
     if gone and remains.faults:
+        is_partial = all(left.storage or left.needs_force for left in remains.partitions)
+        loss = "the damaged messages" if is_partial else "these partitions"
         raise UsageError(
             f"Partitions {ranges(gone)} cannot be read, because data here is damaged:\n"
             + "\n".join(f"  {fault}" for fault in remains.faults),
             hint="If a damaged file is a segment, put a good copy in its place: another storage or"
             " a backup may have a file of the same name. Otherwise restore the newest backup"
-            " (`zmqim backup restore`), or add --force to go on without these partitions.",
+            f" (`zmqim backup restore`), or add --force to go on without {loss}.",
         )
     if remains.is_majority and not any(storage.is_copy for storage in remains.storages):
         raise UsageError(
@@ -156,14 +158,20 @@ def _show(remains: Remains) -> None:
             entry, time = f"{left.end.entry:,}", f"{left.at:{_TIME}}" if left.end.hlc else "-"
             table.add_row(str(left.partition), left.storage, entry, time, later)
         else:
-            table.add_row(str(left.partition), "-", "-", "-", "cannot be read")
+            state = "needs --force" if left.needs_force else "cannot be read"
+            table.add_row(str(left.partition), "-", "-", "-", state)
     print_table(table)
     print(f"Left here: {', '.join(storage.name for storage in remains.storages)}.")
     if remains.missing:
         print(f"Not here: {', '.join(remains.missing)}.")
     for fault in remains.faults:
         print(f"Damaged: {fault}")
-    gone = [left.partition for left in remains.partitions if not left.storage]
+    if partial := [left.partition for left in remains.partitions if left.needs_force]:
+        print(
+            f"Partitions that need --force: {ranges(partial)}. They keep everything except the"
+            " content of the damaged files."
+        )
+    gone = [left.partition for left in remains.partitions if not (left.storage or left.needs_force)]
     if gone:
         print(
             f"Partitions that no storage here can read: {ranges(gone)}. Their channels and users"

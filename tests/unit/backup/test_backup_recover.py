@@ -30,6 +30,7 @@ from zmqim.cli import main
 from zmqim.errors import (
     EXIT_DISK,
     EXIT_OK,
+    EXIT_USAGE,
     AlreadyRunning,
     DamagedData,
     DiskError,
@@ -331,6 +332,23 @@ def test_a_dry_run_names_the_damaged_blocks_that_no_storage_has(
         " copy."
         for path in sorted((tmp_path / "storage-2").glob("segments/*/*.segment"))[:2]
     ]
+
+
+def test_a_partition_that_lacks_one_segment_needs_force_and_is_not_called_lost(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    fill(tmp_path / NAME, ("g",), 800)
+    path = min((tmp_path / NAME).glob("segments/*/*.segment"))
+    path.unlink()
+    topology_of(tmp_path)
+    words = ["recover", str(tmp_path / "new.toml"), "--data", str(tmp_path)]
+    assert main([*words, "--dry-run"]) == EXIT_OK
+    shown = capsys.readouterr().out
+    assert "are lost" not in shown
+    assert f"{path} is missing. It had" in shown
+    assert "Partitions that need --force: 1." in shown
+    assert main([*words, "--yes", "test"]) == EXIT_USAGE
+    assert "without these partitions" not in capsys.readouterr().err
 
 
 def test_a_file_with_another_segment_costs_only_its_messages(tmp_path: Path) -> None:

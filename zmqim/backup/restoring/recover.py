@@ -51,6 +51,8 @@ class Left(NamedTuple):
     is_whole: bool
     """True if a majority of the replicas can be read here. Then no acknowledged entry is missing,
     unless `Remains.faults` names damage in this partition."""
+    needs_force: bool
+    """True if `storage` is empty although a storage has the partition without some messages."""
 
     @property
     def at(self) -> datetime:
@@ -130,7 +132,8 @@ def _compared(storages: list[StoppedStorage], faults: list[str]) -> Remains:
         ends = [(one.ends[number], number not in one.damaged, one.name) for one in readable]
         end, _, name = max(ends, default=(LogPlace(0, 0, 0), False, ""))
         is_whole = _has_majority(storages, number, {storage.node_uuid for storage in readable})
-        partitions.append(Left(number, name, end, is_whole))
+        needs_force = not name and any(number in one.held_back for one in storages)
+        partitions.append(Left(number, name, end, is_whole, needs_force))
     names = {storage.name for storage in storages}
     return Remains(
         record,

@@ -82,7 +82,8 @@ class StoppedStorage:
         without the damaged blocks in `lost`.
 
         If a segment does not open, a copy from the storages in `others` takes its place. With
-        `allows_losses`, segments without such a copy are left out.
+        `allows_losses`, segments without such a copy are left out. Otherwise their partitions are
+        in `held_back`.
         """
         self.name = folder.name
         self.folder = folder
@@ -97,7 +98,9 @@ class StoppedStorage:
         self.ends: dict[int, LogPlace] = {}
         """The last entry of each partition that can be used here."""
         self.damaged: set[int] = set()
-        """Partitions that lack something, because a segment is damaged."""
+        """Partitions that lack something, because a file is damaged."""
+        self.held_back: set[int] = set()
+        """Partitions that open only with `allows_losses`."""
         self.known_disks = {self.node_uuid, *record.node_uuids.values(), *journal.peers()}
         """The node uuids of this storage and of all storages that this storage ever met."""
         self._journal = journal
@@ -120,8 +123,7 @@ class StoppedStorage:
                     self.configs[number] = configs[-1][1]
                 if number == record.meta_group or number in rowless:
                     continue
-                if allows_losses:
-                    self._leave_out_segments(Keys(number, meta.install), view)
+                self._leave_out_segments(Keys(number, meta.install), view)
                 partition = open_group(
                     number,
                     record.partitions,
@@ -137,6 +139,9 @@ class StoppedStorage:
                 continue
             if not partition.raft.has_rows:
                 self.faults.append(f"The rows of partition {number} are damaged or missing.")
+                continue
+            if number in self.damaged and not allows_losses:
+                self.held_back.add(number)
                 continue
             self._apply_all(partition, view)
             self._partitions[number] = partition
