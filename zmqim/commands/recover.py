@@ -168,8 +168,8 @@ def _show(remains: Remains) -> None:
         print(f"Damaged: {fault}")
     if partial := [left.partition for left in remains.partitions if left.needs_force]:
         print(
-            f"Partitions that need --force: {ranges(partial)}. They keep everything except the"
-            " content of the damaged files."
+            f"Partitions that need --force: {ranges(partial)}. They keep all data except the losses"
+            " that are named above."
         )
     gone = [left.partition for left in remains.partitions if not (left.storage or left.needs_force)]
     if gone:

@@ -131,6 +131,11 @@ def open_journal(
     return journal
 
 
+def generations_in(folder: Path) -> list[Path]:
+    """Return the folders of the generations, oldest first, and tidy up after a crash."""
+    return [folder / _name(number) for number in _numbers_to_open(folder, False)]
+
+
 class LevelJournal:
     """A `Journal` on LevelDB. After a failed write it must be opened again."""
 

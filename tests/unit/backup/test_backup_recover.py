@@ -230,35 +230,74 @@ def test_a_damaged_block_of_rows_costs_only_its_partition(tmp_path: Path) -> Non
     assert recovered(tmp_path, allows_losses=True).content.messages == 405 * len(left)
 
 
-def damage_entries(folder: Path) -> Path:
-    """Damage the entries of the messages 100 to 199 in the journal, and return their table."""
-    # The opening reads the first block of each table, so put all entries into one table.
+def damage_journal(folder: Path, text: bytes) -> Path:
+    """Damage each block of the journal that has this text, and return the table."""
     (generation,) = folder.glob("raft/g*/")
     with plyvel.DB(str(generation), compression=None) as database:
         database.compact_range(start=b"\0", stop=b"\xff")
     (table,) = generation.glob("*.ldb")
-    for found in re.finditer(rb"text 1\d\d ", table.read_bytes()):
+    for found in re.finditer(text, table.read_bytes()):
         flip_byte(table, found.start())
     return table
 
 
 def test_damaged_entries_cost_nothing_if_the_rows_contain_them(tmp_path: Path) -> None:
     fill(tmp_path / NAME, ("g",), 300)
-    damage_entries(tmp_path / NAME)
+    damage_journal(tmp_path / NAME, rb"text 1\d\d ")
     done = recovered(tmp_path)
     assert (done.content.messages, done.lost) == (305, [])
 
 
-def test_a_damaged_entry_that_the_rows_lack_is_named_with_its_file(tmp_path: Path) -> None:
+@pytest.mark.parametrize("text", [rb"\A", rb"text 0 ", rb"text 304 "])
+def test_damage_at_either_end_of_a_log_costs_nothing_if_the_rows_are_whole(
+    text: bytes, tmp_path: Path
+) -> None:
+    """The first block of the table has the extents and the votes too."""
+    fill(tmp_path / NAME, ("g", "h", "i"), 300)
+    table = damage_journal(tmp_path / NAME, text)
+    before = table.read_bytes()
+    with remains_of(DataFolder(tmp_path)) as remains:
+        assert remains.faults[0].startswith(f"{NAME}: {table} has a damaged block at byte")
+    assert table.read_bytes() == before
+    done = recovered(tmp_path)
+    assert (done.content.messages, done.lost) == (3 * 305, [])
+
+
+def test_entries_that_the_rows_lack_are_recovered_without_the_extents(tmp_path: Path) -> None:
+    world = DiskWorld(tmp_path / NAME)
+    for channel in "ghi":
+        world.add(channel, "ann")
+    world.write_messages(("g", "h", "i"), range(50))
+    shutil.copytree(tmp_path / NAME / "state", tmp_path / "rows")
+    world.write_messages(("g", "h", "i"), range(50, 100))
+    world.kill()
+    shutil.rmtree(tmp_path / NAME / "state")
+    (tmp_path / "rows").rename(tmp_path / NAME / "state")
+    damage_journal(tmp_path / NAME, rb"\A")
+    assert recovered(tmp_path).content.messages == 300
+
+
+def test_a_damaged_entry_that_the_rows_lack_costs_only_the_rest_of_the_log(tmp_path: Path) -> None:
     world = DiskWorld(tmp_path / NAME, Sizes(rows_wait_ms=1_000_000))
     world.add("g", "ann")
-    world.write_messages(("g",), range(300))
+    for first in range(0, 300, 10):
+        world.write_messages(("g",), range(first, first + 10))
     world.kill()
-    table = damage_entries(tmp_path / NAME)
+    table = damage_journal(tmp_path / NAME, rb"text 1\d\d ")
     with remains_of(DataFolder(tmp_path)) as remains:
         assert [one.storage for one in remains.partitions] == [NAME, ""]
-        (fault,) = remains.faults
-    assert fault.startswith(f"{NAME}: {table} cannot be read")
+        assert [one.needs_force for one in remains.partitions] == [False, True]
+        assert remains.faults[0].startswith(f"{NAME}: {table} has a damaged block")
+        assert remains.faults[-1].endswith("acknowledged messages are missing.")
+    assert recovered(tmp_path, allows_losses=True).content.messages == 100
+
+
+def test_a_journal_that_lost_the_rows_about_its_replicas_is_not_used(tmp_path: Path) -> None:
+    """An older row can name rows of the partition that are partly deleted."""
+    fill(tmp_path / NAME, ("g",), 300)
+    table = damage_journal(tmp_path / NAME, rb"EADY")
+    with pytest.raises(NotRunning, match=str(table)), remains_of(DataFolder(tmp_path)):
+        pass
 
 
 def test_a_damaged_segment_is_named_and_nothing_changes(tmp_path: Path) -> None:

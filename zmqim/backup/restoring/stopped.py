@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Iterator, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, closing, contextmanager, suppress
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -16,20 +16,25 @@ from typing import Final, NamedTuple
 import msgspec
 
 from zmqim.backup.folder import StoredFile, StoredPartition
+from zmqim.backup.restoring.damaged_logs import open_remains
 from zmqim.backup.restoring.segment_copies import SegmentCopies
 from zmqim.backup.rows_file import RowsWriter
 from zmqim.chat.machine.rows.keys import Keys
+from zmqim.chat.machine.state import ChatState
 from zmqim.errors import DamagedData, SegmentDamaged, UsageError
 from zmqim.ids import HLC_COUNTER_BITS
-from zmqim.limits import HEADS_CACHED_MAX
+from zmqim.limits import DIGEST_ENTRIES, HEADS_CACHED_MAX
 from zmqim.meta.record import BirthRecord
 from zmqim.raft.config import GroupConfig
-from zmqim.raft.replica_meta import ReplicaStatus
+from zmqim.raft.replica_meta import ReplicaMeta, ReplicaStatus
 from zmqim.replicated.view import RowView
 from zmqim.segments.layout import SegmentInfo, segment_name
-from zmqim.storage.partition.opening import meta_of, open_group
+from zmqim.storage.partition.opening import WITHOUT_ROWS, meta_of, open_group
 from zmqim.storage.partition.partition import Partition
-from zmqim.storage.snapshots.backup import NOTHING_SETTLED, PartitionReader
+from zmqim.storage.snapshots.backup import (
+    NOTHING_SETTLED,
+    PartitionReader,
+)
 from zmqim.store.folder.damage import damaged
 from zmqim.store.folder.files import FileLock
 from zmqim.store.folder.identity import disk_of, read_birth
@@ -42,11 +47,12 @@ from zmqim.store.folder.names import (
     ROWS_NAME,
     SEGMENTS_NAME,
 )
-from zmqim.store.interface import RowStore
+from zmqim.store.interface import LoadedPartition, RowStore
 from zmqim.store.journal import LevelJournal, open_journal
 from zmqim.store.mark import DurableMark
 from zmqim.store.rows import open_rows
 from zmqim.store.stopped.blanking import LostBlock, blank_damage
+from zmqim.store.stopped.journal_remains import JournalRemains
 from zmqim.store.stopped.read_only import Twin, twin_of
 
 META_LOGS: Final = 1
@@ -69,7 +75,7 @@ class StoppedStorage:
         self,
         folder: Path,
         record: BirthRecord,
-        journal: LevelJournal,
+        journal: LevelJournal | JournalRemains,
         journal_twin: Twin,
         rows: RowStore,
         twin: Twin,
@@ -82,8 +88,8 @@ class StoppedStorage:
         without the damaged blocks in `lost`.
 
         If a segment does not open, a copy from the storages in `others` takes its place. With
-        `allows_losses`, segments without such a copy are left out. Otherwise their partitions are
-        in `held_back`.
+        `allows_losses`, segments without such a copy are left out, and so is a log from its first
+        needed entry that is damaged. Otherwise such partitions are in `held_back`.
         """
         self.name = folder.name
         self.folder = folder
@@ -110,6 +116,9 @@ class StoppedStorage:
         self._partitions: dict[int, Partition] = {}
         rowless = {group for block in lost for group in block.groups}
         self.faults += [block.what for block in lost]
+        if isinstance(journal, JournalRemains):
+            self.faults += journal.faults
+        synced = self._synced_ends(twin)
         view = RowView(rows)
         for number, loaded in journal.load().items():
             if loaded.replica_meta is None:
@@ -124,22 +133,14 @@ class StoppedStorage:
                 if number == record.meta_group or number in rowless:
                     continue
                 self._leave_out_segments(Keys(number, meta.install), view)
-                partition = open_group(
-                    number,
-                    record.partitions,
-                    view,
-                    journal,
-                    loaded,
-                    record.genesis[number].config,
-                    HEADS_CACHED_MAX // record.partitions,
-                    segments=self._segments,
-                )
+                partition = self._open(number, meta, loaded, view)
             except DamagedData as fault:
                 self.faults.append(journal_twin.error(twin.error(fault)).what)
                 continue
-            if not partition.raft.has_rows:
+            if partition is None or not partition.raft.has_rows:
                 self.faults.append(f"The rows of partition {number} are damaged or missing.")
                 continue
+            self._check_end(partition, synced)
             if number in self.damaged and not allows_losses:
                 self.held_back.add(number)
                 continue
@@ -148,7 +149,6 @@ class StoppedStorage:
             applied = partition.state.applied
             self.ends[number] = LogPlace(applied.term, applied.index, applied.hlc)
         self.faults += self._segments.faults.values()
-        self._check_mark(twin)
 
     @property
     def newest(self) -> int:
@@ -205,6 +205,23 @@ class StoppedStorage:
     def close(self) -> None:
         self._segments.close()
 
+    def _open(
+        self, number: int, meta: ReplicaMeta, loaded: LoadedPartition, view: RowView
+    ) -> Partition | None:
+        """Open a partition. Return None if neither its rows nor its log can be used."""
+        journal, count = self._journal, self.record.partitions
+        genesis, heads_max = self.record.genesis[number].config, HEADS_CACHED_MAX // count
+        if isinstance(journal, LevelJournal):
+            return open_group(
+                number, count, view, journal, loaded, genesis, heads_max, segments=self._segments
+            )
+        if meta.status in WITHOUT_ROWS:
+            return None
+        state = ChatState(
+            number, count, meta.install, view, heads_max, DIGEST_ENTRIES, self._segments
+        )
+        return open_remains(state, meta, genesis, loaded.extent, journal)
+
     def _leave_out_segments(self, keys: Keys, view: RowView) -> None:
         """Forget the segments whose files cannot be opened."""
         for _, body in view.scan(*keys.segments()):
@@ -249,25 +266,30 @@ class StoppedStorage:
         self._rows.write(list(view.changes.items()))
         view.forget()
 
-    def _check_mark(self, twin: Twin) -> None:
-        """Add a fault for each log that ends before its last synced entry."""
+    def _synced_ends(self, twin: Twin) -> dict[int, tuple[int, int]] | None:
+        """Return term and index of the last synced entry of each log, or None without a mark."""
         copy = twin.path.with_name(MARK_NAME)
         try:
             shutil.copyfile(self.folder / MARK_NAME, copy)
             mark = DurableMark(copy, self.record.partitions + META_LOGS)
         except (DamagedData, FileNotFoundError):
             self.faults.append(f"{self.folder / MARK_NAME} is damaged or missing.")
-            return
-        for number, end in mark.ends().items():
-            if number not in self._partitions:
-                continue
-            log = self._partitions[number].raft.log
-            if (log.last_term, log.last) < end:
-                self.faults.append(
-                    f"The log of partition {number} ends at entry {log.last}, but it was synced"
-                    f" up to entry {end[1]}: acknowledged messages are missing."
-                )
-        mark.close()
+            return None
+        with closing(mark):
+            return dict(mark.ends())
+
+    def _check_end(self, partition: Partition, synced: dict[int, tuple[int, int]] | None) -> None:
+        """Add a fault if the log ends before its last synced entry."""
+        number, log = partition.partition, partition.raft.log
+        end = (synced or {}).get(number, (0, 0))
+        is_short = (log.last_term, log.last) < end
+        if is_short:
+            self.faults.append(
+                f"The log of partition {number} ends at entry {log.last}, but it was synced"
+                f" up to entry {end[1]}: acknowledged messages are missing."
+            )
+        if isinstance(self._journal, JournalRemains) and (is_short or synced is None):
+            self.damaged.add(number)
 
 
 def time_of(hlc: int) -> datetime:
@@ -315,11 +337,12 @@ def stopped_storage(
         for name in (NODE_NAME, JOURNAL_NAME, ROWS_NAME):
             if not (folder / name).exists():
                 raise damaged(folder / name, "is missing")
-        journal_twin = opened.enter_context(twin_of(folder / JOURNAL_NAME))
+        journal_twin, remains = _journal_twin(folder / JOURNAL_NAME, opened)
         rows_twin = opened.enter_context(twin_of(folder / ROWS_NAME))
         try:
-            journal = open_journal(journal_twin.path)
-            opened.callback(journal.close)
+            journal = remains or open_journal(journal_twin.path)
+            if remains is None:
+                opened.callback(journal.close)
             lost = blank_damage(rows_twin)
             rows = open_rows(rows_twin.path)
             opened.callback(rows.close)
@@ -338,3 +361,15 @@ def stopped_storage(
             raise journal_twin.error(rows_twin.error(fault)) from None
         opened.callback(storage.close)
         yield storage
+
+
+def _journal_twin(folder: Path, opened: ExitStack) -> tuple[Twin, JournalRemains | None]:
+    """Return a twin of the journal. If blocks are damaged, also return the rest of the journal."""
+    with ExitStack() as tried, suppress(DamagedData):
+        twin = tried.enter_context(twin_of(folder))
+        remains = tried.enter_context(closing(JournalRemains(twin)))
+        if remains.faults:
+            opened.push(tried.pop_all())
+            return twin, remains
+    # Blocks of the first twin may be replaced. Only `JournalRemains` expects that.
+    return opened.enter_context(twin_of(folder)), None

@@ -39,6 +39,10 @@ class Twin:
         self._folder = folder
         self.path = path
 
+    def part(self, name: str) -> Twin:
+        """Return the twin of a sub-folder."""
+        return Twin(self._folder / name, self.path / name)
+
     def original(self, text: str) -> str:
         """Return `text` with the paths of the original folder in place of the paths of the twin."""
         return text.replace(str(self.path.parent), str(self._folder.parent))

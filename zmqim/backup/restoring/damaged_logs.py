@@ -1,0 +1,60 @@
+"""Lets `zmqim recover` use a partition whose log has damaged entries.
+
+The rows have the result of all applied entries. So only the later entries must be whole, and they
+are used up to the first gap.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import partial
+
+from zmqim.chat.machine.state import ChatState
+from zmqim.raft.config import GroupConfig
+from zmqim.raft.core import RaftCore
+from zmqim.raft.entry import Entry, decode_entry, follows
+from zmqim.raft.log import Log, LogEnd, LogExtent
+from zmqim.raft.replica_meta import ReplicaMeta
+from zmqim.raft.state import GROUP_BYTES, HardState, Identity
+from zmqim.replicated.applied import Applied
+from zmqim.storage.partition.partition import Partition
+from zmqim.store.stopped.journal_remains import JournalRemains
+
+
+def open_remains(
+    state: ChatState,
+    meta: ReplicaMeta,
+    config: GroupConfig,
+    extent: LogExtent | None,
+    journal: JournalRemains,
+) -> Partition:
+    """Open a partition with the rows in `state`, and the entries that continue these rows."""
+    number, applied = state.partition, state.applied
+    unapplied = list(_entries_after(number, applied, journal))
+    first = min(extent.first if extent else 1, applied.index + 1)
+    last = unapplied[-1] if unapplied else applied
+    log = Log(
+        LogExtent(first, last.index),
+        LogEnd(last.term, 0, last.hlc),
+        applied.index,
+        unapplied,
+        partial(journal.read, number),
+    )
+    identity = Identity(number, meta.group_uuid[:GROUP_BYTES], meta.replica_id)
+    return Partition(number, RaftCore(identity, HardState(last.term), log, config, 0), state, meta)
+
+
+def _entries_after(partition: int, applied: Applied, journal: JournalRemains) -> Iterator[Entry]:
+    """Yield the entries after the applied one, as long as they continue each other."""
+    term, index, hlc, known = applied.term, applied.index, applied.hlc, None
+    for entry in map(decode_entry, journal.run_from(partition, index)[:1]):
+        if (entry.term, entry.hlc) == (term, hlc):
+            known = entry.chain
+    while bodies := journal.run_from(partition, index + 1):
+        for body in bodies:
+            entry = decode_entry(body)
+            # Without the chain of the applied entry, only term and stamp show a replaced entry.
+            if entry.term < term or entry.hlc < hlc or not (known is None or follows(body, known)):
+                return
+            yield entry
+            term, index, hlc, known = entry.term, entry.index, entry.hlc, entry.chain
