@@ -24,7 +24,7 @@ from zmqim.backup.restoring.recover import Recovered, recover, remains_of
 from zmqim.backup.restoring.stopped import stopped_storage
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.machine.state import ChatState
-from zmqim.chat.operations import DELETED_FLAG, decode_send
+from zmqim.chat.operations import DELETED_FLAG, Follow, decode_send
 from zmqim.chat.results import MessageRow
 from zmqim.cli import main
 from zmqim.errors import (
@@ -41,6 +41,8 @@ from zmqim.limits import MB
 from zmqim.meta.record import born
 from zmqim.node.folders import DataFolder
 from zmqim.raft.config import GroupConfig, Place
+from zmqim.raft.entry import decode_entry
+from zmqim.raft.log import LogExtent
 from zmqim.raft.replica_meta import ReplicaStatus
 from zmqim.replicated.view import RowView
 from zmqim.ring.document import ring_of
@@ -246,6 +248,56 @@ def test_damaged_entries_cost_nothing_if_the_rows_contain_them(tmp_path: Path) -
     damage_journal(tmp_path / NAME, rb"text 1\d\d ")
     done = recovered(tmp_path)
     assert (done.content.messages, done.lost) == (305, [])
+
+
+def unconfirmed_in(folder: Path) -> int:
+    """Return how many entries the webhook gets in the partition of "g" of the new data folder."""
+    stores = open_stores(folder / NAME, topology_of(folder))
+    try:
+        number = partition_of(route_key_of_channel(GROUP, "g"), 2)
+        state = ChatState(number, 2, FIRST_INSTALL, RowView(stores.rows), 100)
+        position = state.followers.position("hook")
+        assert position is not None
+        return state.applied.index - position
+    finally:
+        stores.close()
+
+
+def test_a_webhook_whose_next_entry_is_damaged_misses_no_message(tmp_path: Path) -> None:
+    world = DiskWorld(tmp_path / NAME)
+    world.add("g", "ann")
+    for first in range(0, 300, 10):
+        if first == 150:
+            world.write(route_key_of_channel(GROUP, "g"), Follow("hook"))
+        world.write_messages(("g",), range(first, first + 10))
+    world.close()
+    damage_journal(tmp_path / NAME, rb"text 1\d\d ")
+    assert recovered(tmp_path).content.messages == 300
+    assert 150 < unconfirmed_in(tmp_path) < 300
+
+
+def test_a_webhook_that_can_miss_messages_is_named(tmp_path: Path) -> None:
+    """No entry before the next one of the webhook can be read."""
+    world = DiskWorld(tmp_path / NAME)
+    world.add("g", "ann")
+    world.write_messages(("g",), range(100, 150))
+    world.write(route_key_of_channel(GROUP, "g"), Follow("hook"))
+    for first in range(150, 300, 10):
+        world.write_messages(("g",), range(first, first + 10))
+    world.close()
+    stores = open_stores(tmp_path / NAME, topology_of(tmp_path))
+    extent = stores.journal.load()[1].extent
+    assert extent is not None
+    (body,) = stores.journal.read(1, 20, 20, 1)
+    base = decode_entry(body)
+    shorter = LogExtent(21, extent.last, base.term, base.chain)
+    stores.journal.write(JournalBatch(extents={1: shorter}))
+    stores.close()
+    damage_journal(tmp_path / NAME, rb"text 1\d\d ")
+    with remains_of(DataFolder(tmp_path)) as remains:
+        assert "Webhook hook can miss messages of partition 1" in remains.faults[-1]
+    assert recovered(tmp_path).content.messages == 200
+    assert unconfirmed_in(tmp_path) >= 100
 
 
 @pytest.mark.parametrize("text", [rb"\A", rb"text 0 ", rb"text 304 "])

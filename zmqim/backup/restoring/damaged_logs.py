@@ -1,15 +1,18 @@
 """Lets `zmqim recover` use a partition whose log has damaged entries.
 
 The rows have the result of all applied entries. So only the later entries must be whole, and they
-are used up to the first gap.
+are used up to the first gap. A webhook needs the stamp of its next entry too.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import suppress
 from functools import partial
+from itertools import chain
 
 from zmqim.chat.machine.state import ChatState
+from zmqim.errors import DamagedData
 from zmqim.raft.config import GroupConfig
 from zmqim.raft.core import RaftCore
 from zmqim.raft.entry import Entry, decode_entry, follows
@@ -18,6 +21,7 @@ from zmqim.raft.replica_meta import ReplicaMeta
 from zmqim.raft.state import GROUP_BYTES, HardState, Identity
 from zmqim.replicated.applied import Applied
 from zmqim.storage.partition.partition import Partition
+from zmqim.store.interface import JournalReader
 from zmqim.store.stopped.journal_remains import JournalRemains
 
 
@@ -42,6 +46,18 @@ def open_remains(
     )
     identity = Identity(number, meta.group_uuid[:GROUP_BYTES], meta.replica_id)
     return Partition(number, RaftCore(identity, HardState(last.term), log, config, 0), state, meta)
+
+
+def readable_near(journal: JournalReader, partition: int, index: int, log: Log) -> int:
+    """Return `index` if this entry can be read. Otherwise return an earlier entry that can be read,
+    or else a later one, or else the index after the applied entries."""
+    steps = [1 << power for power in range(log.applied.bit_length() + 1)]
+    earlier = [max(index - step, log.first) for step in steps]
+    for one in chain(dict.fromkeys([index, *earlier]), range(index + 1, log.applied + 1)):
+        with suppress(DamagedData):
+            journal.read(partition, one, one, 1)
+            return one
+    return log.applied + 1
 
 
 def _entries_after(partition: int, applied: Applied, journal: JournalRemains) -> Iterator[Entry]:

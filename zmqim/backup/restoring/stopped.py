@@ -16,10 +16,11 @@ from typing import Final, NamedTuple
 import msgspec
 
 from zmqim.backup.folder import StoredFile, StoredPartition
-from zmqim.backup.restoring.damaged_logs import open_remains
+from zmqim.backup.restoring.damaged_logs import open_remains, readable_near
 from zmqim.backup.restoring.segment_copies import SegmentCopies
 from zmqim.backup.rows_file import RowsWriter
 from zmqim.chat.machine.rows.keys import Keys
+from zmqim.chat.machine.rows.row_structs import FollowerRow
 from zmqim.chat.machine.state import ChatState
 from zmqim.errors import DamagedData, SegmentDamaged, UsageError
 from zmqim.ids import HLC_COUNTER_BITS
@@ -34,6 +35,8 @@ from zmqim.storage.partition.partition import Partition
 from zmqim.storage.snapshots.backup import (
     NOTHING_SETTLED,
     PartitionReader,
+    decode_follower,
+    encode_rows,
 )
 from zmqim.store.folder.damage import damaged
 from zmqim.store.folder.files import FileLock
@@ -145,6 +148,7 @@ class StoppedStorage:
                 self.held_back.add(number)
                 continue
             self._apply_all(partition, view)
+            self._move_webhooks(partition, view)
             self._partitions[number] = partition
             applied = partition.state.applied
             self.ends[number] = LogPlace(applied.term, applied.index, applied.hlc)
@@ -265,6 +269,23 @@ class StoppedStorage:
             self.damaged.add(number)
         self._rows.write(list(view.changes.items()))
         view.forget()
+
+    def _move_webhooks(self, partition: Partition, view: RowView) -> None:
+        """Move each webhook whose next entry is damaged, because the entry's stamp is unknown."""
+        keys, log, number = partition.state.keys, partition.raft.log, partition.partition
+        for key, body in view.scan(*keys.followers()):
+            wanted = max(decode_follower(body).position + 1, log.first)
+            if wanted > log.applied:
+                continue
+            found = readable_near(self._journal, number, wanted, log)
+            if found != wanted:
+                self._rows.write([(key, encode_rows(FollowerRow(found - 1)))])
+            if found > wanted:
+                self.damaged.add(number)
+                self.faults.append(
+                    f"Webhook {keys.follower_of(key)} can miss messages of partition {number},"
+                    f" because log entries between {wanted} and {found} are damaged."
+                )
 
     def _synced_ends(self, twin: Twin) -> dict[int, tuple[int, int]] | None:
         """Return term and index of the last synced entry of each log, or None without a mark."""
