@@ -84,6 +84,21 @@ def test_a_storage_of_an_earlier_version_is_named_and_one_that_starts_is_awaited
         follower.close()
 
 
+def test_a_follower_removes_only_the_unfinished_files_of_its_own_host(
+    running: Running, tmp_path: Path
+) -> None:
+    running.folder.topology.write_text(
+        on_hosts(topology_text(), db=["storage-1"], there=["gateway-1", "router-1"])
+    )
+    log = tmp_path / "backups" / "log"
+    log.mkdir(parents=True)
+    others = {"20260101-040000-eu-db.log.tmp", "until-eu-db.log.tmp"}
+    for name in (*others, "20260101-040000-db.log.tmp", "until-db.log.tmp"):
+        (log / name).touch()
+    Follower(lambda: replace(running, host="db"), log.parent, 60, lambda _: None).close()
+    assert {path.name for path in log.glob("*.tmp")} == others
+
+
 @pytest.fixture
 def old(storage: OldStorage, monkeypatch: pytest.MonkeyPatch) -> OldCluster:
     """A cluster whose log `storage` gives. A new entry arrives with each page."""

@@ -34,7 +34,7 @@ from zmqim.backup.create import (
 )
 from zmqim.backup.folder import LOG, manifests
 from zmqim.backup.locks import lock_of_follower
-from zmqim.backup.log.archive import History, LogReader
+from zmqim.backup.log.archive import History, LogReader, host_in
 from zmqim.backup.log.confirmed_times import ConfirmedTimes
 from zmqim.backup.log.log_file import (
     SUFFIX,
@@ -127,7 +127,8 @@ class Follower:
                 hint="One such command for each host is enough.",
             ) from None
         for path in (folder / LOG).glob(f"*{self._ending}{TEMPORARY_SUFFIX}"):
-            path.unlink()
+            if host_in(path.with_suffix("")) == host:  # The host "db" also matches "eu-db".
+                path.unlink()
         self._writer: LogWriter | None = None
         self._read: dict[int, _Position] = {}
         """The last entry of each partition that was read."""
