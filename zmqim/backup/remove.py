@@ -20,6 +20,8 @@ from zmqim.topology import read_learned
 
 _NAME: Final = r"\d{8}-\d{6}(?:-(?P<host>.+))?"
 """The name of a backup, and of a file of the archived log without its endings."""
+_SEGMENT: Final = r"[^.]+\.segment(?:(?:\..*)?\.tmp)?"
+"""The name of a segment, or of its unfinished copy."""
 
 
 class Removed(NamedTuple):
@@ -136,7 +138,7 @@ def _remove_segments(folder: Path, kept: Collection[Manifest]) -> int:
     }
     size = 0
     for path in (folder / SEGMENTS).glob("*/*"):
-        if path not in needed:
+        if path not in needed and re.fullmatch(_SEGMENT, path.name):
             size += path.stat().st_size
             path.unlink()
     return size

@@ -31,7 +31,7 @@ def make(folder: Path, name: str, host: str, *segments: str, topology: str = "")
     rows.parent.mkdir(parents=True)
     rows.write_bytes(b"rows")
     (folder / "segments" / "0000").mkdir(parents=True, exist_ok=True)
-    files = [StoredFile(f"segments/0000/{one}", 7, "") for one in segments]
+    files = [StoredFile(f"segments/0000/{one}.segment", 7, "") for one in segments]
     for one in files:
         (folder / one.file).write_bytes(b"segment")
     partition = StoredPartition(0, "", 1, 1, 1, StoredFile(f"rows/{name}/0000.rows", 4, ""), files)
@@ -53,11 +53,11 @@ def left(folder: Path) -> tuple[set[str], set[str], set[str]]:
     """Return the names of the backups, of their rows and of the segments."""
     names = {one.name for one in manifests(folder)[0]}
     rows = {path.name for path in (folder / "rows").iterdir()}
-    return names, rows, {path.name for path in (folder / "segments" / "0000").iterdir()}
+    return names, rows, {path.stem for path in (folder / "segments" / "0000").iterdir()}
 
 
 def test_the_newest_backups_of_each_host_stay(folder: Path) -> None:
-    (folder / "segments" / "0000" / "unfinished.tmp").write_bytes(b"part")
+    (folder / "segments" / "0000" / "s4.segment.a.tmp").write_bytes(b"part")
     removed = remove_backups(folder, [], 2)
     assert removed == (["a-1"], 4 + 7 + 4, [], [])
     kept = {"a-2", "a-3", "b-1"}
@@ -81,6 +81,16 @@ def test_a_named_backup_is_removed(folder: Path) -> None:
     assert left(folder)[2] == {"s1", "s2", "s3", "s9"}
     with pytest.raises(UsageError, match="has no backup 'a-2'"):
         remove_backups(folder, ["a-2"], None)
+
+
+def test_files_of_the_operator_among_the_segments_stay(folder: Path) -> None:
+    place = folder / "segments" / "0000"
+    files = [place / "s3.segment.good-copy", place / "notes.tmp", place / "saved" / "s1.segment"]
+    for path in files:
+        path.parent.mkdir(exist_ok=True)
+        path.touch()
+    assert remove_backups(folder, [], 1).names == ["a-2", "a-1"]
+    assert all(path.exists() for path in files)
 
 
 def test_the_files_of_killed_commands_are_removed(folder: Path) -> None:
