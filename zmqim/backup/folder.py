@@ -15,6 +15,7 @@ backups of the cluster.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime
 from hashlib import sha256
@@ -196,7 +197,7 @@ def manifests(folder: Path) -> tuple[list[Manifest], list[DamagedData]]:
         except DiskError:
             if path.exists():  # Otherwise `zmqim backup remove` has just removed the backup.
                 raise
-    return sorted(found, key=lambda one: (one.time, one.name), reverse=True), damaged
+    return [found[place] for place in _newest_first(found)], damaged
 
 
 def name_in(error: DamagedData) -> str:
@@ -212,7 +213,7 @@ def all_manifests(folders: Iterable[Path]) -> tuple[list[tuple[Path, Manifest]],
         some, errors = manifests(folder)
         found += [(folder, one) for one in some]
         damaged += errors
-    return sorted(found, key=lambda one: (one[1].time, one[1].name), reverse=True), damaged
+    return [found[place] for place in _newest_first([one for _, one in found])], damaged
 
 
 def backup_set(folders: Sequence[Path], name: str = "") -> BackupSet:
@@ -246,6 +247,31 @@ def backup_set(folders: Sequence[Path], name: str = "") -> BackupSet:
     if missing and damaged:
         raise damaged[0]
     return BackupSet(main, [sources[number] for number in sorted(sources)], missing)
+
+
+def _newest_first(found: Sequence[Manifest]) -> list[int]:
+    """Return the places of the backups in `found`, the newest backup first.
+
+    A clock can be wrong. So among the backups of one host and birth, the log indexes decide. The
+    times decide in all other cases.
+    """
+    by_time = sorted(
+        range(len(found)), key=lambda one: (found[one].time, found[one].name), reverse=True
+    )
+    series: dict[tuple[str, str], list[int]] = defaultdict(list)
+    """For each birth and host: the places of its backups, the newest first."""
+    for place in by_time:
+        own = series[found[place].birth, found[place].host]
+        at = len(own)
+        while at and _has_later_entries(found[place], found[own[at - 1]]):
+            at -= 1
+        own.insert(at, place)
+    return [series[found[place].birth, found[place].host].pop(0) for place in by_time]
+
+
+def _has_later_entries(manifest: Manifest, other: Manifest) -> bool:
+    applied = {one.id: one.applied for one in other.partitions}
+    return any(one.applied > applied.get(one.id, one.applied) for one in manifest.partitions)
 
 
 def _checksum(manifest: Manifest) -> str:

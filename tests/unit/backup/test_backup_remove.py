@@ -14,6 +14,7 @@ from zmqim.backup.folder import (
     Manifest,
     StoredFile,
     StoredPartition,
+    backup_set,
     manifests,
     read_manifest,
     write_manifest,
@@ -25,7 +26,9 @@ from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, AlreadyRunning, UsageError
 from zmqim.store.folder.files import FileLock
 
 
-def make(folder: Path, name: str, host: str, *segments: str, topology: str = "") -> None:
+def make(
+    folder: Path, name: str, host: str, *segments: str, topology: str = "", applied: int = 1
+) -> None:
     """Write a backup of one partition with these segments."""
     rows = folder / "rows" / name / "0000.rows"
     rows.parent.mkdir(parents=True)
@@ -34,7 +37,9 @@ def make(folder: Path, name: str, host: str, *segments: str, topology: str = "")
     files = [StoredFile(f"segments/0000/{one}.segment", 7, "") for one in segments]
     for one in files:
         (folder / one.file).write_bytes(b"segment")
-    partition = StoredPartition(0, "", 1, 1, 1, StoredFile(f"rows/{name}/0000.rows", 4, ""), files)
+    partition = StoredPartition(
+        0, "", applied, 1, 1, StoredFile(f"rows/{name}/0000.rows", 4, ""), files
+    )
     time = f"2026-01-0{name[-1]}T00:00:00Z"
     manifest = Manifest(FORMAT, name, "", "", "", host, "", time, 1, [partition], topology)
     write_manifest(folder, manifest)
@@ -74,6 +79,15 @@ def test_the_backups_of_a_removed_host_are_named(
     assert main(["backup", "remove", str(folder), "--keep", "1"]) == EXIT_OK
     assert f"run `zmqim backup remove {folder} b-1`" in capsys.readouterr().out
     assert left(folder)[0] == {"a-3", "b-1", "c-4"}
+
+
+@pytest.mark.parametrize("days", ["9123", "4561"], ids=["first is ahead", "last is behind"])
+def test_the_newest_backups_stay_although_a_clock_was_wrong(days: str, tmp_path: Path) -> None:
+    names = [f"a-{day}" for day in days]
+    for applied, name in enumerate(names):
+        make(tmp_path, name, "a", applied=applied)
+    assert backup_set([tmp_path]).main.name == names[-1]
+    assert remove_backups(tmp_path, [], 2).names == [names[1], names[0]]
 
 
 def test_a_named_backup_is_removed(folder: Path) -> None:

@@ -243,6 +243,23 @@ def test_a_restore_warns_if_it_leaves_out_changes_with_a_time_in_the_future(
     assert ("have a time in the future" in said.err) == is_ahead
 
 
+def test_latest_does_not_begin_with_an_old_backup_whose_time_is_ahead(tmp_path: Path) -> None:
+    """The archived log has a gap between the two backups."""
+    folder, old = tmp_path / "backups", OldCluster()
+    old.add("ann")
+    write_backup(folder, old.save(folder, *ALL))
+    (first,) = manifests(folder)[0]
+    write_manifest(folder, replace(first, time="2036-01-01T04:00:00Z"))
+    old.send("ann", "one")
+    old.archive(folder, "1")
+    old.send("ann", "two")
+    old.archive(tmp_path / "lost", "2")
+    write_backup(folder, old.save(folder, *ALL, name="b"), "b")
+    old.send("ann", "three")
+    old.archive(folder, "3")
+    assert messages_at_latest(tmp_path) == 3
+
+
 def test_latest_takes_a_newer_backup_although_the_time_of_the_log_is_ahead(tmp_path: Path) -> None:
     folder, old = tmp_path / "backups", OldCluster()
     old.add("ann")

@@ -322,8 +322,8 @@ def log_paths(folder: Path) -> list[Path]:
     return sorted((folder / LOG).glob("*" + SUFFIX))
 
 
-def _age_order(base: Base) -> tuple[datetime, int, int]:
-    return base.source.manifest.at, base.source.partition.applied, base.run.until_ms
+def _age_order(base: Base) -> tuple[int, datetime, int]:
+    return base.source.partition.applied, base.source.manifest.at, base.run.until_ms
 
 
 def _joined(periods: Iterable[Period]) -> list[Period]:
