@@ -252,8 +252,9 @@ def backup_set(folders: Sequence[Path], name: str = "") -> BackupSet:
 def _newest_first(found: Sequence[Manifest]) -> list[int]:
     """Return the places of the backups in `found`, the newest backup first.
 
-    A clock can be wrong. So among the backups of one host and birth, the log indexes decide. The
-    times decide in all other cases.
+    A clock can be wrong. So among the backups of one host and birth, the stamps of the last entries
+    decide, because stamps never go back. Log indexes do go back if a cluster goes on with an old
+    copy of its data. The times decide in all other cases.
     """
     by_time = sorted(
         range(len(found)), key=lambda one: (found[one].time, found[one].name), reverse=True
@@ -270,8 +271,8 @@ def _newest_first(found: Sequence[Manifest]) -> list[int]:
 
 
 def _has_later_entries(manifest: Manifest, other: Manifest) -> bool:
-    applied = {one.id: one.applied for one in other.partitions}
-    return any(one.applied > applied.get(one.id, one.applied) for one in manifest.partitions)
+    stamps = {one.id: one.clock for one in other.partitions}
+    return any(one.clock > stamps.get(one.id, one.clock) for one in manifest.partitions)
 
 
 def _checksum(manifest: Manifest) -> str:

@@ -27,7 +27,13 @@ from zmqim.store.folder.files import FileLock
 
 
 def make(
-    folder: Path, name: str, host: str, *segments: str, topology: str = "", applied: int = 1
+    folder: Path,
+    name: str,
+    host: str,
+    *segments: str,
+    topology: str = "",
+    applied: int = 1,
+    clock: int = 1,
 ) -> None:
     """Write a backup of one partition with these segments."""
     rows = folder / "rows" / name / "0000.rows"
@@ -38,7 +44,7 @@ def make(
     for one in files:
         (folder / one.file).write_bytes(b"segment")
     partition = StoredPartition(
-        0, "", applied, 1, 1, StoredFile(f"rows/{name}/0000.rows", 4, ""), files
+        0, "", applied, clock, 1, StoredFile(f"rows/{name}/0000.rows", 4, ""), files
     )
     time = f"2026-01-0{name[-1]}T00:00:00Z"
     manifest = Manifest(FORMAT, name, "", "", "", host, "", time, 1, [partition], topology)
@@ -85,9 +91,16 @@ def test_the_backups_of_a_removed_host_are_named(
 def test_the_newest_backups_stay_although_a_clock_was_wrong(days: str, tmp_path: Path) -> None:
     names = [f"a-{day}" for day in days]
     for applied, name in enumerate(names):
-        make(tmp_path, name, "a", applied=applied)
+        make(tmp_path, name, "a", applied=applied, clock=applied)
     assert backup_set([tmp_path]).main.name == names[-1]
     assert remove_backups(tmp_path, [], 2).names == [names[1], names[0]]
+
+
+def test_the_newest_backup_stays_after_the_cluster_went_back_to_an_old_copy(tmp_path: Path) -> None:
+    make(tmp_path, "a-1", "a", applied=900, clock=1)
+    make(tmp_path, "a-2", "a", applied=500, clock=2)
+    assert backup_set([tmp_path]).main.name == "a-2"
+    assert remove_backups(tmp_path, [], 1).names == ["a-1"]
 
 
 def test_a_named_backup_is_removed(folder: Path) -> None:

@@ -275,8 +275,8 @@ class Archive:
     def latest(self) -> list[Base]:
         """Return for each partition the newest backup that the archived log continues.
 
-        The list is empty if a partition has no such backup. Stamps do not count here, because they
-        stay ahead after a clock was ahead.
+        The list is empty if a partition has no such backup. No moment limits the choice, because
+        stamps stay ahead after a clock was ahead.
         """
         if not self.histories:
             return []
@@ -323,7 +323,7 @@ def log_paths(folder: Path) -> list[Path]:
 
 
 def _age_order(base: Base) -> tuple[int, datetime, int]:
-    return base.source.partition.applied, base.source.manifest.at, base.run.until_ms
+    return base.source.partition.clock, base.source.manifest.at, base.run.until_ms
 
 
 def _joined(periods: Iterable[Period]) -> list[Period]:
