@@ -191,16 +191,18 @@ class Logins:
         self._sessions.opened(session)
         self._counters.count("connects")
         session.active_at = session.admitted_at = now
-        self._wheel.add(now + limits.IDLE_MS_MAX, self._idle, session)
+        self._wheel.add(now + limits.IDLE_MS_MAX, self._idle, session.number)
         self._rechecks.check(now, session)
 
-    def _idle(self, now: int, session: Session) -> None:
-        if session.phase is Phase.CLOSED:
+    def _idle(self, now: int, number: int) -> None:
+        # The wheel has only the number, so that it keeps no closed session in memory for minutes.
+        session = self._sessions.by_number.get(number)
+        if session is None:
             return
         if now - session.active_at >= limits.IDLE_MS_MAX:
             self._sessions.end(session, CloseReason.IDLE)
         else:
-            self._wheel.add(session.active_at + limits.IDLE_MS_MAX, self._idle, session)
+            self._wheel.add(session.active_at + limits.IDLE_MS_MAX, self._idle, number)
 
     def _ended(self, session: Session) -> None:
         # Routers may know the session from its `Login`, even if no answer came.

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import gc
+
 import pytest
 from helpers.cores.gateway_rig import (
     Rig,
@@ -29,6 +31,7 @@ from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import Rejected
 from zmqim.gateway.effects import CloseClient, SetReading, ToClient
 from zmqim.gateway.plugin import CloseReason
+from zmqim.gateway.sessions.sessions import Session
 from zmqim.wkproto.packets import (
     BadSend,
     Connack,
@@ -403,6 +406,17 @@ class TestOpenSessions:
     def test_a_closed_session_is_not_found_idle(self, rig: Rig) -> None:
         rig.core.session_closed(rig.now, 1)
         assert closed(rig.advance(400_000)) == {}
+
+    def test_a_closed_session_leaves_the_memory_before_its_idle_time(self, rig: Rig) -> None:
+        def is_in_memory() -> bool:
+            gc.collect()
+            return any(type(one) is Session and one.uid == "passer-by" for one in gc.get_objects())
+
+        rig.open_session(2, "passer-by")
+        assert is_in_memory()
+        rig.core.session_closed(rig.now, 2)
+        rig.advance(30_000)
+        assert not is_in_memory()
 
     def test_a_kick_says_disconnect_before_it_closes(self, rig: Rig) -> None:
         rig.receive(Kick([1, 77], 12, "signed in elsewhere"))
