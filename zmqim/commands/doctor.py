@@ -55,6 +55,7 @@ def run(arguments: Mapping[str, Any]) -> int:
             raise UsageError(f"Name the host that this machine is: --host {' or '.join(names)}.")
         here = topology.processes(arguments["--host"] or "")
         data = DataFolder(arguments["--data"] or topology.data_folder)
+        data.check_access()
         checks = check_machine(topology, here, data.path, ())
     else:
         checks = _check_running(running_cluster(arguments["--data"] or DATA_FOLDER_DEFAULT))

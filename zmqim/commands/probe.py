@@ -31,9 +31,13 @@ READY = "ready"
 def run(arguments: Mapping[str, Any]) -> int:
     """Ask the supervisor, and each process that serves."""
     folder = Path(arguments["--data"]).expanduser().absolute() / "run"
-    if not folder.is_dir():
-        raise NotRunning(f"No cluster runs on {str(folder.parent)!r}.")
-    processes = ask(folder, SUPERVISOR, "status")["processes"]
+    try:
+        processes = ask(folder, SUPERVISOR, "status")["processes"]
+    except NotRunning:
+        from zmqim.node.folders import DataFolder  # Slow, so only a failed probe imports it.
+
+        DataFolder(folder.parent).check_access(NotRunning)
+        raise NotRunning(f"No cluster runs on {str(folder.parent)!r}.") from None
     assert isinstance(processes, dict)
     for name, process in processes.items():
         if process["condition"] == READY:

@@ -53,7 +53,8 @@ class DataFolder:
 
     def check_exists(self) -> None:
         """Raise NotRunning if this is not a data folder. Each data folder has a folder for keys,
-        even before its first start."""
+        even before its first start. Raise UsageError if the folder is closed to this user."""
+        self.check_access()
         if not self.secrets.is_dir():
             raise NotRunning(
                 f"{str(self.path)!r} is not the data folder of a cluster.",

@@ -107,17 +107,30 @@ def test_folders_that_root_creates_belong_to_the_owner_of_the_data_folder(tmp_pa
     assert owners == {(12_345, 12_346)}
 
 
-@pytest.mark.parametrize(("command", "code"), [("status", 3), ("keys list", 2)])
+@pytest.mark.parametrize("closed", [".", "run"])
+@pytest.mark.parametrize(
+    ("command", "code"),
+    [("status", 3), ("probe", 3), ("keys list", 2), ("doctor quickstart", 2)],
+)
 def test_a_user_who_may_not_read_the_data_folder_is_told_so(
-    data: DataFolder, capsys: pytest.CaptureFixture[str], command: str, code: int
+    data: DataFolder, capsys: pytest.CaptureFixture[str], command: str, code: int, closed: str
 ) -> None:
     words = [*command.split(), "--data"]
     main([*words, "/dev/null/data"])  # Imports the modules, which the other user may not read.
     capsys.readouterr()
-    data.run.chmod(0)
+    (data.path / closed).chmod(0)
     try:
         with ordinary_user():
             assert main([*words, str(data.path)]) == code
     finally:
-        data.run.chmod(0o700)
+        (data.path / closed).chmod(0o700)
     assert "This user may not read the data folder" in capsys.readouterr().err
+
+
+def test_a_closed_data_folder_does_not_count_as_an_empty_one(data: DataFolder) -> None:
+    data.run.chmod(0)
+    try:
+        with ordinary_user(), pytest.raises(UsageError, match="This user may not read"):
+            data.check_exists()
+    finally:
+        data.run.chmod(0o700)
