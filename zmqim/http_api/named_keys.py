@@ -9,6 +9,7 @@ A key is random and has at least 16 bytes, so a plain hash is enough to keep it 
 
 from __future__ import annotations
 
+import asyncio
 import hmac
 import os
 import time
@@ -19,11 +20,16 @@ from typing import Final
 
 import msgspec
 
+from zmqim.errors import UsageError
+from zmqim.formats.saved_text import read_saved_text
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.scopes import Scope
 from zmqim.process import NAMED_KEYS_FILE
 
 PROBLEM_SOURCE: Final = "named API keys"
+LOOK_S: Final = 1.0
+"""Interval at which a gateway looks whether somebody has repaired a file that it cannot read."""
+_FILE: Final = "The file with the named keys"
 
 Headers = Iterable[tuple[bytes, bytes]]
 
@@ -52,12 +58,14 @@ def file_in(data: Path) -> Path:
 
 
 def read_keys(path: Path) -> tuple[NamedKey, ...]:
-    """Return the keys in a file, or none if there is no file. Raise OSError or
-    `msgspec.DecodeError` if the file cannot be read."""
+    """Return the keys in a file, or none if there is no file. Raise UsageError if the file
+    cannot be read."""
     try:
-        return msgspec.json.decode(path.read_bytes(), type=tuple[NamedKey, ...])
+        return msgspec.json.decode(read_saved_text(path, _FILE), type=tuple[NamedKey, ...])
     except FileNotFoundError:
         return ()
+    except msgspec.DecodeError as error:
+        raise UsageError(f"{_FILE} {str(path)!r} cannot be read: {error}.") from None
 
 
 def text_of(keys: Sequence[NamedKey]) -> bytes:
@@ -93,6 +101,7 @@ class NamedKeys:
         self._mark: tuple[int, ...] | None = None
         """Tells whether the file has changed. None: it must be read."""
         self._problem = ""
+        self._next_look: asyncio.TimerHandle | None = None
 
     def find(self, headers: Headers) -> NamedKey | None:
         """Return the named key that a caller shows, or None."""
@@ -122,11 +131,12 @@ class NamedKeys:
         problem = ""
         try:
             self._keys = read_keys(self._path)
-        except (OSError, msgspec.DecodeError) as error:
+        except UsageError as error:
             self._keys = ()
-            problem = f"no named API key is accepted: {str(self._path)!r} cannot be read: {error}"
-            if isinstance(error, OSError):
-                mark = None  # The next call may succeed with the same file.
+            problem = f"no named API key is accepted: {error.what}"
+            mark = None  # The next try may succeed with the same file.
+            if self._next_look is None:
+                self._next_look = asyncio.get_running_loop().call_later(LOOK_S, self._look_again)
         self._mark = mark
         if problem == self._problem:
             return
@@ -134,3 +144,8 @@ class NamedKeys:
         if problem:
             self._port.context.logger.error(problem)
         self._port.report(PROBLEM_SOURCE, problem)
+
+    def _look_again(self) -> None:
+        """Read the file again, so that its problem ends also if no caller shows a named key."""
+        self._next_look = None
+        self._refresh()

@@ -16,6 +16,7 @@ import msgspec
 from zmqim.bus.keys import NO_KEY, KeyReader
 from zmqim.errors import UsageError, ZmqimError
 from zmqim.formats.base64_text import base64_bytes
+from zmqim.formats.saved_text import read_saved_text
 from zmqim.ids import NodeName
 from zmqim.node.folders import DataFolder, api_key_path, read_api_key, write_whole
 from zmqim.process import NAMED_KEYS_FILE
@@ -87,8 +88,8 @@ def secrets_of(data: DataFolder, bus_keys: KeyReader) -> dict[str, object]:
     named = data.path / NAMED_KEYS_FILE
     try:
         api_key = read_api_key(api_key_path(load(data.topology, key_needed=False), data))
-        named_keys = named.read_text(encoding="utf-8") if named.exists() else ""
-    except (OSError, UnicodeDecodeError, ZmqimError) as error:
+        named_keys = read_saved_text(named, "The file") if named.exists() else ""
+    except (OSError, ZmqimError) as error:
         return {"error": f"A host of the cluster cannot read its own keys: {error}"}
     return {"bus_keys": keys, "api_key": api_key, "named_keys": named_keys}
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import errno
 import json
 import re
 import time
@@ -12,10 +11,12 @@ from pathlib import Path
 import msgspec
 import pytest
 from helpers.cores.http_rig import KEY, HttpRig
+from helpers.real.running_cluster import wait_for
 from helpers.repository import ROOT
 
 from zmqim.cli import main
 from zmqim.commands.parts.browser_link import new_link
+from zmqim.errors import UsageError
 from zmqim.http_api import named_keys
 from zmqim.http_api.calls.route import OPEN_PATHS
 from zmqim.http_api.document.examples import EXAMPLES
@@ -117,6 +118,29 @@ def test_a_damaged_file_lets_nobody_in_but_the_cluster_key(
     assert rig.port.reports[PROBLEM_SOURCE] == ""
 
 
+def test_the_problem_ends_with_the_damaged_file_also_without_a_call(
+    rig: HttpRig, operator: Operator, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(named_keys, "LOOK_S", 0.01)
+    path = file_in(operator.data.path)
+    path.write_text("[{")
+    assert answer_to(rig, "GET /route", "a key that nobody made") == (401, "no_key")
+    assert rig.port.reports[PROBLEM_SOURCE]
+    path.unlink()
+    wait_for(lambda: not rig.port.reports[PROBLEM_SOURCE], 5, "the problem ends")
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_the_keys_stay_valid_after_an_editor_saved_the_file(
+    rig: HttpRig, operator: Operator, encoding: str
+) -> None:
+    key = operator.keys("add", "shop", "--scope", "read")
+    path = file_in(operator.data.path)
+    path.write_text(path.read_text(), encoding=encoding, newline="\r\n")
+    assert answer_to(rig, "GET /route", key)[0] == 200
+    assert "shop" in operator.keys("list")
+
+
 def test_the_operator_sees_names_and_scopes_and_never_a_key(operator: Operator) -> None:
     key = operator.keys("add", "shop", "--scope", "send, read")
     file = file_in(operator.data.path)
@@ -158,7 +182,7 @@ def test_keys_are_accepted_again_once_their_file_can_be_read(
     rig: HttpRig, operator: Operator, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def refuse(path: Path) -> None:
-        raise OSError(errno.EMFILE, "Too many open files", str(path))
+        raise UsageError(f"{path} cannot be read: Too many open files.")
 
     key = operator.keys("add", "shop", "--scope", "manage")
     with monkeypatch.context() as patch:

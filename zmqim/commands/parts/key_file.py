@@ -10,8 +10,6 @@ from contextlib import contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
 
-import msgspec
-
 from zmqim.errors import DamagedData, UsageError
 from zmqim.http_api.named_keys import NamedKey, file_in, hash_of, read_keys, text_of
 from zmqim.http_api.scopes import Scope
@@ -58,9 +56,9 @@ def keys_in(path: Path) -> tuple[NamedKey, ...]:
     """Return the keys in the file. Raise DamagedData if it cannot be read."""
     try:
         return read_keys(path)
-    except (OSError, msgspec.DecodeError) as error:
+    except UsageError as error:
         raise DamagedData(
-            f"The named keys in {str(path)!r} cannot be read: {error}.",
+            error.what,
             path=str(path),
             hint="Copy the file from another host, or remove it and make new keys.",
         ) from None
