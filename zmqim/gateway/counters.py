@@ -19,9 +19,15 @@ FIELDS: Final = (
 )
 
 
-_WATCHED: Final = ("connections_turned_away", "webhook_posts_failed", "webhook_dead_letters")
-"""Counters that begin at 0, because an alert cannot see the first step of a counter that appears
-with it."""
+_WATCHED: Final = (
+    "backend_sends",
+    "connections_turned_away",
+    "webhook_dead_letters",
+    "webhook_posts",
+    "webhook_posts_failed",
+)
+"""Counters that begin at 0, because an alert or a dashboard cannot see the first step of a counter
+that appears with this step."""
 
 
 class Counters:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import secrets
 import signal
 import subprocess
@@ -16,6 +17,7 @@ import pytest
 import structlog
 from conftest import ClusterMaker
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.repository import ROOT
 from prometheus_client import Metric
 from prometheus_client.parser import text_string_to_metric_families
 
@@ -85,8 +87,17 @@ def test_a_message_is_counted_at_each_stage(cluster: RunningCluster) -> None:
         assert value(after[name], "_count") > value(before[name], "_count"), stage
         assert value(after[name], "_sum") >= value(before[name], "_sum"), stage
     sends = "zmqim_gateway_backend_sends"
-    one_before = value(before[sends], "_total") if sends in before else 0
-    assert value(after[sends], "_total") == one_before + 1
+    assert value(after[sends], "_total") == value(before[sends], "_total") + 1
+
+
+def test_a_new_cluster_has_each_metric_of_the_alerts_and_the_dashboard(
+    new_cluster: ClusterMaker,
+) -> None:
+    texts = [path.read_text() for path in (ROOT / "deploy").glob("*/*")]
+    wanted = set(re.findall(r"\bzmqim_\w+", " ".join(texts)))
+    found = metrics(new_cluster().up()).values()
+    assert wanted
+    assert wanted - {sample.name for family in found for sample in family.samples} == set()
 
 
 def test_a_gateway_shows_the_load_of_every_process(cluster: RunningCluster) -> None:
