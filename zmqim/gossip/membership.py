@@ -450,8 +450,8 @@ class Membership:
             for name, until in sorted(self._doubles.items())
             if until > self._now
         ]
-        is_behind = self._newest_version > self._ring_version
-        if is_behind and self._now - self._newest_since >= LINK_SILENCE_MS_MAX:
+        # A newer topology that only a dead process has does not show that this host was removed.
+        if self.ahead() and self._now - self._newest_since >= LINK_SILENCE_MS_MAX:
             found.append(
                 f"{self._me.name} cannot get the newest topology, which other processes have: if"
                 " this host was removed from the cluster, run `zmqim down` here"

@@ -210,10 +210,19 @@ def test_a_removed_process_says_that_it_cannot_get_the_newest_topology() -> None
     one = membership()
     one.heartbeat_heard(0, replace(beat(1), ring_version=2))
     assert one.problems() == []
-    one.tick(LINK_SILENCE_MS_MAX, Load(), 0)
+    one.heartbeat_heard(LINK_SILENCE_MS_MAX, replace(beat(2), ring_version=2))
     (problem,) = one.problems()
     assert problem.startswith("storage-1 cannot get the newest topology")
     one.adopt(2, ())
+    assert one.problems() == []
+
+
+def test_a_process_does_not_seem_removed_if_only_a_dead_process_has_the_newest_topology() -> None:
+    one = membership()
+    one.heartbeat_heard(0, replace(beat(1), ring_version=2))
+    for now in range(0, 2 * LINK_SILENCE_MS_MAX, HEARTBEAT_MS):
+        one.tick(now, Load(), 0)
+    assert state_of(one) == MemberState.DOWN
     assert one.problems() == []
 
 

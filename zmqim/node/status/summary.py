@@ -23,8 +23,6 @@ from zmqim.topology import Topology
 
 SEEN_DIFFERENTLY = "is seen differently"
 """Part of the sentence about a process that other processes see in different states."""
-LACKS_TOPOLOGY = "cannot get the newest topology"
-"""Part of the sentence with which a process says that its host may have been removed."""
 HOST_HAS_LEFT = (
     "This host has left the cluster, so it cannot see the other hosts. Run `zmqim down` here, and"
     " `zmqim status` on another host."
@@ -84,9 +82,6 @@ def merged(
     explained |= {row["name"] for row in rows if row["state"] not in ("alive", "suspect")}
     problems += reach_problems(answers, "unreached", explained)
     problems += _told(everywhere, "problems")
-    if not _sees_storage_elsewhere(rows, host):
-        # This host was not removed. It waits for a storage, and another sentence says so.
-        problems = [sentence for sentence in problems if LACKS_TOPOLOGY not in sentence]
     if host and not answers and all(row["host"] != host for row in rows):
         problems = [HOST_HAS_LEFT]
     homes = [owners[0] for owners in ring_of(topology).placement]
@@ -191,13 +186,6 @@ def _told(answers: Mapping[str, Mapping[str, Any]], what: str) -> list[str]:
         for text in answer.get(what, ()):
             tellers.setdefault(text, []).append(name)
     return [f"{', '.join(names)}: {text}" for text, names in tellers.items()]
-
-
-def _sees_storage_elsewhere(rows: Iterable[Mapping[str, Any]], here: str) -> bool:
-    """Return True if a storage of another host is alive. `here` is empty with only one host."""
-    return bool(here) and any(
-        row["role"] == "storage" and row["host"] != here and row["state"] == "alive" for row in rows
-    )
 
 
 def _ended(supervisor: Mapping[str, Any]) -> frozenset[str]:

@@ -357,14 +357,3 @@ def test_a_paused_process_is_named_with_the_command_that_resumes_it(tmp_path: Pa
         "router-1": "router-1 is paused: SIGSTOP or a debugger holds its process. "
         f"`kill -CONT {process.pid}` resumes it."
     }
-
-
-@pytest.mark.parametrize(("storage", "is_said"), [("alive", True), ("down", False)])
-def test_a_host_may_be_removed_only_if_a_storage_elsewhere_could_give_it_the_topology(
-    storage: str, is_said: bool
-) -> None:
-    behind = "router-1 cannot get the newest topology, which other processes have: …"
-    answers = {"router-1": {**answer(storage_1=storage), "problems": [behind]}}
-    found = merged(TOPOLOGY, "left", supervisor(), answers, {})
-    assert (f"router-1: {behind}" in found["problems"]) is is_said
-    assert found["problems"]
