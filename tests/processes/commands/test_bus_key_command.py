@@ -76,6 +76,21 @@ def test_no_key_file_is_made_for_a_cluster_that_has_its_key_from_the_environment
     assert not (running.data / "secrets" / "bus_key").exists()
 
 
+def test_status_names_a_key_file_with_which_no_process_could_start(
+    new_cluster: ClusterMaker,
+) -> None:
+    running = new_cluster(topology_text(extra="encrypt_bus = true")).up()
+    for name in ("bus_key", "api_key"):
+        file = running.data / "secrets" / name
+        key = file.read_text()
+        file.write_text("short")
+        assert any(str(file) in problem for problem in running.status()["problems"])
+        file.unlink()
+        assert any(str(file) in problem for problem in running.status()["problems"])
+        file.write_text(key)
+        assert not any(str(file) in problem for problem in running.status()["problems"])
+
+
 def test_a_running_cluster_needs_the_key_before_the_topology_demands_it(
     cluster: RunningCluster, tmp_path: Path
 ) -> None:

@@ -63,6 +63,7 @@ def merged(
     problems = [*slow.values(), *host_problems(lost, rows, host), *refused]
     if "problem" in supervisor:
         problems.append(supervisor["problem"])
+    problems += supervisor.get("key_problems", ())
     problems += _process_problems(rows, supervisor, views, explained, host)
     problems.sort(key=lambda sentence: " failed: " not in sentence)
     problems += silent.values()

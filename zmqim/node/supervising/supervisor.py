@@ -30,9 +30,10 @@ from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_FAILED, ZmqimError
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.node.build_copy import remove_copy
+from zmqim.node.bus_keys import read_bus_keys
 from zmqim.node.changes.process_changes import host_changes, hosts_before
 from zmqim.node.control import ControlServer
-from zmqim.node.folders import DataFolder, write_whole
+from zmqim.node.folders import DataFolder, api_key_path, read_api_key, write_whole
 from zmqim.node.handover import SIGNALS, Adopted, Handover, can_hand_over, hand_over
 from zmqim.node.learned_topology import RETRY_MS
 from zmqim.node.reports import ReportReader
@@ -539,6 +540,7 @@ class Supervisor:
             "renewals": self._core.renewals,
             "renewed": self._core.renewed,
             "version": self._version,
+            "key_problems": self._key_problems(),
             "processes": {
                 name: {
                     "condition": condition.value,
@@ -549,6 +551,19 @@ class Supervisor:
                 for name, condition in self._core.conditions().items()
             },
         }
+
+    def _key_problems(self) -> list[str]:
+        """Return a sentence if a process could not start with the files of the keys. The supervisor
+        reads the files because it has the user and the environment of its processes."""
+        if self._topology is None:
+            return []
+        try:
+            read_bus_keys(self._topology, self._data)
+            if any(process.role is Role.GATEWAY for process in self._processes.values()):
+                read_api_key(api_key_path(self._topology, self._data))
+        except ZmqimError as error:
+            return [f"{error.what} Repair the file: a process that needs it cannot start again."]
+        return []
 
     def _end_children(self) -> None:
         """Kill the remaining children, so that an error of the supervisor leaves no process
