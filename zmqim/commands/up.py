@@ -51,6 +51,7 @@ from zmqim.node.folders import (
     write_whole,
 )
 from zmqim.node.handover import Handover, taken_over
+from zmqim.node.status.reach_problems import listed
 from zmqim.node.supervising.ports import check_ports
 from zmqim.node.supervising.service_manager import tell_ready
 from zmqim.node.supervising.supervisor import SUPERVISOR, Supervisor
@@ -106,6 +107,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
     lock_fd = data.lock()
     check_ports(processes, metrics=topology.metrics)
     _free_reserves(topology, data, processes)
+    moved = _moved_ports(topology, data)
     write_whole(data.topology, topology.text.encode())
     key_path = _make_api_key(topology, data)
     has_bus_key = NO_KEY not in _make_bus_key(topology, data)
@@ -117,6 +119,12 @@ def run(arguments: Mapping[str, str | None]) -> int:
             f"Warning: {_shown(path)} differs from the topology of the cluster, which starts as it"
             f" was. If the file is old, copy {data.topology} over it. If it is new, `zmqim apply"
             f" {_shown(path)}` changes the cluster."
+        )
+    if moved:
+        terminal.say(
+            f"Warning: {_shown(path)} changes the bus port of {listed(moved)}. This host is cut off"
+            " from each host that runs with the old ports. Start all hosts with this file. Or start"
+            " this host with the old file, and then run `zmqim apply`, which keeps the ports."
         )
     return _supervise(topology, data, host, lock_fd, terminal)
 
@@ -206,6 +214,21 @@ def has_changed(present: Topology, wanted: Topology) -> bool:
     """Return True if the file `wanted` describes another cluster than `present`. Comments do not
     count."""
     return without_layout(present) != without_layout(wanted)
+
+
+def _moved_ports(topology: Topology, data: DataFolder) -> list[str]:
+    """Return the processes that had another bus port at the last start, if there are several hosts.
+    A new process in the middle of a file moves the ports of all processes after it."""
+    if len(topology.hosts) < 2:
+        return []
+    try:
+        last = load(data.topology, key_needed=False)
+    except ZmqimError:
+        return []
+    ports = {one.name: one.bus_port for one in last.processes()}
+    return [
+        one.name for one in topology.processes() if ports.get(one.name) not in (None, one.bus_port)
+    ]
 
 
 def _birth_hash(data: DataFolder, topology: Topology) -> bytes | None:
