@@ -76,7 +76,11 @@ def run(arguments: Mapping[str, Any]) -> int:
             print(f"The cluster knows no webhook {name!r}: it is forgotten already, or misspelled.")
         return EXIT_OK
     data = DataFolder(arguments["--data"])
-    found = list(_find(data))
+    try:
+        found = list(_find(data))
+    except PermissionError:
+        data.check_access()
+        raise
     if not found:  # A copy of a gateway's folder has dead letters, but no keys beside it.
         data.check_exists()
     if arguments["list"]:

@@ -110,7 +110,14 @@ def test_folders_that_root_creates_belong_to_the_owner_of_the_data_folder(tmp_pa
 @pytest.mark.parametrize("closed", [".", "run"])
 @pytest.mark.parametrize(
     ("command", "code"),
-    [("status", 3), ("probe", 3), ("keys list", 2), ("doctor quickstart", 2)],
+    [
+        ("status", 3),
+        ("probe", 3),
+        ("keys list", 2),
+        ("doctor quickstart", 2),
+        ("backup adopt", 2),
+        ("webhooks list", 2),
+    ],
 )
 def test_a_user_who_may_not_read_the_data_folder_is_told_so(
     data: DataFolder, capsys: pytest.CaptureFixture[str], command: str, code: int, closed: str
@@ -134,3 +141,16 @@ def test_a_closed_data_folder_does_not_count_as_an_empty_one(data: DataFolder) -
             data.check_exists()
     finally:
         data.run.chmod(0o700)
+
+
+def test_webhooks_names_a_data_folder_inside_of_a_closed_folder(
+    data: DataFolder, capsys: pytest.CaptureFixture[str]
+) -> None:
+    main(["webhooks", "list", "--data", "/dev/null/data"])  # Imports the modules.
+    data.run.chmod(0)
+    try:
+        with ordinary_user():
+            assert main(["webhooks", "list", "--data", str(data.run / "inner")]) == 2
+    finally:
+        data.run.chmod(0o700)
+    assert "This user may not read the data folder" in capsys.readouterr().err

@@ -36,6 +36,7 @@ def adopt(data: DataFolder, *, is_forced: bool = False) -> str:
     Raise `AlreadyRunning` if a cluster runs on this folder, and `UsageError` if the folder cannot
     be adopted. `is_forced` skips the checks that the original is stopped.
     """
+    data.check_access()
     if data.locked():
         raise AlreadyRunning(
             f"A cluster runs on {str(data.path)!r}, so it is no copy.", hint="See `zmqim status`."
