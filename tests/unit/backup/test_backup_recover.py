@@ -344,6 +344,22 @@ def test_a_damaged_entry_that_the_rows_lack_costs_only_the_rest_of_the_log(tmp_p
     assert recovered(tmp_path, allows_losses=True).content.messages == 100
 
 
+def test_a_storage_that_is_behind_does_not_replace_a_newer_damaged_log(tmp_path: Path) -> None:
+    world = DiskWorld(tmp_path / NAME, Sizes(rows_wait_ms=1_000_000))
+    world.add("g", "ann")
+    world.write_messages(("g",), range(3))
+    shutil.copytree(tmp_path / NAME, tmp_path / "storage-2")  # As a replica that is behind.
+    for first in range(10, 300, 10):
+        world.write_messages(("g",), range(first, first + 10))
+    world.kill()
+    damage_journal(tmp_path / NAME, rb"text 28\d ")
+    topology_of(tmp_path)
+    words = ["recover", str(tmp_path / "new.toml"), "--data", str(tmp_path), "--copy"]
+    assert main([*words, "--yes", "test"]) == EXIT_USAGE
+    assert main([*words, "--yes", "test", "--force"]) == EXIT_OK
+    assert last_sequence(tmp_path, "g") == 273
+
+
 def test_a_journal_that_lost_the_rows_about_its_replicas_is_not_used(tmp_path: Path) -> None:
     """An older row can name rows of the partition that are partly deleted."""
     fill(tmp_path / NAME, ("g",), 300)

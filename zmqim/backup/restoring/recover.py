@@ -132,7 +132,10 @@ def _compared(storages: list[StoppedStorage], faults: list[str]) -> Remains:
         ends = [(one.ends[number], number not in one.damaged, one.name) for one in readable]
         end, _, name = max(ends, default=(LogPlace(0, 0, 0), False, ""))
         is_whole = _has_majority(storages, number, {storage.node_uuid for storage in readable})
-        needs_force = not name and any(number in one.held_back for one in storages)
+        held_back = [one for one in storages if number in one.held_back]
+        if not is_whole and any(one.short_ends.get(number, (0, 0)) > end[:2] for one in held_back):
+            end, name = LogPlace(0, 0, 0), ""  # The whole logs lack more than the damaged one.
+        needs_force = not name and bool(held_back)
         partitions.append(Left(number, name, end, is_whole, needs_force))
     names = {storage.name for storage in storages}
     return Remains(

@@ -110,6 +110,8 @@ class StoppedStorage:
         """Partitions that lack something, because a file is damaged."""
         self.held_back: set[int] = set()
         """Partitions that open only with `allows_losses`."""
+        self.short_ends: dict[int, tuple[int, int]] = {}
+        """Term and index of the last usable entry of each log that damaged blocks cut short."""
         self.known_disks = {self.node_uuid, *record.node_uuids.values(), *journal.peers()}
         """The node uuids of this storage and of all storages that this storage ever met."""
         self._journal = journal
@@ -311,6 +313,7 @@ class StoppedStorage:
             )
         if isinstance(self._journal, JournalRemains) and (is_short or synced is None):
             self.damaged.add(number)
+            self.short_ends[number] = log.last_term, log.last
 
 
 def time_of(hlc: int) -> datetime:
