@@ -41,7 +41,7 @@ from zmqim.limits import MB
 from zmqim.meta.record import born
 from zmqim.node.folders import DataFolder
 from zmqim.raft.config import GroupConfig, Place
-from zmqim.raft.entry import decode_entry
+from zmqim.raft.entry import Entry, decode_entry, encode_entry
 from zmqim.raft.log import LogExtent
 from zmqim.raft.replica_meta import ReplicaStatus
 from zmqim.replicated.view import RowView
@@ -54,6 +54,7 @@ from zmqim.storage.sizes import Sizes
 from zmqim.storage.stores import create_stores, open_stores
 from zmqim.store.folder.identity import open_node, read_birth
 from zmqim.store.interface import JournalBatch
+from zmqim.store.journal import LevelJournal
 from zmqim.topology import Topology, load
 
 GROUP = 2
@@ -233,8 +234,8 @@ def test_a_damaged_block_of_rows_costs_only_its_partition(tmp_path: Path) -> Non
 
 
 def damage_journal(folder: Path, text: bytes) -> Path:
-    """Damage each block of the journal that has this text, and return the table."""
-    (generation,) = folder.glob("raft/g*/")
+    """Damage each block of the newest generation that has this text, and return the table."""
+    generation = max(folder.glob("raft/g*/"))
     with plyvel.DB(str(generation), compression=None) as database:
         database.compact_range(start=b"\0", stop=b"\xff")
     (table,) = generation.glob("*.ldb")
@@ -358,6 +359,26 @@ def test_a_storage_that_is_behind_does_not_replace_a_newer_damaged_log(tmp_path:
     assert main([*words, "--yes", "test"]) == EXIT_USAGE
     assert main([*words, "--yes", "test", "--force"]) == EXIT_OK
     assert last_sequence(tmp_path, "g") == 273
+
+
+def test_entries_that_a_later_leader_may_have_replaced_are_named(tmp_path: Path) -> None:
+    """The new entry is damaged, so the replaced ones show again in the older generation."""
+    world = DiskWorld(tmp_path / NAME, Sizes(rows_wait_ms=1_000_000))
+    world.add("g", "ann")
+    world.write_messages(("g",), range(20))
+    world.kill()
+    stores = open_stores(tmp_path / NAME, topology_of(tmp_path))
+    old = decode_entry(stores.journal.read(1, 10, 10, 1)[0])
+    new = Entry(old.term + 1, 10, old.hlc, old.kind, b"later leader" + os.urandom(9_000), 0)
+    assert isinstance(stores.journal, LevelJournal)
+    stores.journal._roll()
+    batch = JournalBatch({1: [encode_entry(new)]}, {1: LogExtent(1, 10)}, ends={1: (new.term, 10)})
+    stores.write_journal(batch)
+    stores.close()
+    damage_journal(tmp_path / NAME, rb"later leader")
+    with remains_of(DataFolder(tmp_path)) as remains:
+        assert remains.partitions[1].needs_force
+        assert "a later leader may have replaced" in remains.faults[-1]
 
 
 def test_a_journal_that_lost_the_rows_about_its_replicas_is_not_used(tmp_path: Path) -> None:

@@ -314,6 +314,12 @@ class StoppedStorage:
         if isinstance(self._journal, JournalRemains) and (is_short or synced is None):
             self.damaged.add(number)
             self.short_ends[number] = log.last_term, log.last
+            if log.last_term < end[0] and log.last > log.applied:
+                self.faults.append(
+                    f"In the log of partition {number}, a later leader may have replaced entries"
+                    f" after entry {log.applied}. So messages that were never acknowledged can"
+                    " come back."
+                )
 
 
 def time_of(hlc: int) -> datetime:
