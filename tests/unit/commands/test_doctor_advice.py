@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import resource
 import subprocess
 from pathlib import Path
@@ -81,7 +80,7 @@ def test_the_doctor_finds_the_open_files_of_a_gateway_and_skips_one_that_has_end
         assert machine_checks._files(50_000, [ended.pid, gateway.pid])[1].startswith("512, ")
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root can act as another user")
+@pytest.mark.needs_root
 def test_the_doctor_finds_the_open_files_of_another_users_gateway() -> None:
     with subprocess.Popen(["cat"], stdin=subprocess.PIPE, user=12_345) as gateway:
         files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]

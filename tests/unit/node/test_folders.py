@@ -90,7 +90,7 @@ def test_a_failed_write_leaves_no_file_behind(data: DataFolder) -> None:
     assert list(data.run.iterdir()) == [data.topology]
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away")
+@pytest.mark.needs_root
 def test_a_file_that_root_writes_belongs_to_the_owner_of_the_folder(data: DataFolder) -> None:
     os.chown(data.secrets, 12_345, 23_456)
     write_whole(data.bus_key, b"key")
@@ -98,7 +98,7 @@ def test_a_file_that_root_writes_belongs_to_the_owner_of_the_folder(data: DataFo
     assert (found.st_uid, found.st_gid, found.st_mode & 0o777) == (12_345, 23_456, 0o600)
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away")
+@pytest.mark.needs_root
 def test_folders_that_root_creates_belong_to_the_owner_of_the_data_folder(tmp_path: Path) -> None:
     os.chown(tmp_path, 12_345, 12_346)
     data = DataFolder(tmp_path)

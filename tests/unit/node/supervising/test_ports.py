@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import ctypes
+import os
 import socket
 from collections.abc import Iterator
-from pathlib import Path
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from helpers.real.network_namespace import CLONE_NEWNET
 from helpers.real.ordinary_user import ordinary_user
 
 from zmqim.errors import PortInUse
@@ -53,9 +56,20 @@ def test_a_wrong_address_is_refused_although_the_port_stays(taken: list[int]) ->
         check_ports(gateways("192.0.2.1", a=taken[0]), present)
 
 
+@pytest.mark.needs_root
 def test_a_user_who_may_not_use_a_low_port_learns_how_to_allow_it() -> None:
-    if int(Path("/proc/sys/net/ipv4/ip_unprivileged_port_start").read_text()) <= 443:
-        pytest.skip("everybody may use port 443 on this machine")
-    processes = gateways(a=443)
-    with ordinary_user(), pytest.raises(PortInUse, match="ip_unprivileged_port_start=443"):
-        check_ports(processes)
+    processes = gateways("0.0.0.0", a=443)
+
+    def check_in_new_network() -> None:
+        """Check in a new network namespace, because a container may allow all ports. Only this
+        thread enters the namespace."""
+        libc = ctypes.CDLL(None, use_errno=True)
+        assert libc.unshare(CLONE_NEWNET) == 0, os.strerror(ctypes.get_errno())
+        with ordinary_user():
+            check_ports(processes)
+
+    with (
+        ThreadPoolExecutor(max_workers=1) as thread,
+        pytest.raises(PortInUse, match="ip_unprivileged_port_start=443"),
+    ):
+        thread.submit(check_in_new_network).result()
