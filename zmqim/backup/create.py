@@ -27,12 +27,12 @@ from zmqim.backup.folder import (
     SEGMENTS,
     SUFFIX,
     TIME_FORMAT,
-    TIME_LENGTH,
     Manifest,
     StoredFile,
     StoredPartition,
     check_folder,
     manifests,
+    unfinished_backups,
     write_manifest,
 )
 from zmqim.backup.locks import Waiting, lock_for_backup
@@ -279,11 +279,8 @@ class _Backup:
     # ---- files -----------------------------------------------------------------------------------
 
     def _remove_unfinished(self) -> None:
-        folder = self._folder / ROWS
-        for rows in folder.iterdir() if folder.is_dir() else ():
-            is_ours = rows.name[TIME_LENGTH + 1 :] == self._running.host
-            if is_ours and not (self._folder / (rows.name + SUFFIX)).exists():
-                rmtree(rows)
+        for name in unfinished_backups(self._folder, self._running.host):
+            rmtree(self._folder / ROWS / name)
 
     def _write_rows(self, held: _Held, number: int, name: str) -> StoredFile:
         for left in reversed(range(TRIES_MAX)):

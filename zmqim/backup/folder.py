@@ -15,6 +15,7 @@ backups of the cluster.
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from datetime import UTC, datetime
@@ -38,6 +39,8 @@ _KNOWN: Final = frozenset((ROWS, SEGMENTS, LOG, "lost+found"))
 TIME_FORMAT: Final = "%Y-%m-%dT%H:%M:%SZ"
 TIME_LENGTH: Final = 15
 """Length of the time at the start of the names of backups and of log files."""
+NAME: Final = r"\d{8}-\d{6}(?:-(?P<host>.+))?"
+"""The name of a backup, and of a file of the archived log without its endings."""
 
 
 class StoredFile(msgspec.Struct, frozen=True):
@@ -198,6 +201,18 @@ def manifests(folder: Path) -> tuple[list[Manifest], list[DamagedData]]:
             if path.exists():  # Otherwise `zmqim backup remove` has just removed the backup.
                 raise
     return [found[place] for place in _newest_first(found)], damaged
+
+
+def unfinished_backups(folder: Path, host: str | None = None) -> list[str]:
+    """Return the names of the backups that have rows, but no manifest: all, or those of `host`."""
+    return [
+        rows.name
+        for rows in (folder / ROWS).glob("*/")
+        if (found := re.fullmatch(NAME, rows.name))
+        and host in (None, found["host"] or "")
+        and not (folder / (rows.name + SUFFIX)).exists()
+        and all(path.suffix == ".rows" for path in rows.iterdir())
+    ]
 
 
 def name_in(error: DamagedData) -> str:

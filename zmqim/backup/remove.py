@@ -6,11 +6,22 @@ import re
 from collections import defaultdict
 from collections.abc import Collection, Sequence
 from contextlib import suppress
+from datetime import UTC, datetime
 from pathlib import Path
 from shutil import rmtree
 from typing import Final, NamedTuple
 
-from zmqim.backup.folder import LOG, ROWS, SEGMENTS, SUFFIX, Manifest, manifests, name_in
+from zmqim.backup.folder import (
+    LOG,
+    NAME,
+    ROWS,
+    SEGMENTS,
+    SUFFIX,
+    Manifest,
+    manifests,
+    name_in,
+    unfinished_backups,
+)
 from zmqim.backup.locks import Waiting, lock_for_removal, lock_of_follower
 from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.log_file import LogFile
@@ -18,8 +29,6 @@ from zmqim.errors import AlreadyRunning, DamagedData, TopologyError, UsageError
 from zmqim.store.folder.files import FileLock, disk_errors, sync_folder
 from zmqim.topology import read_learned
 
-_NAME: Final = r"\d{8}-\d{6}(?:-(?P<host>.+))?"
-"""The name of a backup, and of a file of the archived log without its endings."""
 _SEGMENT: Final = r"[^.]+\.segment(?:(?:\..*)?\.tmp)?"
 """The name of a segment, or of its unfinished copy."""
 
@@ -33,6 +42,8 @@ class Removed(NamedTuple):
     """The damaged manifests that are left. Because of them, all segments and log files stay."""
     of_gone_hosts: list[str]
     """The backups that are left although their hosts make no more backups."""
+    in_doubt: list[str]
+    """The backups that are left only because their times say that they are the newest."""
 
 
 def older_than(found: Collection[Manifest], keep: int) -> list[str]:
@@ -47,6 +58,18 @@ def older_than(found: Collection[Manifest], keep: int) -> list[str]:
         if kept[one.host] > keep:
             names.append(one.name)
     return names
+
+
+def newest_by_time(found: Collection[Manifest], keep: int, now: datetime) -> set[str]:
+    """Return the names of the `keep` backups of each host that have the latest times up to `now`.
+
+    These backups are normally the newest ones. They look old only after a clock was wrong. For
+    example, a clock was ahead and the cluster then went back to older data: the earlier backups
+    have later stamps, and may have later times.
+    """
+    past = [one for one in found if one.at <= now]
+    past.sort(key=lambda one: (one.time, one.name), reverse=True)
+    return {one.name for one in past} - set(older_than(past, keep))
 
 
 def of_gone_hosts(found: Sequence[Manifest]) -> list[str]:
@@ -76,7 +99,11 @@ def remove_backups(
     """
     with lock_for_removal(folder, waiting):
         found, damaged = manifests(folder)
-        chosen = list(dict.fromkeys(names)) if keep is None else older_than(found, keep)
+        chosen, in_doubt = list(dict.fromkeys(names)), []
+        if keep is not None:
+            old, recent = older_than(found, keep), newest_by_time(found, keep, datetime.now(UTC))
+            chosen = [name for name in old if name not in recent]
+            in_doubt = [name for name in old if name in recent]
         unknown = sorted(set(chosen) - {one.name for one in found} - set(map(name_in, damaged)))
         if unknown:
             raise UsageError(
@@ -90,14 +117,14 @@ def remove_backups(
                 (folder / (name + SUFFIX)).unlink()
             sync_folder(folder)
             size = _remove_unfinished_log(folder)
-            for name in {*chosen, *_unfinished_backups(folder)}:
+            for name in {*chosen, *unfinished_backups(folder)}:
                 rows = folder / ROWS / name
                 if rows.exists():
                     size += sum(path.stat().st_size for path in rows.iterdir())
                     rmtree(rows)
             if not left:
                 size += _remove_segments(folder, kept) + _remove_log(folder, kept)
-    return Removed(chosen, size, left, of_gone_hosts(kept))
+    return Removed(chosen, size, left, of_gone_hosts(kept), in_doubt)
 
 
 def _remove_unfinished_log(folder: Path) -> int:
@@ -105,7 +132,7 @@ def _remove_unfinished_log(folder: Path) -> int:
     size."""
     size = 0
     for path in (folder / LOG).glob("*"):
-        found = re.fullmatch(_NAME + r"\.log\.tmp", path.name)
+        found = re.fullmatch(NAME + r"\.log\.tmp", path.name)
         if found and (lock_path := lock_of_follower(folder, found["host"] or "")).exists():
             with suppress(AlreadyRunning, FileNotFoundError):
                 lock = FileLock(lock_path, folder)
@@ -115,17 +142,6 @@ def _remove_unfinished_log(folder: Path) -> int:
                 finally:
                     lock.release()
     return size
-
-
-def _unfinished_backups(folder: Path) -> list[str]:
-    """Return the names of the backups that have rows, but no manifest."""
-    return [
-        rows.name
-        for rows in (folder / ROWS).glob("*/")
-        if re.fullmatch(_NAME, rows.name)
-        and not (folder / (rows.name + SUFFIX)).exists()
-        and all(path.suffix == ".rows" for path in rows.iterdir())
-    ]
 
 
 def _remove_segments(folder: Path, kept: Collection[Manifest]) -> int:

@@ -33,7 +33,7 @@ Options:
                  restore: {"name", "time", "messages", "channels", "other_backups", "lost":
                  [{"channel_id", "channel_type", "commands", "first", "last"}], "folders":
                  [{"storage", "host", "folder"}], "ahead": [partition]}; remove: {"removed":
-                 [name], "bytes", "of_gone_hosts": [name]}.
+                 [name], "bytes", "of_gone_hosts": [name], "in_doubt": [name]}.
   -h --help      Show this.
 
 `create` works while clients chat. Old messages are in files that are called segments. All backups
@@ -398,7 +398,8 @@ def _remove(arguments: Mapping[str, Any]) -> int:
     )
     if arguments["--json"]:
         facts = {"removed": removed.names, "bytes": removed.bytes}
-        print(json.dumps(facts | {"of_gone_hosts": removed.of_gone_hosts}))
+        left = {"of_gone_hosts": removed.of_gone_hosts, "in_doubt": removed.in_doubt}
+        print(json.dumps(facts | left))
     else:
         for name in removed.names:
             print(f"removed: {name}")
@@ -411,6 +412,10 @@ def _remove(arguments: Mapping[str, Any]) -> int:
             print("The archived log after these backups stays too.")
             words = " ".join([arguments["DIR"], *removed.of_gone_hosts])
             print(f"When you no longer need them, run `zmqim backup remove {words}`.")
+        if removed.in_doubt:
+            names = ", ".join(removed.in_doubt)
+            print(f"A clock was wrong. These backups may be the newest, so they stay too: {names}.")
+            print("Check all backups with `zmqim backup list`, and remove old ones by name.")
     if removed.damaged:
         error = removed.damaged[0]
         raise DamagedData(

@@ -17,6 +17,7 @@ from zmqim.backup.folder import (
     backup_set,
     manifests,
     read_manifest,
+    unfinished_backups,
     write_manifest,
 )
 from zmqim.backup.locks import lock_for_backup, lock_for_removal
@@ -34,6 +35,8 @@ def make(
     topology: str = "",
     applied: int = 1,
     clock: int = 1,
+    year: int = 2026,
+    birth: str = "",
 ) -> None:
     """Write a backup of one partition with these segments."""
     rows = folder / "rows" / name / "0000.rows"
@@ -46,8 +49,8 @@ def make(
     partition = StoredPartition(
         0, "", applied, clock, 1, StoredFile(f"rows/{name}/0000.rows", 4, ""), files
     )
-    time = f"2026-01-0{name[-1]}T00:00:00Z"
-    manifest = Manifest(FORMAT, name, "", "", "", host, "", time, 1, [partition], topology)
+    time = f"{year}-01-0{name[-1]}T00:00:00Z"
+    manifest = Manifest(FORMAT, name, "", "", birth, host, "", time, 1, [partition], topology)
     write_manifest(folder, manifest)
 
 
@@ -70,7 +73,7 @@ def left(folder: Path) -> tuple[set[str], set[str], set[str]]:
 def test_the_newest_backups_of_each_host_stay(folder: Path) -> None:
     (folder / "segments" / "0000" / "s4.segment.a.tmp").write_bytes(b"part")
     removed = remove_backups(folder, [], 2)
-    assert removed == (["a-1"], 4 + 7 + 4, [], [])
+    assert removed == (["a-1"], 4 + 7 + 4, [], [], [])
     kept = {"a-2", "a-3", "b-1"}
     assert left(folder) == (kept, kept, {"s2", "s3", "s9"})
 
@@ -87,13 +90,32 @@ def test_the_backups_of_a_removed_host_are_named(
     assert left(folder)[0] == {"a-3", "b-1", "c-4"}
 
 
-@pytest.mark.parametrize("days", ["9123", "4561"], ids=["first is ahead", "last is behind"])
-def test_the_newest_backups_stay_although_a_clock_was_wrong(days: str, tmp_path: Path) -> None:
-    names = [f"a-{day}" for day in days]
-    for applied, name in enumerate(names):
-        make(tmp_path, name, "a", applied=applied, clock=applied)
-    assert backup_set([tmp_path]).main.name == names[-1]
-    assert remove_backups(tmp_path, [], 2).names == [names[1], names[0]]
+def test_a_backup_from_the_future_does_not_push_out_newer_backups(tmp_path: Path) -> None:
+    make(tmp_path, "a-9", "a", clock=0, year=2999)
+    for day in (1, 2, 3):
+        make(tmp_path, f"a-{day}", "a", clock=day)
+    assert backup_set([tmp_path]).main.name == "a-3"
+    assert remove_backups(tmp_path, [], 2).names == ["a-1", "a-9"]
+
+
+def test_the_newest_backup_stays_although_its_clock_was_behind(tmp_path: Path) -> None:
+    for clock, day in enumerate((4, 5, 6, 1)):
+        make(tmp_path, f"a-{day}", "a", clock=clock)
+    assert backup_set([tmp_path]).main.name == "a-1"
+    removed = remove_backups(tmp_path, [], 2)
+    assert (removed.names, removed.in_doubt) == (["a-4"], ["a-5"])
+
+
+@pytest.mark.parametrize("birth", ["", "new"], ids=["an old copy", "a restored cluster"])
+def test_new_backups_stay_after_a_return_from_a_clock_that_was_ahead(
+    birth: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    make(tmp_path, "a-9", "a", clock=900, year=2999)
+    make(tmp_path, "a-1", "a", clock=1, birth=birth)
+    make(tmp_path, "a-2", "a", clock=2, birth=birth)
+    assert main(["backup", "remove", str(tmp_path), "--keep", "1"]) == EXIT_OK
+    assert "A clock was wrong" in capsys.readouterr().out
+    assert {one.name for one in manifests(tmp_path)[0]} == {"a-9", "a-2"}
 
 
 def test_the_newest_backup_stays_after_the_cluster_went_back_to_an_old_copy(tmp_path: Path) -> None:
@@ -136,10 +158,18 @@ def test_the_files_of_killed_commands_are_removed(folder: Path) -> None:
     FileLock(folder / "log" / "b.lock", folder).release()
     follower = FileLock(folder / "log" / "a.lock", folder)
     before = set(folder.rglob("*"))
-    assert remove_backups(folder, [], 3) == ([], 4 + 4, [], [])
+    assert remove_backups(folder, [], 3) == ([], 4 + 4, [], [], [])
     follower.release()
     gone = {str(path.relative_to(folder)) for path in before - set(folder.rglob("*"))}
     assert gone == {*killed, "rows/20260101-040000-b"}
+
+
+def test_a_host_without_a_name_takes_no_other_folder_for_its_unfinished_backup(
+    folder: Path,
+) -> None:
+    for name in ("20260101-040000", "20260101-040000-b", "old"):
+        (folder / "rows" / name).mkdir()
+    assert unfinished_backups(folder, "") == ["20260101-040000"]
 
 
 def must_not_wait() -> None:
