@@ -867,6 +867,9 @@ CLIENT_OPEN_MS_MAX = 5_000
 """Maximum time for opening a connection. When reached: the client tries the next address."""
 CLIENT_CONNACK_MS_MAX = 10_000
 """Maximum time from CONNECT to CONNACK. When reached: the client tries the next address."""
+CLIENT_FIRST_CONNACK_MS_MAX = CONNACK_DEADLINE_MS + 500
+"""Maximum time from CONNECT to CONNACK while `connect` has untried addresses. A gateway that works
+has answered or closed the connection by then. When reached: the client tries the next address."""
 CLIENT_PING_MS = 30_000
 """Interval at which a client sends a PING."""
 CLIENT_PONG_MS_MAX = 10_000
@@ -904,6 +907,7 @@ assert UNACKED_PUSHES_MAX < LAGGING_MESSAGES_MAX < LAGGING_BURST_MAX
 assert SEND_BURST_MAX < LAGGING_BURST_MAX
 assert CONNECT_FRAME_BYTES_MAX < FRAME_BYTES_MAX
 assert CONNACK_DEADLINE_MS < CONNECT_DEADLINE_MS
+assert CLIENT_FIRST_CONNACK_MS_MAX < CLIENT_CONNACK_MS_MAX
 
 # One call, or one kind of work, does not take all requests of a gateway.
 assert HTTP_ASKS_AT_ONCE_MAX < HTTP_SENDS_AT_ONCE_MAX

@@ -39,7 +39,12 @@ from zmqim.client.messages import (
     payload_bytes,
 )
 from zmqim.errors import DeadlinePassed, UsageError, WireError, ZmqimError
-from zmqim.limits import CLIENT_CONNACK_MS_MAX, CLIENT_OPEN_MS_MAX, CLIENT_OUTBOX_MAX
+from zmqim.limits import (
+    CLIENT_CONNACK_MS_MAX,
+    CLIENT_FIRST_CONNACK_MS_MAX,
+    CLIENT_OPEN_MS_MAX,
+    CLIENT_OUTBOX_MAX,
+)
 from zmqim.wkproto.codec import LATEST_VERSION, ClientCodec
 from zmqim.wkproto.crypto import KEY_BYTES
 from zmqim.wkproto.packets import Setting
@@ -311,8 +316,9 @@ class Client:
             for count, there in enumerate(cycle(self._endpoints), 1):
                 await asyncio.sleep(max(0, core.retry_at - self._now()) / 1000)
                 # A gateway that hangs must leave `connect` some time for the untried addresses.
+                # Two tries at once are no way out, because the later login ends the earlier one.
                 hurries = count < len(self._endpoints) and not self._online.is_set()
-                connack_ms = CLIENT_OPEN_MS_MAX if hurries else CLIENT_CONNACK_MS_MAX
+                connack_ms = CLIENT_FIRST_CONNACK_MS_MAX if hurries else CLIENT_CONNACK_MS_MAX
                 try:
                     await self._use_connection(there, connack_ms)
                     self._fault = self._fault or "the server closed the connection"

@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 
+from zmqim import limits
 from zmqim.client import Backend, Client, ClientClosed, Message, Sent
 from zmqim.client import http as client_http
 from zmqim.client.client import endpoint
@@ -325,7 +326,7 @@ def test_connect_ends_at_its_deadline_with_the_reason() -> None:
 def test_connect_has_time_for_the_next_gateway_if_the_first_hangs(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("zmqim.client.client.CLIENT_OPEN_MS_MAX", 200)
+    monkeypatch.setattr("zmqim.client.client.CLIENT_FIRST_CONNACK_MS_MAX", 200)
 
     async def hanging(connection: Connection, number: int) -> None:
         await connection.reader.read()
@@ -336,6 +337,28 @@ def test_connect_has_time_for_the_next_gateway_if_the_first_hangs(
             await alice.connect(deadline_seconds=5)
             assert await alice.send("bob", "hello") == Sent(1, 1)
             await alice.close()
+
+    run(body)
+
+
+def test_connect_waits_as_long_as_a_gateway_may_take_for_a_login(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    clock = [0]
+    monkeypatch.setattr(Client, "_now", lambda _: clock[0])
+
+    async def body() -> None:
+        async def slow(connection: Connection, number: int) -> None:
+            await connection.expect(Connect)
+            clock[0] += limits.CONNACK_DEADLINE_MS
+            alice._wake()
+            connection.put(Connack(1))
+            await connection.next()
+
+        async with Server(slow) as one, Server(slow) as other:
+            alice = Client([one, other], "alice", "token")
+            async with alice:
+                assert clock == [limits.CONNACK_DEADLINE_MS], "the first login was enough"
 
     run(body)
 
