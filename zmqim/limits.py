@@ -880,6 +880,8 @@ CLIENT_SENDACK_MS_MAX = 20_000
 CLIENT_PONG_MS_MAX."""
 CLIENT_API_MS_MAX = 20_000
 """Maximum time for a call of the HTTP API. When reached: an error."""
+CLIENT_BATCH_MS_MAX = 90_000
+"""Maximum time for a call of /message/sendbatch. When reached: an error."""
 CLIENT_RETRY_MS_MIN = 250
 """First pause before a client connects again. The pause doubles each time, and a random part of up
 to one half is taken off."""
@@ -898,6 +900,8 @@ assert SESSION_SENDS_PENDING_MAX < JSONRPC_REQUESTS_OPEN_MAX
 assert SEND_DEADLINE_MS < CLIENT_SENDACK_MS_MAX
 assert SEND_DEADLINE_MS < CLIENT_API_MS_MAX
 assert SEND_DEADLINE_MS < SEND_BATCH_MS_MAX
+# The last message of a batch may still wait for [before_send] and for its partition.
+assert SEND_BATCH_MS_MAX + 2 * HOOK_TIMEOUT_MS_MAX + SEND_DEADLINE_MS < CLIENT_BATCH_MS_MAX
 # A gateway that is cut off closes its sessions before the routers forget them.
 assert CUT_OFF_MS < LEADERS_SILENT_MS_MAX < GATEWAY_AWAY_MS_MAX
 # The gateway does not close a client that pings.

@@ -19,6 +19,7 @@ from zmqim.client import http
 from zmqim.client.core import refusal
 from zmqim.client.messages import Message, Payload, Sent, message_of_row, payload_bytes
 from zmqim.errors import UsageError
+from zmqim.limits import CLIENT_API_MS_MAX, CLIENT_BATCH_MS_MAX
 
 APP, WEB, PC = range(3)
 """The device flags of phones, browsers and desktop programs."""
@@ -63,8 +64,15 @@ class Backend:
     async def call(self, path: str, body: dict[str, Any] | list[Any]) -> Any:
         """POST `body` as JSON to any path of the API, and return the answer. If the connection
         breaks, another gateway may get the same call again."""
-        context = self._ssl_context
-        return await http.call(self._api, path, body, key=self._api_key, ssl_context=context)
+        is_batch = path.strip("/") == "message/sendbatch"
+        return await http.call(
+            self._api,
+            path,
+            body,
+            key=self._api_key,
+            deadline_seconds=(CLIENT_BATCH_MS_MAX if is_batch else CLIENT_API_MS_MAX) / 1000,
+            ssl_context=self._ssl_context,
+        )
 
     # ---- users -----------------------------------------------------------------------------------
 

@@ -527,6 +527,26 @@ def test_each_refusal_of_the_api_has_its_error(
     run(ask)
 
 
+def test_a_backend_waits_longer_for_a_batch_than_for_other_calls(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("zmqim.client.backend.CLIENT_API_MS_MAX", 20)
+    monkeypatch.setattr("zmqim.client.backend.CLIENT_BATCH_MS_MAX", 90)
+
+    async def silent(connection: Connection, number: int) -> None:
+        await connection.reader.read()
+
+    async def body() -> None:
+        async with Server(silent) as address:
+            backend = Backend(address.replace("tcp", "http"))
+            with pytest.raises(DeadlinePassed, match=r"within 0\.02 s"):
+                await backend.call("/message/send", {})
+            with pytest.raises(DeadlinePassed, match=r"within 0\.09 s"):
+                await backend.call("/message/sendbatch", {})
+
+    run(body)
+
+
 def test_an_absent_a_silent_and_a_misnamed_api_have_different_errors() -> None:
     async def silent(connection: Connection, number: int) -> None:
         await connection.reader.read()
