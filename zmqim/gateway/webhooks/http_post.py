@@ -12,13 +12,16 @@ from __future__ import annotations
 import hashlib
 import hmac
 import time
+import zlib
 from collections.abc import Mapping
 from enum import Enum
+from http import HTTPStatus
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
 import aiohttp
 
+from zmqim.errors import WireError
 from zmqim.limits import WEBHOOK_ANSWER_BYTES_MAX, WEBHOOK_POSTS_MAX
 from zmqim.webhook_settings import HookSettings, WebhookSettings
 
@@ -30,6 +33,10 @@ because many applications answer 400 while their database is away, and 404 durin
 
 ASKED_TO_WAIT = (408, 429)
 """The HTTP statuses 4xx with which the application asks for a later try."""
+
+_PACKINGS = ("gzip", "deflate")
+"""The values of `Content-Encoding` that the gateway asks for and unpacks."""
+_GZIP_OR_ZLIB = zlib.MAX_WBITS | 32
 
 
 class Taken(Enum):
@@ -92,15 +99,27 @@ class Poster:
             connector=aiohttp.TCPConnector(limit=connections_max),
             timeout=aiohttp.ClientTimeout(total=seconds, sock_connect=seconds / 2),
             cookie_jar=aiohttp.DummyCookieJar(),
+            headers={"Accept-Encoding": ", ".join(_PACKINGS)},
+            auto_decompress=False,  # aiohttp does not notice gzip data without an end.
         )
 
     async def post(self, event: str, body: bytes) -> Verdict:
         """Post an event to the application, and return the verdict."""
-        return (await self.exchange(event, body))[0]
+        return (await self._post(event, body))[0]
 
     async def exchange(self, event: str, body: bytes) -> tuple[Verdict, bytes]:
-        """Post an event. Return the verdict and the body of the answer, which is empty if no answer
-        came."""
+        """Post an event. Return the verdict and the body of the answer, which is empty if no whole
+        answer came."""
+        verdict, content, packing = await self._post(event, body)
+        if verdict.taken is not Taken.YES:
+            return verdict, b""
+        try:
+            return verdict, _unpacked(content, packing)
+        except WireError as error:
+            return Verdict(Taken.LATER, f"an answer that cannot be read ({error})"), b""
+
+    async def _post(self, event: str, body: bytes) -> tuple[Verdict, bytes, str]:
+        """Return the verdict on the status, the body as it came, and its `Content-Encoding`."""
         timestamp = str(int(time.time()))
         headers = {
             "Content-Type": "application/json",
@@ -123,11 +142,11 @@ class Poster:
             verdict = Verdict(Taken.LATER, "no answer in time")
         except aiohttp.ClientError as error:
             verdict = Verdict(Taken.LATER, f"no HTTP answer ({type(error).__name__})")
-        return verdict, b""
+        return verdict, b"", ""
 
     async def _once(
         self, event: str, body: bytes, headers: Mapping[str, str]
-    ) -> tuple[Verdict, bytes]:
+    ) -> tuple[Verdict, bytes, str]:
         async with self._session.post(
             self._url,
             params={"event": event},
@@ -136,7 +155,10 @@ class Poster:
             allow_redirects=False,
         ) as answer:
             content = await _read(answer.content)
-            return judge(answer.status), content
+            packing = answer.headers.get("Content-Encoding", "").lower()
+            if packing and not content and _has_marked_end(answer):
+                packing = ""  # Some servers name a packing for an empty body too.
+            return judge(answer.status), content, packing
 
     async def close(self) -> None:
         """Close the connections."""
@@ -145,9 +167,42 @@ class Poster:
 
 async def _read(stream: aiohttp.StreamReader) -> bytes:
     content = b""
-    while len(content) < WEBHOOK_ANSWER_BYTES_MAX:
-        chunk = await stream.read(WEBHOOK_ANSWER_BYTES_MAX - len(content))
+    while len(content) <= WEBHOOK_ANSWER_BYTES_MAX:
+        chunk = await stream.read(WEBHOOK_ANSWER_BYTES_MAX + 1 - len(content))
         if not chunk:
             break
         content += chunk
     return content
+
+
+def _has_marked_end(answer: aiohttp.ClientResponse) -> bool:
+    """Return False if only the end of the connection ends the body, so that it may be cut."""
+    is_chunked = "Transfer-Encoding" in answer.headers
+    return is_chunked or answer.content_length is not None or answer.status == HTTPStatus.NO_CONTENT
+
+
+def _unpacked(content: bytes, packing: str) -> bytes:
+    """Return the plain body. Raise `WireError` if it is damaged, incomplete or too large."""
+    _check_size(content)
+    if packing not in _PACKINGS:
+        return content
+    # Some servers send `deflate` without the header of zlib.
+    is_bare = packing == "deflate" and content != b"" and content[0] & 0xF != zlib.DEFLATED
+    plain = b""
+    while True:  # gzip data may have several parts.
+        part = zlib.decompressobj(-zlib.MAX_WBITS if is_bare else _GZIP_OR_ZLIB)
+        try:
+            plain += part.decompress(content, WEBHOOK_ANSWER_BYTES_MAX + 1)
+        except zlib.error:
+            raise WireError(f"its {packing} data is damaged") from None
+        _check_size(plain)
+        if not part.eof:
+            raise WireError(f"its {packing} data has no end")
+        content = part.unused_data
+        if not content:
+            return plain
+
+
+def _check_size(content: bytes) -> None:
+    if len(content) > WEBHOOK_ANSWER_BYTES_MAX:
+        raise WireError(f"it has more than {WEBHOOK_ANSWER_BYTES_MAX:,} bytes")

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import gzip
 import json
+import zlib
 
 import pytest
 import structlog
@@ -19,8 +21,9 @@ from zmqim.gateway.webhooks.before_send import (
     question_of,
     verdict_of,
 )
-from zmqim.gateway.webhooks.http_post import Taken, Verdict, judge
-from zmqim.limits import HOOK_ASKED_MAX, PAYLOAD_BYTES_MAX
+from zmqim.gateway.webhooks.http_post import Poster, Taken, Verdict, judge
+from zmqim.limits import HOOK_ASKED_MAX, PAYLOAD_BYTES_MAX, WEBHOOK_ANSWER_BYTES_MAX
+from zmqim.webhook_settings import HookSettings
 
 DRAFT = Draft("ada", 1, "bob", "n", b"hi", 2, 0, "t", 60)
 YES = Verdict(Taken.YES)
@@ -260,3 +263,44 @@ def test_a_burst_of_one_sender_leaves_a_turn_for_the_other_senders() -> None:
     hook = Application(seconds=0.3).hook(timeout_ms=1_000)
     verdicts = verdicts_by_own_clock(hook, 10 * HOOK_ASKED_MAX * ["ada"] + ["cid"])
     assert verdicts[-2:] == [FAILED, ALLOWED]
+
+
+def exchanged(head: bytes, content: bytes) -> bytes | None:
+    """Return the body that the gateway gets from a real server, or None if it is not usable."""
+
+    async def answer(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        await reader.readuntil(b"question")
+        writer.write(b"HTTP/1.1 200 OK\r\n%b\r\n\r\n%b" % (head, content))
+        writer.close()
+
+    async def once() -> bytes | None:
+        async with await asyncio.start_server(answer, "127.0.0.1", 0) as server:
+            url = f"webhook://127.0.0.1:{server.sockets[0].getsockname()[1]}/ask"
+            settings = HookSettings(url, "", "", 5_000, fails_open=False, tls=False)
+            poster = Poster(url, settings, b"secret")
+            verdict, body = await poster.exchange("msg.before_send", b"question")
+            await poster.close()
+        return body if verdict == YES else None
+
+    return asyncio.run(once())
+
+
+REFUSAL = b'{"refuse": 11}'
+GZIP = b"content-encoding: gzip"
+
+
+def test_a_gzip_answer_that_is_cut_anywhere_is_not_usable() -> None:
+    packed = gzip.compress(REFUSAL)
+    assert [exchanged(GZIP, packed[:size]) for size in range(len(packed))] == [None] * len(packed)
+    assert exchanged(GZIP + b"\r\ncontent-length: 10", packed[:10]) is None
+
+
+def test_whole_answers_are_unpacked_up_to_a_bound() -> None:
+    assert exchanged(GZIP, gzip.compress(REFUSAL)) == REFUSAL
+    assert exchanged(GZIP, gzip.compress(b"") + gzip.compress(REFUSAL)) == REFUSAL
+    assert exchanged(GZIP + b"\r\ncontent-length: 0", b"") == b""
+    for packed in (zlib.compress(REFUSAL), zlib.compress(REFUSAL, wbits=-zlib.MAX_WBITS)):
+        assert exchanged(b"content-encoding: deflate", packed) == REFUSAL
+    large = b" " * WEBHOOK_ANSWER_BYTES_MAX + REFUSAL
+    assert exchanged(GZIP, gzip.compress(large)) is None
+    assert exchanged(b"connection: close", large) is None
