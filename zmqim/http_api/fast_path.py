@@ -16,11 +16,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast, get_type_hints
 import msgspec
 
 from zmqim.http_api.calls.body import BodyReader, bytes_of
-from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.problems import Problem, stopped, stopped_unchanged
 from zmqim.http_api.calls.query import QueryReader
 from zmqim.http_api.calls.route import BENCH_PATH, BODY, OPEN_PATHS, Reply, Route
 from zmqim.http_api.named_keys import Headers, NamedKeys, shown_key
-from zmqim.http_api.scopes import scope_of
+from zmqim.http_api.scopes import Scope, scope_of
 
 if TYPE_CHECKING:
     from litestar.types import ASGIApp, HTTPRequestEvent, HTTPScope, Receive, Send
@@ -127,21 +127,26 @@ class DirectCalls:
         if call is None:
             scope = usual(scope)
             call = self._calls.get((scope["method"], scope["path"]))
-        if call is None:
-            await self._pass_on(scope, receive, send)
-        elif call.handler is None:
-            if isinstance(call.reader, BodyReader):
-                receive = _receive_json(call.reader, scope, receive)
-            await self._pass_on(usual(scope), receive, send)
-        elif isinstance(call.reader, BodyReader):
-            await self._serve(call.handler, call.arguments, call.reader, scope, receive, send)
-        else:
-            values = call.reader.values_of(scope["query_string"])
-            if values is None:  # Litestar names the fault.
+        try:
+            if call is None:
+                await self._pass_on(scope, receive, send)
+            elif call.handler is None:
+                if isinstance(call.reader, BodyReader):
+                    receive = _receive_json(call.reader, scope, receive)
                 await self._pass_on(usual(scope), receive, send)
+            elif isinstance(call.reader, BodyReader):
+                await self._serve(call.handler, call.arguments, call.reader, scope, receive, send)
             else:
-                arguments = {**values, **call.arguments}
-                await self._serve(call.handler, arguments, None, scope, receive, send)
+                values = call.reader.values_of(scope["query_string"])
+                if values is None:  # Litestar names the fault.
+                    await self._pass_on(usual(scope), receive, send)
+                else:
+                    arguments = {**values, **call.arguments}
+                    await self._serve(call.handler, arguments, None, scope, receive, send)
+        except asyncio.CancelledError:  # The server cancels a call only when the gateway stops.
+            is_read = scope_of(scope["method"], scope["path"]) is Scope.READ
+            problem = stopped_unchanged() if is_read else stopped()
+            await _answer(send, Reply(problem.body(), problem.status))
 
     async def _pass_on(self, scope: AnyScope, receive: Receive, send: Send) -> None:
         """Let Litestar serve a request."""

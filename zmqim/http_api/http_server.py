@@ -22,6 +22,7 @@ from zmqim.gateway.listeners.bounded_socket import BoundedSocket, Places
 from zmqim.gateway.listeners.entrance import Entrance, Server, needs_entrance
 from zmqim.gateway.listeners.library_log import library_log
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
 from zmqim.http_api.app import make_app
 from zmqim.http_api.cluster.sealed import WithSealedCalls
 from zmqim.http_api.listener import BACKLOG
@@ -29,6 +30,10 @@ from zmqim.http_api.pages import WithPages
 from zmqim.system.process_limits import file_shares
 
 DRAIN_SECONDS: Final = 5
+"""Maximum time for open calls after `close`. When reached: they are cancelled, and answer 503."""
+LAST_SECONDS: Final = CLOSE_SECONDS_MAX - 0.5
+"""Maximum time for open calls in `wait_closed`, which must end before the gateway goes on without
+this listener. When reached: as for DRAIN_SECONDS."""
 DATE_SECONDS: Final = 1.0
 """Interval at which the header `date` of the answers changes."""
 _ABOUT_CLIENTS: Final = {
@@ -242,8 +247,13 @@ class HttpServer:
             self._entrance.close()
 
     async def wait_closed(self) -> None:
-        """Wait until open requests have their answers, at most DRAIN_SECONDS."""
+        """Wait until open requests have their answers. End those that take too long."""
         if self._task is not None:
-            await self._task
+            await asyncio.wait([self._task], timeout=LAST_SECONDS)
+            calls = self._server.server_state.tasks
+            for call in calls:
+                call.cancel()
+            await asyncio.wait([self._task, *calls])
+            self._task.result()
         if self._look is not None:
             self._look.cancel()

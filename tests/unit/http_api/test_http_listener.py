@@ -11,6 +11,7 @@ from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 from typing import Any
 
+import httpx
 import pytest
 from helpers.cores.http_rig import KEY, HttpRig
 from helpers.real.certificates import Authority
@@ -18,6 +19,7 @@ from helpers.real.certificates import Authority
 from zmqim import limits
 from zmqim.gateway.listeners import entrance
 from zmqim.gateway.plugin import Answer
+from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
 from zmqim.http_api import http_server
 from zmqim.http_api.listener import HttpListener
 
@@ -108,6 +110,51 @@ def test_a_call_may_take_longer_than_a_client_may_wait(monkeypatch: pytest.Monke
             return first + await reader.readuntil(ANSWER)
 
     assert asyncio.run(received()).count(b"HTTP/1.1 200 OK") == 2
+
+
+@pytest.mark.promise("P9")
+@pytest.mark.parametrize("limit", ["DRAIN_SECONDS", "LAST_SECONDS"])
+def test_calls_that_a_stop_ends_say_how_to_repeat_them(
+    limit: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(http_server, limit, 0.01)
+    rig = HttpRig()
+    waiting = asyncio.Semaphore(0)
+    message = {"from_uid": "ada", "client_msg_no": "n1", "payload": "aGk="}
+    group = {"channel_id": "g", "channel_type": 2}
+    bodies = {
+        "/message/sendbatch": {**message, "subscribers": ["bob"]},
+        "/message/send": {**message, **group},
+        "/channel/subscriber_add": {**group, "subscribers": ["bob"]},
+        "/channel/messagesync": {**group, "login_uid": "bob"},
+    }
+
+    async def ask_for_ever(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        waiting.release()
+        return await asyncio.Future[Answer]()
+
+    async def answers() -> list[httpx.Response]:
+        rig.port.ask = ask_for_ever  # type: ignore[method-assign]
+        listener = HttpListener("http://127.0.0.1:0", rig.gateway_port, {})
+        await listener.start()
+        client = httpx.AsyncClient(
+            base_url=f"http://{listener.bound}", headers={"token": KEY}, timeout=None
+        )
+        async with asyncio.timeout(DEADLINE_SECONDS), client:
+            calls = asyncio.gather(*(client.post(path, json=one) for path, one in bodies.items()))
+            for _ in bodies:
+                await waiting.acquire()
+            await asyncio.wait_for(listener.close(), CLOSE_SECONDS_MAX)
+            return await calls
+
+    found = asyncio.run(answers())
+    assert [answer.status_code for answer in found] == [503] * 4
+    assert [(answer.json()["code"], answer.json()["hint"]) for answer in found] == [
+        ("unknown_outcome", "send again with the same client_msg_no, n1"),
+        ("unknown_outcome", "send again with the same client_msg_no, n1"),
+        ("unknown_outcome", "send the same call again"),
+        ("unavailable", "try again"),
+    ]
 
 
 def test_a_port_that_another_program_has_bound_is_served() -> None:

@@ -89,3 +89,15 @@ def too_large() -> Problem:
     """Return the problem for a body that is too large."""
     msg = f"the body is larger than {HTTP_BODY_BYTES_MAX} bytes"
     return Problem(413, "too_large", msg, hint="split a long list over several calls")
+
+
+def stopped(hint: str = "send the same call again") -> Problem:
+    """Return the problem for a change that the gateway ends because it stops."""
+    msg = "the gateway stopped during the call: all, some or none of it may have been done"
+    return Problem(503, "unknown_outcome", msg, hint=hint)
+
+
+def stopped_unchanged() -> Problem:
+    """Return the problem for a read that the gateway ends because it stops."""
+    msg = "the gateway stopped during the call; nothing was stored"
+    return Problem(503, "unavailable", msg, hint="try again")

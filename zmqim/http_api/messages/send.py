@@ -6,6 +6,7 @@ channel is banned or disbanded (`zmqim.chat.machine.permissions`).
 
 from __future__ import annotations
 
+import asyncio
 import secrets
 from typing import Final
 
@@ -20,11 +21,17 @@ from zmqim.chat.results import Rejected, Sent
 from zmqim.formats.base64_text import base64_bytes
 from zmqim.gateway.plugin import Draft, GatewayPort
 from zmqim.http_api.calls.dependencies import GivenPartitions, GivenStreamSenders
-from zmqim.http_api.calls.problems import bad_request, refused
+from zmqim.http_api.calls.problems import bad_request, refused, stopped
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.channels.temporary import TEMPORARY, make_list, uids_of
 from zmqim.http_api.messages.shapes import MessageHeader, SendAnswer, SendData, SendRequest
-from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, check_group, check_uid
+from zmqim.http_api.partitions.requests import (
+    PartitionCalls,
+    channel_of,
+    check_group,
+    check_uid,
+    send_again,
+)
 
 _BY_APPLICATION: Final = "the application of [before_send] refused the message"
 _CLOSED: Final = frozenset((Reason.BANNED, Reason.DISBANDED))
@@ -40,10 +47,13 @@ async def send_message(
     disbanded and nothing was stored. A repeat with the same client_msg_no gets the first answer."""
     port = partitions.port
     operation = _operation_of(data, port.system_uids)
-    if data.subscribers:
-        await make_list(partitions, operation.channel_id, uids_of(data))
-    operation = await approved(port, operation, data.channel_id)
-    result = await commit(partitions, operation)
+    try:
+        if data.subscribers:
+            await make_list(partitions, operation.channel_id, uids_of(data))
+        operation = await approved(port, operation, data.channel_id)
+        result = await commit(partitions, operation)
+    except asyncio.CancelledError:
+        raise stopped(send_again(operation)) from None
     if isinstance(result, Rejected):
         return SendAnswer(SendData(0, "0", operation.client_msg_no, 0, result.reason))
     if operation.setting & STREAM_SETTING:

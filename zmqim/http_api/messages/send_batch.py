@@ -20,11 +20,11 @@ from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import Rejected
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.dependencies import GivenPartitions
-from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.problems import Problem, bad_request, stopped
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.messages.send import approved, commit, flags_of, payload_of, sender_of
 from zmqim.http_api.messages.shapes import SendBatchAnswer, SendBatchRequest
-from zmqim.http_api.partitions.requests import PartitionCalls, check_uid
+from zmqim.http_api.partitions.requests import PartitionCalls, check_uid, send_again
 
 
 @post("/message/sendbatch", status_code=200, tags=["messages"])
@@ -46,7 +46,10 @@ async def send_batch(data: SendBatchRequest, partitions: GivenPartitions) -> Sen
         backend=True,
     )
     batch = _Batch(partitions, port, message, list(dict.fromkeys(data.subscribers)))
-    return await batch.send()
+    try:
+        return await batch.send()
+    except asyncio.CancelledError:
+        raise stopped(send_again(message)) from None
 
 
 class _Batch:

@@ -116,8 +116,7 @@ class PartitionCalls:
     async def send(self, key: bytes, message: SendMessage, kind: ItemKind) -> Result:
         """Send a message, and return `Sent` or `Rejected`. Raise `Problem` if the partition did not
         process the message, or if this is unknown."""
-        # The caller may not have chosen the client_msg_no.
-        hint = f"send again with the same client_msg_no, {message.client_msg_no}"
+        hint = send_again(message)
         body = encode(message)
         return _result_of(await self.port.ask(kind, key, body, limits.SEND_DEADLINE_MS), hint)
 
@@ -152,6 +151,12 @@ def _done(answer: Answer, hint: str) -> bytes:
     if answer.code == OutcomeCode.BAD_REQUEST:
         raise bad_request(answer.result.decode(errors="replace"))
     raise _not_done(answer.code, hint)
+
+
+def send_again(message: SendMessage) -> str:
+    """Return the hint for a message with an unknown outcome. It names the client_msg_no, because
+    the caller may not have chosen one."""
+    return f"send again with the same client_msg_no, {message.client_msg_no}"
 
 
 def check_uid(uid: str) -> None:
