@@ -18,7 +18,8 @@ Options:
 
 The terminal logs in as one more device. The tokens of the user's apps stay valid. Ctrl-D or Ctrl-C
 ends the chat. Text can come from a pipe: each line is a message, and the command ends when the last
-message is stored.
+message is stored. If the server refuses such a line, the command sends the other lines, and then
+ends with exit code 8.
 """
 
 from __future__ import annotations
@@ -108,6 +109,7 @@ async def _show(client: Client, lines: Lines, here: tuple[int, str], shown: set[
 
 
 async def _say(client: Client, lines: Lines, channel_id: str, channel_type: int) -> None:
+    refused = reason = 0
     while (line := await lines.next()) is not None:
         if not line.strip():
             continue
@@ -119,6 +121,9 @@ async def _say(client: Client, lines: Lines, channel_id: str, channel_type: int)
             if not client.is_online:
                 raise
             lines.show(f"not sent: {error}", sys.stderr)
+            refused, reason = refused + 1, error.reason
+    if refused and not sys.stdin.isatty():
+        raise RefusedByServer(f"The server refused {refused:,} of the lines.", reason=reason)
 
 
 class Lines:

@@ -273,6 +273,16 @@ def test_a_pipe_is_sent_line_by_line_and_its_end_ends_chat(cluster: Any, api: Ap
     ]
 
 
+def test_chat_fails_if_the_server_refuses_lines_of_a_pipe(cluster: Any, api: Api) -> None:
+    alice, bob = fresh("alice"), fresh("bob")
+    blacklist = {"channel_id": bob, "channel_type": 1, "uids": [alice]}
+    assert api.call("POST", "/channel/blacklist_add", blacklist)[0] == 200
+    terminal = Terminal(cluster, "chat", "--as", alice, "--with", bob)
+    terminal.type("one\ntwo")
+    code, rest = terminal.end()
+    assert (code, "refused 2 of the lines" in rest) == (EXIT_REFUSED, True)
+
+
 def test_chat_shows_a_character_that_its_output_lacks_as_a_question_mark(
     cluster: Any, api: Api, monkeypatch: pytest.MonkeyPatch
 ) -> None:
