@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from zmqim.commands.parts.line_editor import LineEditor
+from zmqim.commands.parts.line_editor import CHARACTERS_MAX, LineEditor
 
 ERASE = "\r\x1b[J"
 
@@ -77,3 +77,10 @@ def test_a_line_over_several_rows_is_erased_as_a_whole() -> None:
     screen.take()
     screen.editor.show("!")
     assert screen.take().startswith(f"\x1b[1A{ERASE}!\n")
+
+
+def test_the_editor_says_which_lines_it_has_cut() -> None:
+    screen = Screen()
+    full = "x" * CHARACTERS_MAX
+    assert screen.editor.typed(f"{full}yz\n\n{full}\n".encode()) == [full, "", full]
+    assert screen.take().count("This line was cut") == 1

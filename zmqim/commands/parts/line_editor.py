@@ -21,7 +21,9 @@ _SEQUENCE = re.compile(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|O.|.)?", re.DOTALL)
 """A key that sends several characters, such as an arrow."""
 _LAST_WORD = re.compile(r"\S*\s*$")
 CHARACTERS_MAX = 8_192
-"""Maximum length of a line. When reached: further characters are ignored."""
+"""Maximum length of a line. When reached: further characters are ignored, and a note below the line
+says so."""
+_CUT = f"This line was cut after {CHARACTERS_MAX:,} characters. The rest was not sent."
 
 
 class LineEditor:
@@ -33,6 +35,8 @@ class LineEditor:
         self._decoder = codecs.getincrementaldecoder("utf-8")("replace")
         self._text = ""
         self._drawn = ""
+        self._is_cut = False
+        """True if the last character did not fit into the line."""
 
     def typed(self, keys: bytes) -> list[str | None]:
         """Return the lines that these keys complete, and None if the person wants to end."""
@@ -40,7 +44,8 @@ class LineEditor:
         for character in _SEQUENCE.sub("", self._decoder.decode(keys)):
             match character:
                 case "\r" | "\n":
-                    self._draw("\n")
+                    is_cut = self._is_cut and len(self._text) == CHARACTERS_MAX
+                    self._draw(f"\n{_CUT}\n" if is_cut else "\n")
                     lines.append(self._text)
                     self._text = self._drawn = ""
                 case "\x7f" | "\b":
@@ -51,8 +56,10 @@ class LineEditor:
                     self._text = _LAST_WORD.sub("", self._text, count=1)
                 case "\x04" if not self._text:
                     lines.append(None)
-                case _ if not CONTROL.match(character) and len(self._text) < CHARACTERS_MAX:
-                    self._text += character
+                case _ if not CONTROL.match(character):
+                    self._is_cut = len(self._text) == CHARACTERS_MAX
+                    if not self._is_cut:
+                        self._text += character
         self._draw()
         return lines
 
