@@ -113,6 +113,8 @@ class Client:
         check_types(str, uid=uid, token=token, device_id=device_id)
         check_types(int, device_flag=device_flag)
         self.uid = uid
+        self.logins = 0
+        """Number of accepted logins. If it grows, the client may have missed messages."""
         self._endpoints = [endpoint(one) for one in addresses]
         self._api = api
         self._api_key = api_key
@@ -366,6 +368,7 @@ class Client:
                 case Deliver(message):
                     self._messages.put_nowait(message.answered_by(self.send))
                 case Online():
+                    self.logins += 1
                     self._online.set()
                 case HangUp(why):
                     self._fault = why

@@ -31,9 +31,10 @@ import sys
 import termios
 import tty
 from collections.abc import Mapping
+from secrets import token_hex
 from typing import Any, TextIO
 
-from zmqim.chat.codes import ChannelType
+from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.client import Client, Message, text_payload
 from zmqim.commands.parts.access import Access, access_of
 from zmqim.commands.parts.line_editor import LineEditor
@@ -45,6 +46,11 @@ READ_BYTES = 1 << 16
 LINES_MAX = 256
 """Maximum number of typed lines that are not sent yet. When reached: the command reads no more
 input until some lines are sent."""
+MISSED_MAX = 200
+"""Maximum number of messages that the command reads after a reconnect. When reached: it shows the
+newest ones, and says that earlier ones are missing."""
+LOOK_SECONDS = 0.25
+"""Interval at which the command looks whether the client has reconnected."""
 
 
 def run(arguments: Mapping[str, Any]) -> int:
@@ -68,18 +74,14 @@ async def _chat(access: Access, arguments: Mapping[str, Any]) -> None:
         await access.ask("/channel/subscriber_add", body)
         print(f"{uid} is a member of {group}.", file=sys.stderr)
     async with await access.login(uid) as client:
-        earlier: list[Message] = []
-        if arguments["--history"] != "0":
-            limit = int(arguments["--history"])
-            earlier = await client.history(channel_id, channel_type, limit=limit)
-        for message in earlier:
+        talk = Talk(client, channel_id, channel_type)
+        for message in await talk.earlier(int(arguments["--history"])):
             print(line_of(message))
         print(f"You are {uid}, talking to {channel_id}. Ctrl-D ends.", file=sys.stderr, flush=True)
-        shown = {message.message_id for message in earlier}
         lines = Lines()
         both = (
-            asyncio.create_task(_show(client, lines, (channel_type, channel_id), shown)),
-            asyncio.create_task(_say(client, lines, channel_id, channel_type)),
+            asyncio.create_task(talk.show(lines)),
+            asyncio.create_task(talk.say(lines)),
         )
         try:
             done, pending = await asyncio.wait(both, return_when=asyncio.FIRST_COMPLETED)
@@ -98,32 +100,88 @@ async def _chat(access: Access, arguments: Mapping[str, Any]) -> None:
             task.result()
 
 
-async def _show(client: Client, lines: Lines, here: tuple[int, str], shown: set[int]) -> None:
-    async for message in client:
-        if message.message_id in shown:
-            continue
-        line = line_of(message)
-        if message.channel_type == ChannelType.PERSON and here != (1, message.channel_id):
-            line = f"(elsewhere) {line}"
-        lines.show(line, sys.stdout)
+class Talk:
+    """The conversation of this terminal with one user or group."""
 
+    def __init__(self, client: Client, channel_id: str, channel_type: int) -> None:
+        self._client = client
+        self._channel = channel_id, channel_type
+        self._mark = token_hex(8)
+        """The start of the client_msg_no of each line from this terminal."""
+        self._logins = client.logins
+        self._newest = 0
+        """The highest sequence that the person has seen, apart from the person's own lines."""
+        self._read: set[int] = set()
+        """The ids of the messages in the last page of history. The server may push them too."""
 
-async def _say(client: Client, lines: Lines, channel_id: str, channel_type: int) -> None:
-    refused = reason = 0
-    while (line := await lines.next()) is not None:
-        if not line.strip():
-            continue
-        if not client.is_online:
-            lines.show("No connection. Your lines wait for it. Ctrl-C drops them.", sys.stderr)
+    async def earlier(self, count: int) -> list[Message]:
+        """Return the newest `count` messages."""
+        page = await self._client.history(*self._channel, limit=max(count, 1))
+        self._newest = page[-1].message_seq if page else 0
+        wanted = page if count else []
+        self._read = {message.message_id for message in wanted}
+        return wanted
+
+    async def show(self, lines: Lines) -> None:
+        """Show the messages that arrive, and after a reconnect those that were missed."""
+        while True:
+            try:
+                async with asyncio.timeout(LOOK_SECONDS):
+                    message = await anext(self._client)
+            except TimeoutError:
+                message = None
+            except StopAsyncIteration:
+                return
+            if self._logins != self._client.logins:
+                self._logins = self._client.logins
+                await self._show_missed(lines)
+            if message is None or message.message_id in self._read:
+                continue
+            line = line_of(message)
+            if (message.channel_id, message.channel_type) == self._channel:
+                if not message.flags & MessageFlag.SYNC_ONCE:  # Commands have other sequences.
+                    self._newest = max(self._newest, message.message_seq)
+            elif message.channel_type == ChannelType.PERSON:
+                line = f"(elsewhere) {line}"
+            lines.show(line, sys.stdout)
+
+    async def _show_missed(self, lines: Lines) -> None:
         try:
-            await client.send(channel_id, text_payload(line), channel_type)
-        except RefusedByServer as error:
+            page = await self._client.history(*self._channel, limit=MISSED_MAX)
+        except ZmqimError as error:
+            lines.show(f"Connected again. Messages may be missing: {error.what}", sys.stderr)
+            return
+        missed = [message for message in page if message.message_seq > self._newest]
+        if missed and missed[0].message_seq > self._newest + 1:
+            lines.show("Connected again. Earlier messages may be missing.", sys.stderr)
+        for message in missed:
+            self._newest = message.message_seq
+            if not message.client_msg_no.startswith(self._mark):
+                lines.show(line_of(message), sys.stdout)
+        self._read = {message.message_id for message in page}
+
+    async def say(self, lines: Lines) -> None:
+        """Send each line. Raise `RefusedByServer` at the end if lines of a pipe were refused."""
+        client = self._client
+        channel_id, channel_type = self._channel
+        refused = reason = 0
+        while (line := await lines.next()) is not None:
+            if not line.strip():
+                continue
             if not client.is_online:
-                raise
-            lines.show(f"not sent: {error}", sys.stderr)
-            refused, reason = refused + 1, error.reason
-    if refused and not sys.stdin.isatty():
-        raise RefusedByServer(f"The server refused {refused:,} of the lines.", reason=reason)
+                lines.show("No connection. Your lines wait for it. Ctrl-C drops them.", sys.stderr)
+            number = self._mark + token_hex(8)
+            try:
+                await client.send(
+                    channel_id, text_payload(line), channel_type, client_msg_no=number
+                )
+            except RefusedByServer as error:
+                if not client.is_online:
+                    raise
+                lines.show(f"not sent: {error}", sys.stderr)
+                refused, reason = refused + 1, error.reason
+        if refused and not sys.stdin.isatty():
+            raise RefusedByServer(f"The server refused {refused:,} of the lines.", reason=reason)
 
 
 class Lines:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import signal
 import subprocess
 import sys
 from collections.abc import Awaitable, Callable, Iterator
@@ -281,6 +282,31 @@ def test_chat_fails_if_the_server_refuses_lines_of_a_pipe(cluster: Any, api: Api
     terminal.type("one\ntwo")
     code, rest = terminal.end()
     assert (code, "refused 2 of the lines" in rest) == (EXIT_REFUSED, True)
+
+
+def test_chat_shows_the_messages_that_it_missed_while_it_reconnected(
+    cluster: Any, api: Api
+) -> None:
+    alice, bob = fresh("alice"), fresh("bob")
+    api.sent(bob, alice, "old")
+    terminal = Terminal(cluster, "chat", "--as", alice, "--with", bob, "--history", "0")
+    terminal.until("Ctrl-D ends")
+    api.sent(bob, alice, "before")
+    assert terminal.line() == f"{bob}: before"
+    terminal.type("mine")
+    wait_for(lambda: len(api.history(alice, bob)) == 3, DEADLINE_SECONDS, "the line is stored")
+    terminal.process.send_signal(signal.SIGSTOP)
+    try:
+        [session] = api.call("GET", f"/connz?uid={alice}")[1]["connections"]
+        api.done("/conn/remove", uid=alice, conn_id=session["id"])
+        api.sent(bob, alice, "missed")
+    finally:
+        terminal.process.send_signal(signal.SIGCONT)
+    wait_until_online(api, alice)
+    api.sent(bob, alice, "after")
+    assert terminal.line() == f"{bob}: missed"
+    assert terminal.line() == f"{bob}: after"
+    assert terminal.end()[0] == 0
 
 
 def test_chat_shows_a_character_that_its_output_lacks_as_a_question_mark(
