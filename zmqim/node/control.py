@@ -70,13 +70,12 @@ class ControlServer:
 
     def serve(self, status: Answer) -> None:
         """Accept clients, read their questions and answer them, as far as possible now."""
-        for fd, _ in self._epoll.poll(0):
-            if fd == self._socket.fileno():
-                self._accept()
-                continue
+        for ready, _ in self._epoll.poll(0):
+            # A new client has usually asked already. On a slow disk the next call is seconds away.
+            fd = self._accept() if ready == self._socket.fileno() else ready
             client = self._clients.get(fd)
             if client is None:
-                continue  # It was closed a moment ago, to make room for a newer one.
+                continue  # It has left, or it was closed to make room for a newer one.
             if not client.go_on(partial(self._answer, status)):
                 self._drop(fd)
             elif client.writes:
@@ -100,17 +99,19 @@ class ControlServer:
             return self._answers_about[word](name)
         return {"error": f"unknown question {question!r}"}
 
-    def _accept(self) -> None:
+    def _accept(self) -> int:
+        """Accept one client and return its descriptor, or -1 if that fails."""
         try:
             connection, _ = self._socket.accept()
         except OSError:
-            return  # The client has left already, or there is no free descriptor.
+            return -1  # The client has left already, or there is no free descriptor.
         self._epoll.modify(self._socket, _NEW_CLIENTS)  # Report the next client that waits.
         connection.setblocking(False)
         if len(self._clients) >= limits.CONTROL_CLIENTS_MAX:
             self._drop(next(iter(self._clients)))
         self._clients[connection.fileno()] = _Client(connection)
         self._epoll.register(connection, select.EPOLLIN)
+        return connection.fileno()
 
     def _drop(self, fd: int) -> None:
         client = self._clients.pop(fd)

@@ -115,6 +115,18 @@ def test_a_process_that_does_not_answer_is_not_waited_for_for_ever(tmp_path: Pat
     assert not (tmp_path / "router-1.sock").exists()
 
 
+def test_a_waiting_question_is_answered_in_one_turn(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    control = ControlServer(tmp_path, "storage-1", {}, {})
+    with contextlib.closing(control), socket.socket(socket.AF_UNIX) as client:
+        client.connect("storage-1.sock")
+        client.sendall(b"status\n")
+        control.serve(dict)
+        assert client.recv(9, socket.MSG_DONTWAIT) == b"{}\n"
+
+
 def test_without_a_free_descriptor_a_waiting_client_causes_no_work(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
