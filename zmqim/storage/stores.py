@@ -36,6 +36,9 @@ SYNCS_KEPT: Final = 1_000
 SYNC_AGE_NS_MAX: Final = 20_000_000_000
 """Maximum age of the syncs that count for `sync_us`, so that it shows the present state of the
 disk."""
+SYNCS_ENOUGH_US: Final = 5_000_000
+"""Total duration from which even a few syncs count for `sync_us`. A very slow disk makes only a few
+syncs in SYNC_AGE_NS_MAX."""
 
 
 class Stores:
@@ -108,10 +111,12 @@ class Stores:
 
     def sync_us(self, percent: int, count_min: int = 1) -> int:
         """Return the duration in microseconds that `percent` of the last journal writes did not
-        exceed. Return 0 if there were fewer than `count_min` writes."""
+        exceed. Return 0 if there were fewer than `count_min` writes, unless they took long."""
         oldest = perf_counter_ns() - SYNC_AGE_NS_MAX
         ordered = sorted([us for ended, us in self._last_syncs if ended >= oldest])
-        return ordered[len(ordered) * percent // 100] if len(ordered) >= count_min else 0
+        if len(ordered) < count_min and sum(ordered) < SYNCS_ENOUGH_US:
+            return 0
+        return ordered[len(ordered) * percent // 100]
 
     def shrink(self) -> bool:
         """Give a part of the unused space back to the disk. Return True if nothing is

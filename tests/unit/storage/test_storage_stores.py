@@ -288,6 +288,11 @@ def test_the_room_on_the_disk_and_the_duration_of_syncs_are_measured(
         assert stores.sync_us(99) == 0
         stores._last_syncs.extend([(now, 5), (now, 5), (now, 7)])
         assert (stores.sync_us(50), stores.sync_us(99)) == (5, 7)
+        stores._last_syncs.clear()
+        stores._last_syncs.append((now, 2_000_000))
+        assert stores.sync_us(50, 5) == 0, "one slow write says too little"
+        stores._last_syncs.extend([(now, 2_000_000)] * 2)
+        assert stores.sync_us(50, 5) == 2_000_000, "a very slow disk makes only a few writes"
     limits = dataclasses.replace(topology.limits, disk_free_min_bytes=1 << 60)
     full = dataclasses.replace(topology, limits=limits)
     with opened(folder, full) as world:
