@@ -51,7 +51,10 @@ groups:
           description: "Make room. Below disk_free_min_bytes the storage accepts no more messages."
 
       - alert: ZmqimDiskSlow
-        expr: histogram_quantile(0.99, sum by (node, le) (rate(zmqim_storage_sync_seconds_bucket[5m]))) > 0.2
+        # A storage on a very slow disk gives no metrics. The second line needs only its heartbeats.
+        expr: |
+          histogram_quantile(0.99, sum by (node, le) (rate(zmqim_storage_sync_seconds_bucket[5m]))) > 0.2
+          or max by (node) (max_over_time(zmqim_disk_sync_median_seconds[2m])) > 0.2
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -182,6 +182,8 @@ HELP: Final = {
     "storage_strays": "Messages that no storage expects.",
     "storage_sync_seconds": "Time that a write of log entries took, with the sync of the disk.",
     # Hosts: `zmqim up` knows these.
+    "disk_sync_median_seconds": "Median time of the storage's writes in the last 20 s, as its "
+    "heartbeats tell it. 0 after too few writes.",
     "partitions_underreplicated": "Partitions led on this host with fewer complete copies than "
     "`replicas` in the topology.",
     "problems": "Problems that `zmqim status` shows on this host.",

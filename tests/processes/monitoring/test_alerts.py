@@ -14,7 +14,7 @@ import re
 import signal
 import socket
 import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
 import pytest
@@ -29,8 +29,10 @@ from prometheus_client.parser import text_string_to_metric_families
 from tools.ports import free_port
 from zmqim.errors import NotRunning
 from zmqim.node.cluster import running_cluster
-from zmqim.node.supervising.metrics_port import metrics_of_host
+from zmqim.node.status.summary import merged
+from zmqim.node.supervising.metrics_port import _Host, metrics_of_host
 from zmqim.telemetry.names import HELP
+from zmqim.topology import parse
 
 DEPLOY = ROOT / "deploy"
 RULES = DEPLOY / "prometheus" / "alerts.yml"
@@ -53,8 +55,12 @@ def read(cluster: RunningCluster) -> Reading:
         text = metrics_of_host(running_cluster(cluster.data)).decode()
     except NotRunning:
         return {'up{job="zmqim",instance="host"}': 0}
+    return _reading_of(text_string_to_metric_families(text))
+
+
+def _reading_of(families: Iterable[Metric]) -> Reading:
     found = {'up{job="zmqim",instance="host"}': 1.0}
-    for family in text_string_to_metric_families(text):
+    for family in families:
         found |= {_series(family, number): one.value for number, one in enumerate(family.samples)}
     return found
 
@@ -134,6 +140,15 @@ def test_alerts_fire_when_storages_are_away(new_cluster: ClusterMaker, tmp_path:
         os.kill(cluster.pid(name), signal.SIGCONT)
     cluster.down()
     assert firing(tmp_path, stuck, read(cluster)) == {"ZmqimHostDown"}
+
+
+def test_a_slow_disk_fires_its_alert_while_the_storage_gives_no_metrics(tmp_path: Path) -> None:
+    topology = parse(topology_text(), "t.toml", api_key_given=True)
+    load = {"uptime_ms": 60_000, "fsync_p50_us": 700_000}
+    answers = {"router-1": {"members": [{"name": "storage-1", "state": "alive", "load": load}]}}
+    found = merged(topology, "", {"processes": {}}, answers, {}) | {"details": answers}
+    reading = _reading_of(_Host(found, {}).collect())
+    assert "ZmqimDiskSlow" in firing(tmp_path, reading, reading)
 
 
 @pytest.fixture

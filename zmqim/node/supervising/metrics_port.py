@@ -28,6 +28,7 @@ from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
 from zmqim.node.handover import SIGNALS
+from zmqim.node.status.load_problems import loads_of
 from zmqim.node.status.partitions import META
 from zmqim.telemetry.names import HELP
 
@@ -180,6 +181,15 @@ def _facts_of_host(found: Mapping[str, Any]) -> Iterable[Metric]:
         if share["lag_max"] is not None:
             lag.add_metric((share["name"],), share["lag_max"])
     yield lag
+    # A storage on a very slow disk gives no metrics in time, but others hear its heartbeats.
+    sync = GaugeMetricFamily(
+        "zmqim_disk_sync_median_seconds", HELP["disk_sync_median_seconds"], labels=("node",)
+    )
+    loads = loads_of(found["details"])
+    for row in found["processes"]:
+        if row["role"] == "storage" and row["state"] not in ("left", "failed"):
+            sync.add_metric((row["name"],), loads.get(row["name"], {}).get("fsync_p50_us", 0) / 1e6)
+    yield sync
     short = sum(
         one["fully_replicated"] is False and one["known_by"] == "leader"
         for one in found["partitions"]
