@@ -38,6 +38,7 @@ from zmqim.ids import NodeName, PartitionId
 from zmqim.limits import BATCH_BYTES_MAX, BATCH_ITEMS_MAX
 from zmqim.ring.partitions import partition_of
 from zmqim.router import routing
+from zmqim.storage.requests.repeats import NO_ORIGIN
 
 
 def key_in(partition: int) -> bytes:
@@ -127,6 +128,13 @@ def test_items_of_a_lost_link_are_no_longer_in_flight() -> None:
     rig.say(STORAGE_1, Outcomes([Outcome(origin, 1, 0, 0, b"late")]))
     assert rig.core.items_in_flight == 1
     rig.say(STORAGE_2, Outcomes([Outcome(origin, 3, 1, 0, b"")]))
+    assert rig.core.items_in_flight == 0
+
+
+def test_a_dropped_repeat_is_no_longer_in_flight_and_gets_no_answer() -> None:
+    rig = Rig()
+    rig.say(GATEWAY_1, Submit([Item(1, key_in(0), 0, b"")]))
+    assert rig.say(STORAGE_1, Outcomes([Outcome(NO_ORIGIN, 1, 0, OutcomeCode.UNKNOWN, b"")])) == []
     assert rig.core.items_in_flight == 0
 
 

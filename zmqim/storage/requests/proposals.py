@@ -55,7 +55,7 @@ from zmqim.storage.partition.partition import Partition
 from zmqim.storage.requests.busy_channels import BusyChannels
 from zmqim.storage.requests.items import check_change, check_message, check_query
 from zmqim.storage.requests.login_numbers import LoginNumbers
-from zmqim.storage.requests.repeats import Repeats
+from zmqim.storage.requests.repeats import NO_ORIGIN, Repeats
 from zmqim.store.interface import JournalReader
 from zmqim.telemetry.durations import Durations
 
@@ -291,6 +291,8 @@ class Proposals:
         term, index = before
         if term == replica.raft.term and index in replica.operations:
             self.counters["repeats"] += 1
+            # The router counts its items until each has an outcome, but must not pass this one on.
+            self.answer_with(source, replace(item, origin=NO_ORIGIN), OutcomeCode.UNKNOWN, b"")
             return True
         result = replica.state.result_before(decode_operation(item.body))
         replica.state.heads.trim()

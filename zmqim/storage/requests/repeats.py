@@ -11,10 +11,14 @@ restarted router gives other numbers, so its writes are forgotten when its link 
 from __future__ import annotations
 
 from collections import OrderedDict
+from typing import Final
 
 from zmqim.bus.messages import RoutedItem
 from zmqim.ids import NodeName
 from zmqim.limits import REPEATS_KNOWN_MAX
+
+NO_ORIGIN: Final = -1
+"""The origin in the outcome of a dropped repeat. No router gives this number to a process."""
 
 Proposed = tuple[int, int]
 """(term, index) of a proposed write in the log of its partition."""

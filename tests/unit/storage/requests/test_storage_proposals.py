@@ -45,7 +45,7 @@ from zmqim.limits import (
     READ_DEADLINE_MS,
 )
 from zmqim.storage.effects import WriteJournal
-from zmqim.storage.requests.repeats import Repeats
+from zmqim.storage.requests.repeats import NO_ORIGIN, Repeats
 
 
 def test_a_leader_serves_nothing_before_it_has_applied_its_no_op() -> None:
@@ -477,12 +477,14 @@ def test_a_repeat_of_an_open_write_is_neither_logged_nor_answered_twice() -> Non
     trio.propose(ONE, write)
     trio.run(5)
     assert trio.group(ONE).raft.last == last
-    assert trio.outcome(write) is None
+    dropped = Outcome(NO_ORIGIN, write.request, write.partition, OutcomeCode.UNKNOWN, b"")
+    assert trio.outcome(write) == dropped, "the router gets an outcome for each item"
     for follower in (TWO, THREE):
         trio.release(follower, ONE)
     trio.run(50)
     told = [one for send in trio[ONE].sent for one in outcomes_in([send])]
-    assert [one.request for one in told].count(write.request) == 1
+    origins = [one.origin for one in told if one.request == write.request]
+    assert origins == [NO_ORIGIN, write.origin]
 
 
 @pytest.mark.promise("P3")
