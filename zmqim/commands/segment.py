@@ -328,16 +328,16 @@ def _repair(places: list[Place], arguments: Mapping[str, Any]) -> int:
 
 
 def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
-    data = DataFolder(arguments["--data"])
+    data = running_cluster(arguments["--data"]).folder
     names = [place.name for place in places]
     before = sum(_stored_bytes(place) for place in places)
     for name in names:
-        ask(data.run, name, "seal", wait_ms=limits.SEAL_ANSWER_MS)
+        _seal_state(data, name, "seal")
     left = names
     shown_at = had_room_at = could_seal_at = monotonic()
     while left:
         sleep(SEAL_LOOK_SECONDS)
-        states = {name: _seal_state(data, name) for name in names}
+        states = {name: _seal_state(data, name, "sealing") for name in names}
         left = [name for name, state in states.items() if not state["is_done"]]
         full = [name for name, state in states.items() if state.get("needs_room")]
         if not full:
@@ -377,8 +377,8 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
     return EXIT_OK
 
 
-def _seal_state(data: DataFolder, name: str) -> Mapping[str, Any]:
-    """Return the progress of a storage. If the storage restarts, wait for it and ask it again.
+def _seal_state(data: DataFolder, name: str, question: str) -> Mapping[str, Any]:
+    """Ask a storage, and return its progress. If the storage restarts, wait for it and ask again.
 
     Raise `NotRunning` if the cluster stops, or if the storage is not back within SEAL_ANSWER_MS.
     """
@@ -386,14 +386,14 @@ def _seal_state(data: DataFolder, name: str) -> Mapping[str, Any]:
     deadline = monotonic() + limits.SEAL_ANSWER_MS / 1_000
     while monotonic() < deadline and data.locked():
         with suppress(NotRunning):
-            state = ask_storage("sealing")
+            state = ask_storage(question)
             if state.get("needs_request"):
                 state = ask_storage("seal")
             if "error" not in state:  # A storage that is just starting does not know the question.
                 return state
         sleep(SEAL_LOOK_SECONDS)
     raise NotRunning(
-        f"{name} has ended before all its messages were sealed.",
+        f"{name} does not run, so not all its messages are sealed.",
         hint="See `zmqim status`, then run this command again.",
     )
 

@@ -199,17 +199,22 @@ def test_sealing_asks_a_storage_again_after_its_restart(
     cluster = new_cluster(topology_text(extra=LIMITS)).up()
     pauses = count()
 
+    def kill() -> None:
+        cluster.process.send_signal(signal.SIGSTOP)  # So the next question fails.
+        cluster.kill("storage-1")
+
     def restart_between_the_questions(seconds: float) -> None:
         pause = next(pauses)
-        if pause == 0:
-            cluster.process.send_signal(signal.SIGSTOP)  # So the next question fails.
-            cluster.kill("storage-1")
-        elif pause == 1:
+        if pause in (0, 2):
             cluster.process.send_signal(signal.SIGCONT)
             cluster.wait_alive()
+        if pause == 1:
+            kill()
+        elif pause == 2:
             Api(cluster.http, cluster.api_key).sent("ann", "bob", "hello")
         sleep(seconds)
 
+    kill()
     monkeypatch.setattr("zmqim.commands.segment.sleep", restart_between_the_questions)
     words = ["segment", "seal", "--data", str(cluster.data)]
     assert main(words) == EXIT_OK
