@@ -146,7 +146,16 @@ def _restart(running: Running, name: str, seconds: float) -> None:
             raise ZmqimError(f"{name} has failed again. {now['error']}".strip())
         if time.monotonic() > deadline:
             raise DeadlinePassed(
-                f"{name} does not serve after {seconds:g} s. {now['error']}".strip(),
+                f"{name} does not serve after {seconds:g} s{_cause(now)}",
                 hint="`zmqim status` shows what the process waits for.",
             )
         time.sleep(LOOK_SECONDS)
+
+
+def _cause(child: Mapping[str, Any]) -> str:
+    """Return the end of the sentence about a process that does not serve in time."""
+    if child["error"]:
+        return f". {child['error']}"
+    if child.get("end"):  # A supervisor of an earlier version does not report `end`.
+        return f": {child['end']}"
+    return "."

@@ -244,6 +244,19 @@ def test_one_process_is_restarted_alone(cluster: RunningCluster) -> None:
     assert zmqim("restart", "storage-1", "--wait", "soon").returncode == 2
 
 
+def test_a_restart_names_the_old_process_that_does_not_end(cluster: RunningCluster) -> None:
+    pid = cluster.pid("storage-1")
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        done = zmqim("restart", "storage-1", "--wait", "0", "--data", str(cluster.data))
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    cause = f"its last process (pid {pid}) was asked to stop, but still runs."
+    assert done.returncode == 7
+    assert f"storage-1 does not serve after 0 s: {cause}" in done.stderr
+    cluster.wait_alive()
+
+
 def test_the_restart_of_all_processes_stops_at_the_first_problem(cluster: RunningCluster) -> None:
     pids = {name: cluster.pid(name) for name in ("storage-1", "router-1", "gateway-1")}
     os.kill(pids["gateway-1"], signal.SIGSTOP)

@@ -94,6 +94,8 @@ class Audience(Protocol):
 class _Running:
     process: subprocess.Popen[bytes] | Adopted
     reports: ReportReader
+    is_stopping: bool = False
+    """True if the process has got SIGTERM."""
 
 
 class Supervisor:
@@ -291,6 +293,7 @@ class Supervisor:
                 case Spawn(name):
                     self._spawn(name)
                 case Terminate(name):
+                    self._children[name].is_stopping = True
                     self._children[name].process.send_signal(signal.SIGTERM)
                 case Kill(name):
                     self._logger.warning("killing", name=name)
@@ -546,11 +549,21 @@ class Supervisor:
                     "condition": condition.value,
                     "pid": children[name].process.pid if name in children else None,
                     "error": self._errors.get(name, ""),
-                    "end": self._ends.get(name, ""),
+                    "end": self._end_of(name),
                 }
                 for name, condition in self._core.conditions().items()
             },
         }
+
+    def _end_of(self, name: NodeName) -> str:
+        """Return why the last life of a process has ended, or that this life does not end."""
+        child = self._children.get(name)
+        if child is None or not child.is_stopping:
+            return self._ends.get(name, "")
+        return (
+            f"its last process (pid {child.process.pid}) was asked to stop, but still runs. If this"
+            " stays, the process is paused or waits for a disk that does not answer (see `dmesg`)."
+        )
 
     def _key_problems(self) -> list[str]:
         """Return a sentence if a process could not start with the files of the keys. The supervisor
