@@ -27,6 +27,7 @@ HOST_HAS_LEFT = (
     "This host has left the cluster, so it cannot see the other hosts. Run `zmqim down` here, and"
     " `zmqim status` on another host."
 )
+_READS_ITS_DISK = "it does not answer yet. If this stays, check its disk (see `dmesg`)."
 _STATE_OF_CONDITION = {
     Condition.STARTING: "starting",
     Condition.READY: "alive",
@@ -64,7 +65,7 @@ def merged(
     if "problem" in supervisor:
         problems.append(supervisor["problem"])
     problems += supervisor.get("key_problems", ())
-    problems += _process_problems(rows, supervisor, views, explained, host)
+    problems += _process_problems(rows, supervisor, answers.keys(), views, explained, host)
     problems.sort(key=lambda sentence: " failed: " not in sentence)
     problems += silent.values()
     storages = [storage.name for storage in topology.storages]
@@ -149,6 +150,7 @@ def _processes(
 def _process_problems(
     rows: Iterable[Mapping[str, Any]],
     supervisor: Mapping[str, Any],
+    answering: AbstractSet[str],
     views: Mapping[str, Mapping[str, str]],
     explained: AbstractSet[str],
     here: str,
@@ -167,6 +169,8 @@ def _process_problems(
             why = str(child.get("error" if state == "failed" else "end", ""))
             if state == "down" and here and row["host"] != here:
                 why = f"`zmqim status` on host {row['host']} says why."
+            if state == "starting" and row["role"] == "storage" and name not in answering:
+                why = why or _READS_ITS_DISK
             found.append(_sentence(name, state, why))
     return found
 

@@ -311,6 +311,16 @@ def test_the_supervisor_says_why_a_process_does_not_run() -> None:
     assert "router-1 is down: its last process was ended by SIGKILL." in problems
 
 
+def test_a_starting_storage_that_does_not_answer_may_wait_for_its_disk() -> None:
+    found = {"processes": {"storage-1": {"condition": "starting", "pid": 7}}}
+    assert (
+        "storage-1 is starting: it does not answer yet. If this stays, check its disk (see"
+        " `dmesg`)."
+    ) in merged(TOPOLOGY, "right", found, {}, {})["problems"]
+    answers = {"storage-1": answer()}
+    assert "storage-1 is starting." in merged(TOPOLOGY, "right", found, answers, {})["problems"]
+
+
 @pytest.mark.parametrize("state", ["alive", "suspect"])
 def test_a_slow_disk_is_named_also_if_heartbeats_are_late(state: str) -> None:
     views = {name: answer(storage_1=state) for name in ("gateway-1", "router-1")}
