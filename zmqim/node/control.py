@@ -19,6 +19,7 @@ import orjson
 
 from zmqim import limits
 from zmqim.errors import DeadlinePassed, NotRunning
+from zmqim.telemetry.json_line import json_line
 
 Answer = Callable[[], Mapping[str, object]]
 AnswerAbout = Callable[[str], Mapping[str, object]]
@@ -152,7 +153,7 @@ class _Client:
         if b"\n" not in self._question:
             return bool(data) and len(self._question) < _QUESTION_BYTES_MAX
         question = bytes(self._question).partition(b"\n")[0].decode(errors="replace")
-        self._answer = orjson.dumps(answer(question), default=str) + b"\n"
+        self._answer = json_line(answer(question)) + b"\n"
         return True
 
 

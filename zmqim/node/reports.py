@@ -17,6 +17,7 @@ from typing import Any, Final
 import orjson
 
 from zmqim import limits
+from zmqim.telemetry.json_line import json_line
 
 _READY = b"ready"
 _TOPOLOGY = b"topology"
@@ -45,7 +46,7 @@ class ReportWriter:
 
     def record(self, _level: str, event: dict[str, Any]) -> None:
         event.pop("exception", None)
-        line = orjson.dumps(event, default=str)
+        line = json_line(event)
         if len(line) < limits.REPORT_LINE_BYTES_MAX and self._unread() < RECORDS_BYTES_MAX:
             self._write(line)
 

@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any, cast
 import orjson
 
 from zmqim import limits
+from zmqim.telemetry.json_line import json_line
 
 if TYPE_CHECKING:
     from structlog.typing import FilteringBoundLogger
@@ -112,7 +113,7 @@ def _now() -> str:
 
 
 def _line(record: Mapping[str, object]) -> logging.LogRecord:
-    return logging.makeLogRecord({"msg": orjson.dumps(record, default=str).decode()})
+    return logging.makeLogRecord({"msg": json_line(record).decode()})
 
 
 def readable(event: dict[str, Any]) -> str:

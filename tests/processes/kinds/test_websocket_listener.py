@@ -172,6 +172,18 @@ def test_firefox_asks_to_keep_the_connection_alive_too(cluster: RunningCluster) 
         assert firefox.recv(100).startswith(b"HTTP/1.1 101 ")
 
 
+@pytest.mark.promise("P9")
+def test_a_version_that_is_no_text_is_refused(cluster: RunningCluster) -> None:
+    address = urlsplit(cluster.ws)
+    with socket.create_connection((address.hostname, address.port), 10) as stranger:
+        stranger.sendall(
+            b"GET / HTTP/1.1\r\nHost: zmqim\r\nConnection: Upgrade\r\n"
+            b"Upgrade: websocket\r\nSec-WebSocket-Version: \xd613\r\n"
+            b"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
+        )
+        assert stranger.recv(100).startswith(b"HTTP/1.1 400 ")
+
+
 def test_a_request_without_an_upgrade_is_refused(cluster: RunningCluster) -> None:
     with pytest.raises(urllib.error.HTTPError) as refused:
         urllib.request.urlopen(cluster.ws.replace("ws:", "http:") + "/ws", timeout=10)

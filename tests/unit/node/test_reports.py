@@ -22,3 +22,12 @@ def test_a_paused_supervisor_learns_that_a_process_serves() -> None:
     assert records[0] == {"event": "x" * 3_000}
     reader.close()
     os.close(write)
+
+
+def test_a_record_with_bytes_that_were_no_text_reaches_the_supervisor() -> None:
+    read, write = os.pipe()
+    reader = ReportReader(read)
+    ReportWriter(write).record("error", {"event": os.fsdecode(b"/data/\xff")})
+    assert reader.read() == (False, [{"event": r"/data/\udcff"}])
+    reader.close()
+    os.close(write)

@@ -55,6 +55,18 @@ def test_a_secret_by_name_is_never_written(tmp_path: Path, name: str) -> None:
     assert "s3cr3t" not in path.read_text()
 
 
+def test_no_value_keeps_a_record_from_the_log(tmp_path: Path) -> None:
+    path = tmp_path / "a.log"
+    header = b"\xd613".decode(errors="surrogateescape")
+    endless: list[object] = []
+    endless.append(endless)
+    facts = {"large": 1 << 64, "by_number": {7: [None, 0.5, 3]}, "endless": endless}
+    file_logger(path, "a").error(header, exc_info=RuntimeError(header), **facts)
+    (record,) = lines(path)
+    assert (record["event"], record["exception"]) == (r"\udcd613", r"RuntimeError: \udcd613")
+    assert (record["large"], record["by_number"]) == (str(1 << 64), {"7": [None, 0.5, 3]})
+
+
 def test_records_of_libraries_end_in_the_same_file(tmp_path: Path) -> None:
     path = tmp_path / "a.log"
     file_logger(path, "a")

@@ -52,6 +52,7 @@ HANDSHAKE_SECONDS_MAX: Final = limits.CONNECT_DEADLINE_MS / 1000
 _ABOUT_CLIENTS: Final = {"WS parser error": "wire_errors", "Protocol writing": ""}
 """Log records of picows about clients: bytes that it cannot read, and slow readers. The core
 already knows about slow readers, so they are not counted here."""
+_VERSION: Final = "Sec-WebSocket-Version"
 _JSON_STARTS: Final = (b"{", b"[", b" ", b"\t", b"\r", b"\n", BYTE_ORDER_MARK[:1])
 _BINARY: Final = (WSMsgType.BINARY, WSMsgType.CONTINUATION)
 _DATA: Final = (*_BINARY, WSMsgType.TEXT)
@@ -96,6 +97,8 @@ class WebSocketServers:
         options = ",".join(request.headers.getall("Connection", [])).lower().split(",")
         if "upgrade" in map(str.strip, options):  # Firefox: `keep-alive, Upgrade`.
             request.headers["Connection"] = "Upgrade"
+        if not request.headers.get(_VERSION, "").isascii():
+            request.headers[_VERSION] = "?"  # picows cannot encode the version for its refusal.
         connection = WebSocketConnection(
             self._port, WkprotoClient(self._port, self._sharing), self._connections
         )
