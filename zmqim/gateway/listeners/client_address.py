@@ -29,6 +29,7 @@ _BINARY_START: Final = b"\r\n\r\n\x00\r\nQUIT\n"
 _BINARY_HEAD: Final = Struct("!12sBBH")
 _BINARY_FORMS: Final = {0x11: Struct("!4s4sHH"), 0x21: Struct("!16s16sHH")}
 """The addresses of TCP over IPv4 and over IPv6: source, destination, and their ports."""
+_PORT_DIGITS: Final = 5
 _LOCAL: Final = 0x20
 _PROXIED: Final = 0x21
 
@@ -156,12 +157,12 @@ def _forwarded_address(text: str) -> Address | None:
         host, _, port = text.partition(":")
     else:
         host, port = text, ""
-    return _address_of(host, int(port) if port.isdecimal() else 0)
+    return _address_of(host, int(port) if port.isdecimal() and len(port) <= _PORT_DIGITS else 0)
 
 
 def _address_of(host: str, port: int) -> Address | None:
     try:
-        address = ip_address(host)
+        address = ip_address(host.partition("%")[0])  # The zone of IPv6 can be any text.
     except ValueError:
         return None
     return str(_plain(address)), port if port < 65_536 else 0
