@@ -12,7 +12,8 @@ Options:
   -h --help       Show this.
 
 NAME is the process's name in the topology, as `zmqim status` shows it. It may have failed for good.
-A running process first finishes its work, as with `zmqim down`.
+A running process first finishes its work, as with `zmqim down`. If it has not ended after 10 s, it
+is killed.
 
 With --all, the next process restarts only when the one before serves and all partitions are fully
 replicated. So with three replicas or more, clients continue. The exit code is 1 if a process fails

@@ -5,7 +5,8 @@ zmqim/node/supervising/supervisor.py performs in order. The rules:
 
 - **Restart.** A process that ended restarts after 0.2 s. Until the process is ready, the pause
   doubles each time, up to 5 s. A storage whose partitions other storages can lead waits at least 1
-  s, because its start would take CPU time from the elections.
+  s, because its start would take CPU time from the elections. A process that must stop for a
+  restart gets SIGTERM, and SIGKILL after `limits.DRAIN_MS_MAX`.
 - **Crash loop.** After five crashes in a row *before it was ready*, a process has failed and stays
   down. A kill from outside does not count. Once the cluster has served, a full or failing disk does
   not count either.
@@ -132,7 +133,9 @@ class _Child:
     """Number of crashes in a row before the process was ready."""
     restart_at: int = 0
     kill_at: int | None = None
-    """Time at which a process that leaves the cluster is killed, or None."""
+    """Time at which a process that was asked to stop is killed, or None."""
+    leaves: bool = False
+    """True if the process was asked to stop because it leaves the cluster."""
     returns: bool = False
     """True if a process that leaves the cluster starts again after its end."""
 
@@ -252,7 +255,8 @@ class Supervision:
         if self._stopping:
             child.condition = Condition.GONE
             return self._next_stage(now)
-        if child.kill_at is not None:
+        child.kill_at = None
+        if child.leaves:
             self._forget(name)
             if child.returns:
                 self._add(name, child.role)
@@ -284,6 +288,8 @@ class Supervision:
         child.deaths, child.pause = 0, child.pause_min
         if child.runs:
             child.condition = Condition.STARTING  # The life that now ends must not count as ready.
+            if child.kill_at is None:
+                child.kill_at = now + limits.DRAIN_MS_MAX
             return [Terminate(name)]
         child.condition = Condition.WAITING
         child.restart_at = now
@@ -304,10 +310,10 @@ class Supervision:
         if child is None or self._stopping:
             return []
         child.returns = False
-        if child.kill_at is not None:
+        if child.leaves:
             return []
         if child.runs:
-            child.kill_at = now + limits.DRAIN_MS_MAX
+            child.leaves, child.kill_at = True, now + limits.DRAIN_MS_MAX
             return [Terminate(name)]
         self._forget(name)
         return [Removed(name)]

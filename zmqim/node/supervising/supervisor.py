@@ -562,7 +562,7 @@ class Supervisor:
             return self._ends.get(name, "")
         return (
             f"its last process (pid {child.process.pid}) was asked to stop, but still runs. If this"
-            " stays, the process is paused or waits for a disk that does not answer (see `dmesg`)."
+            " stays, the process waits for a disk that does not answer (see `dmesg`)."
         )
 
     def _key_problems(self) -> list[str]:

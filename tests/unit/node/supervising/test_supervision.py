@@ -188,6 +188,19 @@ def test_a_full_disk_is_a_crash_before_the_cluster_served_and_waited_out_afterwa
     assert core.ended(at(now), S, EXIT_DISK) == [GiveUp(S)]
 
 
+def test_a_process_that_does_not_end_for_its_restart_is_killed_and_started_again() -> None:
+    core = serving()
+    assert core.restart(at(5), S) == [Terminate(S)]
+    assert core.restart(at(6), S) == [Terminate(S)]
+    due = 5 + limits.DRAIN_MS_MAX
+    assert core.next_wake() == due
+    assert core.wake(at(due)) == [Kill(S)]
+    assert core.ended(at(due), S, -signal.SIGKILL) == []
+    assert spawned(core, due + limits.RESTART_PAUSE_MS_MIN) == [S]
+    assert core.ready(at(due + 1_000), S) == []
+    assert core.next_wake() is None, "the new life is not killed"
+
+
 def test_a_restart_stops_what_runs_and_starts_what_failed_with_a_clean_record() -> None:
     core = serving()
     assert core.restart(at(0), S) == [Terminate(S)]
@@ -419,7 +432,7 @@ def test_a_host_waits_for_its_turn_to_restart_processes() -> None:
     assert core.next_wake() == 30_002
     assert core.wake(at(30_001)) == []
     assert core.wake(at(30_002)) == [Terminate(S)]
-    assert core.next_wake() is None
+    assert core.next_wake() == 30_002 + limits.DRAIN_MS_MAX
 
 
 def test_a_process_that_ends_for_its_restart_does_not_count_as_ready() -> None:
