@@ -107,7 +107,7 @@ def add_readers(history: History) -> None:
     for at, is_open, words in ((1, True, "An "), (2, True, "An answer."), (5, False, "An answer.")):
         lanes = (("main", is_open, words),)
         history.told.append(Told(GROUP, 1, "cid", at * SECOND + 20, at * SECOND + 30, lanes))
-    history.red[GROUP] = [1, 3]
+    history.sendings[0].has_red_dot = history.sendings[2].has_red_dot = True
     for at, last, place, unread, read in (
         (2, 2, Place(), 1, 0),
         (4, 3, Place(read=2), 1, 2),

@@ -57,6 +57,7 @@ class Sending:
     payload: bytes
     transient: bool = False
     attempts: list[Attempt] = field(default_factory=list)
+    has_red_dot: bool = False
 
     @property
     def first_acknowledged(self) -> Acknowledged | None:
@@ -324,8 +325,6 @@ class History:
     viewed: list[Viewed] = field(default_factory=list)
     shown: list[Shown] = field(default_factory=list)
     taken: list[Taken] = field(default_factory=list)
-    red: dict[ChannelKey, list[int]] = field(default_factory=dict)
-    """The sequences of the messages with a red dot, at the end."""
     deletions: list[Deletion] = field(default_factory=list)
     firsts: dict[ChannelKey, int] = field(default_factory=dict)
     """The oldest message that exists in each channel at the end."""

@@ -102,6 +102,7 @@ def counted_as_the_formula_says(history: History) -> Complaints:
         answer = sending.first_acknowledged
         if answer is not None and not sending.transient:
             acknowledged[sending.channel].append(answer)
+    red = {(one.uid, one.client_msg_no) for one in history.sendings if one.has_red_dot}
     furthest: dict[tuple[str, ChannelKey], int] = {}
     for viewed in history.viewed:
         who = (viewed.uid, viewed.channel)
@@ -114,17 +115,17 @@ def counted_as_the_formula_says(history: History) -> Complaints:
         if max(told, default=0) > viewed.last_sequence:
             yield f"{who} saw {viewed.last_sequence}, acknowledged was {max(told)}"
         log = history.stored.get(viewed.channel, [])
-        unread, read_to = _counted(viewed, log, set(history.red.get(viewed.channel, ())))
+        unread, read_to = _counted(viewed, log, red)
         if (unread, read_to) != (viewed.unread, viewed.read_to):
             yield f"{viewed}: by hand {unread} are unread behind {read_to}"
 
 
-def _counted(viewed: Viewed, log: list[Seen], red: set[int]) -> tuple[int, int]:
+def _counted(viewed: Viewed, log: list[Seen], red: set[tuple[str, str]]) -> tuple[int, int]:
     place: Place = viewed.expected
     seen = [one for one in log if one.sequence <= viewed.last_sequence]
     sent = max((one.sequence for one in seen if one.from_uid == viewed.uid), default=0)
     floor = max(place.read, place.deleted, sent)
-    unread = sum(floor < one.sequence and one.sequence in red for one in seen)
+    unread = sum(floor < one.sequence and (one.from_uid, one.client_msg_no) in red for one in seen)
     return max(unread, place.marked), floor
 
 

@@ -5,10 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from zmqim.chat.channels import route_key_of_channel
-from zmqim.chat.codes import MessageFlag
 from zmqim.chat.machine.reading import answer
-from zmqim.chat.operations import decode_send
-from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import MessagesPage
 from zmqim.ring.partitions import partition_of
 from zmqim.sim.checks.history import ChannelKey, History
@@ -22,7 +19,6 @@ from zmqim.sim.world import World
 from zmqim.storage.partition.partition import Partition
 
 READERS = 2
-ROWS_READ = 10_000
 
 
 class Audience:
@@ -104,7 +100,7 @@ class Audience:
         )
 
     def look_at(self, storages: Sequence[StorageNode]) -> None:
-        """Note the streams on each replica, and the messages with a red dot."""
+        """Note the streams on each replica."""
         now, history = self._world.now, self._history
         for channel, sequence in {(one.channel, one.sequence): None for one in history.added}:
             query = told_query(channel, sequence)
@@ -112,13 +108,3 @@ class Audience:
                 page = answer(group.state, query)
                 assert isinstance(page, MessagesPage)
                 history.told += told_in(channel, page, now, now, name)
-        for channel in self._channels:
-            query = MessagesQuery(*channel[:2], "", 1, 0, ROWS_READ, 1)
-            for group in self._groups(channel, storages).values():
-                page = answer(group.state, query)
-                assert isinstance(page, MessagesPage)
-                history.red[channel] = [
-                    row.sequence
-                    for row in page.messages
-                    if decode_send(row.operation).flags & MessageFlag.RED_DOT
-                ]

@@ -135,6 +135,7 @@ class Backend:
         self._last += 1
         number = f"http-{self._last}"
         sending = Sending(uid, channel, number, f"{number}:{text}".encode())
+        sending.has_red_dot = bool(flags & MessageFlag.RED_DOT)
         self.history.sendings.append(sending)
         self._open[self._last] = f"post {number} to {channel}"
         channel_type, channel_id, command = channel
