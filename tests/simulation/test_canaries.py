@@ -454,6 +454,35 @@ def test_a_deleted_message_leaves_a_marker_and_an_old_one_nothing() -> None:
     assert check(history) == []
 
 
+def test_a_deleted_message_stays_unread() -> None:
+    history = valid()
+    history.stored[GROUP][2] = seen(3)._replace(payload=MARKER)
+    history.deletions.append(Deletion(3 * SECOND + 50, GROUP, frozenset({3})))
+    assert check(history) == []
+    view(history, 1, unread=0)
+    assert {complaint.split()[0] for complaint in check(history)} == {"I-15"}
+
+
+@pytest.mark.parametrize(
+    ("at", "unread", "read_to", "is_right"),
+    [
+        pytest.param(25, 1, 0, True, id="a removed message is not unread"),
+        pytest.param(25, 2, 0, False, id="a removed message is still unread"),
+        pytest.param(15, 1, 0, False, id="a message is removed too early"),
+        pytest.param(25, 1, 1, False, id="a removed message moves the position"),
+    ],
+)
+def test_only_an_old_message_may_be_missing_from_a_count(
+    at: int, unread: int, read_to: int, is_right: bool
+) -> None:
+    history = valid()
+    history.keep_us, now, kept = 20 * SECOND, at * SECOND, (seen(2), seen(3))
+    history.viewed = [Viewed("cid", GROUP, now, 3, Place(), Place(), unread, read_to, now, kept)]
+    assert {complaint.split()[0] for complaint in check(history)} == (
+        set() if is_right else {"I-15"}
+    )
+
+
 def test_only_a_deletion_at_that_time_excuses_a_push_of_the_time_between() -> None:
     history = valid()
     push_the_time_between_to_a_returned_member(history)

@@ -344,7 +344,13 @@ class Simulation:
         }
         if self.plan.readers:
             self.audience = Audience(
-                self.world, self.history, self.gateways, self.backend, self.channels, people
+                self.world,
+                self.history,
+                self.gateways,
+                self.backend,
+                self.channels,
+                people,
+                deletes=self.plan.deletes,
             )
         self.history.may_miss_pushes = self.plan.may_miss_pushes
         self.history.is_calm = not self.plan.faults and not self.plan.may_miss_pushes

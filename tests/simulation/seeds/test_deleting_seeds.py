@@ -1,5 +1,5 @@
 """The simulated cluster, in which an application deletes messages, clears channels and erases a
-user. In half of the seeds, messages also end after a while.
+user, while people read their conversations. In half of the seeds, messages also end after a while.
 
 To repeat a failure: ``python -m zmqim.sim --deletes --seeds 1 --first SEED``.
 """
@@ -23,6 +23,7 @@ SOAK_SEEDS = range(8, 100)
 @pytest.mark.promise("P2")
 @pytest.mark.promise("P3")
 @pytest.mark.promise("P4")
+@pytest.mark.promise("P11")
 @pytest.mark.parametrize(
     "seed",
     [

@@ -251,6 +251,9 @@ class Viewed(NamedTuple):
     expected: Place
     unread: int
     read_to: int
+    ended: int = 0
+    kept: tuple[Seen, ...] | None = None
+    """In a run with retention: all messages that the channel had at the moment of the count."""
 
 
 class Command(NamedTuple):

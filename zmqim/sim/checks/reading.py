@@ -9,14 +9,15 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from zmqim.chat.machine.streams.views import FINISH_KEY
+from zmqim.sim.checks.deletions import may_be_too_old
 from zmqim.sim.checks.history import (
     Acknowledged,
     Added,
     ChannelKey,
     Command,
     History,
-    Place,
     Seen,
+    Sending,
     SessionKey,
     Shown,
     Told,
@@ -95,38 +96,60 @@ def _stream_faults(told: Told, asked: list[Added], is_open: bool, text: str) -> 
 
 
 def counted_as_the_formula_says(history: History) -> Complaints:
-    """P11: a person's read position never goes back, and unread counts equal a count over the
-    log."""
-    acknowledged: dict[ChannelKey, list[Acknowledged]] = defaultdict(list)
+    """P11: a person's read position never goes back, and unread counts equal a count over the log.
+
+    A deleted message counts like any other. A message that retention has removed is not unread.
+    """
+    acknowledged: dict[ChannelKey, list[tuple[Sending, Acknowledged]]] = defaultdict(list)
     for sending in history.sendings:
         answer = sending.first_acknowledged
         if answer is not None and not sending.transient:
-            acknowledged[sending.channel].append(answer)
+            acknowledged[sending.channel].append((sending, answer))
     red = {(one.uid, one.client_msg_no) for one in history.sendings if one.has_red_dot}
     furthest: dict[tuple[str, ChannelKey], int] = {}
     for viewed in history.viewed:
-        who = (viewed.uid, viewed.channel)
+        who, told = (viewed.uid, viewed.channel), acknowledged[viewed.channel]
         if viewed.place != viewed.expected:
             yield f"{who} is at {viewed.place}, acknowledged was {viewed.expected}"
         if viewed.read_to < furthest.get(who, 0):
             yield f"{who} had read {furthest[who]}, then {viewed.read_to}"
         furthest[who] = max(viewed.read_to, furthest.get(who, 0))
-        told = [one.sequence for one in acknowledged[viewed.channel] if one.at < viewed.began]
-        if max(told, default=0) > viewed.last_sequence:
-            yield f"{who} saw {viewed.last_sequence}, acknowledged was {max(told)}"
-        log = history.stored.get(viewed.channel, [])
-        unread, read_to = _counted(viewed, log, red)
-        if (unread, read_to) != (viewed.unread, viewed.read_to):
-            yield f"{viewed}: by hand {unread} are unread behind {read_to}"
+        log = history.stored.get(viewed.channel, []) if viewed.kept is None else viewed.kept
+        seen = [one for one in log if one.sequence <= viewed.last_sequence]
+        sequences = {one.sequence for one in seen}
+        lacking = [
+            answer.sequence
+            for sending, answer in told
+            if answer.at < viewed.began
+            and answer.sequence not in sequences
+            and not may_be_too_old(history, sending, viewed.ended)
+        ]
+        if lacking:
+            yield f"{who} saw {viewed.last_sequence}, without the acknowledged messages {lacking}"
+        floor = _floor(viewed, seen, told)
+        unread = sum(
+            one.sequence > floor and (one.from_uid, one.client_msg_no) in red for one in seen
+        )
+        unread = max(unread, viewed.expected.marked)
+        if (unread, floor) != (viewed.unread, viewed.read_to):
+            yield f"{viewed._replace(kept=None)}: by hand {unread} are unread behind {floor}"
 
 
-def _counted(viewed: Viewed, log: list[Seen], red: set[tuple[str, str]]) -> tuple[int, int]:
-    place: Place = viewed.expected
-    seen = [one for one in log if one.sequence <= viewed.last_sequence]
-    sent = max((one.sequence for one in seen if one.from_uid == viewed.uid), default=0)
-    floor = max(place.read, place.deleted, sent)
-    unread = sum(floor < one.sequence and (one.from_uid, one.client_msg_no) in red for one in seen)
-    return max(unread, place.marked), floor
+def _floor(viewed: Viewed, seen: list[Seen], told: list[tuple[Sending, Acknowledged]]) -> int:
+    """Return the last message that the person read or sent, or before the person deleted the
+    conversation."""
+    sent = [one.sequence for one in seen if one.from_uid == viewed.uid]
+    if viewed.kept is not None:
+        # The person's last message may be removed, and need not have got an answer.
+        sent += [
+            answer.sequence
+            for sending, answer in told
+            if sending.uid == viewed.uid and answer.at < viewed.began
+        ]
+        others = {answer.sequence for sending, answer in told if sending.uid != viewed.uid}
+        if viewed.read_to not in others and all(viewed.read_to < one.sequence for one in seen):
+            sent.append(viewed.read_to)
+    return max(viewed.expected.read, viewed.expected.deleted, *sent)
 
 
 def commands_are_shown_until_taken(history: History) -> Complaints:
@@ -165,7 +188,8 @@ def _shown_too_long(
         default=0,
     )
     for command in shown.commands:
-        if stored.get((command.channel, command.sequence)) != command.message_id:
+        is_removed = command.sequence < history.firsts.get(command.channel, 1)
+        if not is_removed and stored.get((command.channel, command.sequence)) != command.message_id:
             yield f"{shown.uid} was shown {command}, which is not in the log"
         if command.number <= upto:
             yield f"{shown.uid} was shown {command} after acknowledging up to {upto}"
@@ -189,6 +213,9 @@ def _skipped(
     for sending in history.sendings:
         answer, channel = sending.first_acknowledged, sending.channel
         if answer is None or not channel[2] or answer.at >= shown.began:
+            continue
+        is_removed = answer.sequence < history.firsts.get(channel, 1)
+        if is_removed and may_be_too_old(history, sending, shown.ended):
             continue
         if channel[:2] not in shown.present or shown.uid not in history.members.get(channel, ()):
             continue

@@ -70,7 +70,7 @@ class Plan:
     """True if there are other channel types than group and person."""
     readers: bool = False
     """True if some people read conversations and acknowledge commands, and some applications stream
-    answers."""
+    answers. In a plan with `deletes`, nobody streams."""
     changes: int = 0
     """Number of times that storages join or leave, or that the number of replicas changes."""
     short_logs: bool = False
@@ -198,10 +198,10 @@ def large(storages: int, routers: int, gateways: int, partitions: int) -> Plan:
 
 
 def draw_deleting(random: Random) -> Plan:
-    """Return a random plan in which messages are deleted. In half of these plans, messages also end
-    after KEEP_MS. The clocks are correct then, because a clock that jumps could end all
-    messages at once."""
-    plan = replace(draw(random), deletes=True, readers=False)
+    """Return a random plan in which messages are deleted while people read their conversations. In
+    half of these plans, messages also end after KEEP_MS. The clocks are correct then, because a
+    clock that jumps could end all messages at once."""
+    plan = replace(draw(random), deletes=True, readers=True)
     sizes = plan.sizes._replace(erase_wait_ms=random.choice((200, 2_000)))
     if random.random() < 0.5:
         return replace(plan, sizes=sizes)

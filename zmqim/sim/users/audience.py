@@ -13,6 +13,7 @@ from zmqim.sim.cluster.nodes import GatewayNode, StorageNode
 from zmqim.sim.users.backend import Backend
 from zmqim.sim.users.calls import Calls
 from zmqim.sim.users.channels import FICKLE, TOPIC, Channels
+from zmqim.sim.users.deleting import HOME, WATCHER
 from zmqim.sim.users.readers import Reader
 from zmqim.sim.users.tellers import Teller, told_in, told_query
 from zmqim.sim.world import World
@@ -32,6 +33,8 @@ class Audience:
         backend: Backend,
         channels: Channels,
         people: Sequence[str],
+        *,
+        deletes: bool,
     ) -> None:
         self._world = world
         self._history = history
@@ -54,7 +57,11 @@ class Audience:
         self._tellers = [
             Teller(world, history, backend, self._calls, channels[channel][0], channel)
             for channel in groups[:2]
+            if not deletes  # The check of streams knows no deletions.
         ]
+        self._watchers = (
+            [Reader(world, history, backend, self._calls, WATCHER, [HOME])] if deletes else []
+        )
 
     @property
     def waiting(self) -> list[str]:
@@ -65,12 +72,14 @@ class Audience:
         """Start all readers and tellers."""
         for reader in self._readers:
             reader.live()
+        for watcher in self._watchers:
+            watcher.watch()
         for teller in self._tellers:
             teller.live()
 
     def quiet(self) -> None:
         """Let all readers and tellers finish without starting anything new."""
-        for reader in self._readers:
+        for reader in self._readers + self._watchers:
             reader.is_quiet = True
         for teller in self._tellers:
             teller.is_quiet = True

@@ -15,7 +15,7 @@ from typing import Protocol
 
 from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.chat.operations import decode_send
-from zmqim.chat.results import MessagesPage
+from zmqim.chat.results import HeadView, MessagesPage
 from zmqim.gateway.plugin import CloseReason
 from zmqim.sim.checks.history import (
     ChannelKey,
@@ -179,8 +179,8 @@ def seen_of(recv: Recv, uid: str) -> Seen:
     )
 
 
-def seen_in(channel: ChannelKey, page: MessagesPage) -> tuple[Seen, ...]:
-    """Return the messages of a page of `channel`."""
+def seen_in(channel: ChannelKey, page: MessagesPage | HeadView) -> tuple[Seen, ...]:
+    """Return the messages of a page or a conversation of `channel`."""
     return tuple(
         Seen(
             channel,

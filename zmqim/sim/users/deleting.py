@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.codes import MessageFlag
 from zmqim.chat.operations import DeleteMessages, EraseUser
 from zmqim.chat.results import Done
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
@@ -22,6 +23,9 @@ from zmqim.sim.world import MS, World
 ERASED: Final = "erased"
 HOME: Final[ChannelKey] = (GROUP, "g0", False)
 """The group in which the erased user writes."""
+WATCHER: Final = "watcher"
+"""A member of HOME who only looks at the list of conversations. So the messages that are deleted or
+removed are unread for somebody."""
 
 
 class Deleter:
@@ -36,7 +40,7 @@ class Deleter:
         channels: Sequence[ChannelKey],
         partitions: int,
     ) -> None:
-        """Add the user who is erased to a group. `partitions` is the number of partitions."""
+        """Add ERASED and WATCHER to their group. `partitions` is the number of partitions."""
         self.is_quiet = False
         self._world = world
         self._history = history
@@ -46,7 +50,7 @@ class Deleter:
         self._random = world.fork()
         self._keys = [key for _, key in sorted(keys_of_partitions(partitions).items())]
         """A route key for each partition."""
-        backend.add_members(GROUP, HOME[1], [ERASED])
+        backend.add_members(GROUP, HOME[1], [ERASED, WATCHER])
 
     @property
     def waiting(self) -> list[str]:
@@ -62,7 +66,7 @@ class Deleter:
             yield self._random.randint(50, 600) * MS
             dice = self._random.random()
             if dice < 0.3:
-                self._backend.post(ERASED, HOME, "forget this")
+                self._backend.post(ERASED, HOME, "forget this", flags=int(MessageFlag.RED_DOT))
             elif dice < 0.4:
                 yield from self._erase()
             else:
@@ -73,7 +77,9 @@ class Deleter:
         if not last:
             return
         count = self._random.randint(1, min(3, last))
-        sequences = [] if clears else self._random.sample(range(1, last + 1), count)
+        # The newest messages are those that conversations show and count as unread.
+        first = self._random.choice((1, last + 1 - count))
+        sequences = [] if clears else self._random.sample(range(first, last + 1), count)
         upto = self._random.randint(1, last) if clears else 0
         request_id = self._random.randbytes(16)
         operation = DeleteMessages(channel[0], channel[1], sequences, upto, request_id)

@@ -12,7 +12,13 @@ from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import MessageFlag
 from zmqim.chat.machine.rows.row_structs import ConversationRow
 from zmqim.chat.operations import AcknowledgeCommands, MoveCursor, NoteCommands, Operation
-from zmqim.chat.queries import CommandsQuery, ConversationsQuery, HeadsQuery, PendingQuery
+from zmqim.chat.queries import (
+    CommandsQuery,
+    ConversationsQuery,
+    HeadsQuery,
+    HeadWanted,
+    PendingQuery,
+)
 from zmqim.chat.results import (
     CommandsPage,
     ConversationsPage,
@@ -22,11 +28,12 @@ from zmqim.chat.results import (
     Result,
 )
 from zmqim.chat.views.command_list import Found, chosen, commands_wanted
-from zmqim.chat.views.conversation_list import head_wanted, read_to, unread_of
-from zmqim.limits import COMMANDS_SHOWN_MAX
-from zmqim.sim.checks.history import ChannelKey, Command, History, Place, Shown, Taken, Viewed
+from zmqim.chat.views.conversation_list import head_wanted, is_listed, read_to, unread_of
+from zmqim.limits import COMMANDS_SHOWN_MAX, PULL_MESSAGES_MAX
+from zmqim.sim.checks.history import ChannelKey, Command, History, Place, Pull, Shown, Taken, Viewed
 from zmqim.sim.users.backend import Backend
 from zmqim.sim.users.calls import Call, Calls, Steps, reading, writing
+from zmqim.sim.users.connections import seen_in
 from zmqim.sim.world import MS, SECOND, World
 
 TOLD_US = 3 * SECOND
@@ -76,6 +83,15 @@ class Reader:
             else:
                 yield from self._take(self._random.choice((3, 20, COMMANDS_SHOWN_MAX)))
 
+    def watch(self) -> None:
+        """Look at the conversations and do nothing else, until `is_quiet` is set."""
+        self._calls.run(self._watch())
+
+    def _watch(self) -> Steps:
+        while not self.is_quiet:
+            yield self._random.randint(100, 1_000) * MS
+            yield from self._view()
+
     def end(self) -> None:
         """Send a last command to each channel, and read everything."""
         for channel in self._channels:
@@ -120,24 +136,37 @@ class Reader:
         self._places[channel] = Place(read, deleted, marked)
 
     def _view(self, *, is_last: bool = False) -> Steps:
-        began = self._world.now
         rows = yield from self._rows()
         present = {(row.channel_type, row.channel_id, False): row for row in rows if row.present}
         missing = [channel for channel in self._channels if channel not in present]
         if is_last and missing:
             self._history.missing.append(f"{self.uid} has the conversations {missing}")
         for channel, row in present.items():
-            if channel not in self._places:
-                continue
-            key = route_key_of_channel(*channel[:2])
-            query = HeadsQuery(self.uid, [head_wanted(row, 1)])
-            head = (yield from reading(key, query, HeadsPage)).heads[0]
-            last = head.last_sequence
-            self._lasts[channel] = max(last, self._lasts.get(channel, 0))
-            place = Place(row.read, row.deleted, row.marked_count)
-            counted = (unread_of(row, head), read_to(row, head))
-            viewed = Viewed(self.uid, channel, began, last, place, self._places[channel], *counted)
-            self._history.viewed.append(viewed)
+            if channel in self._places:
+                yield from self._view_one(channel, row)
+
+    def _view_one(self, channel: ChannelKey, row: ConversationRow) -> Steps:
+        began, history = self._world.now, self._history
+        wanted = [head_wanted(row, 1)]
+        if history.keep_us:
+            # Only the same answer can tell which messages existed at the moment of the count.
+            wanted.append(HeadWanted(*channel[:2], 0, messages=PULL_MESSAGES_MAX))
+        key = route_key_of_channel(*channel[:2])
+        heads = (yield from reading(key, HeadsQuery(self.uid, wanted), HeadsPage)).heads
+        head, ended = heads[0], self._world.now
+        last = head.last_sequence
+        self._lasts[channel] = max(last, self._lasts.get(channel, 0))
+        places = (Place(row.read, row.deleted, row.marked_count), self._places[channel])
+        counted = (unread_of(row, head), read_to(row, head))
+        kept = seen_in(channel, heads[1]) if history.keep_us else None
+        history.viewed.append(
+            Viewed(self.uid, channel, began, last, *places, *counted, ended, kept)
+        )
+        if is_listed(row, head):
+            # The checks of pulls also judge the newest message, which the list shows.
+            newest = seen_in(channel, head)
+            pull = Pull(began, ended, (self.uid, 0, 0), channel, last, newest, False, last)
+            history.pulls.append(pull)
 
     # ---- commands ----------------------------------------------------------------------------
 
