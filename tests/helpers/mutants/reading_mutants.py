@@ -14,9 +14,11 @@ from typing import Any
 from helpers.mutants.storage_mutants import Mutant, Seeds, with_faults
 from msgspec.structs import replace
 
+from zmqim.chat.codes import MessageFlag
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.conversations import Conversations
 from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.messages import MessageRows
 from zmqim.chat.machine.rows.row_structs import LaneRow
 from zmqim.chat.machine.shown_commands import Commands
 from zmqim.chat.machine.state import ChatState
@@ -24,11 +26,19 @@ from zmqim.chat.machine.streams.events import Appended, Streams
 from zmqim.chat.machine.streams.rows import Stream, StreamRows
 from zmqim.chat.machine.unread import Senders
 from zmqim.chat.notices import EventNotice, PushedEvents, decode_pushed
-from zmqim.chat.operations import AcknowledgeCommands, AppendEvent, MoveCursor
+from zmqim.chat.operations import (
+    DELETED_FLAG,
+    AcknowledgeCommands,
+    AppendEvent,
+    DeleteMessages,
+    MoveCursor,
+    decode_send,
+)
 from zmqim.chat.results import EventAppended, EventRefused
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.outbound.command_acks import CommandAcks
 from zmqim.gateway.outbound.stream_events import Events
+from zmqim.limits import MB
 from zmqim.sim.cluster.faults import Plan
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.storage.core import StorageCore
@@ -82,6 +92,24 @@ class _NobodySent(Senders):
         return 0
 
 
+class _DeletedIsRead(MessageRows):
+    def red_count_of(self, channel: Channel, sequence: int) -> int:
+        later = self.run(
+            channel, sequence + 1, channel.head.last_sequence, down=False, bytes_max=MB
+        )
+        both = MessageFlag.RED_DOT.value | DELETED_FLAG
+        deleted = sum(decode_send(one.operation).flags & both == both for one in later)
+        return super().red_count_of(channel, sequence) + deleted
+
+
+class _StaleNewest(ChatState):
+    def _delete_messages(self, hlc: int, operation: DeleteMessages) -> None:
+        channel = self.heads.find(operation.channel_type, operation.channel_id)
+        newest = channel.newest
+        super()._delete_messages(hlc, operation)
+        channel.newest = newest
+
+
 class _SkippingConversations(Conversations):
     """Moves the position to the last acknowledged command, past commands that the person has not
     received. WuKongIM does this."""
@@ -101,6 +129,8 @@ class _ForgetfulCommands(Commands):
 class _ReadingCore(StorageCore):
     """A storage core whose states can have parts of other classes."""
 
+    state_class: type[ChatState] = ChatState
+    messages_class: type[MessageRows] = MessageRows
     streams_class: type[Streams] = Streams
     stream_rows_class: type[StreamRows] = StreamRows
     conversations_class: type[Conversations] = Conversations
@@ -113,6 +143,8 @@ class _ReadingCore(StorageCore):
             self._change(group.state)
 
     def _change(self, state: ChatState) -> None:
+        state.__class__ = self.state_class
+        state.messages.__class__ = self.messages_class
         state.streams.__class__ = self.streams_class
         state.streams.rows.__class__ = self.stream_rows_class
         state.conversations.__class__ = self.conversations_class
@@ -154,6 +186,18 @@ class CountsOwnMessages(_ReadingCore):
     """Counts messages as unread although the person has sent a later one."""
 
     senders_class = _NobodySent
+
+
+class CountsNoDeletedMessages(_ReadingCore):
+    """Lowers the unread count when an unread message is deleted."""
+
+    messages_class = _DeletedIsRead
+
+
+class ListsDeletedContent(_ReadingCore):
+    """Shows the content of a conversation's newest message after its deletion."""
+
+    state_class = _StaleNewest
 
 
 class SkipsCommands(_ReadingCore):
@@ -206,6 +250,14 @@ def _reading_through_faults(plan: Plan) -> Plan:
     return with_faults(_reading(plan), "kill_router", "reset")
 
 
+def _reading_while_deleting(plan: Plan) -> Plan:
+    """Return a plan with readers and deletions. Few messages are sent, so a message stays the
+    newest one and unread for a while."""
+    manners = dataclasses.replace(plan.manners, think_ms=(1_000, 3_000))
+    few = dataclasses.replace(plan, people=2, groups=1, kinds=False, fickle=False)
+    return dataclasses.replace(_reading(few), deletes=True, manners=manners)
+
+
 def _seeds(core: type[StorageCore]) -> Seeds:
     return Seeds(Cores(storage=core), _reading)
 
@@ -222,6 +274,16 @@ READING_MUTANTS: tuple[Mutant, ...] = (
     Mutant("read positions go back", "I-15 ", _seeds(MovesPositionsBack)),
     Mutant("marks outlive reading", "I-15 ", _seeds(KeepsMarks)),
     Mutant("own messages do not count as seen", "I-15 ", _seeds(CountsOwnMessages)),
+    Mutant(
+        "deleted messages are not unread",
+        "I-15 ",
+        Seeds(Cores(storage=CountsNoDeletedMessages), _reading_while_deleting),
+    ),
+    Mutant(
+        "a list shows deleted content",
+        "I-20 ",
+        Seeds(Cores(storage=ListsDeletedContent), _reading_while_deleting),
+    ),
     Mutant("commands skipped", "I-19 ", _seeds(SkipsCommands)),
     Mutant("an acknowledged command shown again", "I-19 ", _seeds(ForgetsAnAcknowledgement)),
     Mutant(
