@@ -3,7 +3,7 @@ them.
 
 One partition has both the people and the channels. Its outbox rows are delivered late, in another
 order and more than once. When all of them are delivered, each person must see the conversations of
-the model.
+the model. Deleted messages count as before. Messages that retention has removed do not count.
 """
 
 from __future__ import annotations
@@ -21,6 +21,9 @@ from zmqim.chat.channels import peers_of, person_channel_id
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.operations import (
     AddMembers,
+    DeleteMessages,
+    EraseUser,
+    Expire,
     MoveCursor,
     RemoveMembers,
     SendMessage,
@@ -29,6 +32,7 @@ from zmqim.chat.operations import (
 from zmqim.chat.queries import ConversationsQuery, HeadsQuery
 from zmqim.chat.results import ConversationsPage, HeadsPage, Sent
 from zmqim.chat.views.conversation_list import changed_at, head_wanted, is_listed, unread_of
+from zmqim.ids import HLC_COUNTER_BITS
 
 GROUP, PERSON = int(ChannelType.GROUP), int(ChannelType.PERSON)
 UIDS = ("a", "b", "c")
@@ -55,6 +59,9 @@ class Model:
 
     messages: list[tuple[str, bool]] = field(default_factory=list)
     persons: dict[str, Person] = field(default_factory=dict)
+    stamps: list[int] = field(default_factory=list)
+    removed: int = 0
+    """Number of messages that retention has removed."""
 
     def person(self, uid: str) -> Person:
         return self.persons.setdefault(uid, Person())
@@ -65,7 +72,7 @@ class Model:
         for number, (sender, red) in enumerate(self.messages, 1):
             if sender == uid:
                 counted = 0
-            elif red and number > max(person.joined, person.read, person.deleted):
+            elif red and number > max(person.joined, person.read, person.deleted, self.removed):
                 counted += 1
         return max(counted, person.marked)
 
@@ -95,6 +102,7 @@ class ConversationMachine(PartitionMachine):
             model = self.model(name)
             if isinstance(sent, Sent) and not command:
                 model.messages.append((sender, red))
+                model.stamps.append(sent.hlc)
                 assert sent.sequence == len(model.messages)
                 if name[0] == PERSON:
                     for uid in peers_of(name[1]):
@@ -143,6 +151,23 @@ class ConversationMachine(PartitionMachine):
                 self.partition.apply(MoveCursor(uid, *name, marked_count=count))
                 person.marked = count
 
+    @rule(name=names, back=st.integers(0, 2), clears=st.booleans())
+    def delete_messages(self, name: Name, back: int, clears: bool) -> None:
+        sequence = max(len(self.model(name).messages) - back, 0)
+        self.partition.apply(DeleteMessages(*name, [sequence], sequence if clears else 0))
+
+    @rule(uid=uids)
+    def erase(self, uid: str) -> None:
+        """Erase a user whose conversations are in another partition."""
+        self.partition.apply(EraseUser(uid))
+
+    @rule(age_ms=st.integers(0, 30))
+    def remove_old_messages(self, age_ms: int) -> None:
+        bound = self.partition.hlc - (age_ms << HLC_COUNTER_BITS)
+        self.partition.apply(Expire(((0, bound),)))
+        for model in self.models.values():
+            model.removed = max(model.removed, sum(stamp <= bound for stamp in model.stamps))
+
     @rule(count=st.integers(1, 4), backwards=st.booleans())
     def deliver(self, count: int, backwards: bool) -> None:
         """Deliver some outbox rows. Rows that were delivered before may come again."""
@@ -162,7 +187,8 @@ class ConversationMachine(PartitionMachine):
             assert seen == {
                 name: model.unread(uid)
                 for name, model in self.models.items()
-                if model.person(uid).member and len(model.messages) > model.person(uid).deleted
+                if model.person(uid).member
+                and len(model.messages) > max(model.person(uid).deleted, model.removed)
             }
 
     @rule()
