@@ -353,6 +353,12 @@ def read_a_deleted_message(history: History) -> None:
     history.deletions.append(deletion)
 
 
+def keep_deleted_content(history: History) -> None:
+    history.stored[GROUP][2] = seen(3)._replace(payload=MARKER)
+    history.deletions.append(Deletion(3 * SECOND + 50, GROUP, frozenset({3})))
+    history.contents[seen(3).message_id] = "storage-2"
+
+
 def push_a_deleted_message(history: History) -> None:
     deletion = Deletion(9 * SECOND, GROUP, upto=3, answered=10 * SECOND)
     history.deletions.append(deletion)
@@ -421,6 +427,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-19", show_a_command_that_nobody_sent),
     ("I-20", read_a_deleted_message),
     ("I-20", push_a_deleted_message),
+    ("I-20", keep_deleted_content),
     ("I-21", remove_a_voter_too_early),
     ("I-22", end_the_later_login),
     ("I-23", stamp_with_a_wrong_clock),

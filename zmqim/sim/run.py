@@ -24,6 +24,7 @@ from zmqim.errors import ZmqimError
 from zmqim.ids import HLC_COUNTER_BITS, NodeName, PartitionId
 from zmqim.ring.partitions import partition_of
 from zmqim.sim.checks.deletions import is_same
+from zmqim.sim.checks.disks import contents_on
 from zmqim.sim.checks.history import Gauge, History
 from zmqim.sim.checks.moves import MoveWatcher
 from zmqim.sim.checks.promises import check
@@ -598,6 +599,8 @@ class Simulation:
             alike = self.audience.replicas_are_alike
             self._must("replicas are alike", ANSWERS_US_MAX, lambda: alike(self.storages))
             self.audience.look_at(self.storages)
+        if self.deleter is not None:
+            self.history.contents = contents_on(self.storages)
         for client in self._present():
             for channel_type, name in client.channels:
                 channel = (channel_type, name, False)

@@ -6,14 +6,21 @@ To repeat a failure: ``python -m zmqim.sim --deletes --seeds 1 --first SEED``.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from dataclasses import replace
+from random import Random
 from typing import Any
 
 import pytest
 
 from zmqim.chat.machine.deletions import Deletions
+from zmqim.chat.machine.sealed import SealedMessages
+from zmqim.segments.segment import Segment
+from zmqim.sim.cluster.faults import Plan, draw
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
 from zmqim.storage.core import StorageCore
+from zmqim.storage.sizes import Sizes
 
 QUICK_SEEDS = range(3)
 SLOW_SEEDS = range(3, 8)
@@ -55,3 +62,32 @@ class ShowsDeletedContent(StorageCore):
 def test_content_that_comes_back_after_its_deletion_is_noticed() -> None:
     report = run(3, Cores(storage=ShowsDeletedContent), world="deletes")
     assert {violation.split()[0] for violation in report.violations} == {"I-20"}
+
+
+class _UnmarkedRows(SealedMessages):
+    def hold(self, number: int, markers: Iterable[tuple[bytes, bytes]] = ()) -> Segment | None:
+        return super().hold(number)
+
+
+class KeepsLastContent(StorageCore):
+    """Forgets that the last sealed message of a channel has a row beside its segment."""
+
+    def __init__(self, *arguments: Any, **more: Any) -> None:
+        super().__init__(*arguments, **more)
+        for group in self.partitions.values():
+            group.state.sealed.__class__ = _UnmarkedRows
+
+
+def _calm_plan(seed: int) -> Plan:
+    """Return a plan with few messages, so that the last message of a channel is often deleted."""
+    plan = draw(Random(seed))
+    few = replace(plan, people=2, groups=1, kinds=False, fickle=False, readers=False)
+    manners = replace(plan.manners, think_ms=(1_000, 3_000))
+    sizes = Sizes(erase_wait_ms=200, seal_look_ms=50)
+    calm = replace(few, faults=(), skew_ms=0, elections=0)
+    return replace(calm, deletes=True, manners=manners, sizes=sizes)
+
+
+def test_content_that_stays_on_a_disk_is_noticed() -> None:
+    reports = (run(seed, Cores(storage=KeepsLastContent), _calm_plan(seed)) for seed in range(10))
+    assert any("on the disk of" in one for report in reports for one in report.violations)

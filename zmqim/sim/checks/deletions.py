@@ -39,8 +39,13 @@ def is_same(one: Seen, other: Seen) -> bool:
 
 def deleted_is_gone(history: History) -> Complaints:
     """P2: after the answer to a deletion, no reader finds the content of the messages, and no
-    session gets a first push with it."""
+    session gets a first push with it. A storage that has finished the removal has no copy."""
     gone = _gone_since(history)
+    for log in history.stored.values():
+        for seen in log:
+            is_deleted = seen.payload == MARKER or (seen.channel, seen.sequence) in gone
+            if is_deleted and seen.message_id in history.contents:
+                yield f"{seen} is deleted, but on the disk of {history.contents[seen.message_id]}"
     for pull in history.pulls:
         for seen in pull.rows:
             since = gone.get((seen.channel, seen.sequence))

@@ -329,6 +329,8 @@ class History:
     shown: list[Shown] = field(default_factory=list)
     taken: list[Taken] = field(default_factory=list)
     deletions: list[Deletion] = field(default_factory=list)
+    contents: dict[int, str] = field(default_factory=dict)
+    """By message id: a storage that has the content at the end, and plans to remove nothing."""
     firsts: dict[ChannelKey, int] = field(default_factory=dict)
     """The oldest message that exists in each channel at the end."""
     keep_us: int = 0
