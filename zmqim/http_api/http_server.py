@@ -36,6 +36,10 @@ LAST_SECONDS: Final = CLOSE_SECONDS_MAX - 0.5
 this listener. When reached: as for DRAIN_SECONDS."""
 DATE_SECONDS: Final = 1.0
 """Interval at which the header `date` of the answers changes."""
+HEAD_BYTES_MAX: Final = 128 * limits.KB
+"""Maximum size of the head of a request, and of the trailers behind its body. The first read of a
+request does not count, because it may have earlier requests too. When reached: status 400, and the
+connection is closed."""
 _ABOUT_CLIENTS: Final = {
     "Invalid HTTP request": "wire_errors",
     "Exceeded concurrency limit": "connections_turned_away",
@@ -53,6 +57,9 @@ def _protocol(port: GatewayPort, connections_max: int) -> type[HttpToolsProtocol
             self.logger = log  # Clients cannot fill this log with faulty requests.
             self._begun: object = None
             """The last request that got a time limit for its head."""
+            self._head_size = 0
+            """Bytes that came since the last read with the start of a request or a part of its
+            body. uvicorn would keep any number of them."""
 
         def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
             super().connection_made(transport)
@@ -71,6 +78,7 @@ def _protocol(port: GatewayPort, connections_max: int) -> type[HttpToolsProtocol
             # Java's HttpClient offers HTTP/2 (`Upgrade: h2c`) with its requests. A server may
             # ignore the offer (RFC 9110, 7.8), but uvicorn's parser stops after the head and loses
             # the body. So the head is parsed again without the offer.
+            self._head_size += len(data)
             try:
                 while data:
                     data = self._behind_offer(data)
@@ -78,7 +86,21 @@ def _protocol(port: GatewayPort, connections_max: int) -> type[HttpToolsProtocol
                 problem = "Invalid HTTP request received."
                 log.warning(problem)
                 self.send_400_response(problem)
+            else:
+                if self._head_size > HEAD_BYTES_MAX:
+                    port.count("wire_errors")
+                    self.send_400_response(
+                        f"The head of the request is longer than {HEAD_BYTES_MAX} bytes."
+                    )
             self._limit_pause()
+
+        def on_message_begin(self) -> None:
+            self._head_size = 0
+            super().on_message_begin()
+
+        def on_body(self, body: bytes) -> None:
+            self._head_size = 0
+            super().on_body(body)
 
         def on_response_complete(self) -> None:
             super().on_response_complete()

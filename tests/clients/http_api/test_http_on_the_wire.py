@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import socket
 from collections.abc import Iterator
+from contextlib import suppress
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -95,3 +96,35 @@ def test_head_has_no_body(connection: socket.socket) -> None:
     assert text.count(b"HTTP/1.1 200 OK") == 3
     assert text.count(b"content-length: 15") == 3
     assert b"status" not in text
+
+
+@pytest.mark.promise("P9")
+@pytest.mark.parametrize(
+    ("start", "part"),
+    [
+        (b"GET /", b"x"),
+        (b"GET /health HTTP/1.1\r\nCookie: ", b"x"),
+        (b"GET /health HTTP/1.1\r\n", b"Via: proxy\r\n"),
+        (b"POST /user/token HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nVia: ", b"x"),
+    ],
+    ids=["path", "one header", "many headers", "trailer"],
+)
+def test_a_head_without_an_end_is_refused(
+    connection: socket.socket, start: bytes, part: bytes
+) -> None:
+    with suppress(ConnectionError):
+        connection.sendall(start + part * (1_000_000 // len(part)))
+    status, text = answers(connection, 1)[0]
+    if status == 401:  # The trailer comes after this answer.
+        status, text = answers(connection, 1)[0]
+    assert (status, text) == (400, b"The head of the request is longer than 131072 bytes.")
+
+
+def test_the_bound_of_a_head_counts_no_body_and_no_earlier_head(
+    cluster: Any, connection: socket.socket
+) -> None:
+    cookie = b"Cookie: %b\r\n" % (b"x" * 100_000)
+    body = BODY + b" " * 1_000_000
+    connection.sendall(b"GET /health HTTP/1.1\r\n%b\r\n" % cookie * 10)
+    connection.sendall(request(cluster, cookie, b"Content-Length: %d\r\n\r\n" % len(body) + body))
+    assert [status for status, _ in answers(connection, 11)] == [200] * 11
