@@ -14,7 +14,7 @@ from typing import Any, Final
 
 import aiofastnet
 import uvicorn
-from httptools import HttpParserError, HttpParserUpgrade
+from httptools import HttpParserError, HttpParserUpgrade, HttpRequestParser
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
 from zmqim import limits
@@ -135,6 +135,10 @@ def _protocol(port: GatewayPort, connections_max: int) -> type[HttpToolsProtocol
                 version = self.parser.get_http_version().encode()
                 head = [b"%b %b HTTP/%b" % (method, self.url, version)]
                 head += [name + b": " + value for name, value in self.headers if name != b"upgrade"]
+                # After a request that ends its connection, the old parser ignores all bytes.
+                self.parser = HttpRequestParser(self)
+                with suppress(AttributeError):  # As uvicorn does. httptools 0.6.2 lacks this.
+                    self.parser.set_dangerous_leniencies(lenient_data_after_close=True)
                 return b"\r\n".join([*head, b"", data[offer.args[0] :]])
             return b""
 

@@ -128,3 +128,15 @@ def test_the_bound_of_a_head_counts_no_body_and_no_earlier_head(
     connection.sendall(b"GET /health HTTP/1.1\r\n%b\r\n" % cookie * 10)
     connection.sendall(request(cluster, cookie, b"Content-Length: %d\r\n\r\n" % len(body) + body))
     assert [status for status, _ in answers(connection, 11)] == [200] * 11
+
+
+@pytest.mark.parametrize(
+    "start",
+    [b"HTTP/1.0\r\nConnection: upgrade", b"HTTP/1.1\r\nConnection: close, upgrade"],
+    ids=["HTTP 1.0", "close"],
+)
+def test_an_offer_in_the_last_request_of_a_connection_is_ignored(
+    connection: socket.socket, start: bytes
+) -> None:
+    connection.sendall(b"GET /health %b\r\nUpgrade: h2c\r\n\r\n" % start)
+    assert answers(connection, 1)[0][0] == 200
