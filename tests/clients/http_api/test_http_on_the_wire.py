@@ -140,3 +140,8 @@ def test_an_offer_in_the_last_request_of_a_connection_is_ignored(
 ) -> None:
     connection.sendall(b"GET /health %b\r\nUpgrade: h2c\r\n\r\n" % start)
     assert answers(connection, 1)[0][0] == 200
+
+
+def test_a_length_may_begin_with_many_zeros(cluster: Any, connection: socket.socket) -> None:
+    connection.sendall(request(cluster, b"", LENGTH.replace(b" ", b" " + b"0" * 5_000, 1)))
+    assert answers(connection, 1) == [(200, b'{"status":200}')]

@@ -54,7 +54,7 @@ def header(headers: Headers, name: bytes) -> bytes:
 async def bytes_of(receive: Receive, headers: Headers) -> bytes | None:
     """Return the whole body, or None if the caller closed the connection first. Raise `Problem` if
     the body is larger than HTTP_BODY_BYTES_MAX."""
-    length = header(headers, b"content-length")
+    length = header(headers, b"content-length").lstrip(b"0")  # `int` refuses very many digits.
     if length.isdigit() and int(length) > HTTP_BODY_BYTES_MAX:
         raise too_large()
     parts: list[bytes] = []
