@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast, get_type_hints
 import msgspec
 
 from zmqim.http_api.calls.body import BodyReader, bytes_of
-from zmqim.http_api.calls.problems import Problem, stopped, stopped_unchanged
+from zmqim.http_api.calls.problems import Problem, bad_request, stopped, stopped_unchanged
 from zmqim.http_api.calls.query import QueryReader
 from zmqim.http_api.calls.route import BENCH_PATH, BODY, OPEN_PATHS, Reply, Route
 from zmqim.http_api.named_keys import Headers, NamedKeys, shown_key
@@ -219,7 +219,7 @@ def _receive_json(reader: BodyReader, scope: HTTPScope, receive: Receive) -> Rec
     async def receive_read() -> HTTPRequestEvent:
         body = await bytes_of(receive, scope["headers"])
         if body is None:
-            raise ConnectionAbortedError
+            raise bad_request("the body is incomplete")  # The caller has left, and gets no answer.
         data = reader.value_of(body, scope["headers"])
         return {"type": "http.request", "body": _encode(data), "more_body": False}
 

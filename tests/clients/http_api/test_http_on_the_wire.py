@@ -10,6 +10,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
+from helpers.clients.http_calls import Api
 
 DEADLINE_SECONDS = 30
 OFFER = b"""Connection: Upgrade, HTTP2-Settings\r
@@ -145,3 +146,22 @@ def test_an_offer_in_the_last_request_of_a_connection_is_ignored(
 def test_a_length_may_begin_with_many_zeros(cluster: Any, connection: socket.socket) -> None:
     connection.sendall(request(cluster, b"", LENGTH.replace(b" ", b" " + b"0" * 5_000, 1)))
     assert answers(connection, 1) == [(200, b'{"status":200}')]
+
+
+def errors_after_leaving(cluster: Any, connection: socket.socket, text: bytes) -> list[Any]:
+    """Send `text` and close the connection. Return the new errors in the gateway's log."""
+    known = len(cluster.log("gateway-1"))
+    connection.sendall(text)
+    connection.close()
+    api = Api(cluster.http, cluster.api_key)
+    api.call("GET", "/no-such-call")  # Waits until Litestar has started.
+    for _ in range(2):  # These writes end after the writes in `text`.
+        api.done("/user/token", **json.loads(BODY))
+    return [one for one in cluster.log("gateway-1")[known:] if one["level"] == "error"]
+
+
+def test_a_caller_who_leaves_within_a_body_is_no_error(
+    cluster: Any, connection: socket.socket
+) -> None:
+    text = request(cluster, b"", LENGTH[:-5]).replace(b"/user/token", b"/route/batch")
+    assert errors_after_leaving(cluster, connection, text) == []
