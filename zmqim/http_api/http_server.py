@@ -15,7 +15,7 @@ from typing import Any, Final
 import aiofastnet
 import uvicorn
 from httptools import HttpParserError, HttpParserUpgrade, HttpRequestParser
-from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
+from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol, RequestResponseCycle
 
 from zmqim import limits
 from zmqim.gateway.listeners.bounded_socket import BoundedSocket, Places
@@ -60,6 +60,8 @@ def _protocol(port: GatewayPort, connections_max: int) -> type[HttpToolsProtocol
             self._head_size = 0
             """Bytes that came since the last read with the start of a request or a part of its
             body. uvicorn would keep any number of them."""
+            self._served: RequestResponseCycle | None = None
+            """The request that is served while later requests of this connection wait."""
 
         def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
             super().connection_made(transport)
@@ -73,6 +75,10 @@ def _protocol(port: GatewayPort, connections_max: int) -> type[HttpToolsProtocol
         def connection_lost(self, exc: Exception | None) -> None:
             super().connection_lost(exc)
             self._unset_keepalive_if_required()  # uvicorn forgets this after a reset.
+            # uvicorn tells only the last request. An earlier one would write to the closed
+            # transport, which raises an exception.
+            if self._served is not None:
+                self._served.disconnected = True
 
         def data_received(self, data: bytes) -> None:
             # Java's HttpClient offers HTTP/2 (`Upgrade: h2c`) with its requests. A server may
@@ -96,6 +102,8 @@ def _protocol(port: GatewayPort, connections_max: int) -> type[HttpToolsProtocol
 
         def on_message_begin(self) -> None:
             self._head_size = 0
+            if not self.pipeline:
+                self._served = self.cycle
             super().on_message_begin()
 
         def on_body(self, body: bytes) -> None:
@@ -103,6 +111,7 @@ def _protocol(port: GatewayPort, connections_max: int) -> type[HttpToolsProtocol
             super().on_body(body)
 
         def on_response_complete(self) -> None:
+            self._served = self.pipeline[-1][0] if self.pipeline else None
             super().on_response_complete()
             if self.timeout_keep_alive_task is None and not self.transport.is_closing():
                 self._limit_pause()  # The next request has begun already.

@@ -165,3 +165,18 @@ def test_a_caller_who_leaves_within_a_body_is_no_error(
 ) -> None:
     text = request(cluster, b"", LENGTH[:-5]).replace(b"/user/token", b"/route/batch")
     assert errors_after_leaving(cluster, connection, text) == []
+
+
+def test_a_caller_who_leaves_with_several_open_requests_is_no_error(
+    cluster: Any, connection: socket.socket
+) -> None:
+    text = request(cluster, b"", LENGTH) * 3
+    assert errors_after_leaving(cluster, connection, text) == []
+
+
+def test_a_caller_who_leaves_after_the_first_of_several_answers_is_no_error(
+    cluster: Any, connection: socket.socket
+) -> None:
+    connection.sendall(b"GET /health HTTP/1.1\r\n\r\n" + request(cluster, b"", LENGTH) * 20)
+    assert answers(connection, 1)[0][0] == 200
+    assert errors_after_leaving(cluster, connection, b"") == []
