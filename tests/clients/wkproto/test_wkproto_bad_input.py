@@ -86,6 +86,14 @@ def test_random_bytes_close_the_connection(raw: Any) -> None:
         assert client.is_closed()
 
 
+@pytest.mark.parametrize("clock", [-(2**63), 2**63 - 1])
+def test_a_client_with_any_clock_gets_its_connack(raw: Any, api: Api, clock: int) -> None:
+    uid = fresh("user")
+    client = raw()
+    client.put(replace(client.connect_packet(uid, token_for(api, uid)), client_timestamp=clock))
+    assert client.expect(Connack).reason == 1
+
+
 @pytest.mark.parametrize("first", [b"\x00", b"\x20\x00", b"\x40", b"\x50", b"\x80", b"\xf0"])
 def test_a_wrong_type_closes_the_connection_before_and_after_login(
     raw: Any, cluster: Any, api: Api, first: bytes

@@ -11,6 +11,8 @@ because a leader is missing, the gateway closes the connection without a CONNACK
 
 from __future__ import annotations
 
+from typing import Final
+
 import msgspec
 
 from zmqim import limits
@@ -29,6 +31,10 @@ from zmqim.gateway.sessions.tokens import token_is_right
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import NodeName
 from zmqim.wkproto.packets import Connack, Connect
+
+_TIME_DIFF_MS_MAX: Final = 2**63 - 1
+"""Maximum difference of the clocks that fits into a CONNACK. When reached: the CONNACK has this
+value."""
 
 
 class _PendingLogin:
@@ -114,7 +120,7 @@ class Logins:
 
     def _connack(self, now: int, packet: Connect, reason: int) -> Connack:
         difference = now + self.wall_offset_ms - packet.client_timestamp
-        return Connack(int(reason), difference, self._gateway_number)
+        return Connack(int(reason), min(difference, _TIME_DIFF_MS_MAX), self._gateway_number)
 
     def _user_read(self, now: int, session: Session, code: int, result: bytes) -> None:
         packet = session.connect
