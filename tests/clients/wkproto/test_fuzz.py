@@ -21,11 +21,14 @@ from typing import Any
 import pytest
 from helpers.clients.hostile import (
     BINARY,
+    CALL,
+    HANDSHAKE,
     TEXT,
     JsonInput,
     TcpWire,
     WebWire,
     WkprotoInput,
+    awkward_requests,
     http_garbage,
     web_garbage,
 )
@@ -245,3 +248,17 @@ def test_random_http_harms_nobody_else(
             wire.end()
 
     unharmed(speak, FRAMES // 10)
+
+
+def test_an_awkward_value_in_any_part_of_a_head_harms_nobody(cluster: RunningCluster) -> None:
+    """Unlike the random tests, this test meets each of its cases in each run."""
+    pid = cluster.pid("gateway-1")
+    call = CALL.replace(b"guessed", cluster.api_key.encode())
+    for url, valid in ((cluster.ws, HANDSHAKE), (cluster.http, call)):
+        for request in awkward_requests(valid):
+            wire = TcpWire(*address(url))
+            with closing(wire.socket):
+                wire.say(request)
+                assert re.match(rb"HTTP/1.1 [1-4]", wire.hear()), request[:300]
+    assert cluster.pid("gateway-1") == pid
+    assert faults_in_logs(cluster) == []

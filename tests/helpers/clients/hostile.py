@@ -9,8 +9,10 @@ before.
 from __future__ import annotations
 
 import json
+import re
 import socket
 import struct
+from collections.abc import Iterator
 from contextlib import suppress
 from random import Random
 from typing import Any
@@ -41,6 +43,7 @@ FIELDS = (
 )  # fmt: skip
 NUMBERS = (0, 1, 2, -1, 255, 256, 2**31, 2**32, 2**53, 2**63, -(2**63), 2**64, 1.5, 1e308, -0.0)
 TEXTS = ("", "\0", "a@b", "é" * 300, "\ud83d\ude00", "x" * 40_000, "2", "null", "{}", " ")
+AWKWARD = (b"\xd6", "²".encode(), b"\0", b"-", b"%ff", b"[", b"0" * 5_000, b"%d" % 2**64)
 
 
 class WkprotoInput:
@@ -250,6 +253,15 @@ def message(first: int, data: bytes, mask: bytes = b"mask") -> bytes:
     repeated = (mask * (size // 4 + 1))[:size]
     masked = int.from_bytes(data, "big") ^ int.from_bytes(repeated, "big")
     return bytes((first,)) + length + mask + masked.to_bytes(size, "big")
+
+
+def awkward_requests(valid: bytes) -> Iterator[bytes]:
+    """Yield copies of an HTTP request. Each has one AWKWARD value before or in place of one word of
+    the head."""
+    for word in re.finditer(rb"[^\s:]+", valid.partition(b"\r\n\r\n")[0]):
+        for value in AWKWARD:
+            for rest in word.span():
+                yield valid[: word.start()] + value + valid[rest:]
 
 
 def web_garbage(source: Random) -> bytes:
