@@ -111,12 +111,20 @@ class Talk:
         self._logins = client.logins
         self._newest = 0
         """The highest sequence that the person has seen, apart from the person's own lines."""
+        self._knows_start = True
+        """False if the command could not read where the history ended when the chat began."""
         self._read: set[int] = set()
         """The ids of the messages in the last page of history. The server may push them too."""
 
     async def earlier(self, count: int) -> list[Message]:
         """Return the newest `count` messages."""
-        page = await self._client.history(*self._channel, limit=max(count, 1))
+        try:
+            page = await self._client.history(*self._channel, limit=max(count, 1))
+        except ZmqimError:
+            if count:
+                raise
+            self._knows_start = False  # For example, the key lacks the scope `read`.
+            return []
         self._newest = page[-1].message_seq if page else 0
         wanted = page if count else []
         self._read = {message.message_id for message in wanted}
@@ -146,6 +154,9 @@ class Talk:
             lines.show(line, sys.stdout)
 
     async def _show_missed(self, lines: Lines) -> None:
+        if not self._knows_start and not self._newest:
+            lines.show("Connected again. Messages may be missing.", sys.stderr)
+            return
         try:
             page = await self._client.history(*self._channel, limit=MISSED_MAX)
         except ZmqimError as error:

@@ -309,6 +309,17 @@ def test_chat_shows_the_messages_that_it_missed_while_it_reconnected(
     assert terminal.end()[0] == 0
 
 
+def test_chat_without_history_needs_no_key_that_may_read(cluster: Any, api: Api) -> None:
+    alice, bob = fresh("alice"), fresh("bob")
+    api.sent(bob, alice, "old")
+    added = zmqim("keys", "add", "terminal", "--scope", "manage", "--data", str(cluster.data))
+    access = f"--server=tcp://{cluster.tcp}", f"--api={cluster.http}", f"--key={added.stdout}"
+    terminal = Terminal(cluster, "chat", "--as", alice, "--with", bob, "--history", "0", *access)
+    terminal.process.communicate("new", DEADLINE_SECONDS)
+    assert terminal.process.returncode == 0
+    assert api.history(alice, bob)[1:] == [(2, text_payload("new").decode())]
+
+
 def test_chat_shows_a_character_that_its_output_lacks_as_a_question_mark(
     cluster: Any, api: Api, monkeypatch: pytest.MonkeyPatch
 ) -> None:
