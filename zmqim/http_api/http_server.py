@@ -111,6 +111,8 @@ def _protocol(port: GatewayPort, connections_max: int) -> type[HttpToolsProtocol
             super().on_body(body)
 
         def on_response_complete(self) -> None:
+            if self.pipeline and (call := asyncio.current_task()) and call.cancelling():
+                self.transport.close()  # The gateway stops, so the waiting requests must not begin.
             self._served = self.pipeline[-1][0] if self.pipeline else None
             super().on_response_complete()
             if self.timeout_keep_alive_task is None and not self.transport.is_closing():

@@ -157,6 +157,35 @@ def test_calls_that_a_stop_ends_say_how_to_repeat_them(
     ]
 
 
+def test_no_waiting_request_begins_behind_a_call_that_a_stop_ends(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(http_server, "LAST_SECONDS", 0.01)
+    rig = HttpRig()
+    ask, is_asked = rig.port.ask, asyncio.Event()
+
+    async def ask_for_ever(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        rig.port.ask = ask  # type: ignore[method-assign]
+        is_asked.set()
+        return await asyncio.Future[Answer]()
+
+    async def received() -> bytes:
+        rig.port.ask = ask_for_ever  # type: ignore[method-assign]
+        listener = HttpListener("http://127.0.0.1:0", rig.gateway_port, {})
+        await listener.start()
+        host, number = listener.bound.split(":")
+        reader, writer = await asyncio.open_connection(host, int(number))
+        writer.write(REQUEST * 2)
+        async with asyncio.timeout(DEADLINE_SECONDS):
+            await is_asked.wait()
+            await listener.close()
+            found = await reader.read()
+        writer.close()
+        return found
+
+    assert [one[:3] for one in asyncio.run(received()).split(b"HTTP/1.1 ")[1:]] == [b"503"]
+
+
 def test_a_port_that_another_program_has_bound_is_served() -> None:
     """Two programs can bind a port, but only one can listen."""
     with socket.socket() as other:
