@@ -199,7 +199,7 @@ def _unpacked(content: bytes, packing: str) -> bytes:
         if not part.eof:
             raise WireError(f"its {packing} data has no end")
         content = part.unused_data
-        if not content:
+        if not content.strip():  # A script may print a line break behind its data.
             return plain
 
 

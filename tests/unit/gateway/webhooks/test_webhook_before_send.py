@@ -298,6 +298,7 @@ def test_a_gzip_answer_that_is_cut_anywhere_is_not_usable() -> None:
 def test_whole_answers_are_unpacked_up_to_a_bound() -> None:
     assert exchanged(GZIP, gzip.compress(REFUSAL)) == REFUSAL
     assert exchanged(GZIP, gzip.compress(b"") + gzip.compress(REFUSAL)) == REFUSAL
+    assert exchanged(GZIP, gzip.compress(REFUSAL) + b"\n") == REFUSAL
     assert exchanged(GZIP + b"\r\ncontent-length: 0", b"") == b""
     for packed in (zlib.compress(REFUSAL), zlib.compress(REFUSAL, wbits=-zlib.MAX_WBITS)):
         assert exchanged(b"content-encoding: deflate", packed) == REFUSAL
