@@ -7,6 +7,7 @@ from typing import Final
 from zmqim.bus.frames.batches import in_frames
 from zmqim.bus.messages import Item, Outcome, Outcomes, Submit
 from zmqim.chat.operations import (
+    DELETED_FLAG,
     AddMembers,
     AppendEvent,
     ChangeList,
@@ -43,10 +44,14 @@ OCCURRED_AT_MAX: Final = 2**53
 """The largest time that JavaScript can represent exactly, in milliseconds since 1970."""
 _SHORT_CHARACTERS: Final = STRING_BYTES_MAX // 4
 """A text with so many characters always fits into a string of WKProto."""
+_FORBIDDEN_FLAGS: Final = ~0xFF | DELETED_FLAG
+"""The flags of a message are one byte, and only a deletion sets DELETED_FLAG."""
 
 
 def check_message(message: SendMessage) -> None:
     """Raise `WireError` for a message that does not fit into a RECV of WKProto."""
+    if message.flags & _FORBIDDEN_FLAGS:
+        raise WireError(f"flags is {message.flags}: use 1 NO_PERSIST, 2 RED_DOT and 4 SYNC_ONCE")
     expire = message.expire
     if expire and not 0 < expire <= EXPIRE_SECONDS_MAX:
         raise WireError(f"expire is not between 0 and {EXPIRE_SECONDS_MAX}")
