@@ -8,9 +8,12 @@ from zmqim.bus.frames.batches import in_frames
 from zmqim.bus.messages import Item, Outcome, Outcomes, Submit
 from zmqim.chat.operations import (
     DELETED_FLAG,
+    AcknowledgeCommands,
     AddMembers,
     AppendEvent,
+    BindCommands,
     ChangeList,
+    CommandPlace,
     DeleteMessages,
     DeriveConversations,
     Erased,
@@ -18,6 +21,7 @@ from zmqim.chat.operations import (
     Follow,
     FollowerMoved,
     Merge,
+    MoveCursor,
     NoteCommands,
     Notified,
     OutboxDone,
@@ -44,6 +48,7 @@ OCCURRED_AT_MAX: Final = 2**53
 """The largest time that JavaScript can represent exactly, in milliseconds since 1970."""
 _SHORT_CHARACTERS: Final = STRING_BYTES_MAX // 4
 """A text with so many characters always fits into a string of WKProto."""
+_CHANNEL_TYPE_MAX: Final = 255
 _FORBIDDEN_FLAGS: Final = ~0xFF | DELETED_FLAG
 """The flags of a message are one byte, and only a deletion sets DELETED_FLAG."""
 
@@ -83,6 +88,23 @@ def check_change(operation: object) -> None:
         raise WireError(f"the name of a follower has 1 to {FOLLOWER_NAME_BYTES_MAX} bytes")
     if isinstance(operation, AppendEvent):
         _check_event(operation)
+    for channel_type in _conversation_types(operation):
+        # A reader of the conversation needs the route key, which has one byte for the type.
+        if not 0 <= channel_type <= _CHANNEL_TYPE_MAX:
+            raise WireError(f"channel_type {channel_type} is not between 0 and {_CHANNEL_TYPE_MAX}")
+
+
+def _conversation_types(operation: object) -> list[int]:
+    """Return the channel types that the operation stores in the rows of a person."""
+    if isinstance(operation, MoveCursor | BindCommands | DeriveConversations):
+        return [operation.channel_type]
+    return [place.channel_type for place in _places_in(operation)]
+
+
+def _places_in(operation: object) -> list[CommandPlace]:
+    if isinstance(operation, NoteCommands):
+        return operation.commands
+    return operation.pushed if isinstance(operation, AcknowledgeCommands) else []
 
 
 def _check_event(event: AppendEvent) -> None:

@@ -8,7 +8,15 @@ from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.encoding import encode
-from zmqim.chat.operations import DELETED_FLAG
+from zmqim.chat.operations import (
+    DELETED_FLAG,
+    AcknowledgeCommands,
+    BindCommands,
+    CommandPlace,
+    DeriveConversations,
+    MoveCursor,
+    NoteCommands,
+)
 
 HELLO = replace(message("ada", "g", "1"), backend=True)
 
@@ -32,3 +40,16 @@ def test_a_message_with_flags_that_readers_cannot_show_is_refused(
 ) -> None:
     assert refusal_of(replace(HELLO, flags=flags), kind).startswith(f"flags is {flags}:")
     assert not refusal_of(replace(HELLO, flags=15), kind)
+
+
+@pytest.mark.parametrize(("number", "is_refused"), [(-1, True), (255, False), (256, True)])
+def test_a_conversation_without_a_route_key_is_refused(number: int, is_refused: bool) -> None:
+    places = [CommandPlace(number, "g", 1)]
+    for operation in (
+        MoveCursor("ada", number, "g", listed=True),
+        BindCommands("ada", number, "g", True),
+        DeriveConversations(number, "g", ["ada"], True, 1, 0),
+        NoteCommands("ada", 0, places),
+        AcknowledgeCommands("ada", 0, pushed=places),
+    ):
+        assert refusal_of(operation).startswith(f"channel_type {number} ") == is_refused
