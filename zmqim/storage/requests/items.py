@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
+from msgspec.structs import astuple
+
 from zmqim.bus.frames.batches import in_frames
 from zmqim.bus.messages import Item, Outcome, Outcomes, Submit
+from zmqim.chat.codes import ListAction
 from zmqim.chat.operations import (
     DELETED_FLAG,
     AcknowledgeCommands,
@@ -16,6 +19,7 @@ from zmqim.chat.operations import (
     CommandPlace,
     DeleteMessages,
     DeriveConversations,
+    DerivePersonRule,
     Erased,
     Expire,
     Follow,
@@ -42,25 +46,45 @@ from zmqim.limits import (
     PAYLOAD_BYTES_MAX,
     STREAM_NAME_BYTES_MAX,
     STRING_BYTES_MAX,
+    UID_BYTES_MAX,
 )
 
 OCCURRED_AT_MAX: Final = 2**53
 """The largest time that JavaScript can represent exactly, in milliseconds since 1970."""
+ID_CHARACTERS_MAX: Final = 1_100
+"""Maximum length of a uid, channel id or request id in an operation. The longest ids of our
+gateways are two names of 512 characters with a character between them. When reached:
+BAD_REQUEST."""
 _SHORT_CHARACTERS: Final = STRING_BYTES_MAX // 4
 """A text with so many characters always fits into a string of WKProto."""
 _CHANNEL_TYPE_MAX: Final = 255
 _FORBIDDEN_FLAGS: Final = ~0xFF | DELETED_FLAG
 """The flags of a message are one byte, and only a deletion sets DELETED_FLAG."""
+_PAYLOAD_BYTES_MAX: Final = PAYLOAD_BYTES_MAX
+_fields_of: Final = astuple
+"""Copies of imported names, because compiled code looks up an imported name at each use."""
 
 
 def check_message(message: SendMessage) -> None:
     """Raise `WireError` for a message that does not fit into a RECV of WKProto."""
-    if message.flags & _FORBIDDEN_FLAGS:
-        raise WireError(f"flags is {message.flags}: use 1 NO_PERSIST, 2 RED_DOT and 4 SYNC_ONCE")
-    expire = message.expire
+    # In compiled code, one call costs as little as reading a single field of the struct.
+    fields = _fields_of(message)
+    channel_id: str = fields[1]
+    from_uid: str = fields[2]
+    client_msg_no: str = fields[3]
+    payload: bytes = fields[4]
+    flags: int = fields[6]
+    expire: int = fields[7]
+    topic: str = fields[8]
+    if flags & _FORBIDDEN_FLAGS:
+        raise WireError(f"flags is {flags}: use 1 NO_PERSIST, 2 RED_DOT and 4 SYNC_ONCE")
+    if len(payload) > _PAYLOAD_BYTES_MAX:
+        raise WireError(f"the payload is above {PAYLOAD_BYTES_MAX} bytes")
+    if len(channel_id) > ID_CHARACTERS_MAX or len(from_uid) > ID_CHARACTERS_MAX:
+        raise WireError(f"channel_id or from_uid has more than {ID_CHARACTERS_MAX} characters")
     if expire and not 0 < expire <= EXPIRE_SECONDS_MAX:
         raise WireError(f"expire is not between 0 and {EXPIRE_SECONDS_MAX}")
-    if _is_too_long(message.client_msg_no) or _is_too_long(message.topic):
+    if _is_too_long(client_msg_no) or _is_too_long(topic):
         raise WireError(f"client_msg_no or topic has more than {STRING_BYTES_MAX} bytes")
 
 
@@ -92,6 +116,27 @@ def check_change(operation: object) -> None:
         # A reader of the conversation needs the route key, which has one byte for the type.
         if not 0 <= channel_type <= _CHANNEL_TYPE_MAX:
             raise WireError(f"channel_type {channel_type} is not between 0 and {_CHANNEL_TYPE_MAX}")
+    # An outbox repeats an operation until it is accepted, and an older build stored longer ids.
+    if not isinstance(operation, DerivePersonRule | DeriveConversations):
+        _check_ids(operation)
+
+
+def _check_ids(operation: object) -> None:
+    """Raise `WireError` for ids so long that a page of them would not fit into a frame."""
+    for field in ("uid", "channel_id", "request_id"):
+        if len(getattr(operation, field, "")) > ID_CHARACTERS_MAX:
+            raise WireError(f"{field} has more than {ID_CHARACTERS_MAX} characters")
+    if any(len(place.channel_id) > ID_CHARACTERS_MAX for place in _places_in(operation)):
+        raise WireError(f"channel_id has more than {ID_CHARACTERS_MAX} characters")
+    if any(len(uid.encode()) > UID_BYTES_MAX for uid in _uids_added_by(operation)):
+        raise WireError(f"one of the uids has more than {UID_BYTES_MAX} bytes")
+
+
+def _uids_added_by(operation: object) -> list[str]:
+    # A long uid that an older build stored can still be removed.
+    if isinstance(operation, ChangeList) and operation.action != ListAction.REMOVE:
+        return operation.uids
+    return operation.uids if isinstance(operation, AddMembers) else []
 
 
 def _conversation_types(operation: object) -> list[int]:
@@ -111,6 +156,8 @@ def _check_event(event: AppendEvent) -> None:
     for name in (event.event_id, event.event_key):
         if not 0 < len(name.encode()) <= STREAM_NAME_BYTES_MAX:
             raise WireError(f"an event_id or event_key has 1 to {STREAM_NAME_BYTES_MAX} bytes")
+    if len(event.visibility.encode()) > STREAM_NAME_BYTES_MAX:
+        raise WireError(f"visibility has more than {STREAM_NAME_BYTES_MAX} bytes")
     if len(event.payload) > PAYLOAD_BYTES_MAX:
         raise WireError(f"the payload is above {PAYLOAD_BYTES_MAX} bytes")
     if not 0 <= event.occurred_at <= OCCURRED_AT_MAX:

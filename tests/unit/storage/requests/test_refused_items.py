@@ -3,20 +3,29 @@
 from __future__ import annotations
 
 import pytest
-from helpers.cores.storage_world import StorageWorld, message, ring
+from helpers.cores.storage_world import GROUP, PERSON, StorageWorld, message, ring
 from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
+from zmqim.chat.codes import EventType, ListAction
 from zmqim.chat.encoding import encode
 from zmqim.chat.operations import (
     DELETED_FLAG,
     AcknowledgeCommands,
+    AddMembers,
+    AppendEvent,
     BindCommands,
+    ChangeList,
     CommandPlace,
     DeriveConversations,
+    DerivePersonRule,
     MoveCursor,
     NoteCommands,
+    Operation,
+    RemoveMembers,
+    SetUser,
 )
+from zmqim.limits import PAYLOAD_BYTES_MAX
 
 HELLO = replace(message("ada", "g", "1"), backend=True)
 
@@ -53,3 +62,45 @@ def test_a_conversation_without_a_route_key_is_refused(number: int, is_refused: 
         AcknowledgeCommands("ada", 0, pushed=places),
     ):
         assert refusal_of(operation).startswith(f"channel_type {number} ") == is_refused
+
+
+LONGEST_ID = "😀" * 512 + "@" + "😀" * 512
+LONG_ID = "x" * 1_101
+EVENT = AppendEvent(GROUP, "g", "ada", "1", 0, "e", EventType.OPEN, "main")
+
+
+@pytest.mark.parametrize(
+    ("operation", "field", "largest", "wrong"),
+    [
+        (HELLO, "payload", bytes(PAYLOAD_BYTES_MAX), bytes(PAYLOAD_BYTES_MAX + 1)),
+        (HELLO, "from_uid", "x" * 512, LONG_ID),
+        (HELLO, "channel_id", LONGEST_ID, LONG_ID),
+        (AddMembers(GROUP, "g", []), "uids", ["😀" * 128], ["ada", "😀" * 129]),
+        (ChangeList(GROUP, "g", 0, ListAction.SET, []), "uids", ["x" * 512], ["x" * 513]),
+        (ChangeList(PERSON, "", 0, ListAction.ADD, ["bob"]), "channel_id", "x" * 512, LONG_ID),
+        (MoveCursor("ada", GROUP, ""), "channel_id", LONGEST_ID, LONG_ID),
+        (SetUser("", False, False), "uid", "x" * 512, LONG_ID),
+        (SetUser("ada", False, False), "request_id", bytes(16), LONG_ID.encode()),
+        (EVENT, "visibility", "restricted", "x" * 513),
+    ],
+    ids=lambda value: value if isinstance(value, str) and len(value) < 12 else "",
+)
+def test_a_value_that_would_make_a_later_frame_too_large_is_refused(
+    operation: Operation, field: str, largest: object, wrong: object
+) -> None:
+    assert field in refusal_of(replace(operation, **{field: wrong}))
+    assert not refusal_of(replace(operation, **{field: largest}))
+
+
+def test_a_command_with_a_long_channel_id_is_refused() -> None:
+    assert "channel_id" in refusal_of(NoteCommands("ada", 0, [CommandPlace(GROUP, LONG_ID, 1)]))
+
+
+def test_long_ids_that_an_older_build_stored_can_be_reported_and_removed() -> None:
+    for operation in (
+        RemoveMembers(GROUP, "g", [LONG_ID]),
+        ChangeList(GROUP, "g", 0, ListAction.REMOVE, [LONG_ID]),
+        DeriveConversations(GROUP, LONG_ID, [LONG_ID], True, 1, 0),
+        DerivePersonRule(f"ada@{LONG_ID}", "ada", 0, True, 1),
+    ):
+        assert not refusal_of(operation)
