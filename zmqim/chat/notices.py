@@ -106,5 +106,5 @@ def decode_pushed(body: bytes) -> SendMessage | PushedEvents:
     """Decode the body of a `Delivery`. Raise `WireError` if this fails."""
     try:
         return _pushed.decode(body)
-    except (msgspec.DecodeError, ValueError) as error:
+    except (msgspec.DecodeError, ValueError, RecursionError) as error:
         raise WireError(f"neither a message nor stream events: {error}") from None

@@ -419,10 +419,45 @@ Operation = (
 )
 
 _operation: Final[msgspec.msgpack.Decoder[Operation]] = msgspec.msgpack.Decoder(Operation)
+DEPTH_MAX: Final = 256
+"""Maximum depth of arrays and maps in an operation. When reached: BAD_REQUEST."""
+_PLAIN_SEND: Final = 0x90 + 1 + len(SendMessage.__struct_fields__)
+"""The highest first byte of a `SendMessage` without unknown fields: msgpack's head of an array
+with the tag and all fields."""
 
 
 def decode_operation(body: bytes) -> Operation:
-    """Decode an operation. Raise `WireError` if this fails."""
+    """Decode an operation that is not in the log yet. Raise `WireError` if this fails."""
+    try:
+        operation = _operation.decode(body)
+        # The decoder skips unknown fields, and fails at a depth that depends on its caller. So an
+        # operation could pass here, and fail when a replica applies or reads it.
+        is_plain = body[0] <= _PLAIN_SEND and type(operation) is SendMessage
+        if not is_plain and len(body) > DEPTH_MAX and _is_deep(body):
+            raise WireError(f"the operation is nested deeper than {DEPTH_MAX}")
+    # `TypeError` stands for a map whose key is a map.
+    except (msgspec.DecodeError, ValueError, TypeError, RecursionError) as error:
+        raise WireError(f"not an operation: {error}") from None
+    return operation
+
+
+def _is_deep(body: bytes) -> bool:
+    level: list[object] = [msgspec.msgpack.decode(body)]
+    for _ in range(DEPTH_MAX):
+        inner: list[object] = []
+        for value in level:
+            if isinstance(value, dict):
+                inner += [*value, *value.values()]
+            elif isinstance(value, (list, tuple)):
+                inner += value
+        if not inner:
+            return False
+        level = inner
+    return True
+
+
+def decode_logged(body: bytes) -> Operation:
+    """Decode the operation of a log entry. Raise `WireError` if this fails."""
     try:
         return _operation.decode(body)
     except (msgspec.DecodeError, ValueError) as error:
@@ -436,5 +471,5 @@ def decode_send(body: bytes) -> SendMessage:
     """Decode a `SendMessage` from a row or a notice. Raise `WireError` if this fails."""
     try:
         return _send.decode(body)
-    except (msgspec.DecodeError, ValueError) as error:
+    except (msgspec.DecodeError, ValueError, RecursionError) as error:
         raise WireError(f"not a message: {error}") from None

@@ -268,5 +268,5 @@ def decode_query(body: bytes) -> Query:
     """Decode a query. Raise `WireError` if this fails."""
     try:
         return _query.decode(body)
-    except (msgspec.DecodeError, ValueError) as error:
+    except (msgspec.DecodeError, ValueError, RecursionError) as error:
         raise WireError(f"not a query: {error}") from None

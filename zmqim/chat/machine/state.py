@@ -73,7 +73,7 @@ from zmqim.chat.operations import (
     SetUser,
     Unfollow,
     UpsertChannel,
-    decode_operation,
+    decode_logged,
 )
 from zmqim.chat.results import Done, MessageRow, Rejected, Result, Sent, Strangers
 from zmqim.errors import SegmentDamaged
@@ -199,7 +199,7 @@ class ChatState:
         """
         self.skip(index, term, hlc)
         if operation is None:
-            operation = decode_operation(payload)
+            operation = decode_logged(payload)
         if isinstance(operation, SendMessage):
             return self._send(hlc, operation, payload, quiet)
         if isinstance(
@@ -295,7 +295,7 @@ class ChatState:
 
     def _message_of(self, hlc: int, payload: bytes) -> tuple[SendMessage | None, MessageRow | None]:
         """Return the SEND in the entry, and the message that it stored, each or None."""
-        send = decode_operation(payload)
+        send = decode_logged(payload)
         if type(send) is not SendMessage:
             return None, None
         first = self._stored(send)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import msgspec
 import pytest
 from helpers.cores.storage_world import GROUP, PERSON, StorageWorld, message, ring
 from msgspec.structs import replace
@@ -25,6 +26,7 @@ from zmqim.chat.operations import (
     RemoveMembers,
     SetUser,
 )
+from zmqim.chat.queries import Probe
 from zmqim.limits import PAYLOAD_BYTES_MAX
 
 HELLO = replace(message("ada", "g", "1"), backend=True)
@@ -104,3 +106,36 @@ def test_long_ids_that_an_older_build_stored_can_be_reported_and_removed() -> No
         DerivePersonRule(f"ada@{LONG_ID}", "ada", 0, True, 1),
     ):
         assert not refusal_of(operation)
+
+
+def with_unknown_field(value: object, depth: int, level: bytes = b"\x91") -> msgspec.Raw:
+    """Return the encoded value with one more field, which is nested `depth` times."""
+    body = encode(value)
+    return msgspec.Raw(bytes([body[0] + 1]) + body[1:] + level * depth + b"\0")
+
+
+@pytest.mark.parametrize(
+    ("value", "kind"),
+    [(HELLO, ItemKind.WRITE), (HELLO, ItemKind.TRANSIENT), (Probe(), ItemKind.READ)],
+)
+def test_an_item_that_is_too_deep_to_decode_is_refused(value: object, kind: ItemKind) -> None:
+    assert refusal_of(with_unknown_field(value, 100_000), kind).startswith("not a")
+    assert not refusal_of(with_unknown_field(value, 200), kind)
+
+
+@pytest.mark.parametrize("level", [b"\x91", b"\x81\0"], ids=["arrays", "maps"])
+def test_an_operation_that_a_deeper_caller_could_not_decode_is_refused(level: bytes) -> None:
+    for operation in (HELLO, SetUser("ada", False, False)):
+        assert "nested deeper" in refusal_of(with_unknown_field(operation, 300, level))
+
+
+def test_an_unknown_field_with_a_map_as_a_key_is_refused() -> None:
+    large = replace(HELLO, payload=bytes(300))
+    assert refusal_of(with_unknown_field(large, 1, b"\x81\x80")).startswith("not an operation")
+
+
+def test_a_deep_operation_that_is_in_the_log_already_is_applied() -> None:
+    state = StorageWorld(ring(1)).core.partitions[0].state
+    body = bytes(with_unknown_field(HELLO, 300))
+    state.apply(state.applied.index + 1, 1, state.applied.hlc + 1, body, None)
+    assert state.heads.find(GROUP, "g").head.last_sequence == 1
