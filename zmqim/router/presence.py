@@ -23,6 +23,8 @@ that admitted the later login may not know the session, or may not reach its gat
 FRESH_MS: Final = LINK_SILENCE_MS_MAX
 """Time for which a new session stays even if the gateway's next report lacks it. The gateway may
 have sent the report before the login."""
+LOGIN_NO_MAX: Final = 2**64 - 1
+"""The largest number that the bus can carry. Only a gateway with a bug comes near it."""
 
 Place = tuple[NodeName, int]
 """(gateway, session)."""
@@ -181,7 +183,8 @@ class Presence:
     def _guess_login_no(self, device: Device) -> int:
         """Return a number for a login that has none, because its gateway or storage is older. The
         number is too low if this router lacks a session of the device."""
-        return max([entry.login_no for _, entry in self._logins(device)], default=0) + 1
+        highest = max([entry.login_no for _, entry in self._logins(device)], default=0)
+        return min(highest + 1, LOGIN_NO_MAX)
 
     def announce(
         self, now: Milliseconds, gateway: NodeName, entries: Sequence[PresenceEntry]

@@ -308,3 +308,11 @@ def test_a_ban_waits_for_an_absent_gateway_for_a_while(is_in_time: bool) -> None
     rig.core.peer_up(rig.now, peer(GATEWAY_1))
     assert len(to(rig.turn(), GATEWAY_1, UserChanged)) == is_in_time
     assert len(online(rig, "ann")) == is_in_time
+
+
+def test_a_login_without_a_number_is_admitted_after_the_largest_number() -> None:
+    rig = Rig()
+    largest = 2**64 - 1
+    rig.say(GATEWAY_1, Announce([entry(1, "ada", login_no=largest)]))
+    sends = rig.say(GATEWAY_2, Login(7, entry(2, "ada", login_no=0)))
+    assert sends == [Send(GATEWAY_2, LoginAck(7, largest))]
