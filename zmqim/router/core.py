@@ -57,6 +57,7 @@ if TYPE_CHECKING:
     from random import Random
 
 PLAN_NUMBER_BITS: Final = 48
+_GATEWAY: Final = int(Role.GATEWAY)
 
 
 class RouterCore:
@@ -156,18 +157,18 @@ class RouterCore:
         if source not in self._linked:
             self.strays += 1
             return
-        if type(message) is NoticeBatches:
+        if type(message) is Submit:
+            self.routing.submit(source, message.items)
+        elif self._peers[source].role == _GATEWAY:
+            self._receive_from_gateway(now, source, message)
+        elif type(message) is NoticeBatches:
             for batch in message.items:
                 self._notices(now, source, batch)
-        elif isinstance(message, Submit):
-            self.routing.submit(source, message.items)
         elif isinstance(message, Outcomes):
             self.routing.outcomes(source, message.items)
         elif isinstance(message, Leading):
             for partition, term in message.groups:
                 self.routing.learn_leader(partition, source, term)
-        elif self._peers[source].role == Role.GATEWAY:
-            self._receive_from_gateway(now, source, message)
         else:
             self.strays += 1
 

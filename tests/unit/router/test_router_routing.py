@@ -230,6 +230,16 @@ def test_messages_without_a_link_or_from_the_wrong_kind_of_process_are_strays() 
     assert rig.core.counters()["strays"] == 3
 
 
+def test_a_gateway_cannot_take_the_place_of_a_leader() -> None:
+    rig = Rig()
+    outcomes = Outcomes([Outcome(rig.origin + 1, 1, 0, OutcomeCode.DONE, b"")])
+    claims = (Leading([(0, 9)]), notices(0, 0, (1, message("a@b", 1)), term=9), outcomes)
+    assert rig.say(GATEWAY_1, *claims) == []
+    assert rig.core.counters()["strays"] == 3
+    sends = rig.say(GATEWAY_2, Submit([Item(1, key_in(0), 0, b"")]))
+    assert [send.to for send in sends] == [STORAGE_1]
+
+
 class TestWhoLeads:
     """Each partition has three voters, in the ring's order storage-1, storage-2, storage-3."""
 
