@@ -38,6 +38,7 @@ from zmqim.bus.messages import (
     Role,
 )
 from zmqim.bus.peers.admission import Terms, is_name, routing_id
+from zmqim.bus.peers.claims import has_known_codes, valid_rows, with_valid_suspects
 from zmqim.bus.peers.link_events import (
     Asked,
     Left,
@@ -320,9 +321,10 @@ class Endpoint:
                         not isinstance(message, Heartbeat)
                         or header[:2] != (message.node_uuid, message.incarnation)
                         or not is_name(message.name)
+                        or not has_known_codes(message)
                     ):
-                        raise LinkFault("bad_heartbeat", "not a heartbeat of its sender")
-                    self._membership.heartbeat_heard(now, message)
+                        raise LinkFault("bad_heartbeat", "not a valid heartbeat of its sender")
+                    self._membership.heartbeat_heard(now, with_valid_suspects(message))
             case Connected(name):
                 self._links.connected(now, name)
             case Lost(name):
@@ -362,7 +364,10 @@ class Endpoint:
         match event:
             case Received(source, message):
                 if isinstance(message, PushPull):
-                    self._membership.table_received(now, message.members)
+                    rows = valid_rows(message.members)
+                    if len(rows) < len(message.members):
+                        self._dropped["bad_body"] += 1
+                    self._membership.table_received(now, rows)
                     if not message.answer:
                         self.send(now, source, PushPull(True, self._table_for(source)))
                 elif isinstance(message, DescriptionQuery):

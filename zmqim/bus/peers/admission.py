@@ -16,6 +16,7 @@ from typing import Final
 
 from zmqim.bus.effects import Peer
 from zmqim.bus.messages import Hello, JoinRefused, Role
+from zmqim.bus.peers.claims import ROLES
 from zmqim.ids import NodeName
 from zmqim.layout import FIRST_VERSION
 from zmqim.ring.document import differing
@@ -64,6 +65,8 @@ def refusal_of(hello: Hello, me: Peer, terms: Terms) -> JoinRefused | None:
     role = terms.roles.get(NodeName(hello.name))
     if hello.name == me.name:
         return _refusal(f"the name {hello.name} is taken: {me.name} itself answers here")
+    if hello.role not in ROLES:
+        return _refusal(f"{hello.name} has the unknown role {hello.role}: a gateway has the role 1")
     if hello.version > terms.version and hello.ring_hash == terms.ring_hash:
         return None
     if role is None and hello.role != Role.GATEWAY:
