@@ -103,7 +103,7 @@ def check_change(operation: object) -> None:
         raise WireError(f"more than {MEMBERS_PER_ENTRY_MAX} uids in one operation")
     if isinstance(operation, DeleteMessages) and len(operation.sequences) > MEMBERS_PER_ENTRY_MAX:
         raise WireError(f"more than {MEMBERS_PER_ENTRY_MAX} messages in one operation")
-    if isinstance(operation, NoteCommands) and len(operation.commands) > COMMANDS_SHOWN_MAX:
+    if len(_places_in(operation)) > COMMANDS_SHOWN_MAX:
         raise WireError(f"more than {COMMANDS_SHOWN_MAX} commands in one operation")
     if (
         isinstance(operation, Follow | FollowerMoved | Unfollow)

@@ -98,6 +98,12 @@ def test_a_command_with_a_long_channel_id_is_refused() -> None:
     assert "channel_id" in refusal_of(NoteCommands("ada", 0, [CommandPlace(GROUP, LONG_ID, 1)]))
 
 
+def test_more_acknowledged_commands_than_a_gateway_gathers_are_refused() -> None:
+    places = [CommandPlace(GROUP, "g", number) for number in range(1_001)]
+    assert "more than 1000" in refusal_of(AcknowledgeCommands("ada", 0, pushed=places))
+    assert not refusal_of(AcknowledgeCommands("ada", 0, pushed=places[1:]))
+
+
 def test_long_ids_that_an_older_build_stored_can_be_reported_and_removed() -> None:
     for operation in (
         RemoveMembers(GROUP, "g", [LONG_ID]),
