@@ -1,0 +1,137 @@
+"""An awkward value in any one field ends no storage or router, and breaks no later read.
+
+test_chat_any_values.py gives random values to the state machine alone. This sweep changes each
+field of a valid value in turn, and then uses what was stored as gateways do.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, get_args
+
+import pytest
+from helpers.cores import router_rig
+from helpers.cores.router_rig import GATEWAY_1, GATEWAY_2, STORAGE_1, Rig, entry, notices
+from helpers.cores.storage_world import GROUP, PERSON, StorageWorld, ring
+from msgspec.structs import replace
+
+from zmqim.bus import messages as bus
+from zmqim.chat import operations as ops
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.codes import EventType, ListAction, ListName
+from zmqim.chat.encoding import encode
+from zmqim.chat.queries import ConversationsQuery, MessagesQuery
+from zmqim.chat.results import ConversationsPage, MessagesPage, Sent
+from zmqim.gateway.stored_message import stored_messages
+
+AWKWARD: dict[type, tuple[object, ...]] = {
+    int: (-(2**63), -1, 0, 256, 2**32, 2**63, 2**64 - 1),
+    str: ("", "\0", "a@b", "x" * 40_000),
+    bytes: (b"", b"\xff" * 17, b"\xff" * 70_000),
+    bool: (False, True),
+}
+FRESH = "fresh"
+"""Stands for an id that differs in each variant, so that no variant is a repeat."""
+PLACE = ops.CommandPlace(GROUP, "g", 1)
+MESSAGE = ops.SendMessage(GROUP, "g", "ada", "first", b"hi", ops.STREAM_SETTING, backend=True)
+OPERATIONS = [
+    replace(MESSAGE, client_msg_no=FRESH),
+    ops.SetToken("ada", 0, 1, b"salt", b"hash"),
+    ops.ClearToken("ada", 0),
+    ops.SetUser("ada", False, False),
+    ops.UpsertChannel(GROUP, "g"),
+    ops.AddMembers(GROUP, "g", ["bob"]),
+    ops.RemoveMembers(GROUP, "g", ["ada"]),
+    ops.ChangeList(PERSON, "ada", ListName.ALLOW, ListAction.ADD, ["bob"]),
+    ops.DeleteMessages(GROUP, "g", [1]),
+    ops.EraseUser("ada"),
+    ops.DerivePersonRule("ada@bob", "ada", ListName.DENY, True, 9),
+    ops.DeriveConversations(GROUP, "g", ["ada"], True, 9, 1),
+    ops.MoveCursor("ada", GROUP, "g", listed=True),
+    ops.NoteCommands("ada", 0, [PLACE]),
+    ops.AcknowledgeCommands("ada", 1, pushed=[PLACE]),
+    ops.BindCommands("ada", GROUP, "g", True),
+    ops.Follow("hook"),
+    ops.FollowerMoved("hook", 1),
+    ops.Unfollow("hook"),
+    ops.AppendEvent(GROUP, "g", "ada", "first", 0, FRESH, EventType.OPEN, "main"),
+]
+OF_LEADERS = {ops.Notified, ops.OutboxDone, ops.Seal, ops.Sealed, ops.Merge, ops.Erased, ops.Expire}
+SESSION = entry(1, "ada", level=1)
+TO_ROUTERS = [
+    bus.Submit([bus.Item(1, b"key", 0, b"body")]),
+    bus.Login(1, SESSION),
+    bus.Announce([SESSION]),
+    bus.Withdraw([1]),
+    bus.PresenceDigest([bus.ShardDigest(0, 1, 1)]),
+    bus.PresenceShard(0, [SESSION]),
+    bus.DeliverAck(1),
+    bus.OnlineQuery(1, ["ada"]),
+    bus.MissingPlan(0, 0, 1),
+]
+
+
+def variants_of(value: Any) -> Iterator[Any]:
+    """Yield the value with an awkward value in one of its fields, for each field."""
+    if isinstance(value, list):
+        yield from ([], value * 2)
+        yield from ([one] for one in variants_of(value[0]))
+    elif hasattr(value, "__struct_fields__"):
+        for name in value.__struct_fields__:
+            yield from (replace(value, **{name: one}) for one in variants_of(getattr(value, name)))
+    else:
+        yield from AWKWARD.get(type(value), AWKWARD[int])
+
+
+def name_of(value: object) -> str:
+    return type(value).__name__
+
+
+def read_as_a_gateway(world: StorageWorld) -> None:
+    history = world.query(b"", MessagesQuery(GROUP, "g", streams=2))
+    assert isinstance(history, MessagesPage)
+    assert stored_messages(history.messages, history.streams, "g", basic=False)
+    conversations = world.query(b"", ConversationsQuery("ada"))
+    assert isinstance(conversations, ConversationsPage)
+    for row in conversations.rows:
+        assert route_key_of_channel(row.channel_type, row.channel_id)
+
+
+def test_the_sweep_has_every_operation() -> None:
+    assert {type(one) for one in OPERATIONS} | OF_LEADERS == set(get_args(ops.Operation))
+
+
+@pytest.mark.parametrize("operation", OPERATIONS, ids=name_of)
+def test_a_storage_refuses_an_awkward_operation_or_goes_on(operation: ops.Operation) -> None:
+    world = StorageWorld(ring(1))
+    world.add("g", "ada")
+    world.send(MESSAGE)
+    for number, variant in enumerate(variants_of(operation)):
+        body = encode(variant).replace(FRESH.encode(), b"%05d" % number)
+        (outcome,) = world.outcomes(world.item(b"", bus.ItemKind.WRITE, body))
+        assert outcome.code in (bus.OutcomeCode.DONE, bus.OutcomeCode.BAD_REQUEST)
+        world.deliver_submits()
+        read_as_a_gateway(world)
+    world.core.sealer.seal_all(world.now)
+    for _ in range(1_000):
+        world.turn(20)
+        if not world.core.sealer.left():
+            break
+    assert world.core.segments
+    world.restart()
+    assert isinstance(world.send(replace(MESSAGE, channel_id="other"))[0], Sent)
+    read_as_a_gateway(world)
+
+
+@pytest.mark.parametrize("message", TO_ROUTERS, ids=name_of)
+def test_a_router_goes_on_after_an_awkward_message(message: bus.Message) -> None:
+    for variant in variants_of(message):
+        rig = Rig()
+        sends = rig.say(GATEWAY_1, bus.Announce([SESSION]))
+        sends += rig.say(STORAGE_1, notices(0, 0, (1, router_rig.message("ada@bob", 1))))
+        sends += rig.say(GATEWAY_1, variant)
+        sends += rig.say(GATEWAY_2, bus.Login(1, entry(2, "ada", login_no=0)))
+        sends += rig.say(STORAGE_1, notices(0, 1, (2, router_rig.message("ada@bob", 2))))
+        sends += rig.wait(20_000)
+        assert router_rig.to(sends, GATEWAY_2, bus.Deliver)
+        assert all(encode(send.message) for send in sends)
