@@ -114,7 +114,7 @@ def stored_message(row: MessageRow, login_uid: str) -> StoredMessage:
 
 def _shown(row: MessageRow, message: SendMessage, channel_id: str) -> StoredMessage:
     return StoredMessage(
-        _HEADERS[message.flags],
+        _HEADERS[message.flags & 0xFF],  # An older storage took any flags from other gateways.
         message.setting,
         row.message_id,
         str(row.message_id),

@@ -16,7 +16,7 @@ HELP: Final = {
     "bus_bad_cluster": "Frames from processes of another cluster.",
     "bus_bad_descriptions": "Descriptions of the cluster from other processes that had faults.",
     "bus_bad_frame": "Frames that were invalid for a reason without a counter of its own.",
-    "bus_bad_heartbeat": "Published messages that were not a heartbeat of their sender.",
+    "bus_bad_heartbeat": "Published messages that were not a valid heartbeat of their sender.",
     "bus_bad_hello": "Hellos whose name, life and connection did not agree.",
     "bus_bad_length": "Frames that were too short for their header or for a message.",
     "bus_bad_magic": "Frames that did not come from zmqim.",

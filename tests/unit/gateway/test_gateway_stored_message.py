@@ -70,3 +70,9 @@ def test_a_finished_stream_is_complete(
 def test_a_snapshot_of_another_kind_has_no_text() -> None:
     lanes = [LaneView("main", 1, 1, b'{"kind":"step","text":7}')]
     assert shown(StreamView(2, 1, False, lanes)).stream_data == ""
+
+
+def test_a_message_with_flags_above_one_byte_does_not_break_the_history() -> None:
+    body = encode(SendMessage(2, "g", "bot", "no", b"{}", flags=256 | 2))
+    (found,) = stored_messages([MessageRow(1, 71, 1 << 40, 0, body)], [], "ann", basic=False)
+    assert found.header.red_dot == 1
