@@ -55,7 +55,7 @@ from zmqim.bus.messages import (
     RoutedItem,
     Submit,
 )
-from zmqim.chat.channels import person_channel_id
+from zmqim.chat.channels import person_channel_id, route_key_of_channel
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.operations import SendMessage
@@ -63,6 +63,7 @@ from zmqim.ids import ClusterId, Incarnation, NodeName, NodeUuid
 from zmqim.meta.birth import BirthCore
 from zmqim.meta.record import born
 from zmqim.ring.document import RingDocument
+from zmqim.ring.partitions import partition_of
 from zmqim.storage.cluster.genesis import first_batch
 from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import WriteJournal, WriteState, write_segment
@@ -177,6 +178,23 @@ class Storage:
         clock.stop("core")
 
 
+def person_channels(count: int, partitions: int) -> list[tuple[str, str, int]]:
+    """Return the two uids and the partition of `count` channels, spread evenly over the
+    partitions."""
+    unused: list[list[tuple[str, str]]] = [[] for _ in range(partitions)]
+    channels = []
+    users = 0
+    for number in range(count):
+        wanted = number % partitions
+        while not unused[wanted]:
+            pair = (f"user-{users:05}", f"user-{users + 1:05}")
+            users += 2
+            key = route_key_of_channel(ChannelType.PERSON, person_channel_id(*pair))
+            unused[partition_of(key, partitions)].append(pair)
+        channels.append((*unused[wanted].pop(), wanted))
+    return channels
+
+
 class Cluster:
     """The storages, and a router that acknowledges all messages of the storages at once."""
 
@@ -206,9 +224,7 @@ class Cluster:
         self._random = Random(1)
         self._request = 0
         self.answered = 0
-        self._channels = [
-            (f"user-{2 * n:05}", f"user-{2 * n + 1:05}", n % count) for n in range(channels)
-        ]
+        self._channels = person_channels(channels, count)
         for storage in self.storages.values():
             for other in self.storages.values():
                 if other is not storage:

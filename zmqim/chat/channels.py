@@ -19,6 +19,8 @@ TEMPORARY_SUFFIX: Final = "@tmp"
 SYSTEM_UID: Final = "____system"
 SYSTEM_UIDS: Final = (0, SYSTEM_UID)
 """Type and id of the internal channel whose members are the system uids."""
+CHANNEL_TYPE_MAX: Final = 255
+"""A route key has one byte for the type of a channel."""
 FORBIDDEN_UID_CHARACTERS: Final = frozenset("@#&")
 
 

@@ -18,6 +18,7 @@ from helpers.cores.storage_world import (
     ROUTER,
     WALL_MS,
     be_born,
+    group_in,
     notices_in,
     opened_core,
     outcomes_in,
@@ -41,6 +42,7 @@ from zmqim.ring.document import RingDocument
 from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import Effect, WriteJournal, WriteState, write_segment
 from zmqim.storage.partition.partition import Partition
+from zmqim.storage.requests.route_keys import check_route
 from zmqim.storage.sizes import Sizes
 from zmqim.store.memory import MemoryJournal, MemoryMark, MemoryRowStore, MemorySegments
 
@@ -395,8 +397,14 @@ class Trio:
         """Send items from a router to `name`. The next turn handles them."""
         self.members[name].core.receive(self.now, ROUTER, Propose(list(items)))
 
+    def channel(self, partition: int = 0) -> str:
+        """Return the id of a group that belongs to the partition."""
+        return group_in(partition, self.document.partitions)
+
     def put(self, name: NodeName, operation: Operation, partition: int = 0) -> RoutedItem:
         """Propose a write and return its item."""
+        # Many tests do not read the answer, and would miss a refusal.
+        check_route(operation, partition, self.document.partitions)
         item = self.item(ItemKind.WRITE, encode(operation), partition)
         self.propose(name, item)
         return item

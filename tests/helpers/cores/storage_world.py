@@ -6,7 +6,9 @@ Here it is alone: every partition has one voter. `storage_trio` joins three of t
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import cache
 from hashlib import blake2b
+from itertools import chain, count
 from random import Random
 from typing import NamedTuple
 
@@ -266,7 +268,7 @@ class StorageWorld:
     def deliver_submits(self) -> int:
         """Answer every `Submit` since the last call, as a router and the other partitions would.
         Return the number of answered items."""
-        count = 0
+        answered = 0
         sent, self.sent = self.sent, []
         for send in sent:
             if isinstance(send.message, Submit):
@@ -276,13 +278,24 @@ class StorageWorld:
                     for one in items
                 ]
                 outcomes = self.outcomes(*routed)
-                count += len(outcomes)
+                answered += len(outcomes)
                 self.receive(Answers([Answer(o.request, o.code, o.result) for o in outcomes]))
-        return count
+        return answered
 
 
 def key_of(send: SendMessage) -> bytes:
     return route_key_of_channel(send.channel_type, send.channel_id)
+
+
+@cache
+def group_in(partition: int, partitions: int) -> str:
+    """Return the id of a group that belongs to the partition. With one partition, the id is "g"."""
+    names = chain(["g"], (f"g{number}" for number in count()))
+    return next(
+        name
+        for name in names
+        if partition_of(route_key_of_channel(GROUP, name), partitions) == partition
+    )
 
 
 def user_key(uid: str) -> bytes:

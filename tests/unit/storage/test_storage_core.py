@@ -277,7 +277,7 @@ def test_appends_leave_before_the_leaders_own_write_and_answers_after_it() -> No
 def test_a_turn_sends_each_peer_one_message_with_all_its_appends() -> None:
     trio = Trio(4)
     for partition in range(4):
-        trio.put(ONE, AddMembers(GROUP, "g", ["alice"]), partition)
+        trio.put(ONE, AddMembers(GROUP, trio.channel(partition), ["alice"]), partition)
     appends = [one for one in sends_of(trio.turn(ONE)) if isinstance(one.message, Appends)]
     assert [send.to for send in appends] == [TWO, THREE]
     assert [partitions_of(send) for send in appends] == [[0, 1, 2, 3]] * 2
@@ -297,7 +297,7 @@ def test_a_turn_sends_each_peer_one_message_with_all_its_appends() -> None:
 def test_an_item_that_does_not_fit_its_group_is_dropped_alone() -> None:
     trio = Trio(2)
     for partition in range(2):
-        trio.put(ONE, AddMembers(GROUP, "g", ["alice"]), partition)
+        trio.put(ONE, AddMembers(GROUP, trio.channel(partition), ["alice"]), partition)
     trio.turn(ONE)
     appends = trio.wires[ONE, TWO].popleft()
     assert isinstance(appends, Appends)

@@ -73,8 +73,8 @@ def trio() -> Trio:
     """Two partitions with messages in them. The starts of all storages are granted."""
     trio = Trio(2)
     trio.until(lambda: is_whole(trio))
-    trio.add("g", "alice")
-    trio.write(message("alice", "g", "1"))
+    trio.add(trio.channel(), "alice")
+    trio.write(message("alice", trio.channel(), "1"))
     return trio
 
 
@@ -299,7 +299,7 @@ def test_an_empty_disk_under_an_old_name_gets_a_replica_of_every_group(
     other = next(one for one in NAMES if one != name)
     trio.crash(other)
     trio.until(lambda: trio.leader() is not None)
-    again = trio.write(message("alice", "g", "1"))
+    again = trio.write(message("alice", trio.channel(), "1"))
     assert isinstance(again, Sent)
     assert again.duplicate
 
@@ -310,7 +310,7 @@ def test_one_disk_after_the_other_may_be_lost(trio: Trio) -> None:
     for number, name in enumerate((TWO, ONE, THREE, TWO)):
         replace(trio, name)
         trio.until(lambda: is_whole(trio))
-        assert isinstance(trio.write(message("alice", "g", f"after {number}")), Sent)
+        assert isinstance(trio.write(message("alice", trio.channel(), f"after {number}")), Sent)
     trio.until(trio.applied_alike)
     assert len(trio.digests()) == 1
     states = [node.state for node in state_of(trio).nodes.values()]
@@ -365,7 +365,7 @@ def test_a_replacement_finishes_even_if_a_storage_dies_meanwhile(
     trio.boot(name)
     trio.until(lambda: is_whole(trio))
     assert len(trio.digests()) == 1
-    again = trio.write(message("alice", "g", "1"))
+    again = trio.write(message("alice", trio.channel(), "1"))
     assert isinstance(again, Sent)
     assert (again.sequence, again.duplicate) == (1, True)
 
@@ -441,7 +441,7 @@ def test_a_replica_that_is_removed_before_it_has_applied_everything_needs_no_mor
     trio: Trio,
 ) -> None:
     core = trio[THREE].core
-    trio.put(ONE, message("alice", "g", "2"))
+    trio.put(ONE, message("alice", trio.channel(), "2"))
     trio.until(lambda: bool(core._backlog._waiting))
     leader = meta_leader(trio)
     assert leader is not None
@@ -480,9 +480,9 @@ def test_a_removed_replica_is_given_up_and_its_id_is_never_used_again(trio: Trio
 def test_replicas_without_rows_and_early_log_entries_get_rows_or_are_replaced() -> None:
     trio = Trio(2, sizes=Sizes(entries_kept=4, rows_wait_ms=0))
     trio.until(lambda: is_whole(trio))
-    trio.add("g", "alice")
+    trio.add(trio.channel(), "alice")
     for number in range(24):
-        trio.write(message("alice", "g", str(number)))
+        trio.write(message("alice", trio.channel(), str(number)))
         term = trio.group(ONE).raft.term
         trio[ONE].core.receive(trio.now, ROUTER, ack_of(0, term, trio.group(ONE).raft.last))
         trio.run(100)
@@ -560,7 +560,7 @@ def test_the_status_of_a_leader_shows_its_followers_and_of_a_follower_its_leader
     assert {(one["role"], one["leader"]) for one in follows.values()} == {("follower", ONE)}
     assert not any("voters" in one for one in follows.values())
     trio.crash(THREE)
-    trio.write(message("alice", "g", "2"))
+    trio.write(message("alice", trio.channel(), "2"))
     told = trio[ONE].core.statuses(trio.now)[0]
     state = {one["name"]: (one["match_lag"], one["state"]) for one in told["voters"]}
     assert state == {ONE: (0, "leader"), TWO: (0, "replicating"), THREE: (1, "down")}

@@ -33,7 +33,7 @@ def trio() -> Trio:
     """Two partitions whose logs no longer have their first entry."""
     trio = Trio(2, sizes=Sizes(entries_kept=KEPT, rows_wait_ms=0))
     trio.until(lambda: is_whole(trio))
-    trio.add("g", "alice")
+    trio.add(trio.channel(), "alice")
     talk(trio, 3 * KEPT)
     trio.until(lambda: all(trio.group(name).raft.log.extent.first > 2 for name in NAMES))
     return trio
@@ -53,7 +53,7 @@ def talk(trio: Trio, count: int) -> None:
 def write(trio: Trio) -> int:
     """Send one more message, and return its sequence."""
     trio.until(lambda: trio.leader() is not None)
-    sent = trio.write(message("alice", "g", str(trio.request)))
+    sent = trio.write(message("alice", trio.channel(), str(trio.request)))
     assert isinstance(sent, Sent)
     return sent.sequence
 

@@ -8,6 +8,7 @@ from msgspec.structs import astuple
 
 from zmqim.bus.frames.batches import in_frames
 from zmqim.bus.messages import Item, Outcome, Outcomes, Submit
+from zmqim.chat.channels import CHANNEL_TYPE_MAX
 from zmqim.chat.codes import ListAction
 from zmqim.chat.operations import (
     DELETED_FLAG,
@@ -57,7 +58,6 @@ gateways are two names of 512 characters with a character between them. When rea
 BAD_REQUEST."""
 _SHORT_CHARACTERS: Final = STRING_BYTES_MAX // 4
 """A text with so many characters always fits into a string of WKProto."""
-_CHANNEL_TYPE_MAX: Final = 255
 _FORBIDDEN_FLAGS: Final = ~0xFF | DELETED_FLAG
 """The flags of a message are one byte, and only a deletion sets DELETED_FLAG."""
 _PAYLOAD_BYTES_MAX: Final = PAYLOAD_BYTES_MAX
@@ -114,8 +114,8 @@ def check_change(operation: object) -> None:
         _check_event(operation)
     for channel_type in _conversation_types(operation):
         # A reader of the conversation needs the route key, which has one byte for the type.
-        if not 0 <= channel_type <= _CHANNEL_TYPE_MAX:
-            raise WireError(f"channel_type {channel_type} is not between 0 and {_CHANNEL_TYPE_MAX}")
+        if not 0 <= channel_type <= CHANNEL_TYPE_MAX:
+            raise WireError(f"channel_type {channel_type} is not between 0 and {CHANNEL_TYPE_MAX}")
     # An outbox repeats an operation until it is accepted, and an older build stored longer ids.
     if not isinstance(operation, DerivePersonRule | DeriveConversations):
         _check_ids(operation)

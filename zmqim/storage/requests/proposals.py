@@ -56,6 +56,7 @@ from zmqim.storage.requests.busy_channels import BusyChannels
 from zmqim.storage.requests.items import check_change, check_message, check_query
 from zmqim.storage.requests.login_numbers import LoginNumbers
 from zmqim.storage.requests.repeats import NO_ORIGIN, Repeats
+from zmqim.storage.requests.route_keys import check_route
 from zmqim.store.interface import JournalReader
 from zmqim.telemetry.durations import Durations
 
@@ -133,6 +134,7 @@ class Proposals:
             elif item.kind == _TRANSIENT:
                 message = decode_send(item.body)
                 check_message(message)
+                check_route(message, item.partition, self._partition_count)
                 self._queue_read(replica, source, item, message)
             else:
                 self._start_read(replica, now, wall_ms, source, item)
@@ -255,6 +257,10 @@ class Proposals:
         operation = decode_operation(body)
         if type(operation) is SendMessage:
             check_message(operation)
+            # The first write to a channel has passed this check, so later messages can skip it.
+            if not replica.state.heads.find(operation.channel_type, operation.channel_id).chan16:
+                replica.state.heads.trim()
+                check_route(operation, item.partition, self._partition_count)
             if now < self.busy_channels.until:
                 self.busy_channels.note(operation)
             if len(replica.raft.config.voters) == 1:
@@ -262,6 +268,7 @@ class Proposals:
                 replica.state.look_ahead(operation)
         else:
             check_change(operation)
+            check_route(operation, item.partition, self._partition_count)
             if isinstance(operation, AppendEvent) and len(replica.raft.config.voters) == 1:
                 replica.state.streams.look_ahead(operation)
             if isinstance(operation, DeleteMessages | EraseUser):

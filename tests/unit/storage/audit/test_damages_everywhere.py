@@ -36,7 +36,7 @@ DAMAGES = int(os.environ.get("ZMQIM_DAMAGES", "160")) // PARTS
 GROUP = ChannelType.GROUP
 PAGE = 4_096
 SIZES = Sizes(rows_wait_ms=0, segment_bytes=20_000, seal_look_ms=100, entries_kept=20)
-CHANNELS = (("g", 0), ("h", 1), ("i", 1))
+CHANNELS = (("i", 0), ("g", 1), ("h", 1))
 """(channel, partition)"""
 KINDS = (
     r"segments/\d+/.*\.segment",

@@ -110,9 +110,9 @@ def test_answers_that_do_not_fit_are_left_out_but_never_the_first() -> None:
 def test_a_part_waits_until_a_majority_confirmed_its_leader() -> None:
     trio = Trio(2)
     for partition in (0, 1):
-        trio.write(AddMembers(GROUP, "g", ["ann"]), partition)
-        trio.write(message("ann", "g", "1"), partition)
-    item = trio.ask(ONE, Together([part(0), part(1)]))
+        trio.write(AddMembers(GROUP, trio.channel(partition), ["ann"]), partition)
+        trio.write(message("ann", trio.channel(partition), "1"), partition)
+    item = trio.ask(ONE, Together([part(number, trio.channel(number)) for number in (0, 1)]))
     trio.turn(ONE)
     assert trio.outcome(item) is None
     assert lasts(trio.answered(item)) == [1, 1]
@@ -122,9 +122,9 @@ def test_a_part_waits_until_a_majority_confirmed_its_leader() -> None:
 def test_a_storage_that_lost_a_leadership_leaves_the_parts_out() -> None:
     trio = Trio(2)
     for partition in (0, 1):
-        trio.write(AddMembers(GROUP, "g", ["ann"]), partition)
+        trio.write(AddMembers(GROUP, trio.channel(partition), ["ann"]), partition)
     trio.cut(ONE)
-    item = trio.ask(ONE, Together([part(0), part(1)]))
+    item = trio.ask(ONE, Together([part(number, trio.channel(number)) for number in (0, 1)]))
     trio.run(QUORUM_SILENCE_MS // 2)
     assert trio.outcome(item) is None
     assert lasts(trio.answered(item)) == [None, None]
@@ -134,13 +134,13 @@ def test_a_storage_that_lost_a_leadership_leaves_the_parts_out() -> None:
 def test_a_leader_that_was_paused_answers_no_part_from_old_rows() -> None:
     trio = Trio(2)
     for partition in (0, 1):
-        trio.write(AddMembers(GROUP, "g", ["ann"]), partition)
+        trio.write(AddMembers(GROUP, trio.channel(partition), ["ann"]), partition)
     trio.cut(ONE)
-    item = trio.ask(ONE, Together([part(0), part(1)]))
+    item = trio.ask(ONE, Together([part(number, trio.channel(number)) for number in (0, 1)]))
     trio.turn(ONE)
     trio[ONE].is_stopped = True
     trio.until(lambda: trio.leader(0) in (TWO, THREE) and trio.leader(1) in (TWO, THREE))
-    trio.write(message("ann", "g", "1"), 0)
+    trio.write(message("ann", trio.channel(0), "1"), 0)
     trio.heal()
     trio[ONE].is_stopped = False
     assert lasts(trio.answered(item)) == [None, None]

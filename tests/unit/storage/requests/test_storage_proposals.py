@@ -374,10 +374,10 @@ def test_a_read_needs_a_round_of_heartbeats_that_began_after_it_arrived() -> Non
 @pytest.mark.promise("P4")
 def test_reads_and_no_persist_messages_of_a_turn_share_one_round() -> None:
     trio = Trio(2)
-    trio.add("g", "alice")
+    trio.add(trio.channel(), "alice")
     trio.run(2 * NODE_HEARTBEAT_MS)
     reads = [trio.ask(ONE, Probe(), partition) for partition in (0, 1, 0)]
-    send = message("alice", "g", "1", flags=MessageFlag.NO_PERSIST)
+    send = message("alice", trio.channel(), "1", flags=MessageFlag.NO_PERSIST)
     transient = trio.item(ItemKind.TRANSIENT, encode(send))
     trio.propose(ONE, transient)
     effects = trio.turn(ONE)

@@ -210,7 +210,7 @@ def test_old_messages_end_everywhere_and_leave_the_disks() -> None:
     """Groups keep messages for 20 s here, and all other channels for ever."""
     sizes = SIZES._replace(keep_ms=((0, 0), (GROUP, 20_000)), day_ms=2_000)
     trio = chatting(40, sizes)
-    person = SendMessage(1, "ann@bob", "ann", "p", b"for ever")
+    person = SendMessage(1, "bob@ann", "ann", "p", b"for ever")
     assert isinstance(trio.write(person), Sent)
     trio.run(15_000)
     write(trio, 40, 50)

@@ -23,7 +23,7 @@ def with_groups(partitions: int) -> Trio:
     """Return three storages with a group in each partition."""
     trio = Trio(partitions, sizes=SIZES)
     for partition in range(partitions):
-        trio.write(AddMembers(GROUP, "g", ["ann"]), partition)
+        trio.write(AddMembers(GROUP, trio.channel(partition), ["ann"]), partition)
     return trio
 
 
@@ -31,8 +31,9 @@ def keep_busy(trio: Trio, ms: int) -> None:
     """Send messages to all partitions for this time."""
     for _ in range(ms // BATCH_MS):
         for number in range(BATCH_MESSAGES):
-            send = message("ann", "g", f"{trio.now}-{number}", b"x" * 70)
-            trio.put(ONE, send, number % trio.document.partitions)
+            partition = number % trio.document.partitions
+            send = message("ann", trio.channel(partition), f"{trio.now}-{number}", b"x" * 70)
+            trio.put(ONE, send, partition)
         trio.run(BATCH_MS)
 
 

@@ -29,16 +29,17 @@ def with_secrets(partitions: int, sizes: Sizes = SIZES) -> Trio:
     """Return three busy storages. A segment of each partition has a message with `SECRET`."""
     trio = Trio(partitions, sizes=sizes)
     for partition in range(partitions):
-        trio.write(AddMembers(GROUP, "g", ["ann"]), partition)
-        trio.write(SendMessage(GROUP, "g", "ann", "first", SECRET), partition)
+        trio.write(AddMembers(GROUP, trio.channel(partition), ["ann"]), partition)
+        trio.write(SendMessage(GROUP, trio.channel(partition), "ann", "first", SECRET), partition)
     busy_until(trio, lambda: all(secrets_in_files(trio, name) >= partitions for name in NAMES))
     return trio
 
 
 def send_batch(trio: Trio) -> None:
     for number in range(BATCH_MESSAGES):
-        send = message("ann", "g", f"{trio.now}-{number}", b"x" * 70)
-        trio.put(ONE, send, number % trio.document.partitions)
+        partition = number % trio.document.partitions
+        send = message("ann", trio.channel(partition), f"{trio.now}-{number}", b"x" * 70)
+        trio.put(ONE, send, partition)
     trio.run(BATCH_MS)
     for name in NAMES:
         assert not lost_files(trio, name), "the storage could not open its rows after a crash"
@@ -74,7 +75,7 @@ def secrets_in_files(trio: Trio, name: NodeName) -> int:
 
 def delete_secrets(trio: Trio) -> None:
     for partition in range(trio.document.partitions):
-        trio.write(DeleteMessages(GROUP, "g", [1]), partition)
+        trio.write(DeleteMessages(GROUP, trio.channel(partition), [1]), partition)
 
 
 def has_no_secrets(trio: Trio) -> bool:
@@ -195,14 +196,14 @@ def test_a_merge_that_was_never_committed_holds_back_no_later_merge() -> None:
     trio = with_due_merges()
     trio.cut(ONE)
     for number in range(100):
-        trio.put(ONE, message("ann", "g", f"lost-{number}"), 0)
+        trio.put(ONE, message("ann", trio.channel(0), f"lost-{number}"), 0)
     trio.run(4 * SIZES.seal_look_ms)
     trio.until(lambda: ONE not in (trio.leader(0), trio.leader(1)))
     trio.run(3_000)
     trio.heal()
     trio.until(lambda: trio.leads(ONE))
     for number in range(300):
-        trio.put(ONE, message("ann", "g", f"late-{number}", b"x" * 70), 1)
+        trio.put(ONE, message("ann", trio.channel(1), f"late-{number}", b"x" * 70), 1)
     trio.until(lambda: bool(trio.group(ONE, 1).state.sealed.sealing.sources))
 
 

@@ -29,14 +29,14 @@ def talk(trio: Trio, partition: int = 0) -> None:
     """Store so many messages that the log loses its beginning."""
     for _ in range(MESSAGES):
         raft = trio.group(ONE, partition).raft
-        trio.write(message("alice", "g", str(raft.last)), partition)
+        trio.write(message("alice", trio.channel(partition), str(raft.last)), partition)
         trio[ONE].core.receive(trio.now, ROUTER, ack_of(partition, 0, raft.applied))
 
 
 def started(partitions: int = 1) -> Trio:
     trio = Trio(partitions, sizes=SIZES)
     for partition in range(partitions):
-        trio.write(AddMembers(ChannelType.GROUP, "g", ["alice"]), partition)
+        trio.write(AddMembers(ChannelType.GROUP, trio.channel(partition), ["alice"]), partition)
     trio.until(trio.applied_alike)
     return trio
 

@@ -93,7 +93,8 @@ class Wired(Trio):
         """Send messages to every partition, and acknowledge their notices."""
         for number in range(first, last):
             for partition in self.members[ONE].core.partitions:
-                sent = self.write(message("alice", "g", str(number), b"x" * 50), partition)
+                send = message("alice", self.channel(partition), str(number), b"x" * 50)
+                sent = self.write(send, partition)
                 assert isinstance(sent, Sent)
                 leader = self.leader(partition)
                 assert leader is not None
@@ -111,7 +112,9 @@ class Wired(Trio):
             assert group.raft.log.extent.first > self.members[THREE].last(partition) + 1
 
     def write_members(self, partition: int) -> None:
-        self.write(AddMembers(ChannelType.GROUP, "g", ["alice", "bob"]), partition)
+        self.write(
+            AddMembers(ChannelType.GROUP, self.channel(partition), ["alice", "bob"]), partition
+        )
 
     def contents(self, name: NodeName) -> list[tuple[int, bytes, bytes]]:
         """Return the rows under the present install numbers, as (partition, key without prefix,
