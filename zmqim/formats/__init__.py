@@ -1,1 +1,1 @@
-"""Readers of text as people and other programs write it: files, TOML, JSON and base64."""
+"""Readers of data as people and other programs write it: files, TOML, JSON, base64 and gzip."""

@@ -22,6 +22,7 @@ from urllib.parse import urlsplit
 import aiohttp
 
 from zmqim.errors import WireError
+from zmqim.formats.packed_bytes import unpack
 from zmqim.limits import WEBHOOK_ANSWER_BYTES_MAX, WEBHOOK_POSTS_MAX
 from zmqim.webhook_settings import HookSettings, WebhookSettings
 
@@ -36,7 +37,6 @@ ASKED_TO_WAIT = (408, 429)
 
 _PACKINGS = ("gzip", "deflate")
 """The values of `Content-Encoding` that the gateway asks for and unpacks."""
-_GZIP_OR_ZLIB = zlib.MAX_WBITS | 32
 
 
 class Taken(Enum):
@@ -183,26 +183,13 @@ def _has_marked_end(answer: aiohttp.ClientResponse) -> bool:
 
 def _unpacked(content: bytes, packing: str) -> bytes:
     """Return the plain body. Raise `WireError` if it is damaged, incomplete or too large."""
-    _check_size(content)
+    if len(content) > WEBHOOK_ANSWER_BYTES_MAX:
+        raise WireError(f"it has more than {WEBHOOK_ANSWER_BYTES_MAX:,} bytes")
     if packing not in _PACKINGS:
         return content
     # Some servers send `deflate` without the header of zlib.
     is_bare = packing == "deflate" and content != b"" and content[0] & 0xF != zlib.DEFLATED
-    plain = b""
-    while True:  # gzip data may have several parts.
-        part = zlib.decompressobj(-zlib.MAX_WBITS if is_bare else _GZIP_OR_ZLIB)
-        try:
-            plain += part.decompress(content, WEBHOOK_ANSWER_BYTES_MAX + 1)
-        except zlib.error:
-            raise WireError(f"its {packing} data is damaged") from None
-        _check_size(plain)
-        if not part.eof:
-            raise WireError(f"its {packing} data has no end")
-        content = part.unused_data
-        if not content.strip():  # A script may print a line break behind its data.
-            return plain
-
-
-def _check_size(content: bytes) -> None:
-    if len(content) > WEBHOOK_ANSWER_BYTES_MAX:
-        raise WireError(f"it has more than {WEBHOOK_ANSWER_BYTES_MAX:,} bytes")
+    plain, rest = unpack(content, WEBHOOK_ANSWER_BYTES_MAX, is_bare=is_bare)
+    if rest.strip():  # A script may print a line break behind its data.
+        raise WireError(f"other bytes follow its {packing} data")
+    return plain

@@ -2,22 +2,18 @@
 
 from __future__ import annotations
 
-import zlib
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, Final
 
 from zmqim.errors import WireError
 from zmqim.formats.json_reader import JsonReader
+from zmqim.formats.packed_bytes import GZIP_START, Damaged, Incomplete, TooLarge, unpack
 from zmqim.http_api.calls.problems import bad_request, too_large
 from zmqim.limits import HTTP_BODY_BYTES_MAX
 
 if TYPE_CHECKING:
     from litestar.types import Receive
 
-GZIP: Final = b"\x1f\x8b"
-"""First bytes of a gzip body. They show that a body is packed, even if the header
-`Content-Encoding` is missing."""
-_GZIP_WINDOW: Final = zlib.MAX_WBITS | 16
 _UNPACKED: Final = frozenset({b"", b"identity", b"gzip", b"x-gzip"})
 """Values of `Content-Encoding` that the API supports."""
 
@@ -32,7 +28,7 @@ class BodyReader:
 
     def value_of(self, body: bytes, headers: Headers) -> Any:
         """Return the value in `body`. Raise `Problem` if the body cannot be read."""
-        if body.startswith(GZIP):
+        if body.startswith(GZIP_START):  # The header `Content-Encoding` may be missing.
             body = unpacked(body)
         try:
             return self._reader.read(body)
@@ -74,13 +70,14 @@ async def bytes_of(receive: Receive, headers: Headers) -> bytes | None:
 
 def unpacked(body: bytes) -> bytes:
     """Return the content of a gzip body. Raise `Problem` if the body is damaged or too large."""
-    unpacking = zlib.decompressobj(_GZIP_WINDOW)
     try:
-        found = unpacking.decompress(body, HTTP_BODY_BYTES_MAX + 1)
-    except zlib.error:
+        return unpack(body, HTTP_BODY_BYTES_MAX).content
+    except TooLarge:
+        raise too_large() from None
+    except Damaged:
         raise bad_request("the body is damaged: it is not gzip", "pack it again") from None
-    if len(found) > HTTP_BODY_BYTES_MAX:
-        raise too_large()
-    if not unpacking.eof:
-        raise bad_request("the body is incomplete: its gzip data has no end", "send all of it")
-    return found
+    except Incomplete:
+        msg = "the body is incomplete: its gzip data has no end"
+        raise bad_request(msg, "send all of it") from None
+    except WireError as error:
+        raise bad_request(str(error), "pack the body in one piece") from None

@@ -12,6 +12,7 @@ import msgspec
 import pytest
 from helpers.cores.http_rig import KEY, HttpRig
 
+from zmqim.formats.packed_bytes import MEMBERS_MAX
 from zmqim.http_api.calls.body import BodyReader
 from zmqim.http_api.document.examples import EXAMPLES
 from zmqim.limits import HTTP_BODY_BYTES_MAX, PAYLOAD_BYTES_MAX
@@ -165,6 +166,15 @@ def test_a_gzip_body_is_unpacked_up_to_a_bound(rig: HttpRig, path: str) -> None:
         status, answer = raw(rig, path, damaged, content_encoding="gzip")
         assert (status, answer["code"]) == (400, "bad_request")
         assert "gzip" in answer["msg"]
+
+
+def test_a_gzip_body_may_have_several_members_up_to_a_bound(rig: HttpRig) -> None:
+    packed = gzip.compress(b'["ada",') + gzip.compress(b'"bob"]')
+    for body in (packed, packed + b"\0 no gzip"):
+        status, answer = raw(rig, "/route/batch", body)
+        assert (status, answer[0]["uids"]) == (200, ["ada", "bob"])
+    status, answer = raw(rig, "/route/batch", gzip.compress(b"") * MEMBERS_MAX + packed)
+    assert (status, answer["msg"]) == (400, "the packed data has more than 1,024 gzip members")
 
 
 def test_the_refusal_of_another_packing_names_the_packing(rig: HttpRig) -> None:
