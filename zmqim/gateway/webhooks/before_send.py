@@ -46,6 +46,8 @@ FAILED = HookVerdict(
 _TEXT_CHARACTERS_MAX = 512
 """Maximum length of the text of a refusal. When reached: the gateway cuts the text."""
 _EMPTY_PAYLOAD = re.compile(rb'"payload"\s*:\s*""')
+_STRING_OR_BRACKET = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|[\[\]{}]', re.DOTALL)
+_REFUSE_MEMBER = re.compile(rb'"refuse"\s*+:[^,\[\]{}]++(?=[,}])', re.IGNORECASE)
 
 
 class Question(msgspec.Struct):
@@ -217,10 +219,31 @@ def _reply_in(answer: bytes) -> Reply:
     try:
         return _REPLY.read(answer)
     except WireError:
-        refuse = _DECISION.read(answer).refuse
+        refuse = _DECISION.read(_only_refuse(plain_text(answer))).refuse
         if not refuse:
             raise
         return Reply(refuse)
+
+
+def _only_refuse(text: bytes) -> bytes:
+    """Return a JSON object without its other members. Return `text` as it is if it is no whole
+    object, or has no member `refuse`.
+
+    Valid JSON can exceed the limits of Python's decoders, for example with a number of 5,000 digits
+    or with 1,000 nested lists. So this function decodes nothing, and only counts brackets.
+    """
+    if not text.lstrip().startswith(b"{"):
+        return text
+    members = []
+    depth = 0
+    for token in _STRING_OR_BRACKET.finditer(text):
+        if token[0] in (b"{", b"["):
+            depth += 1
+        elif token[0] in (b"}", b"]"):
+            depth -= 1
+        elif depth == 1 and (member := _REFUSE_MEMBER.match(text, token.start())):
+            members.append(member[0])
+    return b"{%b}" % b",".join(members) if members and depth == 0 else text
 
 
 def _empties_payload(answer: bytes, reply: Reply) -> bool:

@@ -129,6 +129,9 @@ def test_the_question_is_spelled_like_a_message() -> None:
         (b'{"payload": "\\u00fc"}', None),
         (b"[]", ALLOWED),
         (b"allowed", None),
+        (b'{"refuse": 11, "text": "cut', None),
+        (b'{"more": {"refuse": 11}, "text": 7}', None),
+        (b'<pre>return {"refuse": 11}</pre>', None),
         (b"\xff", None),
         (b'{"more": ' + 100_000 * b"[", None),
     ],
@@ -144,8 +147,11 @@ def test_each_answer_has_its_verdict(answer: bytes, verdict: HookVerdict | None)
         ('{"refuse": 11, "text": "敏感词"}'.encode("gbk"), ""),
         (b'{"refuse": 11, "text": ["spam", "links"]}', ""),
         (b'{"refuse": 11, "payload": {"type": 1}}', ""),
+        (b'{"refuse": 11, "score": %b}' % (5_000 * b"9"), ""),
+        (b'{"why": %b, "Refuse": true}' % (5_000 * b"[" + 5_000 * b"]"), ""),
+        (b'{"text": "two\nlines \\" }", "refuse": 11, "more": {"refuse": 0}}', ""),
     ],
-    ids=["long", "gbk", "list", "payload"],
+    ids=["long", "gbk", "list", "payload", "digits", "nesting", "line break"],
 )
 def test_a_refusal_stands_whatever_its_other_fields_are(answer: bytes, text: str) -> None:
     assert ask(Application(answer=answer), fails_open=True) == HookVerdict(11, text=text)
