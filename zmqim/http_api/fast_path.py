@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast, get_type_hints
 import msgspec
 
 from zmqim.http_api.calls.body import BodyReader, bytes_of
-from zmqim.http_api.calls.problems import Problem, bad_request, stopped, stopped_unchanged
+from zmqim.http_api.calls.problems import Problem, bad_request, stopped, stopped_reading
 from zmqim.http_api.calls.query import QueryReader
 from zmqim.http_api.calls.route import BENCH_PATH, BODY, OPEN_PATHS, Reply, Route
 from zmqim.http_api.named_keys import Headers, NamedKeys, shown_key
@@ -145,7 +145,7 @@ class DirectCalls:
                     await self._serve(call.handler, arguments, None, scope, receive, send)
         except asyncio.CancelledError:  # The server cancels a call only when the gateway stops.
             is_read = scope_of(scope["method"], scope["path"]) is Scope.READ
-            problem = stopped_unchanged() if is_read else stopped()
+            problem = stopped_reading() if is_read else stopped()
             await _answer(send, Reply(problem.body(), problem.status))
 
     async def _pass_on(self, scope: AnyScope, receive: Receive, send: Send) -> None:

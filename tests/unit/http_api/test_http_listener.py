@@ -155,6 +155,7 @@ def test_calls_that_a_stop_ends_say_how_to_repeat_them(
         ("unknown_outcome", "send the same call again"),
         ("unavailable", "try again"),
     ]
+    assert found[-1].json()["msg"] == "the gateway stopped during the call"
 
 
 def test_no_waiting_request_begins_behind_a_call_that_a_stop_ends(

@@ -97,7 +97,6 @@ def stopped(hint: str = "send the same call again") -> Problem:
     return Problem(503, "unknown_outcome", msg, hint=hint)
 
 
-def stopped_unchanged() -> Problem:
+def stopped_reading() -> Problem:
     """Return the problem for a read that the gateway ends because it stops."""
-    msg = "the gateway stopped during the call; nothing was stored"
-    return Problem(503, "unavailable", msg, hint="try again")
+    return Problem(503, "unavailable", "the gateway stopped during the call", hint="try again")
