@@ -34,6 +34,9 @@ DRAIN_SECONDS: Final = 5
 LAST_SECONDS: Final = CLOSE_SECONDS_MAX - 0.5
 """Maximum time for open calls in `wait_closed`, which must end before the gateway goes on without
 this listener. When reached: as for DRAIN_SECONDS."""
+ABORT_SECONDS: Final = 0.1
+"""Interval at which `wait_closed`, after LAST_SECONDS, aborts the connections of clients that have
+not read their answers."""
 DATE_SECONDS: Final = 1.0
 """Interval at which the header `date` of the answers changes."""
 HEAD_BYTES_MAX: Final = 128 * limits.KB
@@ -287,10 +290,19 @@ class HttpServer:
         """Wait until open requests have their answers. End those that take too long."""
         if self._task is not None:
             await asyncio.wait([self._task], timeout=LAST_SECONDS)
+            self._abort_unread()
             calls = self._server.server_state.tasks
             for call in calls:
                 call.cancel()
-            await asyncio.wait([self._task, *calls])
+            while (await asyncio.wait([self._task, *calls], timeout=ABORT_SECONDS))[1]:
+                self._abort_unread()  # The answer of a cancelled call can fill the buffers too.
             self._task.result()
         if self._look is not None:
             self._look.cancel()
+
+    def _abort_unread(self) -> None:
+        """Abort the connections with bytes that wait for the client. Even a cancelled call would
+        wait for ever to write its answer to such a connection."""
+        for connection in list(self._server.server_state.connections):
+            if connection.transport.get_write_buffer_size():
+                connection.transport.abort()

@@ -280,6 +280,30 @@ def test_a_client_that_reads_nothing_is_disconnected(monkeypatch: pytest.MonkeyP
     assert len(asyncio.run(received())) < LARGE
 
 
+@pytest.mark.parametrize("requests", [1, 2])
+def test_a_client_that_reads_nothing_does_not_delay_a_stop(
+    requests: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(http_server, "LAST_SECONDS", 0.01)
+    monkeypatch.setattr(http_server, "DRAIN_SECONDS", 2 * DEADLINE_SECONDS)
+    monkeypatch.setattr(http_server, "make_app", lambda *_, **__: answer_at_length)
+
+    async def left_open() -> set[Any]:
+        listener = HttpListener("http://127.0.0.1:0", HttpRig().gateway_port, {})
+        await listener.start()
+        host, number = listener.bound.split(":")
+        with socket.create_connection((host, int(number))) as client:
+            client.sendall(b"GET /large HTTP/1.1\r\n\r\n" * requests)
+            async with asyncio.timeout(DEADLINE_SECONDS):
+                connections = await connections_of(listener)
+                while not any(one.transport.get_write_buffer_size() for one in connections):
+                    await asyncio.sleep(0.01)
+                await listener.close()
+            return set(connections)
+
+    assert asyncio.run(left_open()) == set()
+
+
 def test_nothing_is_left_of_a_connection_that_was_reset() -> None:
     async def timer() -> object:
         listener = HttpListener("http://127.0.0.1:0", HttpRig().gateway_port, {})
