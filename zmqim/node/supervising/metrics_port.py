@@ -2,7 +2,8 @@
 
 `zmqim up` opens the port in a thread of its own, which asks the processes over their control
 sockets, as `zmqim status` does. So neither a slow reader nor a paused process delays the
-supervisor. The thread answers one request at a time, and closes the connection after it.
+supervisor. Each connection gets a further thread, so that a slow client does not delay other
+clients. This thread answers one request, and then closes the connection.
 """
 
 from __future__ import annotations
@@ -14,8 +15,8 @@ from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from http.server import BaseHTTPRequestHandler
-from socketserver import TCPServer
-from threading import Thread
+from socketserver import ThreadingTCPServer
+from threading import Lock, Semaphore, Thread
 from typing import TYPE_CHECKING, Any, Final
 
 from prometheus_client import CONTENT_TYPE_LATEST, CollectorRegistry, generate_latest
@@ -40,6 +41,9 @@ LOOK_S: Final = 1.0
 CLIENT_S: Final = 5.0
 """Maximum time for which a client may send and receive nothing. When reached: the thread closes the
 connection."""
+CLIENTS_MAX: Final = 32
+"""Maximum number of connections that the port serves at the same time. When reached: further
+connections wait."""
 _SERVES: Final = ("alive", "suspect")
 
 
@@ -72,7 +76,7 @@ class MetricsPort:
                 continue
             host, _, port = address.rpartition(":")
             try:
-                server = _Server((host, int(port)), partial(_Request, self._data))
+                server = _Server((host, int(port)), partial(_Request, self._data, Lock()))
             except OSError as error:
                 if fault != str(error):
                     fault = str(error)
@@ -86,11 +90,27 @@ class MetricsPort:
                     server.handle_request()
 
 
-class _Server(TCPServer):
+class _Server(ThreadingTCPServer):
     """Unlike `HTTPServer`, this server does not ask the DNS for the name of its address. A DNS
     that does not answer would keep the port closed for seconds."""
 
     allow_reuse_address = True
+    daemon_threads = True
+    request_queue_size = CLIENTS_MAX
+
+    def __init__(self, *arguments: Any) -> None:
+        super().__init__(*arguments)
+        self._places = Semaphore(CLIENTS_MAX)
+
+    def process_request(self, request: Any, client_address: Any) -> None:
+        """Wait for a free place, and start the thread of a connection."""
+        self._places.acquire()
+        super().process_request(request, client_address)
+
+    def shutdown_request(self, request: Any) -> None:
+        """Close a connection, and free its place."""
+        self._places.release()
+        super().shutdown_request(request)
 
     def handle_error(self, request: Any, client_address: Any) -> None:
         """Print no traceback for a client that has left."""
@@ -101,8 +121,9 @@ class _Server(TCPServer):
 class _Request(BaseHTTPRequestHandler):
     timeout = CLIENT_S
 
-    def __init__(self, data: DataFolder, *arguments: Any) -> None:
+    def __init__(self, data: DataFolder, asking: Lock, *arguments: Any) -> None:
         self._data = data
+        self._asking = asking
         super().__init__(*arguments)
 
     def do_GET(self) -> None:
@@ -111,7 +132,8 @@ class _Request(BaseHTTPRequestHandler):
             self._answer(404, "text/plain", b"The metrics are at /metrics.\n")
             return
         try:
-            text = metrics_of_host(running_cluster(self._data.path))
+            with self._asking:  # Many clients must not multiply the load on the processes.
+                text = metrics_of_host(running_cluster(self._data.path))
         except ZmqimError as error:
             self._answer(503, "text/plain", f"{error.what}\n".encode())
         else:

@@ -17,6 +17,7 @@ from helpers.real.running_cluster import wait_for
 
 from tools.ports import free_port
 from zmqim.node.folders import DataFolder
+from zmqim.node.supervising import metrics_port
 from zmqim.node.supervising.metrics_port import MetricsPort
 
 NO_CLUSTER = 503
@@ -62,6 +63,16 @@ def test_a_client_that_leaves_early_prints_nothing(
         client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     assert _status_of(port) == NO_CLUSTER
     assert "Traceback" not in capfd.readouterr().err
+
+
+def test_a_silent_client_does_not_delay_other_clients(
+    metrics: MetricsPort, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(metrics_port._Request, "timeout", None)
+    monkeypatch.setattr(metrics_port, "CLIENTS_MAX", 2)
+    port = _open(metrics)
+    with socket.create_connection(("127.0.0.1", port)):
+        assert [_status_of(port) for _ in range(3)] == [NO_CLUSTER] * 3
 
 
 def test_the_port_opens_without_the_dns(
