@@ -17,7 +17,8 @@ Options:
   -h --help     Show this.
 
 The tokens of the user's apps stay valid. For earlier messages use `zmqim chat`, or
-/channel/messagesync of the HTTP API.
+/channel/messagesync of the HTTP API. The command reconnects by itself, but does not print the
+messages that it has missed meanwhile. It warns about each reconnect on stderr.
 """
 
 from __future__ import annotations
@@ -29,7 +30,6 @@ from base64 import b64encode
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from io import TextIOWrapper
-from itertools import count
 from typing import Any
 
 from zmqim.chat.codes import ChannelType
@@ -37,6 +37,13 @@ from zmqim.client import Message
 from zmqim.commands.parts.access import Access, access_of
 from zmqim.commands.parts.line_editor import CONTROL
 from zmqim.errors import EXIT_OK, UsageError
+
+LOOK_SECONDS = 0.25
+"""Interval at which the command looks whether the client has reconnected."""
+RECONNECTED = (
+    "Connected again. Messages may be missing: read them with `zmqim chat`, or with"
+    " /channel/messagesync of the HTTP API."
+)
 
 
 def run(arguments: Mapping[str, Any]) -> int:
@@ -55,10 +62,18 @@ async def _follow(
     access: Access, uid: str, show: Callable[[Message], str], limit: str | None
 ) -> None:
     async with await access.login(uid) as client:
-        for seen in count(1):
-            if limit is not None and seen > int(limit):
-                return
-            print(show(await anext(client)), flush=True)
+        logins, seen = client.logins, 0
+        while limit is None or seen < int(limit):
+            message = None
+            with suppress(TimeoutError):
+                async with asyncio.timeout(LOOK_SECONDS):
+                    message = await anext(client)
+            if logins != client.logins:
+                logins = client.logins
+                print(RECONNECTED, file=sys.stderr, flush=True)
+            if message is not None:
+                print(show(message), flush=True)
+                seen += 1
 
 
 def replace_missing_characters() -> None:

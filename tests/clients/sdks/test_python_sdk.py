@@ -395,6 +395,19 @@ def test_tail_goes_on_after_a_character_that_its_output_lacks(
     assert tail.end()[0] == 0
 
 
+def test_tail_warns_after_a_reconnect(cluster: Any, api: Api) -> None:
+    alice, bob = fresh("alice"), fresh("bob")
+    tail = Terminal(cluster, "tail", "--as", bob, "--count", "1")
+    tail.until("Logged in")
+    [session] = api.call("GET", f"/connz?uid={bob}")[1]["connections"]
+    api.done("/conn/remove", uid=bob, conn_id=session["id"])
+    tail.until("Messages may be missing")
+    wait_until_online(api, bob)
+    api.sent(alice, bob, "after")
+    assert tail.line() == f"{alice}: after"
+    assert tail.end() == (0, "")
+
+
 def test_ctrl_c_ends_tail_without_a_traceback(cluster: Any, api: Api) -> None:
     bob = fresh("bob")
     tail = Terminal(cluster, "tail", "--as", bob)
