@@ -301,7 +301,10 @@ class Membership:
         if life.census != heartbeat.census:
             life.census = heartbeat.census
             self._view_is_stale = True
-        self.cluster_level = max(self.cluster_level, heartbeat.cluster_level)
+        # The level never falls, so a wrong level of a gateway in another language would stay in all
+        # processes. Gateways only repeat the level of the routers and storages.
+        if heartbeat.role != Role.GATEWAY:
+            self.cluster_level = max(self.cluster_level, heartbeat.cluster_level)
         is_regular = life.heard_counter >= 0 and not self._is_silent(now, life)
         life.arrivals.heard(now, regular=is_regular)
         life.heard_counter = heartbeat.counter

@@ -191,11 +191,17 @@ def test_a_process_that_lacks_the_feature_level_of_the_cluster_is_a_problem() ->
     one = membership(Expected(ROUTER, Role.ROUTER, "h", "a", "p"))
     one.heartbeat_heard(0, beat(1))
     assert one.problems() == []
-    one.heartbeat_heard(0, replace(beat(1, member(GATEWAY, Role.GATEWAY, b"g")), cluster_level=2))
+    one.heartbeat_heard(0, replace(beat(1, member("router-2", uuid=b"r")), cluster_level=2))
     (problem,) = one.problems()
     assert problem.startswith("router-1 runs a version of zmqim that lacks feature level 2")
     one.heartbeat_heard(1, replace(beat(2), level=2))
     assert one.problems() == []
+
+
+def test_a_gateway_cannot_raise_the_feature_level_of_the_cluster() -> None:
+    one = membership()
+    one.heartbeat_heard(0, replace(beat(1, member(GATEWAY, Role.GATEWAY, b"g")), cluster_level=99))
+    assert (one.cluster_level, one.problems()) == (0, [])
 
 
 def test_an_old_process_itself_says_that_it_lacks_the_feature_level() -> None:
