@@ -182,7 +182,9 @@ def test_a_process_with_another_key_stops_and_says_why(
     assert world.peers("router-1") == {"storage-1"}
 
 
-@pytest.mark.parametrize("old", [OLD, NO_KEY], ids=["renewed", "first"])
+@pytest.mark.parametrize(
+    "old", [OLD, pytest.param(NO_KEY, marks=pytest.mark.slow)], ids=["renewed", "first"]
+)
 def test_the_key_changes_process_by_process_while_messages_travel(
     world: BusWorld, old: str
 ) -> None:
