@@ -30,7 +30,7 @@ from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.operations import OutboxDone, SendMessage, decode_operation
-from zmqim.chat.queries import Together, decode_query
+from zmqim.chat.queries import OutboxQuery, Together, decode_query
 from zmqim.chat.results import Answers, Result, Sent, decode_result
 from zmqim.errors import DeadlinePassed, WireError
 from zmqim.gateway.plugin import (
@@ -113,6 +113,9 @@ class HttpPort:
         load = Load(messages=3, latency_p99_us=2_500, rss_mb=90)
         return [ProcessSeen("gateway-1", "gateway", "alive", "localhost", 1, "0.1.0", load)]
 
+    is_outbox_late = False
+    """If True, outbox rows are applied only when a call waits for them."""
+
     async def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
         self.asked.append(kind)
         if self.code is not OutcomeCode.DONE:
@@ -129,6 +132,8 @@ class HttpPort:
             if isinstance(query, Together):
                 parts = [self.partition.query(part.query) for part in query.parts]
                 return Answers([encode(part) for part in parts])
+            if isinstance(query, OutboxQuery):
+                self.settle()
             return self.partition.query(query)
         operation = decode_operation(body)
         check_change(operation)
@@ -137,7 +142,8 @@ class HttpPort:
             refusal = self.partition.state.refusal(operation)
             return Sent(0, 1, HLC) if refusal is None else decode_result(refusal)
         result = self.partition.apply(operation)
-        self.settle()
+        if not self.is_outbox_late:
+            self.settle()
         return result
 
     def settle(self) -> None:

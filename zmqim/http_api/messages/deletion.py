@@ -7,13 +7,13 @@ from __future__ import annotations
 
 import asyncio
 
-from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel
+from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel, route_key_of_user
 from zmqim.chat.operations import DeleteMessages, EraseUser
-from zmqim.chat.queries import ErasureQuery, MessagesBy
-from zmqim.chat.results import Erasure, MessagesFound
+from zmqim.chat.queries import ErasureQuery, MessagesBy, OutboxQuery
+from zmqim.chat.results import Done, Erasure, MessagesFound
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
-from zmqim.http_api.calls.problems import bad_request
+from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.messages.shapes import ChannelClearRequest, MessageDeleteRequest
@@ -75,6 +75,17 @@ async def erase_user(data: UserRequest, partitions: GivenPartitions, port: Given
     operation = EraseUser(data.uid, request_id())
     keys = keys_of_partitions(port.context.topology.partitions).values()
     await asyncio.gather(*[partitions.write(key, operation) for key in keys])
+    # An earlier change of members or a first message may be on its way to the user's partition,
+    # and would create a conversation there.
+    waits = await partitions.read_each([(key, OutboxQuery(0)) for key in keys], Done)
+    if any(isinstance(wait, Problem) for wait in waits):
+        raise Problem(
+            503,
+            "not_yet_everywhere",
+            "the user is erased, but earlier changes of members may still add a conversation",
+            hint="send the same call again",
+        )
+    await partitions.write(route_key_of_user(data.uid), EraseUser(data.uid, request_id()))
     return Ok()
 
 

@@ -9,7 +9,9 @@ import pytest
 from helpers.cores.chat_partition import PARTITION, PARTITIONS
 from helpers.cores.http_rig import HttpRig
 
+from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_user
+from zmqim.gateway.plugin import Answer
 from zmqim.ring.partitions import partition_of
 
 GROUP = {"channel_id": "g", "channel_type": 2}
@@ -68,6 +70,33 @@ def test_a_user_is_erased_everywhere(rig: HttpRig) -> None:
     assert texts(rig, **GROUP) == ["-", "-", "-", "stays"]
     rig.done("/user/token", uid=ADA, token="new")
     assert rig.get("/user/erase", uid=ADA) == (200, complete)
+
+
+def test_a_late_change_of_members_leaves_no_conversation_of_an_erased_user(rig: HttpRig) -> None:
+    rig.port.is_outbox_late = True
+    rig.done("/channel/subscriber_remove", **GROUP, subscribers=[ADA])
+    rig.sent(ADA, "cid", "a first message", channel_type=1)
+    rig.done("/user/erase", uid=ADA)
+    rig.port.settle()
+    state = rig.port.partition.state
+    assert not state.view.scan(*state.keys.conversations(ADA, b""))
+
+
+def test_an_erasure_asks_for_a_repeat_if_earlier_changes_take_too_long(
+    rig: HttpRig, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ask = rig.port.ask
+
+    async def without_reads(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        if kind == ItemKind.READ:
+            return Answer(OutcomeCode.UNAVAILABLE, b"")
+        return await ask(kind, key, body, deadline_ms)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(rig.port, "ask", without_reads)
+        status, answer = rig.post("/user/erase", uid=ADA)
+    assert (status, answer["code"]) == (503, "not_yet_everywhere")
+    assert texts(rig, **GROUP) == ["-", "-", "-"]
 
 
 def test_a_user_who_was_never_erased_does_not_look_erased(rig: HttpRig) -> None:
