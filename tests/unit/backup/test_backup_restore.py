@@ -30,6 +30,7 @@ from zmqim.backup.restoring.restore import restore, write_storages
 from zmqim.backup.verify import check_backup
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import EventType, Reason
+from zmqim.chat.machine.rows.message_body import marker_of
 from zmqim.chat.operations import (
     AppendEvent,
     DeleteMessages,
@@ -105,6 +106,21 @@ def test_deleted_messages_and_erased_people_do_not_come_back(where: str, tmp_pat
     assert rows.count(b"content") == 2
     assert DELTA not in rows
     assert [new.conversation(uid).present for uid in ("ann", "bob", "cid")] == [True, False, True]
+
+
+def test_the_stream_of_a_deleted_message_that_was_sealed_does_not_come_back(tmp_path: Path) -> None:
+    """Sealing writes the marker at once, and the storage deletes the stream an hour later."""
+    old, route_key = OldCluster(), route_key_of_channel(GROUP, "g")
+    old.add("ann")
+    old.send("ann", "1")
+    old.do(route_key, AppendEvent(GROUP, "g", "ann", "1", 0, "e", EventType.DELTA, "main", DELTA))
+    old.do(route_key, DeleteMessages(GROUP, "g", [1]))
+    state = old.states[partition_of(route_key, OLD_PARTITIONS)]
+    ((key, body),) = state.view.scan(*state.keys.all_messages(b""))
+    state.view.put(key, marker_of(body))
+    write_backup(tmp_path, old.save(tmp_path, *range(OLD_PARTITIONS), where=SEGMENTS))
+    rows = restored(tmp_path).at(route_key).view.scan(b"", END_OF_KEYS)
+    assert [key for key, body in rows if DELTA in body] == []
 
 
 def test_recent_conversations_of_an_erased_person_do_not_come_back(tmp_path: Path) -> None:

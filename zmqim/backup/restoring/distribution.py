@@ -25,7 +25,7 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.machine.deletions import Deletions
 from zmqim.chat.machine.retention import Retention, decode_bounds
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys, channel_digest, probes
-from zmqim.chat.machine.rows.message_body import row_of
+from zmqim.chat.machine.rows.message_body import is_marker, row_of
 from zmqim.chat.machine.rows.row_structs import FollowerRow, HeadRow, OutboxRow, StreamRow
 from zmqim.chat.machine.sealed import name_of
 from zmqim.chat.operations import DeriveConversations, decode_operation
@@ -221,9 +221,9 @@ class Distribution:
         partition, chan16 = self._place(source, old16)
         if self._deletions.count:
             # Only a marker is left of a message that was deleted for everybody.
-            left = self._deletions.applied(old16, int.from_bytes(sequence, "big"), body)
-            if left != body:
-                body = left
+            body = self._deletions.applied(old16, int.from_bytes(sequence, "big"), body)
+            # The backup can have the marker and still the stream, which storages delete later.
+            if is_marker(body):
                 _forget_stream(partition, chan16 + sequence)
         keys, view = partition.keys, partition.view
         view.put(keys.message_tag + chan16 + sequence, body)
