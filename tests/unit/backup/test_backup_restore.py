@@ -123,7 +123,10 @@ def test_the_stream_of_a_deleted_message_that_was_sealed_does_not_come_back(tmp_
     assert [key for key, body in rows if DELTA in body] == []
 
 
-def test_recent_conversations_of_an_erased_person_do_not_come_back(tmp_path: Path) -> None:
+@pytest.mark.parametrize("is_uid_reused", [False, True])
+def test_recent_conversations_of_an_erased_person_do_not_come_back(
+    is_uid_reused: bool, tmp_path: Path
+) -> None:
     """The restore makes recent conversations anew, because their reports may be lost."""
     old = OldCluster()
     old.add("ann", "bob")
@@ -133,12 +136,32 @@ def test_recent_conversations_of_an_erased_person_do_not_come_back(tmp_path: Pat
     old.deliver()
     for number in range(OLD_PARTITIONS):
         old.apply(number, EraseUser("bob"))
+    if is_uid_reused:
+        old.do(route_key_of_user("bob"), SetToken("bob", 0, 1, b"salt", b"hash"))
     write_backup(tmp_path, old.save(tmp_path, *range(OLD_PARTITIONS)))
     new = restored(tmp_path)
     for uid, is_present in (("ann", True), ("bob", False)):
         conversations = new.at(route_key_of_user(uid)).conversations
         assert conversations.get(uid, PERSON, pair).present == is_present
         assert conversations.get(uid, GROUP, "g").present == is_present
+
+
+def test_the_new_user_of_an_erased_uid_joins_and_leaves_with_the_restore(tmp_path: Path) -> None:
+    """The backup has the report of the join in an outbox, and lacks the report of the removal."""
+    old, route_key = OldCluster(), route_key_of_user("bob")
+    old.do(route_key, EraseUser("bob"))
+    old.do(route_key, SetToken("bob", 0, 1, b"salt", b"hash"))
+    old.add("bob")
+    old.deliver()
+    home = partition_of(route_key, OLD_PARTITIONS)
+    saved = old.save(tmp_path, home)
+    old.remove("bob")
+    old.deliver()
+    old.add("bob", group="h")
+    others = [number for number in range(OLD_PARTITIONS) if number != home]
+    write_backup(tmp_path, saved + old.save(tmp_path, *others))
+    conversations = restored(tmp_path).at(route_key).conversations
+    assert [conversations.get("bob", GROUP, name).present for name in "gh"] == [False, True]
 
 
 def cluster_without_first_message() -> OldCluster:

@@ -14,7 +14,7 @@ person decides the person's lists. All other rows are changed to agree with thes
 - The rules of person channels are computed again from the lists of both people.
 
 A missing conversation is created again only if the change in the channel is so recent that the
-report to the person's partition may be lost, and only if the person was not erased (`EraseUser`).
+report to the person's partition may be lost, and only if the uid was never erased (`EraseUser`).
 """
 
 from __future__ import annotations
@@ -115,6 +115,14 @@ class Agreement:
         if not home.users.is_gone(uid):
             home.conversations.derive(self._hlc, report)
 
+    def _tell_again(self, uid: str, report: DeriveConversations) -> None:
+        """Give a person's partition a report that it may have got before."""
+        home = self._partition_of(route_key_of_user(uid))
+        row = home.conversations.get(uid, report.channel_type, report.channel_id)
+        # An erasure may have removed the conversation. A new user with this uid must not get it.
+        if row.version or not home.users.was_erased(uid):
+            self._tell(uid, report)
+
     # ---- rows of people --------------------------------------------------------------------------
 
     def _look_at_conversation(self, partition: NewPartition, key: bytes, body: bytes) -> None:
@@ -175,7 +183,7 @@ class Agreement:
             last,
             last_command,
         )
-        self._tell(uid, report)
+        self._tell_again(uid, report)
 
     def _look_at_list(self, partition: NewPartition, key: bytes, body: bytes) -> None:
         """Update the rule of a person channel from one entry in the list of one person."""
@@ -209,7 +217,7 @@ class Agreement:
         if first is not None and stamp_in(first) > self._since:
             for uid in named:
                 report = DeriveConversations(head.channel_type, head.channel_id, [uid], True, 1, 0)
-                self._tell(uid, report)
+                self._tell_again(uid, report)
 
     def _channel(self, partition: NewPartition, key: bytes) -> Channel:
         """Return the channel of a row with `chan16` after its tag."""
