@@ -192,6 +192,20 @@ def test_a_backup_without_expired_messages_is_restored(where: str, tmp_path: Pat
     assert new.at(route_key_of_user("bob")).conversations.get("bob", PERSON, pair).present
 
 
+@pytest.mark.parametrize("where", [ROWS, SEGMENTS, BOTH])
+def test_a_restore_does_not_count_expired_messages(where: str, tmp_path: Path) -> None:
+    """One expired message has left the disk, and another expired message is still in the backup."""
+    old = cluster_without_first_message()
+    old.add("ann")
+    old.send("ann", "expired")
+    old.do(route_key_of_channel(GROUP, "g"), Expire(((GROUP, old.clock),)))
+    old.send("ann", "kept")
+    old.send("ann", "command", flags=4)
+    write_backup(tmp_path, old.save(tmp_path, *range(OLD_PARTITIONS), where=where))
+    topology, data = new_topology(tmp_path, 2, 1), DataFolder(tmp_path / "new")
+    assert restore(backup_set([tmp_path]), topology, data, lambda size: None) == (3, 2)
+
+
 def test_a_recovery_counts_damaged_messages_as_lost_but_not_expired_ones(tmp_path: Path) -> None:
     old = cluster_without_first_message()
     pair = person_channel_id("ann", "bob")

@@ -70,7 +70,7 @@ class Distribution:
         """With a list `lost`, damaged messages are added to the list instead of raising
         `DamagedData`."""
         self._lost = lost
-        self.messages = self.channels = 0
+        self.channels = 0
         self.settled: dict[int, int] = {}
         """By old partition: the log index up to which all reports have arrived or are
         in `reports`."""
@@ -210,7 +210,6 @@ class Distribution:
                 break
         self._places[old16] = partition, chan16
         self.channels += not head.command
-        self.messages += head.last_sequence
         # `zmqim.backup.restoring.agreement` computes the rules of person channels again.
         partition.view.put(head_tag + chan16, _encode(msgspec.structs.replace(head, rules=[])))
 

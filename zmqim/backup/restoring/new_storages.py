@@ -18,10 +18,15 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.machine.conversations import Conversations
+from zmqim.chat.machine.deletions import Deletions
+from zmqim.chat.machine.retention import Retention
 from zmqim.chat.machine.rows.heads import Heads
-from zmqim.chat.machine.rows.keys import Keys
+from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys
 from zmqim.chat.machine.rows.members import MemberSets
+from zmqim.chat.machine.rows.messages import MessageRows
+from zmqim.chat.machine.rows.row_structs import HeadRow
 from zmqim.chat.machine.rows.users import Users
+from zmqim.chat.machine.sealed import NO_SEGMENTS, SealedMessages
 from zmqim.ids import NodeUuid, PartitionId
 from zmqim.limits import HEADS_CACHED_MAX, MB
 from zmqim.meta.record import born
@@ -42,6 +47,8 @@ FIRST_TERM: Final = 1
 _FLUSH_ROWS: Final = 10_000
 """Number of waiting rows at which `flush` writes them to the storages."""
 _BATCH_BYTES: Final = 4 * MB
+_PAGE_ROWS: Final = 1_000
+_decode_head: Final = msgspec.msgpack.Decoder(HeadRow).decode
 
 Logged = tuple[int, bytes]
 """(stamp, operation) of an entry that webhooks still need."""
@@ -61,6 +68,22 @@ class NewPartition:
         self.sets = MemberSets(self.keys, self.view, cached_max)
         self.conversations = Conversations(self.keys, self.view, cached_max)
         self.users = Users(self.keys, self.view)
+
+    def message_count(self) -> int:
+        """Return the number of messages that retention has not removed. Markers count too."""
+        keys, view = self.keys, self.view
+        sealed = SealedMessages(self.number, keys, view, NO_SEGMENTS)
+        messages = MessageRows(keys, view, sealed, Deletions(keys, view), Retention(keys, view))
+        count = 0
+        start, stop = keys.head_tag, keys.head_tag + b"\xff" * (CHAN_BYTES + 1)
+        while rows := view.scan(start, stop, limit=_PAGE_ROWS):
+            for _, body in rows:
+                head = _decode_head(body)
+                channel = self.heads.find(head.channel_type, head.channel_id, head.command)
+                count += head.last_sequence + 1 - messages.first_kept(channel)
+            self.heads.trim()
+            start = rows[-1][0] + b"\0"
+        return count
 
 
 class NewStorages:

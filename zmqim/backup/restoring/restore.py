@@ -32,7 +32,7 @@ _MS_SHIFT: Final = 22
 
 
 class Restored(NamedTuple):
-    """Number of messages and channels that a restore wrote."""
+    """Number of messages and channels in the new cluster, without messages that are too old."""
 
     messages: int
     channels: int
@@ -139,6 +139,7 @@ def write_storages(
         given = Distribution(new, lost)
         for source in sources:
             given.take(source, progress)
+        messages = sum([one.message_count() for one in new.partitions])
         old = {source.partition.id: source.partition for source in sources}
         hlc = max(one.clock for one in old.values())
         applied = {number: one.applied for number, one in old.items()}
@@ -155,7 +156,7 @@ def write_storages(
         new.finish(index, hlc, (last_ms + 1) << _MS_SHIFT, logs)
     finally:
         new.close()
-    return Restored(given.messages, given.channels)
+    return Restored(messages, given.channels)
 
 
 def _move_in(found: BackupSet, topology: Topology, data: DataFolder) -> None:
