@@ -18,9 +18,11 @@ from helpers.disks.old_cluster import (
     new_topology,
     restored,
     write_backup,
+    write_segment,
 )
 from helpers.disks.permissions import forbidden
 from helpers.disks.store_damage import flip_byte
+from msgspec.structs import replace
 
 from zmqim.backup.folder import (
     backup_set,
@@ -204,6 +206,24 @@ def test_a_restore_does_not_count_expired_messages(where: str, tmp_path: Path) -
     write_backup(tmp_path, old.save(tmp_path, *range(OLD_PARTITIONS), where=where))
     topology, data = new_topology(tmp_path, 2, 1), DataFolder(tmp_path / "new")
     assert restore(backup_set([tmp_path]), topology, data, lambda size: None) == (3, 2)
+
+
+def test_a_client_msg_no_of_an_expired_message_finds_its_new_message(tmp_path: Path) -> None:
+    """The expired message is in a segment, which a restore reads after the rows."""
+    old, route_key = OldCluster(), route_key_of_channel(GROUP, "g")
+    home = partition_of(route_key, OLD_PARTITIONS)
+    state = old.states[home]
+    old.add("ann")
+    old.send("ann", "again")
+    segment = write_segment(tmp_path, state)
+    old.do(route_key, Expire(((GROUP, old.clock),)))
+    old.send("ann", "again")
+    saved = old.save(tmp_path, *range(OLD_PARTITIONS))
+    saved[home] = replace(saved[home], segments=[segment])
+    write_backup(tmp_path, saved)
+    state = restored(tmp_path).at(route_key)
+    key = state.messages.first_key(state.heads.find(GROUP, "g"), "ann", "again")
+    assert state.messages.first_sequence(key) == 2
 
 
 def test_a_recovery_counts_damaged_messages_as_lost_but_not_expired_ones(tmp_path: Path) -> None:

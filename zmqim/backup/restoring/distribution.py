@@ -23,7 +23,7 @@ from zmqim.backup.segment_file import open_segment
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.machine.deletions import Deletions
-from zmqim.chat.machine.retention import Retention, decode_bounds
+from zmqim.chat.machine.retention import Expiry, Retention, decode_bounds
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys, channel_digest, probes
 from zmqim.chat.machine.rows.message_body import is_marker, row_of
 from zmqim.chat.machine.rows.row_structs import FollowerRow, HeadRow, OutboxRow, StreamRow
@@ -92,6 +92,8 @@ class Distribution:
         self._deleted = RowView(NoRows())
         self._deletions: Deletions | None = None
         """The object that reads `_deleted`. None until the first message of the partition."""
+        self._expiry = Expiry()
+        """The retention stamps of the partition that is being read."""
 
     def take(self, source: Source, progress: Callable[[int], None]) -> None:
         """Put all rows and messages of one old partition into the new partitions.
@@ -103,6 +105,7 @@ class Distribution:
         self._first_needed = 0
         self._deleted = RowView(NoRows())
         self._deletions = None
+        self._expiry = Expiry()
         for rows in read_rows(source.folder, source.partition.rows):
             for key, body in rows:
                 self._take_row(source, key, body)
@@ -176,10 +179,11 @@ class Distribution:
             case b"L":
                 self._deleted.put(_OLD_KEYS.prefix + key, body)
             case b"P":
+                self._expiry = Expiry(decode_bounds(body))
                 # Messages up to these stamps can be missing. Any new partition can have their
                 # channels.
                 for partition in self._new.partitions:
-                    Retention(partition.keys, partition.view).expire(decode_bounds(body))
+                    Retention(partition.keys, partition.view).expire(self._expiry.bounds)
             case b"A":
                 self.settled[source.partition.id] = _decode_number(body)
             case b"R" | b"Q":
@@ -226,7 +230,9 @@ class Distribution:
                 _forget_stream(partition, chan16 + sequence)
         keys, view = partition.keys, partition.view
         view.put(keys.message_tag + chan16 + sequence, body)
-        view.put(keys.duplicate_tag + name_of(chan16, body), sequence)
+        # A newer message can have the client_msg_no of a message that is too old to exist.
+        if not (self._expiry.highest and self._expiry.covers(body)):
+            view.put(keys.duplicate_tag + name_of(chan16, body), sequence)
         if self._first_needed:
             row = row_of(int.from_bytes(sequence, "big"), body)
             if row.hlc >= self._first_needed:
