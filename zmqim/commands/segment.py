@@ -53,7 +53,7 @@ short. On a cluster with several hosts, run it on each host, at the same time. O
 partition can begin the work. So the command names the leaders whose partitions are not done.
 
 A person channel has both uids as its name: ann@bob. The commands (sync_once) of a channel have the
-name of the channel with ____cmd at its end.
+name of the channel with ____cmd at its end. If a uid ends with ____cmd, write this uid first.
 
 The exit code is 6 if something is damaged or could not be read. docs/STORAGE.md, section 10, has
 more.

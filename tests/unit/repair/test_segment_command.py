@@ -26,6 +26,7 @@ from zmqim.cli import main
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_DISK, EXIT_NOT_RUNNING, EXIT_OK, EXIT_USAGE
 from zmqim.node.folders import DataFolder
 from zmqim.raft.entry import decode_entry
+from zmqim.repair.records import named
 from zmqim.replicated.applied import decode_applied
 from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import partition_of
@@ -184,6 +185,12 @@ def test_streams_commands_and_person_channels_are_exported(data: Path, segment: 
         assert shown["client_msg_no"] == "p"
     names = {json.loads(line)["client_msg_no"] for line in segment("export").out.splitlines()}
     assert names >= {"c", "s", "p", "no-0"}
+
+
+def test_a_person_channel_is_found_although_a_uid_ends_like_a_command_channel() -> None:
+    assert named(1, "x____cmd@ann") == (1, "ann@x____cmd", False)
+    assert named(1, "x____cmd@ann____cmd") == (1, "ann@x____cmd", True)
+    assert named(1, "ann@x____cmd") == (1, "ann@x", True)
 
 
 def test_a_deleted_message_is_marked_in_the_table(data: Path, segment: Command) -> None:
