@@ -18,7 +18,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from hashlib import sha256
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -26,6 +26,7 @@ from typing import Final, NamedTuple
 import msgspec
 
 from zmqim.errors import DamagedData, DiskError, UsageError
+from zmqim.limits import CLOCK_JUMP_MS
 from zmqim.store.folder.files import disk_errors, write_file
 from zmqim.store.folder.names import TEMPORARY_SUFFIX
 
@@ -125,6 +126,8 @@ class BackupSet(NamedTuple):
     main: Manifest
     sources: list[Source]
     missing: list[int]
+    rival: Manifest | None = None
+    """Another backup that may be newer than `main` (`rival_of`). None if `main` was named."""
 
     def others(self) -> list[tuple[Manifest, list[int]]]:
         """Return each backup except `main` that gives partitions, with their numbers."""
@@ -231,6 +234,27 @@ def all_manifests(folders: Iterable[Path]) -> tuple[list[tuple[Path, Manifest]],
     return [found[place] for place in _newest_first([one for _, one in found])], damaged
 
 
+def latest_times_first(found: Iterable[Manifest]) -> list[Manifest]:
+    """Return the backups whose times are not in the future, the latest time first.
+
+    This is normally the order of `manifests`. The orders differ only after a clock was wrong. For
+    example, a clock was ahead and the cluster then went back to older data: the earlier backups
+    have later stamps, and may have later times.
+    """
+    now = datetime.now(UTC) + timedelta(milliseconds=CLOCK_JUMP_MS)
+    past = [one for one in found if one.at <= now]
+    return sorted(past, key=lambda one: (one.time, one.name), reverse=True)
+
+
+def rival_of(main: Manifest, found: Iterable[Manifest]) -> Manifest | None:
+    """Return the backup that is the newest by its time, or None if this is `main`.
+
+    `main` is the first backup in the order of `manifests`. The manifests cannot tell which of the
+    two backups was made later.
+    """
+    return next((one for one in latest_times_first(found)[:1] if one.name != main.name), None)
+
+
 def backup_set(folders: Sequence[Path], name: str = "") -> BackupSet:
     """Return the partitions of the backup `name`, or of the newest backup. The first folder decides
     which cluster is meant.
@@ -261,7 +285,9 @@ def backup_set(folders: Sequence[Path], name: str = "") -> BackupSet:
     missing = [number for number in range(main.partition_count) if number not in sources]
     if missing and damaged:
         raise damaged[0]
-    return BackupSet(main, [sources[number] for number in sorted(sources)], missing)
+    own = [one for folder, one in found if folder == folders[0] or one.birth == main.birth]
+    rival = None if name else rival_of(main, own)
+    return BackupSet(main, [sources[number] for number in sorted(sources)], missing, rival)
 
 
 def _newest_first(found: Sequence[Manifest]) -> list[int]:

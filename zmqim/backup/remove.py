@@ -6,7 +6,6 @@ import re
 from collections import defaultdict
 from collections.abc import Collection, Sequence
 from contextlib import suppress
-from datetime import UTC, datetime
 from pathlib import Path
 from shutil import rmtree
 from typing import Final, NamedTuple
@@ -18,6 +17,7 @@ from zmqim.backup.folder import (
     SEGMENTS,
     SUFFIX,
     Manifest,
+    latest_times_first,
     manifests,
     name_in,
     unfinished_backups,
@@ -60,15 +60,9 @@ def older_than(found: Collection[Manifest], keep: int) -> list[str]:
     return names
 
 
-def newest_by_time(found: Collection[Manifest], keep: int, now: datetime) -> set[str]:
-    """Return the names of the `keep` backups of each host that have the latest times up to `now`.
-
-    These backups are normally the newest ones. They look old only after a clock was wrong. For
-    example, a clock was ahead and the cluster then went back to older data: the earlier backups
-    have later stamps, and may have later times.
-    """
-    past = [one for one in found if one.at <= now]
-    past.sort(key=lambda one: (one.time, one.name), reverse=True)
+def newest_by_time(found: Collection[Manifest], keep: int) -> set[str]:
+    """Return the names of the `keep` backups of each host that have the latest times up to now."""
+    past = latest_times_first(found)
     return {one.name for one in past} - set(older_than(past, keep))
 
 
@@ -101,7 +95,7 @@ def remove_backups(
         found, damaged = manifests(folder)
         chosen, in_doubt = list(dict.fromkeys(names)), []
         if keep is not None:
-            old, recent = older_than(found, keep), newest_by_time(found, keep, datetime.now(UTC))
+            old, recent = older_than(found, keep), newest_by_time(found, keep)
             chosen = [name for name in old if name not in recent]
             in_doubt = [name for name in old if name in recent]
         unknown = sorted(set(chosen) - {one.name for one in found} - set(map(name_in, damaged)))

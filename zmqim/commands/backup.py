@@ -53,6 +53,7 @@ exit code is 6 if something is damaged or missing.
 
 `restore` writes the data folder of a new cluster. TOPOLOGY may have other storages, replicas,
 partitions and hosts than the old one. Then `zmqim up TOPOLOGY --data FOLDER` starts the cluster.
+If two backups may be the newest because a clock was wrong, `restore` names both and needs --name.
 
 `remove` also removes the segments and the parts of the archived log that no other backup needs. If
 another backup has a damaged manifest, these all stay, and the exit code is 6. Then remove the
@@ -80,7 +81,7 @@ from typing import Any
 from rich.table import Table
 
 from zmqim.backup.create import create_backup, sentence_of_missing
-from zmqim.backup.folder import BackupSet, all_manifests, backup_set, name_in
+from zmqim.backup.folder import BackupSet, Manifest, all_manifests, backup_set, name_in, rival_of
 from zmqim.backup.log.archive import Archive, Base, LogReader, log_paths
 from zmqim.backup.log.follower import Follower, Progress
 from zmqim.backup.log.moment import parse_moment, text_of
@@ -269,6 +270,8 @@ def _list(arguments: Mapping[str, Any]) -> int:
                 print(f"  {period}")
         else:
             print("Only these moments can be restored.")
+    if found:
+        _warn_of_rival(found[0], rival_of(found[0], found))
     damaged += archive.log.damaged
     if damaged:
         raise damaged[0]
@@ -277,6 +280,7 @@ def _list(arguments: Mapping[str, Any]) -> int:
 
 def _verify(arguments: Mapping[str, Any]) -> int:
     found = _chosen(arguments)
+    _warn_of_rival(found.main, found.rival)
     log = LogReader(_folders(arguments))
     line = ProgressLine("checked", _size_of(found) + log.bytes)
     try:
@@ -453,6 +457,7 @@ def _chosen_moment(
     wanted = arguments["--at"]
     if wanted is None:
         found = _chosen(arguments)
+        _refuse_rival(found)
         line.total = _size_of(found)
         return found, None, found.main.time
     if wanted.strip().lower() != _LATEST:
@@ -462,8 +467,13 @@ def _chosen_moment(
         bases = Archive(_folders(arguments)).latest()
         newest = backup_set(_folders(arguments))
         if not bases or _is_newer(newest, bases):
+            _refuse_rival(newest)
             line.total = _size_of(newest)
             return newest, None, newest.main.time
+        if newest.rival and newest.rival.birth != newest.main.birth:
+            _refuse_rival(newest)
+        # Only warn, because --name cannot restore the end of the archived log.
+        _warn_of_rival(newest.main, newest.rival)
         at_ms = end_of(bases)
         if newest.main.missing and newest.main.at.timestamp() * 1_000 > at_ms:
             print(
@@ -474,6 +484,26 @@ def _chosen_moment(
         found, replay = backup_at_end(bases, line.add)
     line.total = 2 * _size_of(found)
     return found, replay, text_of(at_ms)
+
+
+def _refuse_rival(found: BackupSet) -> None:
+    """Raise `UsageError` if another backup may be newer than the chosen backup."""
+    if found.rival:
+        raise UsageError(
+            f"{_sentence_of_rival(found.main, found.rival)} Nothing was restored.",
+            hint="Choose a backup with --name, or remove the wrong backups with `zmqim backup"
+            " remove`. If the cluster went back to older data after its clock was ahead, choose"
+            f" {found.rival.name}.",
+        )
+
+
+def _warn_of_rival(main: Manifest, rival: Manifest | None) -> None:
+    if rival:
+        print(_sentence_of_rival(main, rival), file=sys.stderr)
+
+
+def _sentence_of_rival(main: Manifest, rival: Manifest) -> str:
+    return f"A clock was wrong, so the newest backup can be {main.name} or {rival.name}."
 
 
 def _is_newer(backups: BackupSet, bases: list[Base]) -> bool:

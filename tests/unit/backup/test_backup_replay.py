@@ -21,10 +21,11 @@ from helpers.disks.old_cluster import (
 )
 from msgspec.structs import replace
 
-from zmqim.backup.folder import manifests, write_manifest
+from zmqim.backup.folder import SUFFIX, manifests, read_manifest, write_manifest
 from zmqim.backup.log.archive import Archive
 from zmqim.backup.log.moment import text_of
 from zmqim.backup.log.replay import backup_at
+from zmqim.backup.remove import remove_backups
 from zmqim.backup.rows_file import read_rows
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import EventType
@@ -41,6 +42,7 @@ from zmqim.chat.operations import (
     SetToken,
 )
 from zmqim.cli import main
+from zmqim.errors import EXIT_USAGE
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import DAY_MS
 from zmqim.replicated.view import Row
@@ -193,6 +195,59 @@ def test_latest_takes_the_log_unless_all_partitions_have_a_newer_backup(
 
     assert time_of_latest("left", *ALL[:4]) == text_of(old.now_ms)
     assert time_of_latest("right", *ALL[4:]) == "2026-01-02T04:00:00Z"
+
+
+def backups_around_a_return(folder: Path, birth: str) -> None:
+    """Write the backup `ahead` with a wrong clock. Then go back to older data, and write the backup
+    `right` with this birth. It has 2 messages, and `ahead` has 1."""
+    for name, count in (("ahead", 1), ("right", 2)):
+        old = OldCluster()
+        if name == "ahead":
+            old.clock += 36_500 * DAY_MS << HLC_COUNTER_BITS
+        old.add("ann")
+        for number in range(count):
+            old.send("ann", f"{number}")
+        write_backup(folder, old.save(folder, *ALL, name=name), name)
+        changes = {"time": "2126-01-01T04:00:00Z"} if name == "ahead" else {"birth": birth}
+        write_manifest(folder, replace(read_manifest(folder / (name + SUFFIX)), **changes))
+
+
+@pytest.mark.parametrize("birth", ["", "new"], ids=["an old copy", "a restored cluster"])
+def test_a_restore_needs_a_name_if_two_backups_may_be_the_newest(
+    birth: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    folder = tmp_path / "backups"
+    backups_around_a_return(folder, birth)
+    new_topology(tmp_path, 2, 1)
+    words = ["backup", "restore", str(folder), str(tmp_path / "topology.toml")]
+    words += ["--data", str(tmp_path / "new")]
+    doubt = "the newest backup can be ahead or right"
+    for more in ([], ["--at", "latest"]):
+        assert main([*words, *more]) == EXIT_USAGE
+        assert doubt in capsys.readouterr().err
+        assert not (tmp_path / "new").exists()
+    for command in ("list", "verify"):
+        assert main(["backup", command, str(folder)]) == 0
+        assert doubt in capsys.readouterr().err
+    assert remove_backups(folder, [], 1).in_doubt == ["right"]
+    assert main([*words, "--name", "right"]) == 0
+    assert "2 messages in 1 channels" in capsys.readouterr().out
+
+
+def test_latest_warns_and_takes_the_log_that_continues_a_backup_from_the_future(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    folder, old = tmp_path / "backups", OldCluster()
+    old.add("ann")
+    write_backup(folder, old.save(folder, *ALL))
+    old.clock += 36_500 * DAY_MS << HLC_COUNTER_BITS
+    old.send("ann", "one")
+    ahead = replace(manifests(folder)[0][0], name="b", time="2126-01-01T04:00:00Z")
+    write_manifest(folder, replace(ahead, partitions=old.save(folder, *ALL, name="b")))
+    old.send("ann", "two")
+    old.archive(folder, "1")
+    assert messages_at_latest(tmp_path) == 2
+    assert "the newest backup can be b or a" in capsys.readouterr().err
 
 
 def messages_at_latest(folder: Path) -> int:
