@@ -6,7 +6,9 @@ from pathlib import Path
 
 import pytest
 from helpers.disks.old_cluster import ALL, OldCluster, write_backup
+from msgspec.structs import replace
 
+from zmqim.backup.folder import manifests, write_manifest
 from zmqim.backup.log.archive import Archive, Period
 from zmqim.backup.log.log_file import LogFile
 from zmqim.backup.remove import remove_backups
@@ -44,6 +46,23 @@ def test_every_moment_after_a_backup_can_be_restored(tmp_path: Path) -> None:
         with pytest.raises(UsageError, match="cannot be restored") as caught:
             archive.bases_at(wrong)
         assert str(archive.periods[0]) in caught.value.hint
+
+
+def test_a_moment_comes_from_the_cluster_that_replaced_one_with_a_wrong_clock(
+    tmp_path: Path,
+) -> None:
+    """The log of the replaced cluster reaches into the future, so it has this moment too."""
+    folders = [tmp_path / "replaced", tmp_path / "restored"]
+    for folder, birth in zip(folders, ["replaced", "restored"], strict=True):
+        old = OldCluster()
+        saved(old, folder, "a")
+        (manifest,), _ = manifests(folder)
+        write_manifest(folder, replace(manifest, birth=birth))
+        time = "2126-01-01T04:00:00Z" if birth == "replaced" else "2026-01-02T04:00:00Z"
+        write_manifest(folder, replace(manifest, birth=birth, name="b", time=time))
+        at_ms = talk(old)
+        old.archive(folder, "1", birth=birth)
+    assert {one.source.manifest.birth for one in Archive(folders).bases_at(at_ms)} == {"restored"}
 
 
 def test_moments_in_a_gap_are_refused_until_the_next_backup(tmp_path: Path) -> None:

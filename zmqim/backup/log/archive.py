@@ -20,7 +20,14 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import astuple
 
-from zmqim.backup.folder import LOG, TIME_LENGTH, Manifest, Source, all_manifests
+from zmqim.backup.folder import (
+    LOG,
+    TIME_LENGTH,
+    Manifest,
+    Source,
+    all_manifests,
+    latest_times_first,
+)
 from zmqim.backup.log.log_file import SUFFIX, UNTIL, LogFile, LogRange
 from zmqim.backup.log.moment import text_of
 from zmqim.errors import DamagedData, UsageError
@@ -250,7 +257,8 @@ class Archive:
         self.histories: list[History] = []
         """The histories of this cluster, the one with the newest backup first."""
         histories: dict[str, History] = {}
-        for folder, manifest in all_manifests(folders)[0]:
+        found, _ = all_manifests(folders)
+        for folder, manifest in found:
             history = histories.get(manifest.birth)
             if history is None:
                 history = History(manifest.birth, manifest.partition_count)
@@ -258,6 +266,10 @@ class Archive:
                 histories[manifest.birth] = history
                 self.histories.append(history)
             history.add_backup(folder, manifest)
+        by_time = [histories[one.birth] for one in latest_times_first(one for _, one in found)]
+        self._preferred = list(dict.fromkeys([*by_time, *self.histories]))
+        """The order in which histories are asked for a moment. If a cluster was replaced because
+        its clock was ahead, its log also covers the moments of the new cluster."""
         self.periods = _joined([one for history in self.histories for one in history.periods()])
         """All times that can be restored, the oldest first."""
 
@@ -289,7 +301,7 @@ class Archive:
 
         Raise `UsageError` or `DamagedData` if the moment cannot be restored.
         """
-        for history in self.histories:
+        for history in self._preferred:
             if any(one.start_ms <= at_ms <= one.end_ms for one in history.periods()):
                 return history.bases_at(at_ms)
         raise self._refusal(f"The state of {text_of(at_ms)} cannot be restored.")
