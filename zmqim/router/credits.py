@@ -24,7 +24,6 @@ from zmqim.bus.messages import (
     MissingPlan,
     UserChanged,
 )
-from zmqim.chat.channels import COMMAND_SUFFIX
 from zmqim.chat.codes import MessageFlag
 from zmqim.chat.notices import UserNotice
 from zmqim.chat.operations import decode_send
@@ -322,11 +321,7 @@ class GatewayLink:
         if sequence == 0:
             return  # The log does not have the message, so these sessions miss it.
         self._counts.dirty_marked += 1
-        key = (
-            delivery.channel_type,
-            delivery.channel_id.removesuffix(COMMAND_SUFFIX),
-            _is_command(delivery),
-        )
+        key = (delivery.channel_type, delivery.channel_id, _is_command(delivery))
         ranges = self._dirty.get(key)
         newest = ranges[-1] if ranges else None
         if newest is not None and revision is not None and newest.revision == revision:

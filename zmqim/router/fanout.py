@@ -27,7 +27,7 @@ from zmqim.bus.messages import (
     Notices,
     Outcome,
 )
-from zmqim.chat.channels import COMMAND_SUFFIX, members_channel
+from zmqim.chat.channels import members_channel
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.notices import EventNotice, MembersNotice, MessageNotice, Notice, UserNotice
 from zmqim.ids import Channel, Milliseconds, NodeName, PartitionId
@@ -175,12 +175,12 @@ class Fanout:
         if type(notice) is MessageNotice or type(notice) is EventNotice:
             channel_type = notice.channel_type
             if channel_type in (_PERSON, _AGENT):
-                one, _, other = notice.channel_id.removesuffix(COMMAND_SUFFIX).partition("@")
+                one, _, other = notice.channel_id.partition("@")
                 mark = self._mark(partition, stream, index)
                 uids = (one, other) if one != other else (one,)
                 self._online_members.push(notice, uids, mark)
                 return True
-            channel = audience_of(channel_type, notice.channel_id)
+            channel = members_channel(channel_type, notice.channel_id)
             snapshot = self._members.get(channel, notice.member_version)
             if snapshot is None:
                 return False
@@ -242,7 +242,7 @@ class Fanout:
         self, now: Milliseconds, partition: PartitionId, notice: Notice | None
     ) -> None:
         assert isinstance(notice, MessageNotice | EventNotice)
-        channel = audience_of(notice.channel_type, notice.channel_id)
+        channel = members_channel(notice.channel_type, notice.channel_id)
         self._member_reads.begin(now, partition, channel, notice.member_version)
 
     def leader_moved(self, now: Milliseconds, partition: PartitionId) -> None:
@@ -383,12 +383,6 @@ class Fanout:
             "member_snapshots": len(self._members),
             "large_channels": len(self._plans),
         }
-
-
-def audience_of(channel_type: int, channel_id: str) -> Channel:
-    """Return the channel whose members get the messages of a channel. For a community topic this is
-    the community."""
-    return members_channel(channel_type, channel_id.removesuffix(COMMAND_SUFFIX))
 
 
 def _renew(queue: deque[tuple[int, Notice | None]], items: list[NoticeItem]) -> None:

@@ -97,9 +97,16 @@ def test_transient_messages_without_credit_are_dropped(rig: Rig) -> None:
     assert rig.say(GATEWAY_1, DeliverAck(1)) == [Send(STORAGE_2, ack_of(PARTITION, 1, 4))]
 
 
+def test_a_mark_keeps_a_uid_that_looks_like_a_command_channel(rig: Rig) -> None:
+    commit(rig, *chat(1, 4))
+    commit(rig, (5, message("bob@ann____cmd", 1)))
+    dirty = Dirty(2, [DirtyChannel(1, "bob@ann____cmd", False, 1, 1, [2])])
+    assert rig.say(GATEWAY_1, DeliverAck(1))[0] == Send(GATEWAY_1, dirty)
+
+
 def test_a_mark_of_a_command_message_says_so(rig: Rig) -> None:
     commit(rig, *chat(1, 4))
-    commit(rig, (5, message("bob@ann____cmd", 1, flags=4)))
+    commit(rig, (5, message("bob@ann", 1, flags=4)))
     broken = MessageNotice(1, "bob@ann", 9, 1, 1, 0, b"\xc1")
     commit(rig, (6, broken))
     dirty = Dirty(

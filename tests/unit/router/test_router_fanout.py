@@ -462,9 +462,17 @@ def test_a_change_of_a_user_goes_to_the_gateways_that_hold_it() -> None:
 
 def test_a_command_message_goes_to_the_members_of_its_channel() -> None:
     rig = rig_with_people()
-    one = message("cid@bob____cmd", 1, flags=4)
+    one = message("cid@bob", 1, flags=4)
     assert rig.say(STORAGE_2, notices(PARTITION, 0, (7, one))) == [
         Send(GATEWAY_2, Deliver(1, [delivery(one, [3, 2])]))
+    ]
+
+
+def test_a_message_to_a_uid_that_looks_like_a_command_channel_goes_to_no_other_user() -> None:
+    rig = rig_with_people()
+    one = message("cid@bob____cmd", 1)
+    assert rig.say(STORAGE_2, notices(PARTITION, 0, (7, one))) == [
+        Send(GATEWAY_2, Deliver(1, [delivery(one, [3])]))
     ]
 
 
