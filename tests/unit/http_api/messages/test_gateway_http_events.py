@@ -41,6 +41,17 @@ def test_an_event_without_a_sender_has_the_sender_of_the_message(
         assert (status, answer["data"]["from_uid"]) == (200, sender)
 
 
+def test_blanks_are_part_of_the_uid_of_a_sender(rig: HttpRig) -> None:
+    senders = ("bot", "bot ", " bot")
+    for sender in senders:
+        start(rig, TO_BOB, "n1", from_uid=sender, is_stream=1)
+    for sender in senders:
+        assert add(rig, TO_BOB, "n1", "delta", from_uid=sender, payload={"delta": sender})[0] == 200
+    for sender in senders:
+        data = rig.done("/message/eventsync", **TO_BOB, from_uid=sender, client_msg_no="n1")["data"]
+        assert [one["payload"]["delta"] for one in data["events"]] == [sender]
+
+
 def test_the_sender_of_a_message_that_another_gateway_sent_is_read(
     rig: HttpRig, monkeypatch: pytest.MonkeyPatch
 ) -> None:

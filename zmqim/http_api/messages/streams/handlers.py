@@ -58,7 +58,9 @@ async def append_event(
 ) -> EventAnswer:
     """Add an event to the stream of a stored message. The call answers when the event is committed.
     A repeat with the same event_id gets the first answer."""
-    sender = data.from_uid.strip() or await _sender_of_message(data, partitions, stream_senders)
+    sender = data.from_uid
+    if not sender.strip():
+        sender = await _sender_of_message(data, partitions, stream_senders)
     event = _operation_of(data, sender_of(sender))
     if event.event_type == EventType.FINISH and event.visibility not in ("", PUBLIC):
         await _close_private_lane(partitions, event)
