@@ -119,7 +119,8 @@ _JOINED: Final = {
 
 def fault_of_name(channel_type: int, channel_id: str) -> str:
     """Return a sentence that says why this canonical id is wrong for the channel type, or ""."""
-    if channel_id.endswith(COMMAND_SUFFIX):
+    # A uid may end with the suffix, and the CRCs decide which uid comes last in a person channel.
+    if channel_id.endswith(COMMAND_SUFFIX) and channel_type != ChannelType.PERSON:
         return f"a channel_id must not end with {COMMAND_SUFFIX}"
     joint, rule = _JOINED.get(channel_type, ("", _PLAIN))
     if joint:

@@ -65,7 +65,7 @@ def test_a_client_may_name_an_agent_channel_by_its_agent() -> None:
 @pytest.mark.parametrize(
     ("kind", "right", "wrong"),
     [
-        (ChannelType.PERSON, ["a@b"], ["a", "a@b@c", "@b", "a@"]),
+        (ChannelType.PERSON, ["a@b", "a@b____cmd"], ["a", "a@b@c", "@b", "a@"]),
         (ChannelType.GROUP, ["g", "群 1"], ["", "g@1", "g#1", "g&1", "g\n", "g" * 513]),
         (ChannelType.CUSTOMER_SERVICE, ["v|desk", "v|desk|2"], ["v", "v|", "|desk", "v@x|desk"]),
         (ChannelType.COMMUNITY, ["c"], ["c@t"]),

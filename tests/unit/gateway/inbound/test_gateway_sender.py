@@ -87,6 +87,11 @@ class TestOneSend:
         numbers = [message.client_msg_no for message in submitted(rig.turn())]
         assert len({*numbers, ""}) == 3
 
+    def test_a_uid_that_looks_like_a_command_channel_can_chat(self, rig: Rig) -> None:
+        rig.open_session(2, "x____cmd")
+        rig.send(2, "ann")
+        assert [m.channel_id for m in submitted(rig.turn())] == ["ann@x____cmd"]
+
     def test_the_system_uid_is_privileged(self, rig: Rig) -> None:
         rig.open_session(2, "____system")
         rig.send(2, "bob")

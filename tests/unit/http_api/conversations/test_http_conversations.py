@@ -38,3 +38,12 @@ def test_each_event_of_a_stream_changes_the_conversation(pages: dict[str, int]) 
             assert "bot" not in changed(version)
             rig.done("/message/event", **message, event_id=kind, event_type=f"stream.{kind}")
             assert "bot" in changed(version)
+
+
+def test_a_chat_is_found_although_a_uid_looks_like_a_command_channel() -> None:
+    with HttpRig() as rig:
+        rig.sent("x____cmd", "ann", "hi", "n1", channel_type=1)
+        channels = [{"channel_id": "x____cmd", "channel_type": 1}]
+        for path, field in (("syncByChannels", "recents"), ("syncMessages", "messages")):
+            (row,) = rig.done(f"/conversation/{path}", uid="ann", channels=channels, msg_count=1)
+            assert [one["client_msg_no"] for one in row[field]] == ["n1"]
