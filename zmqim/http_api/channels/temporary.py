@@ -9,9 +9,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.channels import route_key_of_channel, uid_list_id
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.queries import MembersQuery
+from zmqim.chat.results import MembersPage
 from zmqim.http_api.calls.dependencies import GivenPartitions
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
@@ -57,12 +58,16 @@ def uids_of(data: SendRequest) -> list[str]:
     return uids
 
 
-async def make_list(partitions: PartitionCalls, channel_id: str, uids: Sequence[str]) -> None:
-    """Make `uids` the members of a temporary channel. Raise `Problem` if the channel has other
-    members."""
-    key = route_key_of_channel(TEMPORARY, channel_id)
-    query = MembersQuery(TEMPORARY, channel_id, "", SEND_UIDS_MAX)
-    page = await partitions.members(key, query)
+async def make_list(partitions: PartitionCalls, uids: Sequence[str]) -> str:
+    """Make `uids` the members of their temporary channel, and return its id. Raise `Problem` if
+    the channel has other members."""
+    channel_id = uid_list_id(uids)
+    page = await _members_of(partitions, channel_id)
+    if "," in "".join(uids) and (page.more or set(page.uids) != set(uids)):
+        # The lists ["a,b"] and ["a", "b"] have the same `uid_list_id`. So a list with a comma uses
+        # this channel only if the channel already has exactly its members. No uid has a "#".
+        channel_id = uid_list_id([uid.replace(",", "#") for uid in uids])
+        page = await _members_of(partitions, channel_id)
     members = set(page.uids)
     if page.more or not members <= set(uids):
         raise bad_request(
@@ -71,4 +76,11 @@ async def make_list(partitions: PartitionCalls, channel_id: str, uids: Sequence[
         )
     missing = [uid for uid in uids if uid not in members]
     if missing:
+        key = route_key_of_channel(TEMPORARY, channel_id)
         await add_members(partitions, key, TEMPORARY, channel_id, missing, False)
+    return channel_id
+
+
+async def _members_of(partitions: PartitionCalls, channel_id: str) -> MembersPage:
+    key = route_key_of_channel(TEMPORARY, channel_id)
+    return await partitions.members(key, MembersQuery(TEMPORARY, channel_id, "", SEND_UIDS_MAX))

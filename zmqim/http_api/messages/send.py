@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.bus.messages import ItemKind
-from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel, uid_list_id
+from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason
 from zmqim.chat.operations import STREAM_SETTING, SendMessage
 from zmqim.chat.results import Rejected, Sent
@@ -49,7 +49,7 @@ async def send_message(
     operation = _operation_of(data, port.system_uids)
     try:
         if data.subscribers:
-            await make_list(partitions, operation.channel_id, uids_of(data))
+            operation = replace(operation, channel_id=await make_list(partitions, uids_of(data)))
         operation = await approved(port, operation, data.channel_id)
         result = await commit(partitions, operation)
     except asyncio.CancelledError:
@@ -111,7 +111,7 @@ def _operation_of(data: SendRequest, system_uids: frozenset[str]) -> SendMessage
 
 def _channel_of(data: SendRequest, sender: str) -> tuple[int, str]:
     if data.subscribers:
-        return TEMPORARY, uid_list_id(uids_of(data))
+        return TEMPORARY, ""  # `make_list` chooses the id.
     if not data.channel_id or not data.channel_type:
         raise bad_request(
             "channel_id or channel_type is missing",

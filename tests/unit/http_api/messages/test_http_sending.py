@@ -13,6 +13,7 @@ from helpers.cores.http_rig import TOPOLOGY, HttpRig
 
 from zmqim import limits
 from zmqim.bus.messages import ItemKind, OutcomeCode
+from zmqim.chat.channels import uid_list_id
 from zmqim.chat.codes import Reason
 from zmqim.gateway.plugin import Draft, HookVerdict
 from zmqim.topology import parse
@@ -217,3 +218,29 @@ def test_an_invalid_batch_stores_nothing(rig: HttpRig, fields: dict[str, Any]) -
     status, answer = batch(rig, "bob", **fields)
     assert (status, answer["code"]) == (400, "bad_request")
     assert rig.port.asked == []
+
+
+def command_to(rig: HttpRig, uids: list[str], number: str) -> None:
+    body = {"subscribers": uids, "header": {"sync_once": 1}, "payload": PAYLOAD}
+    rig.done("/message/send", body | {"client_msg_no": number})
+
+
+def commands_of(rig: HttpRig, uid: str) -> list[tuple[str, str]]:
+    """Return the channel id and the client_msg_no of each command for `uid`."""
+    return [(one["channel_id"], one["client_msg_no"]) for one in rig.done("/message/sync", uid=uid)]
+
+
+@pytest.mark.parametrize("order", [("one", "two"), ("two", "one")])
+def test_a_uid_with_a_comma_is_no_list_of_two_uids(rig: HttpRig, order: tuple[str, str]) -> None:
+    lists = {"one": ["a,b"], "two": ["a", "b"]}
+    for number in order * 2:
+        command_to(rig, lists[number], number)
+    assert commands_of(rig, "a") == commands_of(rig, "b") == [(uid_list_id(["a", "b"]), "two")]
+    assert [number for _, number in commands_of(rig, "a,b")] == ["one"]
+
+
+def test_a_list_with_a_comma_keeps_the_channel_that_it_has(rig: HttpRig) -> None:
+    channel_id = uid_list_id(["a,b"])
+    rig.done("/tmpchannel/subscriber_set", channel_id=channel_id, uids=["a,b"])
+    command_to(rig, ["a,b"], "one")
+    assert commands_of(rig, "a,b") == [(channel_id, "one")]
