@@ -96,7 +96,7 @@ class Backend:
 
     async def online(self, uids: Iterable[str]) -> set[str]:
         """Return the users of `uids` who are online."""
-        return {device["uid"] for device in await self.call("/user/onlinestatus", list(uids))}
+        return {device["uid"] for device in await self.call("/user/onlinestatus", _uids(uids))}
 
     async def websocket_address(self, uid: str) -> str:
         """Return the address to which the user's browser should connect, as the topology names it.
@@ -111,7 +111,7 @@ class Backend:
     async def create_group(self, group: str, members: Iterable[str]) -> None:
         """Create a group, or add the members if the group exists."""
         body = {"channel_id": group, "channel_type": ChannelType.GROUP}
-        await self.call("/channel", {**body, "subscribers": list(members)})
+        await self.call("/channel", {**body, "subscribers": _uids(members)})
 
     async def add_members(self, group: str, members: Iterable[str]) -> None:
         """Add members to a group."""
@@ -127,7 +127,7 @@ class Backend:
 
     async def _change_members(self, path: str, group: str, members: Iterable[str]) -> None:
         body = {"channel_id": group, "channel_type": ChannelType.GROUP}
-        await self.call(path, {**body, "subscribers": list(members)})
+        await self.call(path, {**body, "subscribers": _uids(members)})
 
     # ---- conversations ---------------------------------------------------------------------------
 
@@ -237,6 +237,14 @@ class Backend:
 def has_wrong_direction(start: int, end: int, *, upwards: bool) -> bool:
     """Return True if a page of history that begins at `start` goes away from `end`."""
     return bool(start and end) and start != end and (start < end) != upwards
+
+
+def _uids(uids: Iterable[str]) -> list[str]:
+    """Return `uids` as a list. Raise TypeError for a str, because each of its characters would
+    count as a uid."""
+    if isinstance(uids, str):
+        raise TypeError(f"Expected a list of uids, but {uids!r} is a str. Write [{uids!r}].")
+    return list(uids)
 
 
 def _is_inside_asyncio() -> bool:

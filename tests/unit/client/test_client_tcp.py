@@ -774,3 +774,12 @@ def test_sends_wait_for_a_connection() -> None:
             await sending
 
     run(body)
+
+
+def test_a_backend_does_not_take_the_characters_of_a_uid_for_uids() -> None:
+    backend = Backend("http://127.0.0.1:1")
+    for change in (backend.create_group, backend.add_members, backend.remove_members):
+        with pytest.raises(TypeError, match=r"Write \['42'\]"):
+            asyncio.run(change("team", "42"))
+    with pytest.raises(TypeError, match=r"Write \['42'\]"):
+        asyncio.run(backend.online("42"))
