@@ -95,8 +95,7 @@ def named(channel_type: int, channel_id: str) -> ChannelName:
     channel_id = channel_id.removesuffix(COMMAND_SUFFIX)
     canonical = canonical_channel_id(channel_type, channel_id, "")
     fault = fault_of_name(channel_type, canonical)
-    # The canonical id of a person channel can end with a uid such as `bot____cmd`.
-    if fault and fault_of_name(channel_type, channel_id):
+    if fault:
         raise UsageError(f"{fault[0].upper()}{fault[1:]}.", hint="--type T names the type.")
     return ChannelName(channel_type, canonical, commands)
 
