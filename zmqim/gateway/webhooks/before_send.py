@@ -24,7 +24,8 @@ from weakref import WeakValueDictionary
 import msgspec
 from msgspec import Meta
 
-from zmqim.chat.codes import MessageFlag, Reason
+from zmqim.chat.channels import peer_of
+from zmqim.chat.codes import ChannelType, MessageFlag, Reason
 from zmqim.errors import WireError
 from zmqim.formats.base64_text import base64_bytes
 from zmqim.formats.json_reader import BASE64, JsonObject, JsonReader, plain_text
@@ -166,6 +167,10 @@ class BeforeSend:
 
 def question_of(draft: Draft) -> bytes:
     """Return the body of the question about a draft."""
+    channel_id = draft.channel_id
+    if draft.channel_type == ChannelType.PERSON and "@" in channel_id:
+        # A sender may write both uids, and must not avoid a rule about the receiver in this way.
+        channel_id = peer_of(channel_id, draft.from_uid)
     flags = draft.flags
     header = HeaderAnswer(
         int(bool(flags & MessageFlag.NO_PERSIST)),
@@ -176,7 +181,7 @@ def question_of(draft: Draft) -> bytes:
     return msgspec.json.encode(
         Question(
             draft.from_uid,
-            draft.channel_id,
+            channel_id,
             draft.channel_type,
             draft.client_msg_no,
             payload,

@@ -81,6 +81,11 @@ def ask(application: Application, **settings: bool) -> HookVerdict:
     return asyncio.run(once())
 
 
+@pytest.mark.parametrize("written", ["ada@bob", "bob@ada"])
+def test_the_question_names_the_receiver_however_the_sender_names_the_channel(written: str) -> None:
+    assert question_of(DRAFT._replace(channel_id=written)) == question_of(DRAFT)
+
+
 def test_the_question_is_spelled_like_a_message() -> None:
     assert json.loads(question_of(DRAFT)) == {
         "from_uid": "ada",
