@@ -16,7 +16,7 @@ import msgspec
 from zmqim.bus.effects import Send
 from zmqim.bus.replication import SnapshotChunk, SnapshotOffer, SnapshotPull
 from zmqim.chat.machine.rows.keys import Keys, install_of
-from zmqim.chat.machine.sealed import SegmentSource
+from zmqim.chat.machine.sealed import NO_SEGMENTS, SegmentSource
 from zmqim.errors import RowsDamaged, WireError
 from zmqim.ids import NodeName
 from zmqim.limits import (
@@ -92,6 +92,9 @@ class SnapshotReceiver:
         self._segments = segments
         self._attempts: dict[int, _Attempt] = {}
         """The snapshots on their way, by partition."""
+        self._doubted: set[int] = set()
+        """Partitions whose last snapshot did not open. The next snapshot replaces all their segment
+        files, because a file with right checksums can be another segment, after a wrong `cp`."""
         self._forgotten = 0
         """Bytes of log that the installed snapshots replaced."""
 
@@ -130,9 +133,10 @@ class SnapshotReceiver:
         if len(self._attempts) >= SNAPSHOTS_PER_NODE_MAX:
             return
         keys = Keys(partition, self._garbage.fresh(partition))
-        self._attempts[partition] = _Attempt(
-            now, source, offer, keys, FileReceiver(partition, self._segments)
+        files = FileReceiver(
+            partition, NO_SEGMENTS if partition in self._doubted else self._segments
         )
+        self._attempts[partition] = _Attempt(now, source, offer, keys, files)
 
     def received(self, now: int, source: NodeName, chunk: SnapshotChunk) -> None:
         """Take the rows of a chunk if they continue after the last key."""
@@ -206,7 +210,9 @@ class SnapshotReceiver:
         try:
             machine = self._held_replicas.machine(number, install)
         except RowsDamaged:
+            self._doubted.add(number)
             return False
+        self._doubted.discard(number)
         applied = machine.applied
         if (applied.index, applied.term, applied.hlc) != (
             offer.index,

@@ -431,6 +431,21 @@ def test_a_storage_that_lacks_a_segment_gets_it_again_and_does_not_lead_until_th
     read_everything(trio, 60)
 
 
+@pytest.mark.promise("P8")
+def test_a_storage_gets_a_segment_again_whose_file_has_another_segment() -> None:
+    trio = chatting(60)
+    trio.until(lambda: is_sealed(trio, *NAMES, segments=2))
+    files = trio[ONE].segments.files
+    whole = dict(files)
+    trio.crash(ONE)
+    first, second, *_ = files
+    files[first] = files[second]
+    trio.boot(ONE)
+    assert not trio.group(ONE).raft.has_rows
+    trio.until(lambda: trio.group(ONE).raft.has_rows)
+    assert files == whole
+
+
 def test_everything_is_sealed_on_request_and_the_logs_become_short() -> None:
     trio = chatting(30, SIZES._replace(segment_bytes=1 << 20))
     trio.run(2_000)
