@@ -27,8 +27,8 @@ Options:
                      "last"}]}]}; show: a list of messages as in /channel/messagesync;
                      repair: a list of damages as in verify, each with "outcome" (healed, salvaged,
                      left, can heal or can salvage) and "text"; seal: {"storages": [...],
-                     "bytes_before", "bytes_after", "not_sealed": [{"partition", "leader"}]}, the
-                     sizes without the reserve.
+                     "bytes_before", "bytes_after", "not_sealed": [{"partition", "leader"}],
+                     "log_kept_for": [...]}, the sizes without the reserve.
   -h --help          Show this.
 
 A storage moves old messages into segments, which are files that never change. So you can read them
@@ -361,12 +361,13 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
             elif monotonic() - could_seal_at > SEAL_DAMAGED_SECONDS_MAX:
                 raise faults[0][0]
     after = sum(_stored_bytes(place) for place in places)
-    # A storage of an earlier version does not report `undone`.
+    # A storage of an earlier version does not report `undone` and `log_kept_for`.
     undone = dict(sorted(pair for state in states.values() for pair in state.get("undone", [])))
+    readers = sorted({one for state in states.values() for one in state.get("log_kept_for", [])})
     if arguments["--json"]:
         facts = {"storages": names, "bytes_before": before, "bytes_after": after}
         not_sealed = [{"partition": number, "leader": name} for number, name in undone.items()]
-        print(orjson.dumps(facts | {"not_sealed": not_sealed}).decode())
+        print(orjson.dumps(facts | {"not_sealed": not_sealed, "log_kept_for": readers}).decode())
         return EXIT_OK
     sizes = f"{before / 1e6:,.1f} MB before, {after / 1e6:,.1f} MB now"
     if undone:
@@ -374,6 +375,10 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
         _print_leaders(Counter(undone.values()))
     else:
         print(f"All messages are in segments, on {', '.join(names)}: {sizes}.")
+    for reader in readers:
+        print(f"The logs keep messages, also deleted ones, because {reader} is behind.")
+    if readers:
+        print("To remove them from the logs, run this command again later.")
     return EXIT_OK
 
 

@@ -74,6 +74,7 @@ from zmqim.storage.partition.row_buffer import RowBuffer
 from zmqim.storage.requests.items import frames_of
 from zmqim.storage.requests.proposals import Proposals
 from zmqim.storage.segments.mender import SegmentMender, Verdict
+from zmqim.storage.segments.old_entries import OldEntries
 from zmqim.storage.segments.sealer import Sealer
 from zmqim.storage.sizes import Sizes
 from zmqim.storage.snapshots.backup import BackupSource
@@ -190,6 +191,7 @@ class StorageCore:
         self.backup = BackupSource(self.partitions, self.multi_raft, rows, journal)
         self.log_source = LogSource(self.partitions, self.multi_raft, journal)
         self.sealer = Sealer(ring.partitions, self.partitions, self.multi_raft, rows, sizes, now)
+        self.old_entries = OldEntries(self.partitions, journal)
         self.mender = SegmentMender(self.partitions, self.multi_raft)
         self.comparison = ReplicaComparison(self.held_replicas, self.multi_raft)
         self.proposals = Proposals(ring.partitions, self.partitions, self.multi_raft, journal)
@@ -398,6 +400,7 @@ class StorageCore:
             self.comparison.next_wake(),
             self._garbage.next_wake(),
             self.sealer.next_wake(),
+            self.old_entries.next_wake(),
             self.mender.next_wake(),
             self.backup.next_wake(),
             self._backlog.next_wake(),
@@ -439,6 +442,8 @@ class StorageCore:
                 self._touched[replica.partition] = replica
         can_log = not self.proposals.is_disk_full
         for replica in self.sealer.propose(now, wall_ms, can_log=can_log):
+            self._touched[replica.partition] = replica
+        for replica in self.old_entries.propose(now, turn.stamp, can_log=can_log):
             self._touched[replica.partition] = replica
         effects += [effect for effect in self._birth.turn(now) if isinstance(effect, Send)]
         effects += self.registry.turn(now, wall_ms)

@@ -139,6 +139,7 @@ def test_sealing_gives_the_space_back_and_keeps_every_message(new_cluster: Any) 
     before = history(cluster)
     done = segment(cluster, "seal")
     assert (done["storages"], done["not_sealed"]) == (list(STORAGES), [])
+    assert done["log_kept_for"] == []
     assert done["bytes_after"] < done["bytes_before"] / 2
     assert sum(one["messages"] for one in segment(cluster, "list")) == 3 * COUNT
     assert history(cluster) == before

@@ -34,10 +34,13 @@ class FullSeal:
         self._undone: list[tuple[int, str]] = []
         """The partitions that were not done when the step MESSAGES ended, each with the name of
         its leader. The name is empty if the partition had no leader."""
+        self._kept_for: list[str] = []
+        """The readers that kept old messages in the logs when the step MESSAGES ended."""
 
     def begin(self, now: int) -> None:
         """Begin with all messages that are stored now."""
         self._core.sealer.seal_all(now)
+        self._core.old_entries.begin()
         self._step = Step.MESSAGES
         self._next_at = now + SETTLED_MS
 
@@ -52,17 +55,19 @@ class FullSeal:
             "needs_request": self._step is Step.NO_REQUEST,
             "is_done": self._step is Step.DONE,
             "undone": self._undone,
+            "log_kept_for": self._kept_for,
         }
 
     def go_on(self, now: int) -> bool:
         """Do the next short step, if it is time. Return True if the core needs a turn."""
         if self._step is Step.MESSAGES:
-            if self._core.sealer.left():
+            if self._core.sealer.left() or self._core.old_entries.is_moving:
                 self._next_at = now + SETTLED_MS
             elif now >= self._next_at:
                 leader_of = self._core.multi_raft.leader_of
                 self._undone = [(one, leader_of(one)) for one in self._core.sealer.undone()]
                 self._core.trim_logs()
+                self._kept_for = self._core.old_entries.kept_for()
                 self._step = Step.SPACE
                 self._next_at = now + SETTLED_MS
                 return True

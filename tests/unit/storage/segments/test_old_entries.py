@@ -1,0 +1,108 @@
+"""`zmqim segment seal` removes old log entries, or says who still needs them."""
+
+from __future__ import annotations
+
+from typing import cast
+
+from helpers.cores.storage_world import GROUP, StorageWorld, ack_of, message, ring, user_key
+
+from zmqim.chat.codes import EventType
+from zmqim.chat.operations import STREAM_SETTING, AppendEvent, Follow, FollowerMoved, SendMessage
+from zmqim.chat.queries import FollowQuery
+from zmqim.chat.results import EventAppended, FollowedPage
+from zmqim.limits import FOLLOWED_ENTRIES_MAX
+from zmqim.raft.entry import decode_entry
+from zmqim.storage.segments.full_seal import FullSeal
+from zmqim.storage.snapshots.log_source import ArchivedLog
+from zmqim.storage.stores import Stores
+
+KEY = user_key("alice")
+SECRET = b"a secret"
+
+
+class StoresWithoutFiles:
+    def shrink(self) -> bool:
+        return True
+
+
+def _world_with_webhook() -> StorageWorld:
+    """Return a storage whose webhook has reported the only message."""
+    world = StorageWorld(ring(1))
+    world.add("g", "alice")
+    world.write(KEY, Follow("im"))
+    world.send(SendMessage(GROUP, "g", "alice", "1", b"{}", setting=STREAM_SETTING))
+    world.write(KEY, FollowerMoved("im", _page(world).upto))
+    return world
+
+
+def _add_event(world: StorageWorld) -> None:
+    payload = b'{"kind":"text","delta":"%s"}' % SECRET
+    event = AppendEvent(GROUP, "g", "alice", "1", 0, "e", EventType.DELTA, "main", payload)
+    assert isinstance(world.write(KEY, event), EventAppended)
+    assert SECRET in _log(world)
+
+
+def _page(world: StorageWorld) -> FollowedPage:
+    world.turn()
+    page = world.query(KEY, FollowQuery("im", -1, 100))
+    assert isinstance(page, FollowedPage)
+    return page
+
+
+def _log(world: StorageWorld) -> bytes:
+    log = world.core.partitions[0].raft.log
+    return b"".join(world.journal.read(0, log.first, log.last, 1 << 20))
+
+
+def _seal(world: StorageWorld) -> object:
+    """Seal everything, and return the readers for which the log stays."""
+    raft = world.core.partitions[0].raft
+    world.turn()
+    world.receive(ack_of(0, raft.term, raft.last))
+    seal = FullSeal(world.core, cast("Stores", StoresWithoutFiles()))
+    seal.begin(world.now)
+    for _ in range(1_000):
+        world.turn(50)
+        seal.go_on(world.now)
+        if seal.state()["is_done"]:
+            return seal.state()["log_kept_for"]
+    raise AssertionError("the seal does not end")
+
+
+def test_a_webhook_keeps_no_entries_that_it_does_not_report() -> None:
+    world = _world_with_webhook()
+    world.send(*[message("stranger", "g", "refused")] * (FOLLOWED_ENTRIES_MAX + 1))
+    _add_event(world)
+    assert _seal(world) == []
+    assert SECRET not in _log(world)
+    page = _page(world)
+    assert (page.messages, page.lost_upto) == ([], 0)
+
+
+def test_a_webhook_that_is_behind_keeps_its_messages_and_is_named() -> None:
+    world = _world_with_webhook()
+    _add_event(world)
+    world.send(message("alice", "g", "2"))
+    assert _seal(world) == ["webhook im"]
+    assert SECRET not in _log(world)
+    page = _page(world)
+    assert ([row.sequence for row in page.messages], page.lost_upto) == ([2], 0)
+
+
+def test_a_webhook_still_learns_of_its_gap() -> None:
+    world = _world_with_webhook()
+    world.send(*[message("stranger", "g", "refused")] * 3)
+    world.turn()
+    replica = world.core.partitions[0]
+    lost = replica.raft.last - 1
+    replica.raft.log.cut_before(decode_entry(world.journal.read(0, lost, lost, 1)[0]))
+    _seal(world)
+    assert _page(world).lost_upto == lost
+
+
+def test_an_archive_that_is_behind_is_named() -> None:
+    world = _world_with_webhook()
+    last = world.core.partitions[0].raft.last
+    world.core.log_source.keep_after(world.now, [ArchivedLog(0, last, last)])
+    _add_event(world)
+    assert _seal(world) == ["zmqim backup follow"]

@@ -1,0 +1,125 @@
+"""Lets `zmqim segment seal` remove the log entries from before its request.
+
+These entries can have the content of deleted messages. A log stays after the stored position of
+each webhook, and a webhook stores its position only after it has reported a message. So in a quiet
+partition the events of a stream, retries and refused messages would stay in the log.
+
+The leader therefore moves each webhook past the entries that have nothing to report. Example: the
+position is 10, the entries 11 to 13 are events of a stream, and entry 14 stored a message. The
+position becomes 13.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Mapping
+from typing import Final
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.operations import AppendEvent, FollowerMoved, SendMessage, decode_logged
+from zmqim.chat.queries import FollowQuery
+from zmqim.errors import SegmentDamaged
+from zmqim.limits import FOLLOWED_PAGE_BYTES_MAX
+from zmqim.raft.entry import OPERATION, decode_entry
+from zmqim.raft.peers import NEVER
+from zmqim.storage.partition.partition import Partition
+from zmqim.store.interface import JournalReader
+
+PAUSE_MS: Final = 2
+"""Pause between two steps. A step reads one page of a log."""
+ARCHIVE: Final = "zmqim backup follow"
+PROCESS: Final = "a router or storage"
+
+
+class OldEntries:
+    """The log entries from before the last request, in all partitions of a storage."""
+
+    def __init__(self, partitions: Mapping[int, Partition], journal: JournalReader) -> None:
+        self._partitions = partitions
+        self._journal = journal
+        self._ends: dict[int, int] = {}
+        """The last old entry of each partition."""
+        self._moves: deque[tuple[int, FollowQuery]] = deque()
+        """The webhooks that must still be moved: the partition, and the next page to read."""
+        self._step_at = 0
+
+    @property
+    def is_moving(self) -> bool:
+        """True if a webhook must still be moved."""
+        return bool(self._moves)
+
+    def next_wake(self) -> int:
+        return self._step_at if self._moves else NEVER
+
+    def begin(self) -> None:
+        """Count all present entries as old, and begin to move the webhooks."""
+        self._ends = {number: one.raft.last for number, one in self._partitions.items()}
+        self._moves = deque(
+            (number, FollowQuery(name, -1, 1))
+            for number, replica in self._partitions.items()
+            if replica.duties is not None
+            for name in _positions(replica)
+        )
+
+    def propose(self, now: int, stamp: int, *, can_log: bool) -> list[Partition]:
+        """Do the next step, if it is time. Return the partitions that got an entry."""
+        if now < self.next_wake():
+            return []
+        self._step_at = now + PAUSE_MS
+        number, query = self._moves.popleft()
+        replica, end = self._partitions.get(number), self._ends[number]
+        if replica is None or replica.duties is None or replica.is_stuck:
+            return []
+        if not can_log or not replica.raft.accepts:
+            return []
+        try:
+            page = replica.read_followed(self._journal, query)
+        except SegmentDamaged:
+            return []  # The webhook cannot pass this message either.
+        if page.position < 0 or page.lost_upto:
+            return []  # The webhook was forgotten, or must still report a gap.
+        if not page.messages and page.upto < end:
+            self._moves.append((number, FollowQuery(query.name, page.upto, 1)))
+            return []
+        upto = page.upto - len(page.messages)
+        if upto <= page.position:
+            return []
+        replica.raft.propose(encode(FollowerMoved(query.name, upto)), stamp)
+        return [replica]
+
+    def kept_for(self) -> list[str]:
+        """Return the readers for which the logs keep old entries with content. Call this after the
+        logs were trimmed."""
+        readers: set[str] = set()
+        for number, end in self._ends.items():
+            replica = self._partitions.get(number)
+            index = None if replica is None else self._first_content(replica, end)
+            if replica is not None and index is not None:
+                positions = {f"webhook {name}": one for name, one in _positions(replica).items()}
+                if replica.archived is not None:
+                    positions[ARCHIVE] = replica.archived
+                readers.update(
+                    [name for name, one in positions.items() if one < index] or [PROCESS]
+                )
+        return sorted(readers)
+
+    def _first_content(self, replica: Partition, end: int) -> int | None:
+        """Return the first entry up to `end` that may have content, or None."""
+        first, last = replica.raft.log.first, min(end, replica.raft.applied)
+        if first > last:
+            return None
+        bodies = self._journal.read(replica.partition, first, last, FOLLOWED_PAGE_BYTES_MAX)
+        for entry in map(decode_entry, bodies):
+            if entry.kind == OPERATION and isinstance(
+                decode_logged(entry.payload), SendMessage | AppendEvent
+            ):
+                return entry.index
+        unread = first + len(bodies)
+        return unread if unread <= last else None
+
+
+def _positions(replica: Partition) -> dict[str, int]:
+    """Return the stored position of each webhook."""
+    state = replica.state
+    names = [state.keys.follower_of(key) for key, _ in state.view.scan(*state.keys.followers())]
+    return {name: state.followers.position(name) or 0 for name in names}
