@@ -57,6 +57,14 @@ class SegmentInfo(msgspec.Struct, array_like=True, frozen=True):
         """A value that sorts the segments of a partition by the time of their messages."""
         return self.merged_place or self.high.to_bytes(8, "big") + self.last_key
 
+    def has_records_of(self, other: SegmentInfo) -> bool:
+        """Return True if both segments have the same records.
+
+        Their stamps can still differ. A restored cluster may seal the same messages again, and its
+        backups then share the file of the earlier cluster.
+        """
+        return (self.partition, self.digest) == (other.partition, other.digest)
+
 
 def segment_name(info: SegmentInfo) -> str:
     """Return the name of the segment's file. Files with different records have different names."""

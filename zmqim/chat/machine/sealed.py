@@ -432,8 +432,9 @@ class SealedMessages:
             segment = self._source.open(self._partition, segment_name(info))
         except DamagedData as error:
             raise RowsDamaged(error.what, path=error.path, hint=error.hint) from error
-        if segment.info != info:
+        if not segment.info.has_records_of(info):
             raise RowsDamaged(f"{segment.path} is another segment.", path=segment.path)
+        segment.info = info
         return segment
 
     def clean(self, segment: Segment, block: int) -> None:

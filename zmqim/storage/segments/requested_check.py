@@ -120,7 +120,7 @@ class RequestedCheck:
         partition, _, file = name.partition("/")
         try:
             segment = self._stores.segments.open(int(partition), file)
-            if segment.info != held.info:
+            if not segment.info.has_records_of(held.info):
                 what = f"{segment.path} is another segment."
                 raise SegmentDamaged(what, path=segment.path, hint=HINT)
             segment.read_block(int(number))

@@ -13,11 +13,15 @@ from zmqim.bus.messages import OutcomeCode
 from zmqim.bus.replication import SnapshotChunk
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.machine.reading import answer
+from zmqim.chat.machine.sealed import name_of
 from zmqim.chat.operations import DeleteMessages, EraseUser, SendMessage
 from zmqim.chat.queries import HeadsQuery, HeadWanted, MessagesBy, MessagesQuery
 from zmqim.chat.results import Done, HeadsPage, MessagesFound, MessagesPage, Sent
 from zmqim.ids import NodeName
 from zmqim.limits import DAY_MS, SNAPSHOT_SILENCE_MS
+from zmqim.segments.layout import segment_name
+from zmqim.segments.numbers import number_hash
+from zmqim.segments.writer import SegmentWriter
 from zmqim.storage.cluster.status import clock_problems
 from zmqim.storage.sizes import Sizes
 
@@ -444,6 +448,27 @@ def test_a_storage_gets_a_segment_again_whose_file_has_another_segment() -> None
     assert not trio.group(ONE).raft.has_rows
     trio.until(lambda: trio.group(ONE).raft.has_rows)
     assert files == whole
+
+
+def test_a_storage_takes_a_file_with_the_same_messages_and_other_stamps() -> None:
+    """Such a file comes from a backup that shares it with the cluster before a restore."""
+    trio = chatting(60)
+    trio.until(lambda: is_sealed(trio, *NAMES))
+    segment = trio.group(ONE).state.sealed.held[0]
+    info = segment.info
+    writer = SegmentWriter(0, info.number, info.low, info.high - 1, stamp=info.stamp - 1)
+    for block in range(segment.block_count):
+        for chan16, sequence, body in segment.read_block(block).records():
+            key = chan16 + sequence.to_bytes(8, "big")
+            writer.add(key, body, number_hash(name_of(chan16, body)))
+    assert segment_name(writer.finish()) == segment_name(info)
+    trio.crash(ONE)
+    trio[ONE].segments.files[0, segment_name(info)] = writer.take()
+    trio.boot(ONE)
+    assert trio.group(ONE).raft.has_rows
+    assert trio.group(ONE).state.sealed.held[0].info == info
+    trio.until(lambda: trio.leads(ONE))
+    read_everything(trio, 60)
 
 
 def test_everything_is_sealed_on_request_and_the_logs_become_short() -> None:
