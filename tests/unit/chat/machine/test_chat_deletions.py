@@ -140,6 +140,23 @@ def test_the_stream_of_a_deleted_message_is_gone(group: Partition) -> None:
     assert isinstance(group.apply(delta), EventRefused)
 
 
+def test_repeated_notices_have_no_events_of_deleted_messages(group: Partition) -> None:
+    entries = []
+    for number in ("deleted", "kept"):
+        group.apply(message(number, setting=STREAM_SETTING))
+        word = b'{"delta":"%s words"}' % number.encode()
+        group.apply(AppendEvent(2, "g", "ann", number, 0, "e1", EventType.DELTA, "main", word))
+        entries.append((len(group.log), *group.log[-1]))
+    kept = group.state.notice_again(*entries[1])
+    group.apply(DeleteMessages(2, "g", [4]))
+    for _ in ("with the row L", "with the marker"):
+        notice = group.state.notice_again(*entries[0])
+        assert notice is not None
+        assert b"words" not in notice
+        assert group.state.notice_again(*entries[1]) == kept
+        group.erase()
+
+
 def test_a_replica_that_writes_a_segment_late_leaves_later_deletions_out(group: Partition) -> None:
     group.turn()
     group.seal(1 << 20)

@@ -18,6 +18,8 @@ from __future__ import annotations
 import struct
 from typing import Final, NamedTuple
 
+import msgspec
+from msgspec.structs import replace
 from xxhash import xxh3_64_intdigest
 
 from zmqim.chat.channels import members_channel
@@ -38,7 +40,7 @@ from zmqim.chat.machine.streams.rows import (
     own_event_id,
 )
 from zmqim.chat.machine.streams.snapshots import ENDING, end_of, fault_of
-from zmqim.chat.notices import EventNotice, PushedEvent, PushedEvents
+from zmqim.chat.notices import EventNotice, Notice, PushedEvent, PushedEvents, decode_pushed
 from zmqim.chat.operations import DELETED_FLAG, AppendEvent, SendMessage, decode_send
 from zmqim.chat.results import EventAppended, EventRefused, Rejected
 from zmqim.ids import HLC_COUNTER_BITS
@@ -67,6 +69,7 @@ _STATUS_AFTER: Final[dict[int, int]] = {
     EventType.CANCEL: StreamStatus.CANCELLED,
     EventType.FINISH: StreamStatus.CLOSED,
 }
+_decode_notice: Final = msgspec.msgpack.Decoder(Notice).decode
 
 Appended = EventAppended | EventRefused | Rejected
 
@@ -251,6 +254,31 @@ class Streams:
         for number, stored in self.rows.events(stream, 0, lane.last - 1):
             if stored.event_key == lane.event_key and stored.event_type not in ENDING:
                 self._view.delete(self._keys.event(stream.place, number))
+
+    # ---- notices that are sent late or again -----------------------------------------------------
+
+    def without_deleted(self, body: bytes) -> bytes:
+        """Return the encoded notice without the events of messages that are gone by now.
+
+        A notice without events is still sent, because its row `V` stays until an acknowledgement.
+        """
+        notice = _decode_notice(body)
+        if not isinstance(notice, EventNotice):
+            return body
+        pushed = decode_pushed(notice.body)
+        assert isinstance(pushed, PushedEvents)
+        channel = self._heads.find(pushed.channel_type, pushed.channel_id)
+        events = [one for one in pushed.events if self._has_message(channel, one.message_id)]
+        return encode(replace(notice, body=encode(replace(pushed, events=events))))
+
+    def _has_message(self, channel: Channel, message_id: int) -> bool:
+        """Return True if the message with this id is neither deleted nor too old."""
+        messages, last = self._messages, channel.head.last_sequence
+        sequence = messages.place_of_id(channel, message_id, messages.first_kept(channel), last)
+        if sequence > last:
+            return False
+        row = messages.get(channel, sequence)
+        return row.message_id == message_id and not decode_send(row.operation).flags & DELETED_FLAG
 
     # ---- streams that were left open -------------------------------------------------------------
 
