@@ -25,6 +25,7 @@ from zmqim.sim.checks.history import (
     Refused,
     Seen,
     Sending,
+    Served,
     Session,
     Shown,
     SignIn,
@@ -365,6 +366,46 @@ def push_a_deleted_message(history: History) -> None:
     history.pushes.append(Push(13 * SECOND, LATE, "bob", seen(3), False))
 
 
+def delete_the_stream(history: History, at: int = 9 * SECOND) -> None:
+    history.deletions.append(Deletion(at - 10, GROUP, frozenset({1}), answered=at))
+
+
+def add_an_event_to_a_deleted_message(history: History) -> None:
+    delete_the_stream(history)
+    history.added.append(Added("e5", GROUP, 1, "plan", "late", 10 * SECOND, 11 * SECOND, 4))
+
+
+def read_a_deleted_stream(history: History) -> None:
+    delete_the_stream(history, 5 * SECOND)
+
+
+def sync_a_deleted_stream(history: History) -> None:
+    delete_the_stream(history)
+    history.served.append(Served("/message/eventsync", GROUP, 1, 10 * SECOND))
+
+
+def show_a_stream_beside_a_marker(history: History) -> None:
+    history.told[-1] = history.told[-1]._replace(is_deleted=True)
+
+
+def push_a_word_long_after_the_deletion(history: History) -> None:
+    delete_the_stream(history)
+    history.heard[-1] = history.heard[-1]._replace(at=12 * SECOND)
+
+
+def push_a_word_after_the_marker(history: History) -> None:
+    history.pushes[0] = history.pushes[0]._replace(seen=seen(1)._replace(payload=MARKER))
+
+
+def keep_deleted_words(history: History) -> None:
+    delete_the_stream(history)
+    history.words["n1"] = "storage-2"
+
+
+def miss_a_message_that_nobody_deleted(history: History) -> None:
+    history.added[2].not_found = history.added[2].answered
+
+
 def remove_a_voter_too_early(history: History) -> None:
     history.thinned.append("group 3 has 2 voters, and never needed less than 3")
 
@@ -431,6 +472,14 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-21", remove_a_voter_too_early),
     ("I-22", end_the_later_login),
     ("I-23", stamp_with_a_wrong_clock),
+    ("I-24", add_an_event_to_a_deleted_message),
+    ("I-24", read_a_deleted_stream),
+    ("I-24", sync_a_deleted_stream),
+    ("I-24", show_a_stream_beside_a_marker),
+    ("I-24", push_a_word_long_after_the_deletion),
+    ("I-24", push_a_word_after_the_marker),
+    ("I-24", keep_deleted_words),
+    ("I-24", miss_a_message_that_nobody_deleted),
 ]
 
 
@@ -458,6 +507,17 @@ def test_a_deleted_message_leaves_a_marker_and_an_old_one_nothing() -> None:
     history.deletions.append(deletion)
     history.keep_us, history.firsts[GROUP] = 20 * SECOND, 2
     history.viewed.clear()
+    assert check(history) == []
+
+
+def test_a_deleted_stream_may_refuse_an_event_that_it_added_before() -> None:
+    history = valid()
+    delete_the_stream(history)
+    history.added[0].repeated, history.added[0].not_found = -1, 10 * SECOND
+    history.added.append(Added("e5", GROUP, 1, "plan", "a", 8 * SECOND, 10 * SECOND))
+    history.added[-1].not_found = 10 * SECOND
+    history.heard.append(Heard(8 * SECOND + 5, BOB, 101, "e5", 4, "plan", "a"))
+    history.told.append(Told(GROUP, 1, "cid", 10 * SECOND, 11 * SECOND, (), is_deleted=True))
     assert check(history) == []
 
 

@@ -24,7 +24,7 @@ from zmqim.errors import ZmqimError
 from zmqim.ids import HLC_COUNTER_BITS, NodeName, PartitionId
 from zmqim.ring.partitions import partition_of
 from zmqim.sim.checks.deletions import is_same
-from zmqim.sim.checks.disks import contents_on
+from zmqim.sim.checks.disks import contents_on, words_on
 from zmqim.sim.checks.history import Gauge, History
 from zmqim.sim.checks.moves import MoveWatcher
 from zmqim.sim.checks.promises import check
@@ -78,6 +78,8 @@ LEFT_US = 5 * SECOND
 """Time after which all views lack a storage that left, even if its farewell was lost."""
 ANSWERS_US_MAX = 40 * SECOND
 PROBES_US_MAX = 15 * SECOND
+REMOVAL_US_MAX = 40 * SECOND
+"""Maximum time until the leaders have removed all deleted content."""
 DUMP_ROWS = 10_000
 
 
@@ -352,6 +354,7 @@ class Simulation:
                 self.channels,
                 people,
                 deletes=self.plan.deletes,
+                deletes_streams=self.plan.deletes_streams,
             )
         self.history.may_miss_pushes = self.plan.may_miss_pushes
         self.history.is_calm = not self.plan.faults and not self.plan.may_miss_pushes
@@ -573,6 +576,7 @@ class Simulation:
     def _dump(self) -> None:
         """Note the log of each channel, as its leader has it, and check that each client has all of
         it."""
+        is_removed = self.plan.deletes_streams and self._wait_for_removal()
         # Leadership may be moving to the preferred storage at this very moment.
         partitions = range(self.cluster.ring.partitions)
         self._must(
@@ -601,6 +605,8 @@ class Simulation:
             self.audience.look_at(self.storages)
         if self.deleter is not None:
             self.history.contents = contents_on(self.storages)
+        if is_removed:
+            self.history.words = words_on(self.storages)
         for client in self._present():
             for channel_type, name in client.channels:
                 channel = (channel_type, name, False)
@@ -612,6 +618,23 @@ class Simulation:
                 ]
                 if missing:
                     self.history.missing.append(f"{client.name} has {missing} of {channel}")
+
+    def _wait_for_removal(self) -> bool:
+        """Return True when all leaders have removed the deleted content."""
+
+        def is_done(partition: int) -> bool:
+            leader = self._leader_of(partition)
+            return (
+                leader is not None and not leader.core.partitions[partition].state.deletions.count
+            )
+
+        partitions = range(self.cluster.ring.partitions)
+        if self._wait(REMOVAL_US_MAX, lambda: all(map(is_done, partitions))):
+            return True
+        # A leader whose clock is an hour behind the stamps begins the removal an hour late.
+        if "clock" not in self.plan.faults:
+            self.history.missing.append("the leaders remove the deleted content")
+        return False
 
     def _compare_digests(self) -> None:
         differing = self.history.differing

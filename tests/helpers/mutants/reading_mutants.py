@@ -7,6 +7,7 @@ readers (`zmqim.sim.users.audience`).
 
 from __future__ import annotations
 
+import copy
 import dataclasses
 from collections.abc import Iterable
 from typing import Any
@@ -41,6 +42,7 @@ from zmqim.gateway.outbound.stream_events import Events
 from zmqim.limits import MB
 from zmqim.sim.cluster.faults import Plan
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
 
 
@@ -69,6 +71,29 @@ class _ShorteningRows(StreamRows):
         last, lane.last = lane.last, lane.last - 2
         super().fold(stream, lane)
         lane.last = last
+
+
+class _UnfilteredStreams(Streams):
+    def without_deleted(self, body: bytes) -> bytes:
+        return body
+
+
+class _SnapshotKeepingRows(StreamRows):
+    def erase(self, place: bytes) -> None:
+        snapshot = self._view.get(self._keys.lane_snapshot(place, "main"))
+        super().erase(place)
+        if snapshot is not None:
+            self._view.put(self._keys.lane_snapshot(place, "main"), snapshot)
+
+
+class _NothingHidden(MessageRows):
+    def is_hidden(self, channel: Channel, sequence: int) -> bool:
+        return False
+
+
+class _EverythingGone(MessageRows):
+    def is_gone(self, place: bytes) -> bool:
+        return True
 
 
 class _BackwardConversations(Conversations):
@@ -170,6 +195,32 @@ class ForgetsTheLastWord(_ReadingCore):
     stream_rows_class = _ShorteningRows
 
 
+class SendsDeletedEvents(_ReadingCore):
+    """Repeats the notices of events although their message was deleted meanwhile."""
+
+    streams_class = _UnfilteredStreams
+
+
+class KeepsDeletedSnapshots(_ReadingCore):
+    """Leaves the snapshot of a lane in the rows when it removes the stream."""
+
+    stream_rows_class = _SnapshotKeepingRows
+
+
+class ShowsDeletedStreams(_ReadingCore):
+    """Shows the stream of a deleted message until the stream leaves the disk."""
+
+    def _change(self, state: ChatState) -> None:
+        state.messages = copy.copy(state.messages)  # New events still meet the right class.
+        state.messages.__class__ = _NothingHidden
+
+
+class RemovesEveryStream(_ReadingCore):
+    """Removes the streams of all messages together with those of deleted messages."""
+
+    messages_class = _EverythingGone
+
+
 class MovesPositionsBack(_ReadingCore):
     """Moves the read position back when the person reads an older message."""
 
@@ -258,6 +309,19 @@ def _reading_while_deleting(plan: Plan) -> Plan:
     return dataclasses.replace(_reading(few), deletes=True, manners=manners)
 
 
+def streaming_while_deleting(plan: Plan) -> Plan:
+    """Return a small plan in which messages with streams are deleted, and leave the disk soon."""
+    sizes = plan.sizes._replace(erase_wait_ms=200)
+    small = dataclasses.replace(plan, gateways=1, routers=1, storages=1, replicas=1, partitions=2)
+    short = dataclasses.replace(small, safety_us=6 * SECOND, skew_ms=0, sizes=sizes)
+    return dataclasses.replace(_reading_while_deleting(short), deletes_streams=True)
+
+
+def _streaming_through_restarts(plan: Plan) -> Plan:
+    """Return such a plan in which the storage often reads its notices from the log again."""
+    return with_faults(streaming_while_deleting(plan), "kill_storage")
+
+
 def _seeds(core: type[StorageCore]) -> Seeds:
     return Seeds(Cores(storage=core), _reading)
 
@@ -283,6 +347,26 @@ READING_MUTANTS: tuple[Mutant, ...] = (
         "a list shows deleted content",
         "I-20 ",
         Seeds(Cores(storage=ListsDeletedContent), _reading_while_deleting),
+    ),
+    Mutant(
+        "events sent after the deletion",
+        "AssertionError: events of deleted messages are sent",
+        Seeds(Cores(storage=SendsDeletedEvents), _streaming_through_restarts),
+    ),
+    Mutant(
+        "a deleted stream stays on the disk",
+        "I-24 Seen",
+        Seeds(Cores(storage=KeepsDeletedSnapshots), streaming_while_deleting),
+    ),
+    Mutant(
+        "a deleted stream is served",
+        "I-24 Served",
+        Seeds(Cores(storage=ShowsDeletedStreams), streaming_while_deleting),
+    ),
+    Mutant(
+        "other streams removed too",
+        "I-18 ",
+        Seeds(Cores(storage=RemovesEveryStream), streaming_while_deleting),
     ),
     Mutant("commands skipped", "I-19 ", _seeds(SkipsCommands)),
     Mutant("an acknowledged command shown again", "I-19 ", _seeds(ForgetsAnAcknowledgement)),

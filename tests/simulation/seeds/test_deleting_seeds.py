@@ -1,7 +1,8 @@
 """The simulated cluster, in which an application deletes messages, clears channels and erases a
 user, while people read their conversations. In half of the seeds, messages also end after a while.
 
-To repeat a failure: ``python -m zmqim.sim --deletes --seeds 1 --first SEED``.
+To repeat a failure: ``python -m zmqim.sim --deletes --seeds 1 --first SEED``. The runs with
+streams have ``--streams`` in place of ``--deletes``.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from random import Random
 from typing import Any
 
 import pytest
+from helpers.mutants.reading_mutants import streaming_while_deleting
 
 from zmqim.chat.machine.deletions import Deletions
 from zmqim.chat.machine.sealed import SealedMessages
@@ -42,6 +44,26 @@ SOAK_SEEDS = range(8, 100)
 def test_the_promises_hold_while_messages_are_deleted(seed: int) -> None:
     report = run(seed, world="deletes")
     again = f"python -m zmqim.sim --deletes --seeds 1 --first {seed}"
+    assert not report.violations, f"{report}\nagain: {again}"
+
+
+@pytest.mark.promise("P2")
+def test_the_promises_hold_while_streams_are_deleted_without_faults() -> None:
+    report = run(0, plan=streaming_while_deleting(draw(Random(0))))
+    assert not report.violations, report
+
+
+@pytest.mark.promise("P2")
+@pytest.mark.parametrize(
+    "seed",
+    [
+        pytest.param(83004, marks=pytest.mark.slow),  # A leader repeats events after the deletion.
+        *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(83005, 83100)),
+    ],
+)
+def test_the_promises_hold_while_streams_are_deleted(seed: int) -> None:
+    report = run(seed, world="streams")
+    again = f"python -m zmqim.sim --streams --seeds 1 --first {seed}"
     assert not report.violations, f"{report}\nagain: {again}"
 
 

@@ -1,11 +1,11 @@
 """Tells the checks of the promises which messages were deleted or removed by retention, and
-checks that deleted content is gone (I-20)."""
+checks that deleted content is gone (I-20), also that of streams (I-24)."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from zmqim.sim.checks.history import MARKER, ChannelKey, History, Seen, Sending
+from zmqim.sim.checks.history import MARKER, Added, ChannelKey, History, Seen, Sending, Served, Told
 from zmqim.sim.world import SECOND
 
 PUSHED_WITHIN = 2 * SECOND
@@ -60,6 +60,74 @@ def deleted_is_gone(history: History) -> Complaints:
             continue
         if push.at > since + PUSHED_WITHIN and push.session not in history.deaf:
             yield f"{seen} was deleted, and {push.session} got it for the first time later"
+
+
+def deleted_streams_are_gone(history: History) -> Complaints:
+    """P2: after the answer to a deletion, the stream of the message takes no event, no reader finds
+    the stream, and its words are not pushed. In the end no storage has the words."""
+    gone = _gone_since(history)
+    served = [
+        *history.served,
+        *(Served(one.event_id, *_place(one), one.began) for one in history.added if one.number),
+        *(Served(one.reader, *_place(one), one.began) for one in history.told if one.lanes),
+    ]
+    for one in served:
+        if one.began > gone.get(_place(one), one.began):
+            yield f"{one} found the stream after the deletion"
+    for told in history.told:
+        if told.is_deleted and told.lanes:
+            yield f"{told} has a stream beside the marker"
+    for sending, seen in _sent(history).values():
+        if (seen.channel, seen.sequence) in gone and sending.client_msg_no in history.words:
+            storage = history.words[sending.client_msg_no]
+            yield f"{seen} is deleted, but its words are on the disk of {storage}"
+    yield from _words_pushed(history, gone)
+    yield from _refused_without_reason(history)
+
+
+def _words_pushed(history: History, gone: dict[tuple[ChannelKey, int], int]) -> Complaints:
+    """Yield a sentence for each word that a session got long after the deletion, or after the
+    marker of the message."""
+    places = {added.event_id: _place(added) for added in history.added}
+    markers = {
+        (push.session, push.seen.message_id): push.at
+        for push in reversed(history.pushes)
+        if push.seen.payload == MARKER
+    }
+    for heard in history.heard:
+        if not heard.word or heard.event_id not in places:
+            continue
+        is_prompt = not history.may_miss_pushes and heard.session not in history.deaf
+        if heard.at >= markers.get((heard.session, heard.message_id), heard.at + 1):
+            yield f"{heard} was pushed after the marker of its message"
+        elif is_prompt and heard.at > gone.get(places[heard.event_id], heard.at) + PUSHED_WITHIN:
+            yield f"{heard} was pushed long after the deletion"
+
+
+def _refused_without_reason(history: History) -> Complaints:
+    """Yield a sentence for each event that did not find its message, although the message was
+    neither deleted nor too old."""
+    sent = _sent(history)
+    for added in history.added:
+        if added.not_found:
+            sending, seen = sent[_place(added)]
+            earlier = [one for one in history.deletions if one.began <= added.not_found]
+            is_deleted = any(one.may_cover(seen) for one in earlier)
+            if not is_deleted and not may_be_too_old(history, sending, added.not_found):
+                yield f"{added} did not find its message, which nobody deleted"
+
+
+def _place(one: Added | Served | Told) -> tuple[ChannelKey, int]:
+    return one.channel, one.sequence
+
+
+def _sent(history: History) -> dict[tuple[ChannelKey, int], tuple[Sending, Seen]]:
+    """Return the acknowledged messages by channel and sequence."""
+    return {
+        (one.channel, answer.sequence): (one, one.as_seen(answer))
+        for one in history.sendings
+        if not one.transient and (answer := one.first_acknowledged) is not None
+    }
 
 
 def _gone_since(history: History) -> dict[tuple[ChannelKey, int], int]:

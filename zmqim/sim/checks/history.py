@@ -72,6 +72,11 @@ class Sending:
             isinstance(attempt.answer, Refused) for attempt in self.attempts
         )
 
+    def as_seen(self, answer: Acknowledged) -> Seen:
+        """Return the message that the log must have after this answer."""
+        sequence, message_id = answer.sequence, answer.message_id
+        return Seen(self.channel, sequence, message_id, self.uid, self.client_msg_no, self.payload)
+
 
 class Seen(NamedTuple):
     """A message as a client received it, or as a log has it. The sequence is 0 if the message is
@@ -204,6 +209,8 @@ class Added:
     ends: bool = False
     finishes: bool = False
     """True for `stream.finish`, which clients see in a lane of its own."""
+    not_found: int = 0
+    """Time at which the event or its repetition was refused with `message_not_found`, or 0."""
 
 
 class Heard(NamedTuple):
@@ -228,6 +235,17 @@ class Told(NamedTuple):
     ended: int
     lanes: tuple[tuple[str, bool, str], ...]
     """(lane, True if it is open, its words)."""
+    is_deleted: bool = False
+    """True if the reader got the marker of the message."""
+
+
+class Served(NamedTuple):
+    """A request that found the stream of a message. `what` names the request in reports."""
+
+    what: str
+    channel: ChannelKey
+    sequence: int
+    began: int
 
 
 class Place(NamedTuple):
@@ -324,6 +342,7 @@ class History:
     left while they voted."""
     added: list[Added] = field(default_factory=list)
     told: list[Told] = field(default_factory=list)
+    served: list[Served] = field(default_factory=list)
     heard: list[Heard] = field(default_factory=list)
     viewed: list[Viewed] = field(default_factory=list)
     shown: list[Shown] = field(default_factory=list)
@@ -331,6 +350,8 @@ class History:
     deletions: list[Deletion] = field(default_factory=list)
     contents: dict[int, str] = field(default_factory=dict)
     """By message id: a storage that has the content at the end, and plans to remove nothing."""
+    words: dict[str, str] = field(default_factory=dict)
+    """As `contents`, for the words of streams, by the client_msg_no of their message."""
     firsts: dict[ChannelKey, int] = field(default_factory=dict)
     """The oldest message that exists in each channel at the end."""
     keep_us: int = 0

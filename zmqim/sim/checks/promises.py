@@ -10,7 +10,13 @@ from collections.abc import Callable, Iterable, Iterator
 from operator import attrgetter
 
 from zmqim.limits import REDELIVERY_PAUSES_MS
-from zmqim.sim.checks.deletions import deleted_is_gone, is_excused, is_same, may_be_too_old
+from zmqim.sim.checks.deletions import (
+    deleted_is_gone,
+    deleted_streams_are_gone,
+    is_excused,
+    is_same,
+    may_be_too_old,
+)
 from zmqim.sim.checks.history import (
     MARKER,
     Acknowledged,
@@ -48,7 +54,7 @@ def acknowledged_is_stored(history: History) -> Complaints:
     at = {(seen.channel, seen.sequence): seen for seen in _stored(history)}
     for sending, answer in _acknowledged(history):
         found = at.get((sending.channel, answer.sequence))
-        expected = _as_seen(sending, answer)
+        expected = sending.as_seen(answer)
         if found != expected and not is_excused(history, expected, found, sending):
             yield f"{expected} was acknowledged, the log holds {found}"
 
@@ -366,6 +372,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-21": moves_keep_the_copies,
     "I-22": later_login_wins,
     "I-23": one_clock_is_outvoted,
+    "I-24": deleted_streams_are_gone,
 }
 
 
@@ -389,17 +396,6 @@ def _acknowledged(history: History) -> Iterator[tuple[Sending, Acknowledged]]:
             for attempt in sending.attempts:
                 if isinstance(attempt.answer, Acknowledged):
                     yield sending, attempt.answer
-
-
-def _as_seen(sending: Sending, answer: Acknowledged) -> Seen:
-    return Seen(
-        sending.channel,
-        answer.sequence,
-        answer.message_id,
-        sending.uid,
-        sending.client_msg_no,
-        sending.payload,
-    )
 
 
 def _identity(channel: ChannelKey, uid: str, client_msg_no: str, payload: bytes) -> object:

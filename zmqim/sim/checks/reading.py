@@ -37,14 +37,17 @@ Complaints = Iterator[str]
 def streams_are_whole(history: History) -> Complaints:
     """P1, P2: on each replica a stream has each acknowledged word once and in order, and no refused
     word. Each pushed event was sent by an application or created by the partition itself.
-    A session gets the events of a message in order, and none twice."""
+    A session gets the events of a message in order, and none twice.
+
+    An event that did not find its message may still have been added: its first answer got lost, and
+    the message was deleted before the retry."""
     words: dict[tuple[ChannelKey, int], dict[str, list[Added]]] = defaultdict(dict)
     numbers: dict[tuple[ChannelKey, int], int] = defaultdict(int)
     for added in history.added:
         words[added.channel, added.sequence].setdefault(added.lane, []).append(added)
         if not added.number:
             continue
-        if added.repeated not in (0, added.number):
+        if added.repeated not in (0, added.number) and not added.not_found:
             yield f"{added} was answered otherwise when it was repeated"
         highest = numbers[added.channel, added.sequence]
         if added.number <= highest:
@@ -53,6 +56,8 @@ def streams_are_whole(history: History) -> Complaints:
     yield from _pushed_faults(history)
     yield from _order_faults(history)
     for told in history.told:
+        if told.is_deleted:
+            continue
         lanes = {lane: (is_open, text) for lane, is_open, text in told.lanes}
         for lane, asked in words[told.channel, told.sequence].items():
             yield from _stream_faults(told, asked, *lanes.get(lane, (False, "")))
@@ -66,7 +71,7 @@ def _pushed_faults(history: History) -> Complaints:
         added = known.get(heard.event_id)
         if added is None or (heard.lane, heard.word) != (_lane_shown(added), added.word):
             yield f"{heard} was pushed, {added} was asked for"
-        elif added.answered and heard.number != added.number:
+        elif added.answered and heard.number != added.number and not _is_unknown(added):
             yield f"{heard} was pushed, {added} is what was answered"
 
 
@@ -77,6 +82,11 @@ def _order_faults(history: History) -> Complaints:
         if heard.number <= last[stream]:
             yield f"{heard} was pushed after event {last[stream]}"
         last[stream] = heard.number
+
+
+def _is_unknown(added: Added) -> bool:
+    """Return True if no answer says whether the event was added before its message ended."""
+    return bool(added.not_found) and not added.number
 
 
 def _lane_shown(added: Added) -> str:

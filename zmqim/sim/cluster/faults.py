@@ -70,7 +70,7 @@ class Plan:
     """True if there are other channel types than group and person."""
     readers: bool = False
     """True if some people read conversations and acknowledge commands, and some applications stream
-    answers. In a plan with `deletes`, nobody streams."""
+    answers. In a plan with `deletes`, they stream only with `deletes_streams`."""
     changes: int = 0
     """Number of times that storages join or leave, or that the number of replicas changes."""
     short_logs: bool = False
@@ -82,6 +82,8 @@ class Plan:
     deletes: bool = False
     """True if an application deletes messages, clears channels and erases a user. Some of these
     plans also keep messages for a short time only."""
+    deletes_streams: bool = False
+    """True if a plan with `deletes` and `readers` also has streams, whose messages are deleted."""
     phone_changers: int = 0
     """Number of people who sign in on one new phone after the other. Some are logged out."""
     cut_ms: tuple[int, ...] = (200, 1_000, 4_000, 9_000)
@@ -210,6 +212,13 @@ def draw_deleting(random: Random) -> Plan:
     return replace(plan, sizes=sizes, faults=faults, skew_ms=0, safety_us=2 * KEEP_MS * MS)
 
 
+def draw_deleting_streams(random: Random) -> Plan:
+    """Return a random plan in which messages are deleted while their streams are written."""
+    plan = draw_deleting(random)
+    manners = replace(plan.manners, think_ms=(200, 1_500))  # The streams are most of the load.
+    return replace(plan, deletes_streams=True, manners=manners)
+
+
 def draw_logins(random: Random) -> Plan:
     """Return a random plan in which logins compete, at several gateways."""
     return replace(
@@ -253,6 +262,7 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "changing": draw_changing,
     "large": draw_large,
     "deletes": draw_deleting,
+    "streams": draw_deleting_streams,
     "logins": draw_logins,
     "splits": draw_splits,
 }

@@ -12,7 +12,7 @@ from typing import Final, Generic, NamedTuple, Protocol, TypeVar
 
 from zmqim.bus.effects import Peer, Send, View
 from zmqim.bus.endpoint import BusCore, BusEvent, Endpoint, feed, perform_send
-from zmqim.bus.messages import Answers, Message, Role, Submit
+from zmqim.bus.messages import Answers, Message, NoticeBatches, Role, Submit
 from zmqim.bus.peers.link_events import Received
 from zmqim.errors import NotAdmitted
 from zmqim.gateway.core import GatewayCore
@@ -31,6 +31,7 @@ from zmqim.meta.birth import BirthCore
 from zmqim.meta.record import BirthRecord, born
 from zmqim.ring.document import RingDocument, ring_of
 from zmqim.router.core import RouterCore
+from zmqim.sim.checks.notices import deleted_events_in
 from zmqim.sim.cluster.disk import Disk
 from zmqim.sim.cluster.network import Network, SimulatedSockets
 from zmqim.sim.world import MS, World
@@ -487,10 +488,20 @@ class StorageNode(Node[StorageCore]):
             effects = self.core.turn(now, self.wall())
             self._vain_turns = 0 if self._has_events or effects else self._vain_turns + 1
             assert self._vain_turns < VAIN_TURNS_MAX, f"{self.name} has turns without any work"
+            self._check_notices(effects)
             self._perform(now, effects, 0)
         else:
             self._vain_turns = 0
             self._rest(now, again=False)
+
+    def _check_notices(self, effects: Sequence[StorageEffect]) -> None:
+        """Fail if the storage sends events of a message whose deletion it has applied."""
+        for effect in effects:
+            if isinstance(effect, Send) and isinstance(effect.message, NoticeBatches):
+                for notices in effect.message.items:
+                    state = self.core.partitions[notices.partition].state
+                    events = list(deleted_events_in(notices, state))
+                    assert not events, f"events of deleted messages are sent: {self.name}, {events}"
 
     def _cut_logs(self) -> None:
         """Drop applied entries although followers lack them, as above JOURNAL_BYTES_MAX."""

@@ -13,9 +13,9 @@ from zmqim.sim.cluster.nodes import GatewayNode, StorageNode
 from zmqim.sim.users.backend import Backend
 from zmqim.sim.users.calls import Calls
 from zmqim.sim.users.channels import FICKLE, TOPIC, Channels
-from zmqim.sim.users.deleting import HOME, WATCHER
+from zmqim.sim.users.deleting import ERASED, HOME, WATCHER
 from zmqim.sim.users.readers import Reader
-from zmqim.sim.users.tellers import Teller, told_in, told_query
+from zmqim.sim.users.tellers import DeletedTeller, Teller, told_in, told_query
 from zmqim.sim.world import World
 from zmqim.storage.partition.partition import Partition
 
@@ -35,6 +35,7 @@ class Audience:
         people: Sequence[str],
         *,
         deletes: bool,
+        deletes_streams: bool,
     ) -> None:
         self._world = world
         self._history = history
@@ -54,11 +55,11 @@ class Audience:
             )
             for uid in people[:READERS]
         ]
-        self._tellers = [
-            Teller(world, history, backend, self._calls, channels[channel][0], channel)
-            for channel in groups[:2]
-            if not deletes  # The check of streams knows no deletions.
-        ]
+        senders = [] if deletes else [(channels[one][0], one) for one in groups[:2]]
+        if deletes_streams:
+            senders = [(ERASED, HOME), *((channels[one][0], one) for one in groups[:2])]
+        kind = DeletedTeller if deletes_streams else Teller
+        self._tellers = [kind(world, history, backend, self._calls, *one) for one in senders]
         self._watchers = (
             [Reader(world, history, backend, self._calls, WATCHER, [HOME])] if deletes else []
         )

@@ -64,6 +64,8 @@ class Deleter:
     def _live(self) -> Steps:
         while not self.is_quiet:
             yield self._random.randint(50, 600) * MS
+            if self._history.added and self._random.random() < 0.3:
+                yield from self._delete_stream()
             dice = self._random.random()
             if dice < 0.3:
                 self._backend.post(ERASED, HOME, "forget this", flags=int(MessageFlag.RED_DOT))
@@ -80,7 +82,15 @@ class Deleter:
         # The newest messages are those that conversations show and count as unread.
         first = self._random.choice((1, last + 1 - count))
         sequences = [] if clears else self._random.sample(range(first, last + 1), count)
-        upto = self._random.randint(1, last) if clears else 0
+        yield from self._ask(channel, sequences, self._random.randint(1, last) if clears else 0)
+
+    def _delete_stream(self) -> Steps:
+        """Delete a message with a stream: one that is being written, or any earlier one."""
+        added = self._history.added
+        chosen = self._random.choice((added[-1], self._random.choice(added)))
+        yield from self._ask(chosen.channel, [chosen.sequence], 0)
+
+    def _ask(self, channel: ChannelKey, sequences: list[int], upto: int) -> Steps:
         request_id = self._random.randbytes(16)
         operation = DeleteMessages(channel[0], channel[1], sequences, upto, request_id)
         deletion = Deletion(self._world.now, channel, frozenset(sequences), upto)

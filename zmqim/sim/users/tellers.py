@@ -6,18 +6,26 @@ A teller repeats the request for each word until it gets a definite answer.
 from __future__ import annotations
 
 import json
+from collections.abc import Generator
 
 from msgspec.structs import replace
 
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import EventType, StreamStatus
 from zmqim.chat.machine.streams.views import WITH_SNAPSHOTS
-from zmqim.chat.operations import STREAM_SETTING, AppendEvent
-from zmqim.chat.queries import MessagesQuery
-from zmqim.chat.results import EventAppended, EventRefused, MessagesPage, StreamView
-from zmqim.sim.checks.history import Added, ChannelKey, History, Told
+from zmqim.chat.operations import DELETED_FLAG, STREAM_SETTING, AppendEvent, decode_send
+from zmqim.chat.queries import EventsQuery, MessagesQuery
+from zmqim.chat.results import (
+    EventAppended,
+    EventRefused,
+    EventsPage,
+    MessagesPage,
+    Result,
+    StreamView,
+)
+from zmqim.sim.checks.history import Added, ChannelKey, History, Served, Told
 from zmqim.sim.users.backend import Backend
-from zmqim.sim.users.calls import Calls, Steps, reading, writing
+from zmqim.sim.users.calls import Call, Calls, Steps, reading, writing
 from zmqim.sim.world import MS, World
 
 LANES = ("main", "plan")
@@ -48,6 +56,8 @@ class Teller:
         self._channel = channel
         self._random = world.fork()
         self._key = route_key_of_channel(*channel[:2])
+        self._events: list[tuple[Added, AppendEvent]] = []
+        """The events that were added."""
 
     def live(self) -> None:
         """Stream answers until `is_quiet` is set. The last answer is finished."""
@@ -101,15 +111,28 @@ class Teller:
             payload,
             backend=True,
         )
-        result = yield from writing(self._key, lambda: self._as_new_call(event))
+        added.number = yield from self._send(added, event)
         added.answered = self._world.now
-        if not isinstance(result, EventAppended):
-            assert isinstance(result, EventRefused), result
-            return
-        added.number = result.sequence
-        if self._random.random() < REPEATED:
-            again = yield from writing(self._key, lambda: self._as_new_call(event))
-            added.repeated = again.sequence if isinstance(again, EventAppended) else -1
+        if added.number:
+            self._events.append((added, event))
+            if self._random.random() < REPEATED:
+                yield from self._repeat(added, event)
+
+    def _repeat(self, added: Added, event: AppendEvent) -> Steps:
+        began = self._world.now
+        added.repeated = (yield from self._send(added, event)) or -1
+        if added.repeated > 0:
+            self._history.served.append(Served("a retry", self._channel, added.sequence, began))
+
+    def _send(self, added: Added, event: AppendEvent) -> Generator[Call | int, Result | None, int]:
+        """Send an event, and return its number, or 0 if the event is refused."""
+        result = yield from writing(self._key, lambda: self._as_new_call(event))
+        if isinstance(result, EventAppended):
+            return result.sequence
+        assert isinstance(result, EventRefused), result
+        if result.code == "message_not_found" and not added.not_found:
+            added.not_found = self._world.now
+        return 0
 
     def _as_new_call(self, event: AppendEvent) -> AppendEvent:
         return replace(event, request_id=self._random.randbytes(16))
@@ -118,6 +141,30 @@ class Teller:
         began = self._world.now
         page = yield from reading(self._key, told_query(self._channel, sequence), MessagesPage)
         self._history.told += told_in(self._channel, page, began, self._world.now, "a reader")
+
+
+class DeletedTeller(Teller):
+    """A teller whose messages get deleted. The teller does not notice a deletion and goes on, and
+    also comes back to earlier answers."""
+
+    def _stream(self, number: str, sequence: int) -> Steps:
+        if self._random.random() < 0.2:
+            yield self._random.randint(500, 2_000) * MS  # The message may be sealed meanwhile.
+        yield from super()._stream(number, sequence)
+        for added, event in self._random.sample(self._events, min(2, len(self._events))):
+            yield from self._repeat(added, event)
+            yield from self._read(added.sequence)
+            began = self._world.now
+            query = EventsQuery(*self._channel[:2], self._uid, event.client_msg_no)
+            if (yield from reading(self._key, query, EventsPage)).events:
+                served = Served("/message/eventsync", self._channel, added.sequence, began)
+                self._history.served.append(served)
+
+    def _add(
+        self, number: str, sequence: int, event_type: EventType, lane: str, word: str
+    ) -> Steps:
+        # Each word names its message, so that `words_on` can search the disks for the word.
+        return super()._add(number, sequence, event_type, lane, word and f"<{number}>{word}")
 
 
 def told_query(channel: ChannelKey, sequence: int) -> MessagesQuery:
@@ -134,7 +181,15 @@ def told_in(
     """Return one observation for each message of a page. Without a stream it has no lanes."""
     views = {view.sequence: view for view in page.streams}
     return [
-        Told(channel, row.sequence, reader, began, ended, _lanes_of(views.get(row.sequence)))
+        Told(
+            channel,
+            row.sequence,
+            reader,
+            began,
+            ended,
+            _lanes_of(views.get(row.sequence)),
+            bool(decode_send(row.operation).flags & DELETED_FLAG),
+        )
         for row in page.messages
     ]
 
