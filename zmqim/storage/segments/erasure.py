@@ -25,12 +25,14 @@ gets further streams."""
 class ErasureSearch:
     """One search for the content of messages that were deleted up to the stamp `upto`.
 
-    With `upto` 0 only streams are searched.
+    With `upto` 0 only streams are searched. The search begins when the log entry `needed` is
+    applied.
     """
 
-    def __init__(self, state: ChatState, upto: int) -> None:
+    def __init__(self, state: ChatState, upto: int, needed: int = 0) -> None:
         self.state = state
         self.upto = upto
+        self._needed = needed
         self.found: int | None = None
         """Number of a segment that must be written again."""
         self.streams: list[bytes] = []
@@ -44,7 +46,9 @@ class ErasureSearch:
 
     @property
     def is_waiting(self) -> bool:
-        """True if something was found, or if everything was read."""
+        """True if the search cannot begin yet, has found something, or has read everything."""
+        if self.state.applied.index < self._needed:
+            return True
         return self.found is not None or self.is_done or bool(self.streams)
 
     def step(self) -> bool:

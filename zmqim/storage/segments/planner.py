@@ -190,7 +190,8 @@ class Planner:
             )
         )
         if any(wanted.bound(one) >= expiry.bound(one) + day for one, _ in self._keep_ms):
-            self._searches.setdefault(replica.partition, ErasureSearch(state, 0))
+            search = ErasureSearch(state, 0, needed=replica.raft.last + 1)
+            self._searches.setdefault(replica.partition, search)
             return Expire(wanted.bounds)
         if (agreed_ms << HLC_COUNTER_BITS) - sealing.low >= day:
             # A `Seal` is due even without new messages, because it deletes old rows.

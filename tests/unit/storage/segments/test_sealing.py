@@ -11,10 +11,16 @@ from helpers.cores.storage_world import ROUTER, ack_of
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import OutcomeCode
 from zmqim.bus.replication import SnapshotChunk
-from zmqim.chat.codes import ChannelType
+from zmqim.chat.codes import ChannelType, EventType
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.sealed import name_of
-from zmqim.chat.operations import DeleteMessages, EraseUser, SendMessage
+from zmqim.chat.operations import (
+    STREAM_SETTING,
+    AppendEvent,
+    DeleteMessages,
+    EraseUser,
+    SendMessage,
+)
 from zmqim.chat.queries import HeadsQuery, HeadWanted, MessagesBy, MessagesQuery
 from zmqim.chat.results import Done, HeadsPage, MessagesFound, MessagesPage, Sent
 from zmqim.ids import NodeName
@@ -210,6 +216,17 @@ def test_the_content_of_deleted_messages_leaves_all_storages(is_late: bool) -> N
 
 
 @pytest.mark.promise("P3")
+def test_the_stream_of_an_old_message_leaves_the_rows_with_its_message() -> None:
+    trio = chatting(1, SIZES._replace(keep_ms=((0, 6_000),), day_ms=3_000))
+    trio.write(SendMessage(GROUP, "g", "ann", "told", b"{}", setting=STREAM_SETTING))
+    trio.write(AppendEvent(GROUP, "g", "ann", "told", 0, "e", EventType.OPEN, "main"))
+    state = trio.group(ONE).state
+    (stream,) = state.streams.rows.after(b"", 9)
+    trio.until(lambda: state.messages.is_gone(stream.place))
+    trio.run(1_000)
+    assert not state.streams.rows.after(b"", 9)
+
+
 def test_old_messages_end_everywhere_and_leave_the_disks() -> None:
     """Groups keep messages for 20 s here, and all other channels for ever."""
     sizes = SIZES._replace(keep_ms=((0, 0), (GROUP, 20_000)), day_ms=2_000)
