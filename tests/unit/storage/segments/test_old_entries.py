@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import cast
 
+import pytest
 from helpers.cores.storage_world import GROUP, StorageWorld, ack_of, message, ring, user_key
 
 from zmqim.chat.codes import EventType
@@ -15,6 +16,8 @@ from zmqim.raft.entry import decode_entry
 from zmqim.storage.segments.full_seal import FullSeal
 from zmqim.storage.snapshots.log_source import ArchivedLog
 from zmqim.storage.stores import Stores
+
+pytestmark = pytest.mark.plain_source  # The compiled `FullSeal` takes only real `Stores`.
 
 KEY = user_key("alice")
 SECRET = b"a secret"
