@@ -157,6 +157,21 @@ def test_repeated_notices_have_no_events_of_deleted_messages(group: Partition) -
         group.erase()
 
 
+def test_a_repeated_notice_needs_no_segment_of_other_messages(group: Partition) -> None:
+    group.turn()
+    group.seal(1 << 20)
+    group.apply(message("new", setting=STREAM_SETTING))
+    word = b'{"delta":"words"}'
+    group.apply(AppendEvent(2, "g", "ann", "new", 0, "e1", EventType.DELTA, "main", word))
+    entry = (len(group.log), *group.log[-1])
+    notice = group.state.notice_again(*entry)
+    group.apply(DeleteMessages(2, "g", [1]))
+    files = group.segments.files
+    for key, content in files.items():
+        files[key] = content[:20] + bytes([content[20] ^ 1]) + content[21:]
+    assert group.state.notice_again(*entry) == notice
+
+
 def test_a_replica_that_writes_a_segment_late_leaves_later_deletions_out(group: Partition) -> None:
     group.turn()
     group.seal(1 << 20)

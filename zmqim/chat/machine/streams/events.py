@@ -268,17 +268,16 @@ class Streams:
         pushed = decode_pushed(notice.body)
         assert isinstance(pushed, PushedEvents)
         channel = self._heads.find(pushed.channel_type, pushed.channel_id)
-        events = [one for one in pushed.events if self._has_message(channel, one.message_id)]
+        events = [one for one in pushed.events if self._has_message(channel, one)]
         return encode(replace(notice, body=encode(replace(pushed, events=events))))
 
-    def _has_message(self, channel: Channel, message_id: int) -> bool:
-        """Return True if the message with this id is neither deleted nor too old."""
-        messages, last = self._messages, channel.head.last_sequence
-        sequence = messages.place_of_id(channel, message_id, messages.first_kept(channel), last)
-        if sequence > last:
+    def _has_message(self, channel: Channel, event: PushedEvent) -> bool:
+        """Return True if the event's message is neither deleted nor too old."""
+        # A search by id would read other messages, whose segments can be damaged.
+        stream = self.rows.named(channel, event.client_msg_no, event.from_uid)
+        if stream is None or stream.row.message_id != event.message_id:
             return False
-        row = messages.get(channel, sequence)
-        return row.message_id == message_id and not decode_send(row.operation).flags & DELETED_FLAG
+        return not self._messages.is_gone(stream.place)
 
     # ---- streams that were left open -------------------------------------------------------------
 
