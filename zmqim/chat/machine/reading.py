@@ -265,7 +265,10 @@ def _commands(state: ChatState, query: CommandsQuery) -> CommandsPage:
 def _commands_of(
     state: ChatState, channel: Channel, wanted: CommandsWanted, limit: int
 ) -> list[MessageRow]:
-    end = _visible_to(state, wanted.uid, channel)
+    membership = state.membership(wanted.uid, wanted.channel_type, wanted.channel_id)
+    if membership is not None and not membership.present:
+        return []  # A removed member gets no commands, not even earlier ones.
+    end = channel.head.last_sequence
     found: list[MessageRow] = []
     start = max(wanted.above + 1, state.messages.first_kept(channel))
     room = PULL_BYTES_MAX

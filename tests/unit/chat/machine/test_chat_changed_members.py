@@ -53,7 +53,7 @@ def test_a_removed_member_sees_nothing_later_until_the_return() -> None:
     assert seen_by(partition, "bob") == ([1], [1])
     changed(partition, RemoveMembers(LIVE, "c", ["bob"]))
     say(partition, "after")
-    assert seen_by(partition, "bob") == ([], [1])
+    assert seen_by(partition, "bob") == ([], [])
     assert seen_by(partition, "ann") == seen_by(partition, "") == ([1, 2], [1, 2])
     changed(partition, AddMembers(LIVE, "c", ["bob"]))
     assert seen_by(partition, "bob") == ([1, 2], [1, 2])

@@ -55,6 +55,19 @@ def test_a_bind_gives_a_removed_member_no_earlier_commands_of_a_topic(rig: HttpR
     assert shown(rig) == ["after"]
 
 
+@pytest.mark.parametrize("channel_type", [2, 9], ids=["group", "live"])
+def test_a_removed_member_gets_no_earlier_commands(rig: HttpRig, channel_type: int) -> None:
+    channel = {"channel_id": "c", "channel_type": channel_type}
+    rig.done("/channel", **channel, subscribers=["ada"])
+    command(rig, "before", (channel_type, "c"))
+    rig.done("/channel/subscriber_remove", **channel, subscribers=["ada"])
+    rig.done("/conversations/activate", uid="ada", channels=[channel])
+    assert shown(rig) == []
+    rig.done("/message/cmd/bind", **channel, uid="ada")
+    command(rig, "after", (channel_type, "c"))
+    assert shown(rig) == ["after"]
+
+
 def take(rig: HttpRig, limit: int) -> list[str]:
     """Read a page of ada's commands, and acknowledge the page."""
     page = rig.done("/message/sync", uid="ada", limit=limit)
