@@ -3,6 +3,8 @@ state in the channel's partition."""
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from zmqim.chat.channels import named_in
 from zmqim.chat.machine.rows.row_structs import ConversationRow
 from zmqim.chat.queries import HeadWanted
@@ -16,10 +18,16 @@ def head_wanted(row: ConversationRow, messages: int, streams: int = 0) -> HeadWa
     return HeadWanted(kind, name, _floor_of(row), row.deleted, messages, -1, streams)
 
 
-def is_kept_by_name(uid: str, row: ConversationRow) -> bool:
-    """Return True if the person left the members, but belongs to the channel because its id names
-    the person. Example: the visitor of a visitor channel."""
-    return not row.present and row.version > 0 and uid in named_in(row.channel_type, row.channel_id)
+def corrected_for_named_user(uid: str, row: ConversationRow) -> ConversationRow:
+    """Return `row` without the effects of joining and leaving, if the channel's id names `uid`.
+
+    Such a user, for example a visitor, always belongs to the channel. A backend can still add the
+    user to the members or remove the user, and the stored row records both.
+    """
+    is_changed = row.joined or row.joined_commands or (row.version and not row.present)
+    if is_changed and uid in named_in(row.channel_type, row.channel_id):
+        return replace(row, present=True, joined=0, joined_commands=0)
+    return row
 
 
 def is_listed(row: ConversationRow, head: HeadView) -> bool:

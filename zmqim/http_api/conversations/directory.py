@@ -13,7 +13,6 @@ from functools import lru_cache, partial
 from typing import Final, NamedTuple, TypeVar
 
 from msgspec import Struct
-from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
@@ -37,7 +36,7 @@ from zmqim.chat.results import (
     PendingCommands,
     decode_head,
 )
-from zmqim.chat.views.conversation_list import is_kept_by_name
+from zmqim.chat.views.conversation_list import corrected_for_named_user
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.partitions.bundles import BundleReader, PageT, RoutedQuery
 from zmqim.http_api.partitions.requests import PartitionCalls
@@ -122,9 +121,8 @@ class Directory:
 
     def _row(self, uid: str, packed: bytes) -> StoredRow:
         found = self._known_row(packed) if len(packed) <= ROW_BYTES_MAX else stored_row(packed)
-        if not found.row.present and is_kept_by_name(uid, found.row):
-            return stored_row(encode(replace(found.row, present=True)))
-        return found
+        row = corrected_for_named_user(uid, found.row)
+        return found if row is found.row else StoredRow(row, encode(row))
 
     async def heads(self, uid: str, wanted: Sequence[HeadWanted]) -> Heads:
         """Return the latest state of each channel for the reader `uid`."""

@@ -7,6 +7,10 @@ from helpers.cores.http_rig import HttpRig
 
 from zmqim import limits
 
+Channel = dict[str, object]
+GROUP: Channel = {"channel_id": "team", "channel_type": 2}
+LIVE: Channel = {"channel_id": "show", "channel_type": 9}
+
 
 def test_a_person_with_too_many_conversations_is_told_to_read_pages(
     monkeypatch: pytest.MonkeyPatch,
@@ -47,3 +51,27 @@ def test_a_chat_is_found_although_a_uid_looks_like_a_command_channel() -> None:
         for path, field in (("syncByChannels", "recents"), ("syncMessages", "messages")):
             (row,) = rig.done(f"/conversation/{path}", uid="ann", channels=channels, msg_count=1)
             assert [one["client_msg_no"] for one in row[field]] == ["n1"]
+
+
+def say(rig: HttpRig, channel: Channel, sender: str, **header: int) -> None:
+    """Send a message with a red dot."""
+    flags = {"red_dot": 1} | header
+    rig.done("/message/send", **channel, from_uid=sender, payload="e30=", header=flags)
+
+
+def change_members(rig: HttpRig, channel: Channel, change: str, *uids: str) -> None:
+    rig.done(f"/channel/subscriber_{change}", **channel, subscribers=uids)
+
+
+@pytest.mark.parametrize(("channel_id", "channel_type"), [("ada|shop", 3), ("ada", 10)])
+def test_a_visitor_who_is_added_to_the_members_keeps_unread_messages_and_commands(
+    channel_id: str, channel_type: int
+) -> None:
+    channel: Channel = {"channel_id": channel_id, "channel_type": channel_type}
+    with HttpRig() as rig:
+        say(rig, channel, "bot")
+        say(rig, channel, "bot", sync_once=1)
+        change_members(rig, channel, "add", "ada", "bob")
+        for uid, waiting in (("ada", 1), ("bob", 0)):
+            assert [one["unread"] for one in rig.done("/conversation/sync", uid=uid)] == [waiting]
+            assert len(rig.done("/message/sync", uid=uid)) == waiting
