@@ -217,10 +217,10 @@ def _head(state: ChatState, uid: str, wanted: HeadWanted, hlc: int) -> tuple[Hea
     """Return the channel as `uid` sees it, and the size of the answer's messages and streams."""
     channel = state.heads.find(wanted.channel_type, wanted.channel_id)
     last = channel.head.last_sequence
+    sent = state.senders.last(channel, uid)
     if _visible_to(state, uid, channel) < last:
         # The person was removed, but the person's own row may still list the channel.
-        return HeadView(0, 0, 0, 0, []), 0
-    sent = state.senders.last(channel, uid)
+        return HeadView(0, 0, 0, sent, []), 0
     floor = max(wanted.floor, sent)
     unread = unread_behind(state.messages, channel, floor)
     newest = state.messages.newest(channel)

@@ -25,6 +25,7 @@ from zmqim.chat.queries import (
     ConversationsQuery,
     HeadsQuery,
     HeadWanted,
+    MessagesQuery,
     PendingQuery,
 )
 from zmqim.chat.results import (
@@ -33,6 +34,7 @@ from zmqim.chat.results import (
     MessageRow,
     PackedConversations,
     PackedHeads,
+    PackedMessages,
     PendingCommands,
     decode_head,
 )
@@ -232,6 +234,13 @@ class Directory:
         `read_to`, at most `leaving` messages are unread."""
         wanted = HeadWanted(channel_type, channel_id, 0, leaving=leaving)
         return decode_head((await self.all_heads(uid, [wanted]))[0][0])
+
+    async def last_readable(self, uid: str, channel_type: int, channel_id: str) -> int:
+        """Return the last sequence of the channel that `uid` may read. For a removed member, this
+        is the last sequence before the removal."""
+        key = route_key_of_channel(channel_type, channel_id)
+        query = MessagesQuery(channel_type, channel_id, uid, limit=1)
+        return (await self._partitions.read(key, query, PackedMessages)).last_sequence
 
     async def write(
         self, change: MoveCursor | NoteCommands | AcknowledgeCommands | BindCommands

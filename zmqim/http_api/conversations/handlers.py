@@ -224,15 +224,9 @@ async def set_unread(data: SetUnreadRequest, directory: GivenDirectory) -> Ok:
 async def delete_conversation(data: DeleteConversationRequest, directory: GivenDirectory) -> Ok:
     """Hide a conversation until a new message comes. Older messages stay hidden."""
     channel_id = _canonical(data.uid, data.channel_type, data.channel_id)
-    head = await directory.head(data.uid, data.channel_type, channel_id, -1)
+    last = await directory.last_readable(data.uid, data.channel_type, channel_id)
     await directory.write(
-        MoveCursor(
-            data.uid,
-            data.channel_type,
-            channel_id,
-            deleted=head.last_sequence,
-            request_id=request_id(),
-        )
+        MoveCursor(data.uid, data.channel_type, channel_id, deleted=last, request_id=request_id())
     )
     return Ok()
 
@@ -322,7 +316,7 @@ async def _mark_read(
     directory: Directory, uid: str, channel_type: int, channel_id: str, upto: int
 ) -> Ok:
     channel_id = _canonical(uid, channel_type, channel_id)
-    last = (await directory.head(uid, channel_type, channel_id, -1)).last_sequence
+    last = await directory.last_readable(uid, channel_type, channel_id)
     everything = not 0 < upto < last
     await directory.write(
         MoveCursor(

@@ -75,3 +75,48 @@ def test_a_visitor_who_is_added_to_the_members_keeps_unread_messages_and_command
         for uid, waiting in (("ada", 1), ("bob", 0)):
             assert [one["unread"] for one in rig.done("/conversation/sync", uid=uid)] == [waiting]
             assert len(rig.done("/message/sync", uid=uid)) == waiting
+
+
+def test_a_member_who_was_removed_from_a_live_channel_gets_no_earlier_commands() -> None:
+    with HttpRig() as rig:
+        change_members(rig, LIVE, "add", "ada")
+        rig.done("/conversations/activate", uid="ada", channels=[LIVE])
+        say(rig, LIVE, "bob", sync_once=1)
+        assert len(rig.done("/message/sync", uid="ada")) == 1
+        change_members(rig, LIVE, "remove", "ada")
+        assert rig.done("/message/sync", uid="ada") == []
+
+
+def leave_between_messages(rig: HttpRig, channel: Channel) -> None:
+    """Let Ada send message 1, get message 2, and be removed before message 3."""
+    change_members(rig, channel, "add", "ada")
+    rig.done("/conversations/activate", uid="ada", channels=[channel])
+    say(rig, channel, "ada")
+    say(rig, channel, "bob")
+    change_members(rig, channel, "remove", "ada")
+    say(rig, channel, "bob")
+
+
+def test_messages_that_a_removed_member_deleted_stay_hidden_after_the_return() -> None:
+    with HttpRig() as rig:
+        leave_between_messages(rig, GROUP)
+        rig.done("/conversations/delete", uid="ada", **GROUP)
+        change_members(rig, GROUP, "add", "ada")
+        (row,) = rig.done("/conversation/sync", uid="ada", msg_count=9)
+        assert (row["offset_msg_seq"], [one["message_seq"] for one in row["recents"]]) == (2, [3])
+
+
+def test_messages_that_a_removed_member_read_stay_read_after_the_return() -> None:
+    with HttpRig() as rig:
+        leave_between_messages(rig, LIVE)
+        rig.done("/conversations/clearUnread", uid="ada", **LIVE)
+        change_members(rig, LIVE, "add", "ada")
+        (row,) = rig.done("/conversation/sync", uid="ada")
+        assert (row["readed_to_msg_seq"], row["unread"]) == (2, 1)
+
+
+def test_a_removed_member_gets_the_sequence_of_the_last_sent_message() -> None:
+    with HttpRig() as rig:
+        leave_between_messages(rig, GROUP)
+        (row,) = rig.done("/conversation/syncMessages", uid="ada", channels=[GROUP])
+        assert row["user_last_msg_seq"] == 1
