@@ -17,7 +17,7 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.rows.row_structs import ConversationRow
 from zmqim.chat.machine.streams.views import WITH_SNAPSHOTS
-from zmqim.chat.operations import MoveCursor, decode_send
+from zmqim.chat.operations import DELETED_FLAG, MoveCursor, decode_send
 from zmqim.chat.results import HeadView, decode_head
 from zmqim.chat.views.conversation_list import (
     changed_at,
@@ -412,6 +412,7 @@ def _listed(uid: str, row: ConversationRow, head: HeadView) -> ListedConversatio
             send.client_msg_no,
             newest.hlc >> HLC_COUNTER_BITS,
             binascii.b2a_base64(send.payload, newline=False).decode(),
+            1 if send.flags & DELETED_FLAG else 0,
         ),
     )
 

@@ -163,7 +163,7 @@ class ConversationRetryRequest(JsonObject):
     channels: ChannelKeys
 
 
-class LastMessage(Struct):
+class LastMessage(Struct, omit_defaults=True):
     """The newest message of a conversation."""
 
     message_id: int
@@ -173,6 +173,7 @@ class LastMessage(Struct):
     client_msg_no: str
     server_timestamp_ms: int
     payload: str
+    is_deleted: int = 0
 
 
 class ListedConversation(Struct):

@@ -120,3 +120,14 @@ def test_a_removed_member_gets_the_sequence_of_the_last_sent_message() -> None:
         leave_between_messages(rig, GROUP)
         (row,) = rig.done("/conversation/syncMessages", uid="ada", channels=[GROUP])
         assert row["user_last_msg_seq"] == 1
+
+
+def test_the_list_marks_a_last_message_that_was_deleted() -> None:
+    with HttpRig() as rig:
+        change_members(rig, GROUP, "add", "ada")
+        say(rig, GROUP, "bob")
+        (row,) = rig.done("/conversation/list", uid="ada")["conversations"]
+        assert "is_deleted" not in row["last_message"]
+        rig.done("/message/delete", **GROUP, message_seqs=[1])
+        (row,) = rig.done("/conversation/list", uid="ada")["conversations"]
+        assert row["last_message"]["is_deleted"] == 1
