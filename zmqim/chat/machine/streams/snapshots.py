@@ -54,6 +54,7 @@ class _Text(msgspec.Struct, frozen=True):
 _read_content: Final = msgspec.json.Decoder(_Content).decode
 _read_end: Final = msgspec.json.Decoder(_End).decode
 _read_object: Final = msgspec.json.Decoder(dict[str, object]).decode
+_read_members: Final = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode
 _read_text: Final = msgspec.json.Decoder(str).decode
 _encode: Final = msgspec.json.Encoder().encode
 
@@ -133,6 +134,16 @@ def snapshot_after(snapshot: bytes, events: Iterable[tuple[int, bytes]]) -> byte
                 parts.append(_text_of(snapshot))
             parts.append(_read_text(content.delta))
     return _encode(_Text(_TEXT, "".join(parts))) if parts else snapshot
+
+
+def with_kind(snapshot: bytes) -> bytes:
+    """Return the snapshot as readers see it: text has its `kind`, even if the sender gave none."""
+    if not snapshot or snapshot.startswith(b'{"kind":'):
+        return snapshot
+    members = _read_members(snapshot)
+    if "kind" in members or bytes(members.get("text", b""))[:1] != b'"':
+        return snapshot
+    return _encode({"kind": _TEXT, **members})
 
 
 def _text_of(snapshot: bytes) -> str:

@@ -23,7 +23,7 @@ from zmqim.chat.machine.streams.rows import (
     is_broken,
     own_event_id,
 )
-from zmqim.chat.machine.streams.snapshots import ENDING, end_of, snapshot_after
+from zmqim.chat.machine.streams.snapshots import ENDING, end_of, snapshot_after, with_kind
 from zmqim.chat.operations import decode_send
 from zmqim.chat.queries import EventsQuery
 from zmqim.chat.results import EventsPage, EventView, LaneView, MessageRow, StreamView
@@ -119,7 +119,8 @@ def _finish_of(streams: StreamRows, stream: Stream) -> EventRow | None:
 def _with_final_snapshot(stream: Stream, lanes: list[LaneView], finish: EventRow) -> list[LaneView]:
     """Give the snapshot of a FINISH to the lane that it names. The rows of that lane have this
     snapshot only if the lane was open."""
-    key, snapshot = finish.event_key, snapshot_after(b"", [(finish.event_type, finish.payload)])
+    key = finish.event_key
+    snapshot = with_kind(snapshot_after(b"", [(finish.event_type, finish.payload)]))
     if not snapshot:
         return lanes
     if stream.lane(key) is None:
@@ -132,7 +133,7 @@ def _lane(streams: StreamRows, stream: Stream, lane: LaneRow, hlc: int) -> LaneV
     status, error = lane.status, lane.error
     if is_broken(lane, hlc):
         status, error = int(StreamStatus.ERROR), BROKEN
-    snapshot = streams.snapshot(stream, lane)
+    snapshot = with_kind(streams.snapshot(stream, lane))
     return LaneView(lane.event_key, status, lane.last, snapshot, lane.end_reason, error)
 
 
@@ -219,7 +220,7 @@ def _event(
         PUBLIC if lane is None else lane.visibility,
         event.occurred_at,
         event.payload,
-        streams.snapshot(stream, lane) if is_end and lane is not None else b"",
+        with_kind(streams.snapshot(stream, lane)) if is_end and lane is not None else b"",
     )
 
 

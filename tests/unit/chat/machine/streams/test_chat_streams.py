@@ -514,3 +514,28 @@ def test_a_stream_falls_silent_in_a_partition_without_writes() -> None:
     page = world.query(key, MessagesQuery(2, "g", streams=1))
     assert isinstance(page, MessagesPage)
     assert [lane.status for lane in page.streams[0].lanes] == [StreamStatus.ERROR]
+
+
+END_WITHOUT_KIND = b'{"snapshot":{"text":"a"}}'
+
+
+@pytest.mark.parametrize("event_type", [EventType.SNAPSHOT, CLOSE, FINISH])
+def test_a_snapshot_of_text_has_its_kind_if_the_sender_left_it_out(
+    group: Partition, event_type: int
+) -> None:
+    payload = b'{"text":"a"}' if event_type == EventType.SNAPSHOT else END_WITHOUT_KIND
+    group.apply(event(event_type, "1", payload))
+    assert [lane.snapshot for lane in streams(group)[0].lanes] == [text("a")]
+
+
+def test_the_end_of_a_lane_has_the_kind_of_its_text(group: Partition) -> None:
+    group.apply(event(CLOSE, "1", END_WITHOUT_KIND))
+    page = group.query(EventsQuery(2, "g", "ann", "m"))
+    assert isinstance(page, EventsPage)
+    assert [one.snapshot for one in page.events] == [text("a")]
+
+
+@pytest.mark.parametrize("snapshot", [b"{}", b'{"text":1}', b'{"text":"a","kind":5}'])
+def test_a_snapshot_that_is_no_text_stays_as_it_is(group: Partition, snapshot: bytes) -> None:
+    group.apply(event(CLOSE, "1", b'{"snapshot":%s}' % snapshot))
+    assert [lane.snapshot for lane in streams(group)[0].lanes] == [snapshot]
