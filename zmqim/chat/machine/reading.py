@@ -13,7 +13,13 @@ from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.rows.messages import announces_stream
 from zmqim.chat.machine.state import ChatState
-from zmqim.chat.machine.streams.views import events_of, last_event_hlc, size_of, with_streams
+from zmqim.chat.machine.streams.views import (
+    events_of,
+    last_event_hlc,
+    readable_instead,
+    size_of,
+    with_streams,
+)
 from zmqim.chat.machine.unread import floor_leaving, unread_behind
 from zmqim.chat.queries import (
     ChannelQuery,
@@ -43,6 +49,7 @@ from zmqim.chat.results import (
     CommandsPage,
     Done,
     Erasure,
+    EventsPage,
     FollowedPage,
     HeadsPage,
     HeadView,
@@ -105,8 +112,7 @@ def answer(state: ChatState, query: Query, wall_ms: int = 0) -> Result | PackedC
         case FollowQuery():
             return _position_of_follower(state, query)
         case EventsQuery():
-            channel = state.heads.find(query.channel_type, query.channel_id)
-            return events_of(state, channel, stream_named(state, channel, query), query, hlc)
+            return _events(state, query, hlc)
         case Together():
             raise AssertionError("the caller must ask for each part separately")
         case _:
@@ -193,6 +199,15 @@ def _messages(state: ChatState, query: MessagesQuery, hlc: int) -> MessagesPage:
         found, streams = with_streams(state, channel, found, uid, mode, hlc, down=not upwards)
     more = found[-1].sequence < bound if upwards else found[0].sequence > bound
     return MessagesPage(found, more, visible, streams, kept)
+
+
+def _events(state: ChatState, query: EventsQuery, hlc: int) -> EventsPage:
+    channel = state.heads.find(query.channel_type, query.channel_id)
+    stream = stream_named(state, channel, query)
+    if stream is not None:
+        visible = _visible_to(state, query.uid, channel)
+        stream = readable_instead(state, channel, stream, visible, hlc)
+    return events_of(state, channel, stream, query, hlc)
 
 
 def _conversations(state: ChatState, query: ConversationsQuery) -> PackedConversations:

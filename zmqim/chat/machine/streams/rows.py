@@ -20,6 +20,9 @@ from zmqim.replicated.view import RowView
 BROKEN: Final = f"no event for {STREAM_SILENCE_MS_MAX // 60_000} minutes"
 """Error of a lane that had no event for too long."""
 BROKEN_PAYLOAD: Final = msgspec.json.encode({"error": BROKEN})
+NAMED_STREAMS_MAX: Final = 16
+"""Maximum number of streams with the same client_msg_no that one query reads. When reached: the
+reader may find no events."""
 _SILENCE_HLC: Final = STREAM_SILENCE_MS_MAX << HLC_COUNTER_BITS
 _OPEN: Final = int(StreamStatus.OPEN)
 _U64: Final = struct.Struct(">Q")
@@ -81,6 +84,13 @@ class StreamRows:
             start, stop = self._keys.named_streams(channel.chan16, client_msg_no)
             own = next((body for _, body in self._view.scan(start, stop, limit=1)), None)
         return None if own is None else self.at(channel.chan16 + own)
+
+    def all_named(self, channel: Channel, client_msg_no: str) -> list[Stream]:
+        """Return the streams of the messages with this client_msg_no, in order of the senders."""
+        start, stop = self._keys.named_streams(channel.chan16, client_msg_no)
+        rows = self._view.scan(start, stop, limit=NAMED_STREAMS_MAX)
+        places = [channel.chan16 + sequence for _, sequence in rows]
+        return [stream for place in places if (stream := self.at(place)) is not None]
 
     def events(self, stream: Stream, after: int, upto: int) -> list[tuple[int, EventRow]]:
         """Return the stored events after `after` up to `upto`, with their numbers."""

@@ -19,6 +19,7 @@ from zmqim.chat.operations import (
     STREAM_SETTING,
     AddMembers,
     AppendEvent,
+    DeleteMessages,
     RemoveMembers,
     SendMessage,
     UpsertChannel,
@@ -539,3 +540,21 @@ def test_the_end_of_a_lane_has_the_kind_of_its_text(group: Partition) -> None:
 def test_a_snapshot_that_is_no_text_stays_as_it_is(group: Partition, snapshot: bytes) -> None:
     group.apply(event(CLOSE, "1", b'{"snapshot":%s}' % snapshot))
     assert [lane.snapshot for lane in streams(group)[0].lanes] == [snapshot]
+
+
+@pytest.mark.parametrize("reader", ["ann", "cat"])
+@pytest.mark.parametrize("why", ["deleted", "expired", "after the removal"])
+def test_a_message_that_the_reader_cannot_see_hides_no_stream_with_its_client_msg_no(
+    group: Partition, reader: str, why: str
+) -> None:
+    group.apply(AddMembers(2, "g", ["cat"]))
+    group.apply(delta("1"))
+    group.apply(delta("2"))
+    if why == "after the removal":
+        group.apply(RemoveMembers(2, "g", [reader]))
+    group.apply(SendMessage(2, "g", "ann", "m", b"{}", expire=int(why == "expired"), backend=True))
+    assert isinstance(group.apply(delta("1", from_uid="ann", backend=True)), EventAppended)
+    if why == "deleted":
+        group.apply(DeleteMessages(2, "g", [2]))
+    group.apply(UpsertChannel(2, "other"), ms=2_000)
+    assert numbers(group, reader) == [1, 2]
