@@ -108,15 +108,15 @@ class Delivery:
             await self._sleep(pause / 1000)
             pause = min(2 * pause, WEBHOOK_RETRY_MS_MAX)
 
-    async def offer(self, event: str, body: bytes) -> bool:
-        """Post an event up to WEBHOOK_STATUS_TRIES_MAX times, then drop it. Return True if the
-        application accepted the event."""
+    async def offer(self, event: str, make_body: Callable[[], Awaitable[bytes]]) -> bool:
+        """Post an event up to WEBHOOK_STATUS_TRIES_MAX times, then drop it. Call `make_body` for
+        each try. Return True if the application accepted the event."""
         pause = WEBHOOK_RETRY_MS_MIN
         for number in range(WEBHOOK_STATUS_TRIES_MAX):
             if number:
                 await self._sleep(pause / 1000)
                 pause = min(2 * pause, WEBHOOK_RETRY_MS_MAX)
-            verdict = await self.attempt(event, body)
+            verdict = await self.attempt(event, await make_body())
             if verdict.taken in (Taken.YES, Taken.NEVER):
                 return verdict.taken is Taken.YES
         return False

@@ -4,6 +4,9 @@ Each change waits for WEBHOOK_STATUSES_MS before the gateway asks a router for t
 on other gateways. Otherwise, if a user's sessions on two gateways end at the same moment, each
 gateway could still count the session on the other.
 
+The gateway asks again for each retry of a post. Otherwise a retry with old counts could arrive
+after a newer entry of another gateway, and the application would keep the old counts.
+
 A change can get lost, for example if the gateway is killed. The application can query the current
 presence over HTTP.
 """
@@ -72,11 +75,19 @@ class Statuses:
             batch.append(self._waiting.popleft())
         if not batch:
             return False
+        changes = [change for _, change in batch]
         try:
-            sessions = await self._port.online_sessions([change.uid for _, change in batch])
+            is_accepted = await self._delivery.offer(USER_ONLINE, lambda: self._body_of(changes))
         except DeadlinePassed:
             self._waiting.extendleft(reversed(batch))
             return False
+        if not is_accepted:
+            self._port.count("webhook_statuses_dropped", len(batch))
+        return True
+
+    async def _body_of(self, changes: Sequence[SessionChanged]) -> bytes:
+        """Return the body of an event, with the sessions that other gateways have now."""
+        sessions = await self._port.online_sessions([change.uid for change in changes])
         elsewhere = [one for one in sessions if one.gateway != self._port.name]
         of_device = Counter((one.uid, one.device_flag) for one in elsewhere)
         of_uid = Counter(one.uid for one in elsewhere)
@@ -87,8 +98,6 @@ class Statuses:
                     of_uid=change.of_uid + of_uid[change.uid],
                 )
             )
-            for _, change in batch
+            for change in changes
         ]
-        if not await self._delivery.offer(USER_ONLINE, statuses_body(statuses)):
-            self._port.count("webhook_statuses_dropped", len(batch))
-        return True
+        return statuses_body(statuses)

@@ -467,6 +467,25 @@ def test_a_status_counts_the_sessions_of_other_gateways_too(letters: DeadLetters
     assert comings.tell() == []
 
 
+def test_a_retried_status_has_the_present_sessions_of_other_gateways(letters: DeadLetters) -> None:
+    comings = Comings(letters, [LATER])
+    comings.statuses.add(SessionChanged("ada", 0, False, 7, 0, 0))
+    comings.told.on_pause = lambda: comings.elsewhere.append(
+        OnlineSession("ada", 0, 1, "gateway-2")
+    )
+    assert comings.tell() == ["ada-0-0-7-0-0", "ada-0-0-7-1-1"]
+
+
+def test_the_retry_of_a_status_waits_for_a_router(letters: DeadLetters) -> None:
+    comings = Comings(letters, [LATER])
+    comings.statuses.add(SessionChanged("ada", 0, False, 7, 0, 0))
+    comings.told.on_pause = lambda: setattr(comings, "has_router", False)
+    assert comings.tell() == ["ada-0-0-7-0-0"]
+    comings.has_router = True
+    assert comings.tell() == ["ada-0-0-7-0-0"]
+    assert comings.tell() == []
+
+
 def test_statuses_that_are_not_accepted_are_dropped_and_counted(letters: DeadLetters) -> None:
     comings = Comings(letters, [NOBODY] * 99)
     assert comings.tell() == []
