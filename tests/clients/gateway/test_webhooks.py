@@ -239,6 +239,9 @@ def test_who_comes_and_goes_is_told(
     api.sent("ada", "bob", "not among the events")
     assert application.messages() == []
     assert not list(cluster.data.glob("*/dead-letters"))
+    with RawClient.login(cluster, api, "bob"):
+        cluster.down()
+    assert _statuses(application)[4:] == ["bob-0-1-3-1-1", "bob-0-0-3-0-0"]
 
 
 def _statuses(application: Application) -> list[str]:

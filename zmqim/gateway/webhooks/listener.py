@@ -28,6 +28,7 @@ class WebhookListener:
         self._settings = settings_of(settings)
         self._poster: Poster | None = None
         self._follower: WebhookFollower | None = None
+        self._statuses: Statuses | None = None
         self._tasks: list[asyncio.Task[None]] = []
         self._last: list[asyncio.Task[None]] = []
 
@@ -56,7 +57,7 @@ class WebhookListener:
             self._port.watch_transients(transients.add)
             self._tasks.append(asyncio.create_task(transients.run()))
         if USER_ONLINE in settings.events:
-            statuses = Statuses(delivery, self._port)
+            statuses = self._statuses = Statuses(delivery, self._port)
             self._port.watch_sessions(statuses.add)
             self._tasks.append(asyncio.create_task(statuses.run()))
         for task in self._tasks:
@@ -68,8 +69,10 @@ class WebhookListener:
             self._last = self._follower.stop()
 
     async def close(self) -> None:
-        """Cancel the deliveries in progress. The gateway that takes over repeats those of stored
-        messages."""
+        """Report the sessions that the stop has ended. Then cancel the deliveries in progress. The
+        gateway that takes over repeats those of stored messages."""
+        if self._statuses is not None:
+            await self._statuses.finish()
         for task in (*self._tasks, *self._last):
             task.cancel()
         await asyncio.gather(*self._tasks, *self._last, return_exceptions=True)

@@ -17,7 +17,8 @@ import asyncio
 import time
 from collections import Counter, deque
 from collections.abc import Callable, Sequence
-from typing import Protocol
+from contextlib import suppress
+from typing import Final, Protocol
 
 from zmqim.bus.messages import OnlineSession
 from zmqim.errors import DeadlinePassed
@@ -26,6 +27,11 @@ from zmqim.gateway.webhooks.delivery import Delivery, Reporter
 from zmqim.gateway.webhooks.events import status_of, statuses_body
 from zmqim.limits import WEBHOOK_STATUSES_BATCH_MAX, WEBHOOK_STATUSES_MAX, WEBHOOK_STATUSES_MS
 from zmqim.webhook_settings import USER_ONLINE
+
+FINISH_MS_MAX: Final = 2 * WEBHOOK_STATUSES_MS
+"""Maximum time for which a gateway that stops posts its last changes, per webhook. When reached:
+the other changes are lost."""
+_FINISH_PAUSE_MS: Final = 20
 
 
 class Presence(Reporter, Protocol):
@@ -50,6 +56,8 @@ class Statuses:
         self._clock = clock
         self._waiting: deque[tuple[float, SessionChanged]] = deque()
         """Each change with the time from which it may be posted."""
+        self._posting = asyncio.Lock()
+        """Lets only one batch be on its way, so that the changes stay in order."""
 
     def add(self, change: SessionChanged) -> None:
         """Queue the change that a session opened or ended. When the queue is full, drop the oldest
@@ -65,8 +73,20 @@ class Statuses:
             if not await self.tell():
                 await asyncio.sleep(WEBHOOK_STATUSES_MS / 1_000)
 
+    async def finish(self, ms_max: int = FINISH_MS_MAX) -> None:
+        """Post the last changes of a gateway that stops, for at most `ms_max`."""
+        with suppress(TimeoutError):
+            async with asyncio.timeout(ms_max / 1_000):
+                while self._waiting or self._posting.locked():
+                    if not await self.tell():
+                        await asyncio.sleep(_FINISH_PAUSE_MS / 1_000)
+
     async def tell(self) -> bool:
         """Post the oldest changes in one batch. Return False if no change can be posted now."""
+        async with self._posting:
+            return await self._post_batch()
+
+    async def _post_batch(self) -> bool:
         now = self._clock()
         batch: list[tuple[float, SessionChanged]] = []
         while self._waiting and self._waiting[0][0] <= now:

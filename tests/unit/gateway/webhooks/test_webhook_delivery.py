@@ -486,6 +486,31 @@ def test_the_retry_of_a_status_waits_for_a_router(letters: DeadLetters) -> None:
     assert comings.tell() == []
 
 
+def test_a_gateway_that_stops_posts_its_last_statuses_when_they_are_due(
+    letters: DeadLetters,
+) -> None:
+    comings = Comings(letters)
+    comings.statuses.add(SessionChanged("ada", 0, False, 7, 0, 0))
+
+    async def stop() -> None:
+        finishing = asyncio.create_task(comings.statuses.finish())
+        await asyncio.sleep(0)
+        assert comings.told.posts == []
+        comings.now += 1
+        await finishing
+
+    asyncio.run(stop())
+    assert comings.told.posts == [("user.onlinestatus", b'["ada-0-0-7-0-0"]')]
+
+
+def test_a_gateway_without_a_router_stops_without_its_last_statuses(letters: DeadLetters) -> None:
+    comings = Comings(letters)
+    comings.statuses.add(SessionChanged("ada", 0, False, 7, 0, 0))
+    comings.now, comings.has_router = 1, False
+    asyncio.run(comings.statuses.finish(ms_max=1))
+    assert comings.told.posts == []
+
+
 def test_statuses_that_are_not_accepted_are_dropped_and_counted(letters: DeadLetters) -> None:
     comings = Comings(letters, [NOBODY] * 99)
     assert comings.tell() == []
