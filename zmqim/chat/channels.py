@@ -146,3 +146,13 @@ def route_key_of_channel(channel_type: int, channel_id: str) -> bytes:
 def route_key_of_user(uid: str) -> bytes:
     """Return the route key of a user, which decides where the user's rows and presence are."""
     return b"\x00" + uid.encode()
+
+
+def route_key_of_head(channel_type: int, channel_id: str) -> bytes:
+    """Return the route key of a head.
+
+    The lists of a person are under the channel (PERSON, uid), in the partition of that person.
+    """
+    if channel_type == ChannelType.PERSON and "@" not in channel_id:
+        return route_key_of_user(channel_id)
+    return route_key_of_channel(channel_type, channel_id)

@@ -108,3 +108,6 @@ def decode_pushed(body: bytes) -> SendMessage | PushedEvents:
         return _pushed.decode(body)
     except (msgspec.DecodeError, ValueError, RecursionError) as error:
         raise WireError(f"neither a message nor stream events: {error}") from None
+
+
+decode_notice: Final = msgspec.msgpack.Decoder(Notice).decode

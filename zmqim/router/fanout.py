@@ -29,14 +29,22 @@ from zmqim.bus.messages import (
 )
 from zmqim.chat.channels import members_channel
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.notices import EventNotice, MembersNotice, MessageNotice, Notice, UserNotice
+from zmqim.chat.notices import (
+    EventNotice,
+    MembersNotice,
+    MessageNotice,
+    Notice,
+    UserNotice,
+    decode_notice,
+)
 from zmqim.ids import Channel, Milliseconds, NodeName, PartitionId
 from zmqim.router.credits import GatewayLink, LinkCounts, TurnMark
 from zmqim.router.fanout_lists import LargeChannel, Places, Plans
 from zmqim.router.members import Ask, MemberReads, Members, Snapshot
 from zmqim.router.online_members import OnlineMembers
 
-_decode_notice: Final = msgspec.msgpack.Decoder(Notice).decode
+_decode_notice: Final = decode_notice
+"""A copy, because compiled code looks up an imported name at each use."""
 _PERSON: Final = int(ChannelType.PERSON)
 _AGENT: Final = int(ChannelType.AGENT)
 TRANSIENT: Final = 0

@@ -25,9 +25,8 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from zmqim.backup.restoring.distribution import channel_key
 from zmqim.backup.restoring.new_storages import NewPartition, NewStorages
-from zmqim.chat.channels import named_in, person_channel_id, route_key_of_user
+from zmqim.chat.channels import named_in, person_channel_id, route_key_of_head, route_key_of_user
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.machine.channel_changes import derive_rule
 from zmqim.chat.machine.rows.heads import Channel, Head
@@ -128,7 +127,7 @@ class Agreement:
     def _look_at_conversation(self, partition: NewPartition, key: bytes, body: bytes) -> None:
         uid = key[5:-CHAN_BYTES].decode()
         row = decode_conversation(body)
-        route_key = channel_key(row.channel_type, row.channel_id)
+        route_key = route_key_of_head(row.channel_type, row.channel_id)
         home = self._partition_of(route_key)
         channel = home.heads.find(row.channel_type, row.channel_id)
         command = home.heads.find(row.channel_type, row.channel_id, command=True)
@@ -150,7 +149,7 @@ class Agreement:
             one
             for one in row.commands
             if one.sequence
-            <= self._partition_of(channel_key(one.channel_type, one.channel_id))
+            <= self._partition_of(route_key_of_head(one.channel_type, one.channel_id))
             .heads.find(one.channel_type, one.channel_id, command=True)
             .head.last_sequence
         ]
@@ -166,7 +165,9 @@ class Agreement:
         head = channel.head
         member = partition.sets.get(MEMBER_TAG, channel, uid)
         assert member is not None
-        old = partition_of(channel_key(head.channel_type, head.channel_id), len(self._applied))
+        old = partition_of(
+            route_key_of_head(head.channel_type, head.channel_id), len(self._applied)
+        )
         if head.channel_type in _WITHOUT_CONVERSATION or member.version <= self._settled[old]:
             return
         last, last_command = member.last_sequence, member.last_command
@@ -203,7 +204,9 @@ class Agreement:
             member.version,
             is_allowing and head.allow_count > 0,
         )
-        derive_rule(self._partition_of(channel_key(ChannelType.PERSON, channel_id)).heads, rule)
+        derive_rule(
+            self._partition_of(route_key_of_head(ChannelType.PERSON, channel_id)).heads, rule
+        )
 
     def _look_at_head(self, partition: NewPartition, key: bytes, body: bytes) -> None:
         """Give a conversation to the people whom the channel's id names, if the report to

@@ -20,8 +20,7 @@ from zmqim.backup.restoring.gaps import Lost, fill_gaps
 from zmqim.backup.restoring.new_storages import Logged, NewPartition, NewStorages
 from zmqim.backup.rows_file import damaged_file, read_rows
 from zmqim.backup.segment_file import open_segment
-from zmqim.chat.channels import route_key_of_channel, route_key_of_user
-from zmqim.chat.codes import ChannelType
+from zmqim.chat.channels import route_key_of_head, route_key_of_user
 from zmqim.chat.machine.deletions import Deletions
 from zmqim.chat.machine.retention import Expiry, Retention, decode_bounds
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys, channel_digest, probes
@@ -51,16 +50,6 @@ _decode_number: Final = msgspec.msgpack.Decoder(int).decode
 
 Place = tuple[NewPartition, bytes]
 """The new partition of a channel, and the hash under which its rows are there."""
-
-
-def channel_key(channel_type: int, channel_id: str) -> bytes:
-    """Return the route key of a head.
-
-    The lists of a person are under the channel (PERSON, uid), in the partition of that person.
-    """
-    if channel_type == ChannelType.PERSON and "@" not in channel_id:
-        return route_key_of_user(channel_id)
-    return route_key_of_channel(channel_type, channel_id)
 
 
 class Distribution:
@@ -207,7 +196,7 @@ class Distribution:
 
     def _put_head(self, old16: bytes, head: HeadRow) -> None:
         """Store the head of a channel under the first free hash, as the state machine does."""
-        partition = self._partition_of(channel_key(head.channel_type, head.channel_id))
+        partition = self._partition_of(route_key_of_head(head.channel_type, head.channel_id))
         head_tag = partition.keys.head_tag
         for chan16 in probes(channel_digest(head.channel_type, head.channel_id, head.command)):
             if partition.view.get(head_tag + chan16) is None:

@@ -7,20 +7,15 @@ the deletion of its message.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final
-
-import msgspec
 
 from zmqim.bus.messages import Notices
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.machine.streams.rows import BROKEN_PAYLOAD
-from zmqim.chat.notices import EventNotice, Notice, PushedEvents, decode_pushed
+from zmqim.chat.notices import EventNotice, PushedEvents, decode_notice, decode_pushed
 from zmqim.chat.operations import DELETED_FLAG, decode_send
 from zmqim.chat.queries import MessagesBy
 from zmqim.chat.results import MessagesFound
-
-_decode_notice: Final = msgspec.msgpack.Decoder(Notice).decode
 
 
 def deleted_events_in(notices: Notices, state: ChatState) -> Iterator[str]:
@@ -28,7 +23,7 @@ def deleted_events_in(notices: Notices, state: ChatState) -> Iterator[str]:
     if not state.deletions.count and not state.sealed.sealing.erased:
         return
     for item in notices.items:
-        notice = _decode_notice(item.body)
+        notice = decode_notice(item.body)
         if not isinstance(notice, EventNotice):
             continue
         pushed = decode_pushed(notice.body)

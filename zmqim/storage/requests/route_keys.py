@@ -9,7 +9,7 @@ from zmqim.chat.channels import (
     CHANNEL_TYPE_MAX,
     peers_of,
     person_channel_id,
-    route_key_of_channel,
+    route_key_of_head,
     route_key_of_user,
 )
 from zmqim.chat.codes import ChannelType
@@ -58,8 +58,6 @@ def _check_person_channel(channel_id: str) -> None:
 
 def _route_key_of(operation: object) -> bytes | None:
     """Return None for an operation that every partition takes, or that a storage has routed."""
-    if isinstance(operation, ChangeList) and operation.channel_type == ChannelType.PERSON:
-        return route_key_of_user(operation.channel_id)
     if isinstance(
         operation,
         SendMessage
@@ -72,7 +70,7 @@ def _route_key_of(operation: object) -> bytes | None:
     ):
         if not 0 <= operation.channel_type <= CHANNEL_TYPE_MAX:
             return None  # No such channel can exist, so the operation will change nothing.
-        return route_key_of_channel(operation.channel_type, operation.channel_id)
+        return route_key_of_head(operation.channel_type, operation.channel_id)
     if isinstance(
         operation,
         SetToken

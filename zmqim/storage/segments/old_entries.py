@@ -58,7 +58,7 @@ class OldEntries:
             (number, FollowQuery(name, -1, 1))
             for number, replica in self._partitions.items()
             if replica.duties is not None
-            for name in _positions(replica)
+            for name in replica.state.followers.positions
         )
 
     def propose(self, now: int, stamp: int, *, can_log: bool) -> list[Partition]:
@@ -95,7 +95,8 @@ class OldEntries:
             replica = self._partitions.get(number)
             index = None if replica is None else self._first_content(replica, end)
             if replica is not None and index is not None:
-                positions = {f"webhook {name}": one for name, one in _positions(replica).items()}
+                webhooks = replica.state.followers.positions
+                positions = {f"webhook {name}": one for name, one in webhooks.items()}
                 if replica.archived is not None:
                     positions[ARCHIVE] = replica.archived
                 readers.update(
@@ -116,10 +117,3 @@ class OldEntries:
                 return entry.index
         unread = first + len(bodies)
         return unread if unread <= last else None
-
-
-def _positions(replica: Partition) -> dict[str, int]:
-    """Return the stored position of each webhook."""
-    state = replica.state
-    names = [state.keys.follower_of(key) for key, _ in state.view.scan(*state.keys.followers())]
-    return {name: state.followers.position(name) or 0 for name in names}

@@ -8,6 +8,7 @@ Positions are stored with a delay. So after a crash, a follower gets some messag
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final
 
 import msgspec
@@ -36,6 +37,11 @@ class Followers:
         rows = view.scan(*keys.followers())
         self._positions = {keys.follower_of(key): _decode(body).position for key, body in rows}
         self._find_lowest()
+
+    @property
+    def positions(self) -> Mapping[str, int]:
+        """The position of each follower, by name."""
+        return self._positions
 
     def position(self, name: str) -> int | None:
         return self._positions.get(name)

@@ -18,7 +18,6 @@ from __future__ import annotations
 import struct
 from typing import Final, NamedTuple
 
-import msgspec
 from msgspec.structs import replace
 from xxhash import xxh3_64_intdigest
 
@@ -40,7 +39,7 @@ from zmqim.chat.machine.streams.rows import (
     own_event_id,
 )
 from zmqim.chat.machine.streams.snapshots import ENDING, end_of, fault_of
-from zmqim.chat.notices import EventNotice, Notice, PushedEvent, PushedEvents, decode_pushed
+from zmqim.chat.notices import EventNotice, PushedEvent, PushedEvents, decode_notice, decode_pushed
 from zmqim.chat.operations import DELETED_FLAG, AppendEvent, SendMessage, decode_send
 from zmqim.chat.results import EventAppended, EventRefused, Rejected
 from zmqim.ids import HLC_COUNTER_BITS
@@ -69,7 +68,6 @@ _STATUS_AFTER: Final[dict[int, int]] = {
     EventType.CANCEL: StreamStatus.CANCELLED,
     EventType.FINISH: StreamStatus.CLOSED,
 }
-_decode_notice: Final = msgspec.msgpack.Decoder(Notice).decode
 
 Appended = EventAppended | EventRefused | Rejected
 
@@ -262,7 +260,7 @@ class Streams:
 
         A notice without events is still sent, because its row `V` stays until an acknowledgement.
         """
-        notice = _decode_notice(body)
+        notice = decode_notice(body)
         if not isinstance(notice, EventNotice):
             return body
         pushed = decode_pushed(notice.body)
