@@ -9,6 +9,7 @@ from zmqim.bus.effects import Send, View
 from zmqim.bus.frames.batches import notices_of
 from zmqim.bus.messages import Item, NoticeAck, NoticeItem, Notices
 from zmqim.chat.encoding import encode
+from zmqim.chat.notices import MessageNotice, decode_notice
 from zmqim.chat.operations import Notified, OutboxDone
 from zmqim.ids import NodeName
 from zmqim.raft.peers import NEVER
@@ -152,8 +153,10 @@ class Dispatcher:
     ) -> None:
         """Send the notices and outbox rows of `partitions` to the routers that serve them.
 
-        `batches` has notices by router, which go first.
+        `batches` has the result of `transient_notices`. These notices go first, but never before
+        the change of members that they have seen.
         """
+        transient = {one.partition: one for told in batches.values() for one in told}
         submits: dict[NodeName, list[Item]] = {}
         idle = []
         for partition, replica in partitions.items():
@@ -173,6 +176,9 @@ class Dispatcher:
             taken = notices.take(now, router, replica.raft.term)
             if taken:
                 assert router is not None
+                if transient and _must_follow(transient.get(partition), taken):
+                    batches[router].remove(transient[partition])
+                    taken.append(transient[partition])
                 batches.setdefault(router, []).extend(taken)
             if replica.busy or duties.outbox_asked:
                 self.look_at = min(self.look_at, self._due_at(replica, router, can_record))
@@ -200,3 +206,16 @@ class Dispatcher:
         for _, deadline, _, _ in duties.outbox_asked:
             due = min(due, deadline)
         return due
+
+
+def _must_follow(transient: Notices | None, logged: list[Notices]) -> bool:
+    """Return True if a transient message has seen a change of members that is among `logged`.
+
+    If this message went first, the router would read the new members, and use them for the logged
+    messages from before the change too.
+    """
+    if transient is None:
+        return False
+    first = logged[0].items[0].index
+    notices = [decode_notice(item.body) for item in transient.items]
+    return any(isinstance(one, MessageNotice) and one.member_version >= first for one in notices)

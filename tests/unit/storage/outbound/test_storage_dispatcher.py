@@ -40,7 +40,7 @@ from zmqim.bus.messages import (
 from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.notices import MessageNotice, Notice
-from zmqim.chat.operations import DeleteMessages, decode_send
+from zmqim.chat.operations import DeleteMessages, RemoveMembers, decode_send
 from zmqim.chat.queries import ConversationsQuery, OutboxQuery
 from zmqim.chat.results import ConversationsPage, Done, Rejected, Sent
 from zmqim.ids import HLC_COUNTER_BITS, NodeName
@@ -429,3 +429,22 @@ def test_notices_that_a_router_gave_up_go_to_a_router_that_reaches_more_gateways
     assert first
     world.receive(NoticeAcks([NoticeAck(0, 1, first[-1].index)], 2))
     assert notices_in([send for send in world.turn() if send.to == other]) == first
+
+
+@pytest.mark.promise("P4")
+@pytest.mark.parametrize(("removed", "indexes"), [("bob", [3, 4, 0]), ("nobody", [0, 3])])
+def test_a_transient_message_goes_first_unless_it_has_seen_a_change_of_members(
+    removed: str, indexes: list[int]
+) -> None:
+    world = StorageWorld(ring(1))
+    world.add("g", "alice", "bob")
+    world.sent.clear()
+    stored = message("alice", "g", "1")
+    transient = message("alice", "g", "2", flags=MessageFlag.NO_PERSIST)
+    key = key_of(stored)
+    world.outcomes(
+        world.item(key, ItemKind.WRITE, encode(stored)),
+        world.item(key, ItemKind.WRITE, encode(RemoveMembers(GROUP, "g", [removed]))),
+        world.item(key, ItemKind.TRANSIENT, encode(transient)),
+    )
+    assert [item.index for item in notices_in(world.sent)] == indexes
