@@ -21,7 +21,7 @@ from zmqim.chat.results import Rejected, Sent
 from zmqim.formats.base64_text import base64_bytes
 from zmqim.gateway.plugin import Draft, GatewayPort
 from zmqim.http_api.calls.dependencies import GivenPartitions, GivenStreamSenders
-from zmqim.http_api.calls.problems import bad_request, refused, stopped
+from zmqim.http_api.calls.problems import Problem, bad_request, refused, stopped
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.channels.temporary import TEMPORARY, make_list, uids_of
 from zmqim.http_api.messages.shapes import MessageHeader, SendAnswer, SendData, SendRequest
@@ -117,9 +117,14 @@ def _channel_of(data: SendRequest, sender: str) -> tuple[int, str]:
             "channel_id or channel_type is missing",
             "send both, or a command (sync_once) with subscribers",
         )
-    channel_id = channel_of(data.channel_type, data.channel_id, sender)
-    if data.channel_type != ChannelType.PERSON:
-        check_group(data.channel_type, channel_id)
+    try:
+        channel_id = channel_of(data.channel_type, data.channel_id, sender)
+        if data.channel_type != ChannelType.PERSON:
+            check_group(data.channel_type, channel_id)
+    except Problem as problem:
+        if data.as_client:
+            problem.reason = int(Reason.CHANNEL_ID_ERROR)
+        raise
     return data.channel_type, channel_id
 
 

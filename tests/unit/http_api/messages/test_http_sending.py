@@ -193,6 +193,17 @@ def test_a_backend_may_ask_for_the_rules_of_clients(rig: HttpRig) -> None:
     assert code("ada") == "banned"
 
 
+@pytest.mark.promise("P9")
+@pytest.mark.parametrize(("channel_id", "channel_type"), [("a#b", 2), ("a#b", 1), ("bob@eve", 1)])
+def test_a_wrong_channel_id_has_the_reason_that_a_client_gets(
+    rig: HttpRig, channel_id: str, channel_type: int
+) -> None:
+    body = {"channel_id": channel_id, "channel_type": channel_type, "payload": PAYLOAD}
+    for as_client, reason in ((1, Reason.CHANNEL_ID_ERROR), (0, None)):
+        status, answer = rig.post("/message/send", from_uid="ada", as_client=as_client, **body)
+        assert (status, answer["code"], answer.get("reason")) == (400, "bad_request", reason)
+
+
 @pytest.mark.parametrize("ban", ["ban", "send_ban"])
 def test_a_backend_sends_in_the_name_of_a_banned_user(rig: HttpRig, ban: str) -> None:
     rig.done("/channel/info", channel_id="ada", channel_type=1, **{ban: 1})
