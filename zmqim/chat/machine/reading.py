@@ -233,9 +233,11 @@ def _head(state: ChatState, uid: str, wanted: HeadWanted, hlc: int) -> tuple[Hea
     channel = state.heads.find(wanted.channel_type, wanted.channel_id)
     last = channel.head.last_sequence
     sent = state.senders.last(channel, uid)
-    if _visible_to(state, uid, channel) < last:
+    visible, leaving = _visible_to(state, uid, channel), wanted.leaving
+    read_to = floor_leaving(state.messages, channel, leaving, visible) if leaving >= 0 else 0
+    if visible < last:
         # The person was removed, but the person's own row may still list the channel.
-        return HeadView(0, 0, 0, sent, []), 0
+        return HeadView(0, 0, 0, sent, [], read_to), 0
     floor = max(wanted.floor, sent)
     unread = unread_behind(state.messages, channel, floor)
     newest = state.messages.newest(channel)
@@ -248,8 +250,6 @@ def _head(state: ChatState, uid: str, wanted: HeadWanted, hlc: int) -> tuple[Hea
         messages = state.messages.run(channel, first, last, down=True, bytes_max=PULL_BYTES_MAX)
         size = _size(messages)
         announced = mode != 0 and any(announces_stream(message) for message in messages)
-    leaving = wanted.leaving
-    read_to = floor_leaving(state.messages, channel, leaving) if leaving >= 0 else 0
     streams: list[StreamView] = []
     streams_hlc = 0
     if mode != 0 and (announced or newest.announces_stream):

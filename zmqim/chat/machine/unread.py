@@ -81,13 +81,13 @@ def unread_behind(messages: MessageRows, channel: Channel, floor: int) -> int:
     return channel.head.red_count - red_up_to(messages, channel, floor)
 
 
-def floor_leaving(messages: MessageRows, channel: Channel, count: int) -> int:
-    """Return the sequence up to which a person must read so that at most
-    `count` messages stay unread."""
-    wanted = channel.head.red_count - count
+def floor_leaving(messages: MessageRows, channel: Channel, count: int, visible: int) -> int:
+    """Return the sequence up to which a person must read so that at most `count` messages stay
+    unread. The person sees the messages up to the sequence `visible`."""
+    wanted = red_up_to(messages, channel, visible) - count
     if wanted <= 0:
         return 0
-    low, high = messages.first_kept(channel) - 1, channel.head.last_sequence
+    low, high = min(messages.first_kept(channel) - 1, visible), visible
     while low < high:
         middle = (low + high) // 2
         if red_up_to(messages, channel, middle) < wanted:

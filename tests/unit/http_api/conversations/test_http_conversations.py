@@ -115,6 +115,20 @@ def test_messages_that_a_removed_member_read_stay_read_after_the_return() -> Non
         assert (row["readed_to_msg_seq"], row["unread"]) == (2, 1)
 
 
+def test_a_removed_member_leaves_messages_from_before_the_removal_unread() -> None:
+    with HttpRig() as rig:
+        for _ in range(3):
+            say(rig, LIVE, "bob")
+        change_members(rig, LIVE, "add", "ada")
+        rig.done("/conversations/activate", uid="ada", channels=[LIVE])
+        change_members(rig, LIVE, "remove", "ada")
+        say(rig, LIVE, "bob")
+        rig.done("/conversations/setUnread", uid="ada", **LIVE, unread=1)
+        change_members(rig, LIVE, "add", "ada")
+        (row,) = rig.done("/conversation/sync", uid="ada")
+        assert (row["readed_to_msg_seq"], row["unread"]) == (2, 2)
+
+
 def test_a_removed_member_gets_the_sequence_of_the_last_sent_message() -> None:
     with HttpRig() as rig:
         leave_between_messages(rig, GROUP)
