@@ -7,7 +7,7 @@ query continues after the last sender.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.state import ChatState
@@ -46,20 +46,24 @@ def messages_by(
     return MessagesFound(fitting, cut or len(fitting) < len(found), after_uid, streams)
 
 
-def stream_named(state: ChatState, channel: Channel, query: EventsQuery) -> Stream | None:
-    """Return the stream of the message with this client_msg_no, if the message still exists."""
-    streams, kept = state.streams.rows, state.messages.first_kept(channel)
+def streams_named(state: ChatState, channel: Channel, query: EventsQuery) -> Iterator[Stream]:
+    """Yield the streams of the messages with this client_msg_no, the reader's own stream first.
+
+    A stream can come twice, and its message may be gone. Later streams take more reads.
+    """
+    streams = state.streams.rows
     stream = streams.named(channel, query.client_msg_no, query.uid)
-    if stream is not None and stream.sequence >= kept:
-        return stream
-    if kept == 1:
-        return None
+    if stream is not None:
+        yield stream
+        yield from streams.all_named(channel, query.client_msg_no)
+    if state.messages.first_kept(channel) == 1:
+        return
     # When the stream of an old message is erased, a newer stream with the same client_msg_no loses
     # the row with its name. So search for the message.
     search = MessagesBy(query.channel_type, query.channel_id, client_msg_nos=[query.client_msg_no])
     sequences, _ = _by_number(state, channel, search)
-    found = streams.of_messages(channel, sorted(one for one in sequences if one >= kept))
-    return min(found, key=lambda one: one.row.from_uid != query.uid, default=None)
+    found = streams.of_messages(channel, sorted(sequences))
+    yield from sorted(found, key=lambda one: one.row.from_uid != query.uid)
 
 
 def _sequences_of_ids(

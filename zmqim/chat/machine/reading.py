@@ -8,19 +8,14 @@ from zmqim import limits
 from zmqim.chat.channels import named_in
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.machine.channel_changes import list_tag
-from zmqim.chat.machine.look_up import messages_by, stream_named
+from zmqim.chat.machine.look_up import messages_by, streams_named
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.rows.messages import announces_stream
 from zmqim.chat.machine.state import ChatState
-from zmqim.chat.machine.streams.views import (
-    events_of,
-    last_event_hlc,
-    readable_instead,
-    size_of,
-    with_streams,
-)
+from zmqim.chat.machine.streams.views import events_of, last_event_hlc, size_of, with_streams
 from zmqim.chat.machine.unread import floor_leaving, unread_behind
+from zmqim.chat.operations import DELETED_FLAG, decode_send
 from zmqim.chat.queries import (
     ChannelQuery,
     CommandsQuery,
@@ -61,7 +56,7 @@ from zmqim.chat.results import (
     Result,
     StreamView,
 )
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import HLC_COUNTER_BITS, expiry_of, is_over
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, MEMBERS_PAGE_MAX, PULL_BYTES_MAX, PULL_MESSAGES_MAX
 
 _UPWARDS: Final = 1
@@ -202,12 +197,17 @@ def _messages(state: ChatState, query: MessagesQuery, hlc: int) -> MessagesPage:
 
 
 def _events(state: ChatState, query: EventsQuery, hlc: int) -> EventsPage:
+    """Return the events of the first message with this client_msg_no that the reader can see."""
     channel = state.heads.find(query.channel_type, query.channel_id)
-    stream = stream_named(state, channel, query)
-    if stream is not None:
-        visible = _visible_to(state, query.uid, channel)
-        stream = readable_instead(state, channel, stream, visible, hlc)
-    return events_of(state, channel, stream, query, hlc)
+    visible, messages = _visible_to(state, query.uid, channel), state.messages
+    for stream in streams_named(state, channel, query):
+        if messages.first_kept(channel) <= stream.sequence <= visible:
+            message = messages.get(channel, stream.sequence)
+            send = decode_send(message.operation)
+            until_ms = expiry_of(message.hlc, send.expire)
+            if not send.flags & DELETED_FLAG and not is_over(until_ms, hlc >> HLC_COUNTER_BITS):
+                return events_of(state, channel, stream, query, hlc, until_ms)
+    return EventsPage([], False)
 
 
 def _conversations(state: ChatState, query: ConversationsQuery) -> PackedConversations:

@@ -145,15 +145,36 @@ def test_the_stream_of_a_message_that_has_ended_is_gone() -> None:
     assert isinstance(partition.apply(delta), EventRefused)
 
 
-def test_a_stream_may_have_the_client_msg_no_of_a_message_that_has_ended() -> None:
+@pytest.fixture
+def reused() -> Partition:
+    """Return a partition in which bob has used the client_msg_no "s" again for message 2. The
+    stream of his removed message 1 was erased after the event "new" of message 2."""
     partition = Partition()
     partition.apply(AddMembers(GROUP, "g", ["ann", "bob"]))
     for event_id in ("old", "new"):
         partition.apply(Expire(((0, partition.hlc),)))
-        partition.apply(SendMessage(GROUP, "g", "ann", "s", b"x", STREAM_SETTING))
-        partition.apply(AppendEvent(GROUP, "g", "ann", "s", 0, event_id, EventType.OPEN, "main"))
+        start_stream(partition, "bob", event_id)
     old, _ = partition.state.streams.rows.after(b"", 9)
     partition.apply(Erased(0, [old.place]))
-    page = partition.query(EventsQuery(GROUP, "g", "bob", "s"))
+    return partition
+
+
+def start_stream(partition: Partition, sender: str, event_id: str) -> None:
+    partition.apply(SendMessage(GROUP, "g", sender, "s", b"x", STREAM_SETTING))
+    partition.apply(AppendEvent(GROUP, "g", sender, "s", 0, event_id, EventType.OPEN, "main"))
+
+
+def event_ids(partition: Partition) -> list[str]:
+    page = partition.query(EventsQuery(GROUP, "g", "cat", "s"))
     assert isinstance(page, EventsPage)
-    assert [one.event_id for one in page.events] == ["new"]
+    return [one.event_id for one in page.events]
+
+
+def test_a_stream_may_have_the_client_msg_no_of_a_message_that_has_ended(reused: Partition) -> None:
+    assert event_ids(reused) == ["new"]
+
+
+def test_a_deleted_message_hides_no_stream_with_a_reused_client_msg_no(reused: Partition) -> None:
+    start_stream(reused, "ann", "deleted")
+    reused.apply(DeleteMessages(GROUP, "g", [3]))
+    assert event_ids(reused) == ["new"]

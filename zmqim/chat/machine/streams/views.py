@@ -24,10 +24,9 @@ from zmqim.chat.machine.streams.rows import (
     own_event_id,
 )
 from zmqim.chat.machine.streams.snapshots import ENDING, end_of, snapshot_after, with_kind
-from zmqim.chat.operations import decode_send
 from zmqim.chat.queries import EventsQuery
 from zmqim.chat.results import EventsPage, EventView, LaneView, MessageRow, StreamView
-from zmqim.ids import HLC_COUNTER_BITS, expiry_of, is_over
+from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import EVENTS_PAGE_MAX, PULL_BYTES_MAX, STREAM_SILENCE_MS_MAX
 
 WITHOUT_SNAPSHOTS: Final = 1
@@ -159,39 +158,12 @@ def last_event_hlc(state: ChatState, channel: Channel, messages: list[MessageRow
     return max(stamps)
 
 
-def readable_instead(
-    state: ChatState, channel: Channel, stream: Stream, visible: int, hlc: int
-) -> Stream:
-    """Return `stream`, or another sender's stream with the same client_msg_no if the reader cannot
-    see the message of `stream`. The reader sees the messages up to the sequence `visible`."""
-    if _is_readable(state, channel, stream, visible, hlc):
-        return stream
-    named = state.streams.rows.all_named(channel, stream.row.client_msg_no)
-    return next((one for one in named if _is_readable(state, channel, one, visible, hlc)), stream)
-
-
-def _is_readable(
-    state: ChatState, channel: Channel, stream: Stream, visible: int, hlc: int
-) -> bool:
-    return (
-        state.messages.first_kept(channel) <= stream.sequence <= visible
-        and not state.messages.is_hidden(channel, stream.sequence)
-        and not is_over(_expiry_ms(state, channel, stream), hlc >> HLC_COUNTER_BITS)
-    )
-
-
-def _expiry_ms(state: ChatState, channel: Channel, stream: Stream) -> int:
-    message = state.messages.get(channel, stream.sequence)
-    return expiry_of(message.hlc, decode_send(message.operation).expire)
-
-
 def events_of(
-    state: ChatState, channel: Channel, stream: Stream | None, query: EventsQuery, hlc: int
+    state: ChatState, channel: Channel, stream: Stream, query: EventsQuery, hlc: int, until_ms: int
 ) -> EventsPage:
-    """Return a page of the events of one stream at the stamp `hlc`."""
+    """Return a page of the events of one stream at the stamp `hlc`. The message of the stream
+    expires at `until_ms`."""
     streams = state.streams.rows
-    if stream is None or state.messages.is_hidden(channel, stream.sequence):
-        return EventsPage([], False)
     row = stream.row
     lanes = {
         lane.event_key: lane
@@ -201,7 +173,6 @@ def events_of(
     hidden = {lane.event_key for lane in row.lanes if lane.event_key not in lanes}
     upto = _seen_upto(state, channel, query.uid)
     limit = max(1, min(query.limit, EVENTS_PAGE_MAX))
-    until_ms = _expiry_ms(state, channel, stream)
     found: list[EventView] = []
     events = streams.events(stream, min(max(query.after, 0), row.last), row.last)
     events += [one for one in _ends_of_silence(row, hlc) if one[0] > query.after]

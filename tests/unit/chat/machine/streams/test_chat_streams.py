@@ -558,3 +558,21 @@ def test_a_message_that_the_reader_cannot_see_hides_no_stream_with_its_client_ms
         group.apply(DeleteMessages(2, "g", [2]))
     group.apply(UpsertChannel(2, "other"), ms=2_000)
     assert numbers(group, reader) == [1, 2]
+
+
+def test_a_page_of_events_reads_its_message_once(
+    group: Partition, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    group.apply(delta("1"))
+    group.turn()
+    read: list[bytes] = []
+    get = group.store.get
+
+    def noted(key: bytes) -> bytes | None:
+        read.append(key)
+        return get(key)
+
+    monkeypatch.setattr(group.store, "get", noted)
+    group.open()
+    assert numbers(group, "ann") == [1]
+    assert sum(key.startswith(group.state.keys.message_tag) for key in read) == 1
