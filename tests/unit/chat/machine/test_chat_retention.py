@@ -6,6 +6,7 @@ import pytest
 from helpers.cores.chat_partition import Partition
 
 from zmqim.chat.codes import EventType, MessageFlag
+from zmqim.chat.encoding import encode
 from zmqim.chat.operations import (
     STREAM_SETTING,
     AddMembers,
@@ -178,3 +179,9 @@ def test_a_deleted_message_hides_no_stream_with_a_reused_client_msg_no(reused: P
     start_stream(reused, "ann", "deleted")
     reused.apply(DeleteMessages(GROUP, "g", [3]))
     assert event_ids(reused) == ["new"]
+
+
+def test_an_event_under_a_reused_client_msg_no_is_in_a_repeated_notice(reused: Partition) -> None:
+    index, notice = reused.notices[-1]
+    reused.apply(DeleteMessages(GROUP, "g", [1]))
+    assert reused.state.notice_again(index, *reused.log[index - 1]) == encode(notice)

@@ -272,10 +272,16 @@ class Streams:
     def _has_message(self, channel: Channel, event: PushedEvent) -> bool:
         """Return True if the event's message is neither deleted nor too old."""
         # A search by id would read other messages, whose segments can be damaged.
+        messages = self._messages
         stream = self.rows.named(channel, event.client_msg_no, event.from_uid)
+        if stream is None or stream.row.from_uid != event.from_uid:
+            # The row with the name can have been erased with an older stream of the same name.
+            key = messages.first_key(channel, event.from_uid, event.client_msg_no)
+            sequence = messages.first_sequence(key) or 0
+            stream = self.rows.at(channel.chan16 + sequence.to_bytes(SEQUENCE_BYTES, "big"))
         if stream is None or stream.row.message_id != event.message_id:
             return False
-        return not self._messages.is_gone(stream.place)
+        return not messages.is_gone(stream.place)
 
     # ---- streams that were left open -------------------------------------------------------------
 
