@@ -32,28 +32,28 @@ ResultT = TypeVar("ResultT", bound=Value)
 
 
 _AGAIN: Final = "send the same call again"
+_NOT_STORED: Final = "; nothing was stored"
+"""End of the sentence that refuses a message. Other refusals do not say this, because their call
+may have stored an earlier write."""
 
 
-def _not_done(code: int, hint: str) -> Problem:
+def _not_done(code: int, hint: str, ending: str) -> Problem:
     # Each call returns a new object, because an exception keeps the stack frames of each time that
     # it was raised.
     match code:
         case OutcomeCode.BUSY:
-            return refused(Reason.RATE_LIMITED)
+            return refused(Reason.RATE_LIMITED, f"a queue bound was reached{ending}")
         case OutcomeCode.DISK_FULL:
             return Problem(
                 400,
                 "disk_full",
-                "the storage has too little room; nothing was stored",
+                f"the storage has too little room{ending}",
                 hint="free disk space; reads go on",
                 reason=Reason.SYSTEM_ERROR,
             )
         case OutcomeCode.UNAVAILABLE | OutcomeCode.NOT_LEADER:
             return Problem(
-                503,
-                "unavailable",
-                "no leader could be reached; nothing was stored",
-                hint="try again",
+                503, "unavailable", f"no leader could be reached{ending}", hint="try again"
             )
         case _:
             return Problem(
@@ -116,9 +116,8 @@ class PartitionCalls:
     async def send(self, key: bytes, message: SendMessage, kind: ItemKind) -> Result:
         """Send a message, and return `Sent` or `Rejected`. Raise `Problem` if the partition did not
         process the message, or if this is unknown."""
-        hint = send_again(message)
-        body = encode(message)
-        return _result_of(await self.port.ask(kind, key, body, limits.SEND_DEADLINE_MS), hint)
+        answer = await self.port.ask(kind, key, encode(message), limits.SEND_DEADLINE_MS)
+        return decode_result(_done(answer, send_again(message), _NOT_STORED))
 
     async def append(self, key: bytes, event: AppendEvent) -> Result:
         """Append an event to a stream, and return the partition's answer, which may be a refusal.
@@ -126,7 +125,7 @@ class PartitionCalls:
         body = encode(event)
         hint = "send the event again with the same event_id"
         answer = await self.port.ask(ItemKind.WRITE, key, body, limits.SEND_DEADLINE_MS)
-        return _result_of(answer, hint)
+        return decode_result(_done(answer, hint))
 
     async def _ask(
         self, kind: ItemKind, key: bytes, body: bytes, deadline_ms: int, expected: type[ResultT]
@@ -141,16 +140,12 @@ def _expected(answer: Answer, expected: type[ResultT]) -> ResultT:
     return result
 
 
-def _result_of(answer: Answer, hint: str) -> Result:
-    return decode_result(_done(answer, hint))
-
-
-def _done(answer: Answer, hint: str) -> bytes:
+def _done(answer: Answer, hint: str, ending: str = "") -> bytes:
     if answer.code == OutcomeCode.DONE:
         return answer.result
     if answer.code == OutcomeCode.BAD_REQUEST:
         raise bad_request(answer.result.decode(errors="replace"))
-    raise _not_done(answer.code, hint)
+    raise _not_done(answer.code, hint, ending)
 
 
 def send_again(message: SendMessage) -> str:

@@ -58,6 +58,22 @@ def test_a_refusal_says_whether_the_outcome_is_known(
         assert (caught.value.status, caught.value.code) == (status, name)
 
 
+@pytest.mark.parametrize("code", [OutcomeCode.BUSY, OutcomeCode.DISK_FULL, OutcomeCode.UNAVAILABLE])
+def test_only_a_message_says_that_nothing_was_stored(code: OutcomeCode) -> None:
+    """Any other request can follow a write of the same call."""
+    one = calls_through(Port(code))
+    said = []
+    for call in (
+        one.send(b"k", MESSAGE, ItemKind.WRITE),
+        one.write(b"k", USER),
+        one.read(b"k", Probe(), Done),
+    ):
+        with pytest.raises(Problem) as caught:
+            asyncio.run(call)
+        said.append("nothing was stored" in caught.value.msg)
+    assert said == [True, False, False]
+
+
 @pytest.mark.parametrize("code", [code for code, _, _ in TABLE])
 def test_a_refusal_does_not_keep_the_traceback_of_earlier_calls(code: OutcomeCode) -> None:
     one = calls_through(Port(code, b"why"))
