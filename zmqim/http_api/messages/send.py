@@ -50,7 +50,7 @@ async def send_message(
     try:
         if data.subscribers:
             operation = replace(operation, channel_id=await make_list(partitions, uids_of(data)))
-        operation = await approved(port, operation, data.channel_id)
+        operation = await approved(port, operation, data.channel_id or operation.channel_id)
         result = await commit(partitions, operation)
     except asyncio.CancelledError:
         raise stopped(send_again(operation)) from None

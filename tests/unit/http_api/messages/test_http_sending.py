@@ -132,6 +132,13 @@ def test_the_application_is_asked_for_each_of_many(rig: HttpRig) -> None:
     assert batch(rig, "dan") == (200, {"fail_uids": ["dan"], "reason": ["not these words"]})
 
 
+def test_the_application_gets_the_temporary_channel_of_a_list_of_users(rig: HttpRig) -> None:
+    body = {"subscribers": ["bob", "cid"], "header": {"sync_once": 1}, "payload": PAYLOAD}
+    rig.done("/message/send", body)
+    asked = [(draft.channel_type, draft.channel_id) for draft in rig.port.drafts]
+    assert asked == [(8, uid_list_id(["bob", "cid"]))]
+
+
 def test_a_batch_asks_no_more_questions_at_once_than_the_application_gets(
     rig: HttpRig, monkeypatch: pytest.MonkeyPatch
 ) -> None:
