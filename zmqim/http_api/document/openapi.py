@@ -40,7 +40,7 @@ _PROBLEM_SCHEMA: Final = {
     "required": ["msg", "status", "code", "hint"],
 }
 _REFUSALS: Final = {
-    "400": ("The request is wrong, or the channel refused it. Nothing was stored.",
+    "400": ("The request is wrong, or a channel or a storage refused it.",
             {"msg": "the sender is not a member of the channel", "status": 400,
              "code": "not_subscriber", "reason": 3,
              "hint": "add the sender with /channel/subscriber_add"}),
