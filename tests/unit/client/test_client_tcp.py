@@ -482,6 +482,20 @@ def test_history_asks_the_api_with_the_key_and_gives_messages() -> None:
     }  # fmt: skip
 
 
+@pytest.mark.parametrize(("start", "end"), [("9", "10"), ("9", 10)])
+def test_history_takes_sequences_as_text(start: Any, end: Any) -> None:
+    asked: list[bytes] = []
+
+    async def body() -> None:
+        async with Server(http_answering("200 OK", {"messages": []}, asked)) as address:
+            alice = Client("a:1", "alice", "token", api=address.replace("tcp://", "http://"))
+            await alice.history("bob", start=start, end=end, upwards=True)
+
+    run(body)
+    [question] = [json.loads(one.partition(b"\r\n\r\n")[2]) for one in asked]
+    assert (question["start_message_seq"], question["end_message_seq"]) == (9, 10)
+
+
 def test_history_without_an_api_names_the_missing_argument() -> None:
     async def body() -> None:
         with pytest.raises(UsageError, match="api"):
