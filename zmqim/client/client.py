@@ -53,6 +53,8 @@ READ_BYTES = 1 << 16
 SCHEME_WITH_TLS = "wkproto+tls"
 TLS_CLOSE_SECONDS_MAX = 1.0
 """Maximum time for closing a connection with TLS. When reached: the client does not wait longer."""
+UNCONNECTED_SECONDS_MAX = 10.0
+"""Maximum time that a `send` waits for the first call of `connect`. When reached: UsageError."""
 
 
 class Endpoint(NamedTuple):
@@ -223,7 +225,8 @@ class Client:
             | MessageFlag.SYNC_ONCE * sync_once
         )
         async with self._room:
-            self._check_connected()
+            if self._error is not None:
+                raise self._error
             client_seq = self._core.send(
                 self._now(),
                 channel_id,
@@ -239,15 +242,17 @@ class Client:
             self._answers[client_seq] = answer
             try:
                 self._perform_effects()
+                if self._task is None:
+                    await self._wait_for_connect(answer)
                 return await answer
             finally:
                 del self._answers[client_seq]
                 self._core.withdraw(client_seq)
 
-    def _check_connected(self) -> None:
-        if self._error is not None:
-            raise self._error
-        if self._task is None:
+    async def _wait_for_connect(self, answer: asyncio.Future[Sent]) -> None:
+        """Give another task time to call `connect`. Raise UsageError if no task does so."""
+        await asyncio.wait([answer], timeout=UNCONNECTED_SECONDS_MAX)
+        if self._task is None and not answer.done():
             raise UsageError(
                 f"The client of {self.uid} is not connected.",
                 hint="Use `async with Client(…) as client`, or `await client.connect()` first.",

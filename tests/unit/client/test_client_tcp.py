@@ -705,7 +705,22 @@ def test_a_server_that_falls_silent_is_left_for_the_next(monkeypatch: pytest.Mon
     run(body)
 
 
-def test_an_unconnected_client_raises_an_error_instead_of_waiting() -> None:
+def test_a_task_may_send_before_the_client_connects() -> None:
+    async def body() -> None:
+        async with Server(echo) as address:
+            alice = Client(address, "alice", "token")
+            first = asyncio.ensure_future(alice.send("bob", "first"))
+            await asyncio.sleep(0)
+            async with alice:
+                assert await alice.send("bob", "second") == Sent(2, 2)
+                assert await first == Sent(1, 1)
+
+    run(body)
+
+
+def test_a_send_fails_if_nobody_connects_the_client(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("zmqim.client.client.UNCONNECTED_SECONDS_MAX", 0.01)
+
     async def body() -> None:
         alice = Client("127.0.0.1:1", "alice", "token")
         with pytest.raises(UsageError, match="alice is not connected"):
