@@ -14,10 +14,11 @@ from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.bus.messages import ItemKind
-from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel
-from zmqim.chat.codes import ChannelType, MessageFlag, Reason
+from zmqim.chat.channels import SYSTEM_UID, peer_of, route_key_of_channel, route_key_of_user
+from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.operations import STREAM_SETTING, SendMessage
-from zmqim.chat.results import Rejected, Sent
+from zmqim.chat.queries import UserQuery
+from zmqim.chat.results import Rejected, Sent, Strangers, UserRow
 from zmqim.formats.base64_text import base64_bytes
 from zmqim.gateway.plugin import Draft, GatewayPort
 from zmqim.http_api.calls.dependencies import GivenPartitions, GivenStreamSenders
@@ -48,6 +49,8 @@ async def send_message(
     port = partitions.port
     operation = _operation_of(data, port.system_uids)
     try:
+        if data.as_client:
+            await check_bans(partitions, operation.from_uid)
         if data.subscribers:
             operation = replace(operation, channel_id=await make_list(partitions, uids_of(data)))
         operation = await approved(port, operation, data.channel_id or operation.channel_id)
@@ -70,6 +73,19 @@ async def send_message(
     )
 
 
+async def check_bans(partitions: PartitionCalls, uid: str) -> None:
+    """Raise `Problem` if the user is banned or may not send. System uids have no bans."""
+    if uid in partitions.port.system_uids:
+        return
+    user = await _user(partitions, uid)
+    if user.ban or user.send_ban:
+        raise refused(Reason.BANNED if user.ban else Reason.SEND_BANNED)
+
+
+async def _user(partitions: PartitionCalls, uid: str) -> UserRow:
+    return await partitions.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)
+
+
 async def commit(partitions: PartitionCalls, operation: SendMessage) -> Sent | Rejected:
     """Send a message to its partition, and return `Sent` if the partition accepted the message.
 
@@ -79,7 +95,13 @@ async def commit(partitions: PartitionCalls, operation: SendMessage) -> Sent | R
     key = route_key_of_channel(operation.channel_type, operation.channel_id)
     transient = operation.flags & MessageFlag.NO_PERSIST
     kind = ItemKind.TRANSIENT if transient else ItemKind.WRITE
+    if operation.channel_type == ChannelType.PERSON and not operation.backend:
+        operation = replace(operation, stranger=int(Stranger.ASK))
     result = await partitions.send(key, operation, kind)
+    if isinstance(result, Strangers):
+        receiver = await _user(partitions, peer_of(operation.channel_id, operation.from_uid))
+        says = Stranger.WELCOME if receiver.allow_stranger else Stranger.UNWELCOME
+        result = await partitions.send(key, replace(operation, stranger=int(says)), kind)
     if isinstance(result, Rejected):
         if operation.backend and result.reason in _CLOSED:
             return result
@@ -104,7 +126,8 @@ def _operation_of(data: SendRequest, system_uids: frozenset[str]) -> SendMessage
         flags_of(data.header),
         data.expire,
         data.topic,
-        privileged=sender in system_uids,
+        # The sender need not be among the subscribers.
+        privileged=bool(data.subscribers) or sender in system_uids,
         backend=not data.as_client,
     )
 

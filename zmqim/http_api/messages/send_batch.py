@@ -22,7 +22,14 @@ from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.dependencies import GivenPartitions
 from zmqim.http_api.calls.problems import Problem, bad_request, stopped
 from zmqim.http_api.calls.route import post
-from zmqim.http_api.messages.send import approved, commit, flags_of, payload_of, sender_of
+from zmqim.http_api.messages.send import (
+    approved,
+    check_bans,
+    commit,
+    flags_of,
+    payload_of,
+    sender_of,
+)
 from zmqim.http_api.messages.shapes import SendBatchAnswer, SendBatchRequest
 from zmqim.http_api.partitions.requests import PartitionCalls, check_uid, send_again
 
@@ -43,10 +50,13 @@ async def send_batch(data: SendBatchRequest, partitions: GivenPartitions) -> Sen
         data.client_msg_no or secrets.token_hex(16),
         payload_of(data.payload),
         flags=flags_of(data.header),
-        backend=True,
+        privileged=sender in port.system_uids,
+        backend=not data.as_client,
     )
     batch = _Batch(partitions, port, message, list(dict.fromkeys(data.subscribers)))
     try:
+        if data.as_client:
+            await check_bans(partitions, sender)
         return await batch.send()
     except asyncio.CancelledError:
         raise stopped(send_again(message)) from None

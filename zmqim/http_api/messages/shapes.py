@@ -65,7 +65,7 @@ class SendRequest(JsonObject):
     is_stream: Flag = False
     """The same as `setting` 2 (WuKongIM v2.2)."""
     as_client: Flag = False
-    """Refuse the message if the channel would refuse it from a client of this sender."""
+    """Refuse the message if it would be refused from a client of this sender."""
 
 
 class SendBatchRequest(JsonObject):
@@ -76,6 +76,7 @@ class SendBatchRequest(JsonObject):
     from_uid: OptionalText = ""
     header: MessageHeader = msgspec.field(default_factory=MessageHeader)
     client_msg_no: OptionalText = ""
+    as_client: Flag = False
 
 
 class SendBatchAnswer(Struct):

@@ -158,3 +158,11 @@ def test_the_events_of_a_message_expire_with_it(rig: HttpRig, expire: int, count
     start(rig, GROUP, "n1", from_uid="bot", is_stream=1, expire=expire)
     assert add(rig, GROUP, "n1", "open")[0] == 200
     assert len(synced(rig, "ann")) == count
+
+
+def test_an_event_may_ask_for_the_rules_of_clients(rig: HttpRig) -> None:
+    rig.done("/channel", **GROUP, subscribers=["ada"])
+    start(rig, GROUP, "n1", from_uid="bot", is_stream=1)
+    status, answer = add(rig, GROUP, "n1", "open", as_client=1)
+    assert (status, answer.get("code")) == (400, "not_subscriber")
+    assert add(rig, GROUP, "n1", "open")[0] == 200

@@ -262,3 +262,25 @@ def test_a_list_with_a_comma_keeps_the_channel_that_it_has(rig: HttpRig) -> None
     rig.done("/tmpchannel/subscriber_set", channel_id=channel_id, uids=["a,b"])
     command_to(rig, ["a,b"], "one")
     assert commands_of(rig, "a,b") == [(channel_id, "one")]
+
+
+@pytest.mark.parametrize(
+    ("uid", "flags", "reason"),
+    [("ada", {"ban": 1}, 19), ("ada", {"send_ban": 1}, 25), ("bob", {"allow_stranger": 0}, 11)],
+)
+def test_the_rules_of_clients_include_those_of_the_two_users(
+    rig: HttpRig, uid: str, flags: dict[str, int], reason: int
+) -> None:
+    body = {"from_uid": "ada", "channel_id": "bob", "channel_type": 1, "payload": PAYLOAD}
+    rig.done("/channel/info", channel_id=uid, channel_type=1, **flags)
+    status, answer = rig.post("/message/send", **body, as_client=1)
+    assert (status, answer.get("reason")) == (400, reason)
+    batch(rig, "bob", as_client=1)
+    assert last(rig, "bob") == {"status": 404}
+    rig.done("/channel/info", channel_id=uid, channel_type=1)
+    assert rig.done("/message/send", **body, as_client=1)["data"]["message_seq"] == 1
+
+
+def test_a_command_as_a_client_may_go_to_subscribers_without_the_sender(rig: HttpRig) -> None:
+    body = {"from_uid": "ada", "payload": PAYLOAD, "header": {"sync_once": 1}, "as_client": 1}
+    assert rig.done("/message/send", **body, subscribers=["bob"])["data"]["reason"] == 1

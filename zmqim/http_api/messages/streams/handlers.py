@@ -61,7 +61,7 @@ async def append_event(
     sender = data.from_uid
     if not sender.strip():
         sender = await _sender_of_message(data, partitions, stream_senders)
-    event = _operation_of(data, sender_of(sender))
+    event = _operation_of(data, sender_of(sender), partitions.port.system_uids)
     if event.event_type == EventType.FINISH and event.visibility not in ("", PUBLIC):
         await _close_private_lane(partitions, event)
     result = await _append(partitions, event)
@@ -118,7 +118,7 @@ async def _sender_of_message(
     return sender
 
 
-def _operation_of(data: EventRequest, sender: str) -> AppendEvent:
+def _operation_of(data: EventRequest, sender: str, system_uids: frozenset[str]) -> AppendEvent:
     if not data.client_msg_no and not data.message_id:
         raise bad_request("client_msg_no or message_id is missing")
     if data.headers:
@@ -142,7 +142,8 @@ def _operation_of(data: EventRequest, sender: str) -> AppendEvent:
         payload,
         data.visibility,
         data.occurred_at,
-        backend=True,
+        privileged=sender in system_uids,
+        backend=not data.as_client,
     )
 
 

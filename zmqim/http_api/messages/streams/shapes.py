@@ -34,6 +34,7 @@ class EventRequest(JsonObject):
     occurred_at: Annotated[int, Meta(ge=0, le=2**53)] = 0
     payload: dict[str, Any] | None = None
     headers: dict[str, Any] | None = None
+    as_client: Flag = False
 
 
 class EventDone(Struct):
