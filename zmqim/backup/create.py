@@ -35,7 +35,7 @@ from zmqim.backup.folder import (
     unfinished_backups,
     write_manifest,
 )
-from zmqim.backup.locks import Waiting, lock_for_backup
+from zmqim.backup.locks import Waiting, lock_for_backup, lock_storages
 from zmqim.backup.rows_file import Row, RowsWriter
 from zmqim.backup.segment_file import copy_segment
 from zmqim.errors import DamagedData, DeadlinePassed, NotRunning, UsageError, ZmqimError
@@ -103,8 +103,12 @@ def create_backup(
     topology = running.topology()
     check_place(running, folder, topology)
     create_folder(folder)
-    with lock_for_backup(folder, running.host or topology.cluster, waiting):
-        return _Backup(running, topology, folder, progress).make(with_key=with_key)
+    with (
+        lock_for_backup(folder, running.host or topology.cluster, waiting),
+        lock_storages(running.folder, waiting),
+    ):
+        # `zmqim apply` may have changed the topology while this command waited.
+        return _Backup(running, running.topology(), folder, progress).make(with_key=with_key)
 
 
 def check_place(running: Running, folder: Path, topology: Topology) -> None:
@@ -305,8 +309,8 @@ class _Backup:
             answer = self._ask(storage, f"{question} {number}")
             if "error" in answer:
                 raise NotRunning(
-                    f"{storage} closed the backup of partition {number}: it was restarted, it"
-                    " waited for too long, or another backup began on this host.",
+                    f"{storage} closed the backup of partition {number}: it was restarted, or it"
+                    " waited for too long.",
                     hint="Run `zmqim backup create` again. It goes on with what is there.",
                 )
             packed = b64decode(answer["rows"])

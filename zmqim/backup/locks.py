@@ -3,6 +3,9 @@
 Each host holds its own lock while it makes a backup. A removal needs the locks of all hosts,
 because a new backup uses files that no manifest names yet. A removal also holds the *gate*, and a
 backup passes the gate before it takes its lock. So no host begins its first backup unnoticed.
+
+A storage gives its rows to one backup at a time, and cannot tell two commands apart. So a backup
+also locks the folder with the control sockets, which backups into other folders lock too.
 """
 
 from __future__ import annotations
@@ -15,6 +18,7 @@ from typing import Final
 
 from zmqim.backup.folder import LOCKS, LOG
 from zmqim.errors import AlreadyRunning
+from zmqim.node.folders import DataFolder
 from zmqim.store.folder.files import FileLock
 
 WAIT_SECONDS_MAX: Final = 3_600
@@ -40,6 +44,11 @@ def lock_for_backup(folder: Path, host: str, waiting: Waiting) -> ExitStack:
                 f"This host already makes a backup in {folder}.",
                 hint="Wait for its end. `zmqim backup follow` also makes backups.",
             ) from None
+
+
+def lock_storages(data: DataFolder, waiting: Waiting) -> ExitStack:
+    """Wait until no other backup reads the storages of this host, and return the lock."""
+    return _awaited(data.path, waiting, lambda: [data.run])
 
 
 def lock_for_removal(folder: Path, waiting: Waiting) -> ExitStack:
@@ -78,5 +87,5 @@ def _locked(folder: Path, paths: Iterable[Path]) -> ExitStack:
     """Return all these locks, or raise `AlreadyRunning` and hold none."""
     with ExitStack() as held:
         for path in paths:
-            held.callback(FileLock(path, folder).release)
+            held.callback(FileLock(path, folder, create=not path.is_dir()).release)
         return held.pop_all()

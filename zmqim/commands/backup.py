@@ -39,7 +39,8 @@ Options:
 `create` works while clients chat. Old messages are in files that are called segments. All backups
 in DIR share them, so a second backup copies only the new segments. If a backup was interrupted, run
 `create` again. It does not copy again the segments that are already in DIR. On a cluster of several
-hosts, run it on each host that has storages.
+hosts, run it on each host that has storages. While this host makes a backup into another folder,
+`create` waits, for an hour at most.
 
 `follow` archives the log all the time, until Ctrl-C. With it you can restore any moment, and not
 only the moments of backups. It continues where it stopped, and makes a backup when one is needed.
@@ -118,7 +119,7 @@ _NO_GOOD_COPY = (
 _NOT_MADE = (
     "No backup was made. Run the command again: it copies only the segments that are missing."
 )
-_WAITING = "Another `zmqim backup` uses this folder. Waiting for its end ..."
+_WAITING = "Another `zmqim backup` uses this folder or this cluster. Waiting for its end ..."
 _NO_MOMENT = "With --at, all segments must be whole. Restore a backup without --at."
 _EVERY_MAX = 3_600
 """Maximum for --every. The storages keep their logs for this time."""

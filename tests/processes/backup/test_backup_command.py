@@ -220,6 +220,27 @@ def test_a_backup_that_had_to_wait_gets_a_later_time(
     assert made.manifest.at >= ends_of_wait[0]
 
 
+def test_a_backup_into_another_folder_waits_while_the_storages_give_their_rows(
+    cluster: RunningCluster, tmp_path: Path
+) -> None:
+    running = running_cluster(cluster.data)
+    Api(cluster.http, cluster.api_key).sent("saver", "backups", "twice", channel_type=2)
+    waits: list[bool] = []
+
+    def give_up() -> None:
+        waits.append(True)
+        raise TimeoutError
+
+    def begin_another(_: int) -> None:
+        if not waits:
+            with pytest.raises(TimeoutError):
+                create.create_backup(running, tmp_path / "b", print, give_up, with_key=False)
+
+    create.create_backup(running, tmp_path / "a", begin_another, give_up, with_key=False)
+    assert waits == [True]
+    assert backup("verify", tmp_path / "a")["messages"] >= 1
+
+
 def test_a_copy_of_a_stopped_cluster_goes_on_after_it_was_adopted(
     new_cluster: ClusterMaker,
 ) -> None:
