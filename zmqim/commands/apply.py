@@ -47,6 +47,7 @@ from zmqim.commands.parts.change_progress import (
     about_other_hosts,
     topology_before,
 )
+from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, UsageError, ZmqimError
 from zmqim.formats.saved_text import read_saved_text
 from zmqim.ids import NodeName
@@ -64,6 +65,7 @@ ACCEPT_SECONDS = 20.0
 the next change. The group may need an election first."""
 
 
+@dropping_unread_output()
 def run(arguments: Mapping[str, Any]) -> int:
     """Compare the file with the cluster, show the plan, and make the change."""
     is_json = arguments["--json"]

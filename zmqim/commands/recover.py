@@ -42,6 +42,7 @@ from zmqim.backup.restoring.recover import Recovered, Remains, damaged_blocks, r
 from zmqim.commands.parts.first_start import print_first_start
 from zmqim.commands.parts.progress import ProgressLine, after_interruption
 from zmqim.commands.parts.tables import print_table
+from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_OK, UsageError
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.ring.partitions import ranges
@@ -52,6 +53,7 @@ _TIME = "%Y-%m-%d %H:%M:%S"
 
 
 @permission_errors()
+@dropping_unread_output()
 def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     os.umask(0o077)

@@ -26,6 +26,7 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
+from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotRunning, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.node.cluster import Running, ask_all, running_cluster
@@ -39,6 +40,7 @@ LOOK_SECONDS = 0.05
 PARTITIONS_LOOK_SECONDS = 0.5
 
 
+@dropping_unread_output()
 def run(arguments: Mapping[str, Any]) -> int:
     """Restart one process or all, and wait until they serve."""
     try:

@@ -16,7 +16,7 @@ def print_table(table: Table) -> None:
 
 
 def stdout_console() -> Console:
-    """Return a console for stdout. It raises BrokenPipeError if nobody reads the output."""
+    """Return a console for stdout. It passes a BrokenPipeError of stdout on."""
     width = None if sys.stdout.isatty() else PIPE_WIDTH
     return _Console(highlight=False, width=width)
 
