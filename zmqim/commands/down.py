@@ -15,9 +15,10 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping
+from contextlib import suppress
 
 from zmqim import limits
-from zmqim.errors import EXIT_OK, DeadlinePassed
+from zmqim.errors import EXIT_OK, DeadlinePassed, NotRunning
 from zmqim.node.cluster import running_cluster
 from zmqim.node.control import ask
 from zmqim.node.supervising.supervision import STOP_ORDER
@@ -29,9 +30,15 @@ GRACE_S = 5.0
 def run(arguments: Mapping[str, str]) -> int:
     """Ask the supervisor to stop, and wait until the lock is free."""
     data = running_cluster(arguments["--data"]).folder
-    ask(data.run, SUPERVISOR, "stop")
+    is_asked = False
     deadline = time.monotonic() + len(STOP_ORDER) * limits.DRAIN_MS_MAX / 1000 + GRACE_S
     while data.locked():
+        # The supervisor has no socket while it starts or changes its version. If it was killed,
+        # its processes end by themselves.
+        if not is_asked:
+            with suppress(NotRunning):
+                ask(data.run, SUPERVISOR, "stop")
+                is_asked = True
         if time.monotonic() > deadline:
             raise DeadlinePassed(
                 f"The cluster on {str(data.path)!r} has not ended yet.",

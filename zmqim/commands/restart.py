@@ -27,12 +27,11 @@ from collections.abc import Mapping
 from typing import Any
 
 from zmqim.commands.parts.unread_output import dropping_unread_output
-from zmqim.errors import EXIT_OK, DeadlinePassed, NotRunning, UsageError, ZmqimError
+from zmqim.errors import EXIT_OK, DeadlinePassed, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.node.cluster import Running, ask_all, running_cluster
-from zmqim.node.control import ask
 from zmqim.node.supervising.supervision import STOP_ORDER, Condition
-from zmqim.node.supervising.supervisor import RENEW, SUPERVISOR, restart_question
+from zmqim.node.supervising.supervisor import RENEW, restart_question
 from zmqim.ring.partitions import ranges
 from zmqim.version import build_text
 
@@ -72,7 +71,7 @@ def _restart_all(running: Running, seconds: float) -> None:
 
 def _renew_supervisor(running: Running, seconds: float) -> None:
     """Let `zmqim up` change to the installed version, and wait until it has."""
-    answer = ask(running.folder.run, SUPERVISOR, RENEW)
+    answer = running.ask_supervisor(RENEW)
     if "error" in answer:
         print(
             f"`zmqim up` keeps its version: {answer['error']}. `zmqim down` and `zmqim up` change"
@@ -91,8 +90,8 @@ def _renew_supervisor(running: Running, seconds: float) -> None:
 
 def _supervisor_version(running: Running) -> object:
     try:
-        return ask(running.folder.run, SUPERVISOR, "status").get("version")
-    except (NotRunning, DeadlinePassed):
+        return running.ask_supervisor("status").get("version")
+    except DeadlinePassed:
         return None  # It is just changing.
 
 
@@ -124,10 +123,9 @@ def _missing(running: Running) -> str:
 
 def _restart(running: Running, name: str, seconds: float) -> None:
     """Ask the supervisor for the restart, and wait until a new life of the process serves."""
-    run_folder = running.folder.run
 
     def processes() -> dict[str, Any]:
-        found = ask(run_folder, SUPERVISOR, "status")["processes"]
+        found = running.ask_supervisor("status")["processes"]
         assert isinstance(found, dict)
         return found
 
@@ -137,7 +135,7 @@ def _restart(running: Running, name: str, seconds: float) -> None:
             f"No process {name!r} runs on this host{did_you_mean(name, before)}.",
             hint=f"These run: {', '.join(sorted(before))}.",
         )
-    answer = ask(run_folder, SUPERVISOR, restart_question(name))
+    answer = running.ask_supervisor(restart_question(name))
     if "error" in answer:
         raise ZmqimError(str(answer["error"]))
     deadline = time.monotonic() + seconds

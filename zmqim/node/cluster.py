@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, Final
 
 import orjson
 
@@ -20,6 +21,11 @@ from zmqim.node.status.summary import merged, seen_alive
 from zmqim.node.supervising.supervision import Condition
 from zmqim.node.supervising.supervisor import SUPERVISOR
 from zmqim.topology import Topology, load
+
+HANDOVER_SECONDS_MAX: Final = 15.0
+"""Maximum time for which a question waits while `zmqim up` changes to the installed version. When
+reached: the supervisor counts as silent."""
+_LOOK_SECONDS: Final = 0.05
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,9 +83,31 @@ class Running:
         files, and a `problem`.
         """
         try:
-            return ask(self.folder.run, SUPERVISOR, "status")
+            return self.ask_supervisor("status")
         except DeadlinePassed:
             return self._without_supervisor()
+
+    def ask_supervisor(self, question: str) -> dict[str, Any]:
+        """Return the supervisor's answer. Raise NotRunning if the supervisor has ended, and
+        DeadlinePassed if it does not answer in time.
+
+        The supervisor has no socket while `zmqim restart --all` changes its version. It keeps its
+        pid, so this waits while the pid is alive.
+        """
+        deadline = time.monotonic() + HANDOVER_SECONDS_MAX
+        while True:
+            with suppress(NotRunning):
+                return ask(self.folder.run, SUPERVISOR, question)
+            if not self.folder.running_pid(SUPERVISOR):
+                raise NotRunning(
+                    f"The cluster on {str(self.data)!r} has stopped, or is just starting.",
+                    hint="Run this command again when `zmqim up` serves.",
+                )
+            if time.monotonic() > deadline:
+                raise DeadlinePassed(
+                    f"{SUPERVISOR} did not answer within {HANDOVER_SECONDS_MAX:.0f} s."
+                )
+            time.sleep(_LOOK_SECONDS)
 
     def _without_supervisor(self) -> dict[str, Any]:
         pid = self.folder.running_pid(SUPERVISOR)

@@ -9,10 +9,9 @@ from zmqim.commands.parts.start_checks import check_hook_secrets, hooks_of
 from zmqim.errors import UsageError
 from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.node.cluster import Running
-from zmqim.node.control import ask
 from zmqim.node.folders import read_api_key
 from zmqim.node.supervising.ports import check_ports
-from zmqim.node.supervising.supervisor import SUPERVISOR, VARIABLE
+from zmqim.node.supervising.supervisor import VARIABLE
 from zmqim.ring.document import ring_of
 from zmqim.topology import Gateway, Topology
 from zmqim.webhook_settings import HookSettings, WebhookSettings
@@ -46,7 +45,7 @@ def _check_secrets(running: Running, hooks: Sequence[WebhookSettings | HookSetti
     for one in hooks:
         if one.secret_env:
             # The gateways have the environment of `zmqim up`, not the one of this command.
-            found = ask(running.folder.run, SUPERVISOR, f"{VARIABLE} {one.secret_env}")
+            found = running.ask_supervisor(f"{VARIABLE} {one.secret_env}")
             if found.get("characters") == 0:
                 raise UsageError(
                     f"The secret of {one.title} is in the variable {one.secret_env}, but `zmqim up`"
