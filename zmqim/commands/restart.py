@@ -51,9 +51,16 @@ def run(arguments: Mapping[str, Any]) -> int:
     running = running_cluster(arguments["--data"])
     if arguments["--all"]:
         _restart_all(running, seconds)
-    else:
-        _restart(running, arguments["NAME"], seconds)
-        print(f"{arguments['NAME']} serves again.")
+        return EXIT_OK
+    name, known = arguments["NAME"], _processes(running)
+    if name not in known:
+        raise UsageError(
+            f"No process {name!r} runs on this host{did_you_mean(name, known)}.",
+            hint=f"These run: {', '.join(sorted(known))}.",
+        )
+    if not _restart(running, name, seconds):
+        raise ZmqimError(f"{name} does not start again, because `zmqim apply` has removed it.")
+    print(f"{name} serves again.")
     return EXIT_OK
 
 
@@ -63,8 +70,8 @@ def _restart_all(running: Running, seconds: float) -> None:
     names = [one.name for role in reversed(STOP_ORDER) for one in processes if one.role is role]
     for number, name in enumerate(names, 1):
         _wait_until_replicated(running, name, seconds)
-        _restart(running, name, seconds)
-        print(f"{name} serves again ({number} of {len(names)}).", flush=True)
+        state = "serves again" if _restart(running, name, seconds) else "has left the cluster"
+        print(f"{name} {state} ({number} of {len(names)}).", flush=True)
     _renew_supervisor(running, seconds)
     print(f"All processes of this host run zmqim {build_text()}.")
 
@@ -121,28 +128,19 @@ def _missing(running: Running) -> str:
     return "the meta group is not fully replicated" if short else ""
 
 
-def _restart(running: Running, name: str, seconds: float) -> None:
-    """Ask the supervisor for the restart, and wait until a new life of the process serves."""
-
-    def processes() -> dict[str, Any]:
-        found = running.ask_supervisor("status")["processes"]
-        assert isinstance(found, dict)
-        return found
-
-    before = processes()
-    if name not in before:
-        raise UsageError(
-            f"No process {name!r} runs on this host{did_you_mean(name, before)}.",
-            hint=f"These run: {', '.join(sorted(before))}.",
-        )
+def _restart(running: Running, name: str, seconds: float) -> bool:
+    """Ask the supervisor for the restart, and wait until a new life of the process serves. Return
+    False if `zmqim apply` has removed the process meanwhile."""
+    before = _processes(running).get(name)
+    if before is None:
+        return False
     answer = running.ask_supervisor(restart_question(name))
     if "error" in answer:
         raise ZmqimError(str(answer["error"]))
     deadline = time.monotonic() + seconds
-    while True:
-        now = processes()[name]
-        if now["condition"] == Condition.READY and now["pid"] != before[name]["pid"]:
-            return
+    while now := _processes(running).get(name):
+        if now["condition"] == Condition.READY and now["pid"] != before["pid"]:
+            return True
         if now["condition"] == Condition.FAILED:
             raise ZmqimError(f"{name} has failed again. {now['error']}".strip())
         if time.monotonic() > deadline:
@@ -151,6 +149,14 @@ def _restart(running: Running, name: str, seconds: float) -> None:
                 hint="`zmqim status` shows what the process waits for.",
             )
         time.sleep(LOOK_SECONDS)
+    return False
+
+
+def _processes(running: Running) -> dict[str, Any]:
+    """Return the supervisor's report about each process of this host, by name."""
+    found = running.ask_supervisor("status")["processes"]
+    assert isinstance(found, dict)
+    return found
 
 
 def _cause(child: Mapping[str, Any]) -> str:

@@ -9,12 +9,13 @@ from pathlib import Path
 import pytest
 
 from zmqim.cli import main
-from zmqim.commands import down
+from zmqim.commands import down, restart
 from zmqim.errors import NotRunning
 from zmqim.node import cluster
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder, write_json
 from zmqim.topology import shipped
+from zmqim.version import build_text
 
 
 @pytest.fixture
@@ -67,3 +68,31 @@ def test_down_waits_for_the_processes_although_no_supervisor_answers(
     monkeypatch.setattr(down, "ask", ask)
     assert main(["down", "--data", str(data.path)]) == 0
     assert not data.locked()
+
+
+@pytest.mark.parametrize(
+    ("what", "code", "said"),
+    [
+        ("storage-1", 1, "storage-1 does not start again, because `zmqim apply` has removed it."),
+        ("--all", 0, "router-1 has left the cluster (2 of 3)."),
+    ],
+)
+def test_a_restart_notices_that_apply_removes_processes(
+    locked: DataFolder,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    what: str,
+    code: int,
+    said: str,
+) -> None:
+    processes = {one: {"condition": "ready", "pid": 7} for one in ("storage-1", "router-1")}
+
+    def ask(_folder: Path, _name: str, question: str) -> dict[str, object]:
+        if question.startswith("restart"):
+            processes.clear()
+        return {"processes": dict(processes), "version": build_text()}
+
+    monkeypatch.setattr(cluster, "ask", ask)
+    monkeypatch.setattr(restart, "_missing", lambda _: "")
+    assert main(["restart", what, "--data", str(locked.path)]) == code
+    assert said in "".join(capsys.readouterr())
