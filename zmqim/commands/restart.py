@@ -17,7 +17,7 @@ is killed.
 
 With --all, the next process restarts only when the one before serves and all partitions are fully
 replicated. So with three replicas or more, clients continue. The exit code is 1 if a process fails
-again, and 7 if it does not serve in time.
+again, 7 if it does not serve in time, and 4 if another `restart --all` runs on this host.
 """
 
 from __future__ import annotations
@@ -27,12 +27,13 @@ from collections.abc import Mapping
 from typing import Any
 
 from zmqim.commands.parts.unread_output import dropping_unread_output
-from zmqim.errors import EXIT_OK, DeadlinePassed, UsageError, ZmqimError
+from zmqim.errors import EXIT_OK, AlreadyRunning, DeadlinePassed, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.supervising.supervision import STOP_ORDER, Condition
 from zmqim.node.supervising.supervisor import RENEW, restart_question
 from zmqim.ring.partitions import ranges
+from zmqim.store.folder.files import FileLock
 from zmqim.version import build_text
 
 LOOK_SECONDS = 0.05
@@ -68,11 +69,22 @@ def _restart_all(running: Running, seconds: float) -> None:
     """Restart all processes of this host in the order of an upgrade."""
     processes = running.topology().processes(running.host)
     names = [one.name for role in reversed(STOP_ORDER) for one in processes if one.role is role]
-    for number, name in enumerate(names, 1):
-        _wait_until_replicated(running, name, seconds)
-        state = "serves again" if _restart(running, name, seconds) else "has left the cluster"
-        print(f"{name} {state} ({number} of {len(names)}).", flush=True)
-    _renew_supervisor(running, seconds)
+    try:
+        # Two such commands could stop two storages at once, and with them a majority.
+        lock = FileLock(running.data, running.data, create=False)
+    except AlreadyRunning:
+        raise AlreadyRunning(
+            "Another `zmqim restart --all` already restarts the processes of this host.",
+            hint="Wait for its end.",
+        ) from None
+    try:
+        for number, name in enumerate(names, 1):
+            _wait_until_replicated(running, name, seconds)
+            state = "serves again" if _restart(running, name, seconds) else "has left the cluster"
+            print(f"{name} {state} ({number} of {len(names)}).", flush=True)
+        _renew_supervisor(running, seconds)
+    finally:
+        lock.release()
     print(f"All processes of this host run zmqim {build_text()}.")
 
 

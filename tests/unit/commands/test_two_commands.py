@@ -96,3 +96,19 @@ def test_a_restart_notices_that_apply_removes_processes(
     monkeypatch.setattr(restart, "_missing", lambda _: "")
     assert main(["restart", what, "--data", str(locked.path)]) == code
     assert said in "".join(capsys.readouterr())
+
+
+def test_a_second_restart_of_all_processes_is_refused(
+    locked: DataFolder, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    words = ["restart", "--all", "--data", str(locked.path)]
+    codes = []
+
+    def begin_another(*_: object) -> None:
+        monkeypatch.setattr(restart, "_wait_until_replicated", lambda *_: None)
+        codes.append(main(words))
+
+    monkeypatch.setattr(restart, "_wait_until_replicated", begin_another)
+    monkeypatch.setattr(restart, "_restart", lambda *_: True)
+    monkeypatch.setattr(restart, "_renew_supervisor", lambda *_: None)
+    assert (main(words), codes, main(words)) == (0, [4], 0)
