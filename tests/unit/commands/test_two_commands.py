@@ -10,10 +10,12 @@ import pytest
 
 from zmqim.cli import main
 from zmqim.commands import down, restart
-from zmqim.errors import NotRunning
+from zmqim.commands.parts import bus_keys
+from zmqim.errors import AlreadyRunning, NotRunning
 from zmqim.node import cluster
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder, write_json
+from zmqim.store.folder.files import FileLock
 from zmqim.topology import shipped
 from zmqim.version import build_text
 
@@ -112,3 +114,15 @@ def test_a_second_restart_of_all_processes_is_refused(
     monkeypatch.setattr(restart, "_restart", lambda *_: True)
     monkeypatch.setattr(restart, "_renew_supervisor", lambda *_: None)
     assert (main(words), codes, main(words)) == (0, [4], 0)
+
+
+def test_no_other_command_changes_keys_while_the_bus_key_changes(
+    data: DataFolder, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def wait_for_processes(*_: object) -> None:
+        with pytest.raises(AlreadyRunning):
+            FileLock(data.secrets, data.path, create=False)
+
+    monkeypatch.delenv("ZMQIM_BUS_KEY", raising=False)
+    monkeypatch.setattr(bus_keys, "wait_for_processes", wait_for_processes)
+    assert main(["keys", "bus", "new", "--data", str(data.path)]) == 0

@@ -8,6 +8,7 @@ from contextlib import suppress
 from typing import Any
 
 from zmqim.bus.keys import NO_KEY
+from zmqim.commands.parts.key_file import changing_keys
 from zmqim.errors import DeadlinePassed, NotRunning, UsageError
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import (
@@ -30,9 +31,8 @@ def run(arguments: Mapping[str, Any], data: DataFolder) -> None:
     """Print the bus keys, or change them in the data folder."""
     if not given_bus_key():
         _check_running_cluster_uses_file(data)
-    stored = stored_bus_keys(data)
     if arguments["show"]:
-        keys = given_bus_key().split() or stored
+        keys = given_bus_key().split() or stored_bus_keys(data)
         if not keys:
             raise NotRunning(
                 f"There is no bus key in {str(data.bus_key)!r}.",
@@ -46,9 +46,17 @@ def run(arguments: Mapping[str, Any], data: DataFolder) -> None:
             hint=_hint_to_use_file(data),
         )
     if arguments["new"]:
+        data.create_secrets()
+    with changing_keys(data):
+        _change(arguments, data)
+
+
+def _change(arguments: Mapping[str, Any], data: DataFolder) -> None:
+    """Make one step of a change of the key, and wait until the processes have followed."""
+    stored = stored_bus_keys(data)
+    if arguments["new"]:
         keys, done = _with_new_key(data, stored)
     elif len(stored) < 2:
-        data.check_exists()
         raise UsageError(
             f"There is {'only one' if stored else 'no'} bus key, so there is nothing to change.",
             hint="`zmqim keys bus new` adds a key.",

@@ -42,7 +42,8 @@ def add_key(
 
 @contextmanager
 def changing_keys(data: DataFolder) -> Iterator[Path]:
-    """Yield the file with the named keys. Other commands that change it wait meanwhile."""
+    """Yield the file with the named keys. Other commands that change it, or the bus key, wait
+    meanwhile."""
     data.check_exists()
     fd = os.open(data.secrets, os.O_RDONLY | os.O_DIRECTORY)
     try:
