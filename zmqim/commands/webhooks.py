@@ -90,13 +90,12 @@ def run(arguments: Mapping[str, Any]) -> int:
     chosen = found if arguments["--all"] else [_one(found, one) for one in arguments["LETTER"]]
     if arguments["show"]:
         return _show(chosen[0], for_machines=arguments["--json"])
-    left: list[tuple[str, str]] = []
     if arguments["replay"]:
-        left = asyncio.run(_replay(data, chosen))
-    else:
-        for one in chosen:
-            one.letters.drop(one.name)
-    return _report(chosen, left, arguments)
+        done, left = asyncio.run(_replay(data, chosen))
+        return _report(done, left, arguments)
+    for one in chosen:
+        one.letters.drop(one.name)
+    return _report([one.title for one in chosen], [], arguments)
 
 
 def _find(data: DataFolder) -> Iterator[_Found]:
@@ -114,8 +113,18 @@ def _one(found: list[_Found], title: str) -> _Found:
     )
 
 
-def _facts(one: _Found) -> dict[str, Any]:
-    letter = one.read()
+def _still_there(found: list[_Found]) -> Iterator[tuple[_Found, Letter]]:
+    """Read the letters one by one. Leave out those that another command or the console has
+    replayed or dropped meanwhile."""
+    for one in found:
+        try:
+            letter = one.read()
+        except UsageError:
+            continue
+        yield one, letter
+
+
+def _facts(one: _Found, letter: Letter) -> dict[str, Any]:
     return {
         "letter": one.title,
         "webhook": letter.webhook,
@@ -127,7 +136,7 @@ def _facts(one: _Found) -> dict[str, Any]:
 
 
 def _list(found: list[_Found], *, for_machines: bool) -> int:
-    rows = [_facts(one) for one in found]
+    rows = [_facts(one, letter) for one, letter in _still_there(found)]
     if for_machines:
         print(json.dumps(rows))
     elif not rows:
@@ -142,7 +151,8 @@ def _list(found: list[_Found], *, for_machines: bool) -> int:
 
 
 def _show(one: _Found, *, for_machines: bool) -> int:
-    facts, body = _facts(one), json.loads(one.read().content)
+    letter = one.read()
+    facts, body = _facts(one, letter), json.loads(letter.content)
     if for_machines:
         print(json.dumps({**facts, "body": body}))
     else:
@@ -156,9 +166,7 @@ def _when(at: int) -> str:
     return f"{datetime.fromtimestamp(at / 1000, UTC):%Y-%m-%d %H:%M:%S}"
 
 
-def _report(chosen: list[_Found], left: list[tuple[str, str]], arguments: Mapping[str, Any]) -> int:
-    kept = dict(left)
-    done = [one.title for one in chosen if one.title not in kept]
+def _report(done: list[str], left: list[tuple[str, str]], arguments: Mapping[str, Any]) -> int:
     if arguments["--json"]:
         rows = [{"letter": title, "why": why} for title, why in left]
         print(json.dumps({"done": done, "left": rows}))
@@ -169,27 +177,29 @@ def _report(chosen: list[_Found], left: list[tuple[str, str]], arguments: Mappin
     return EXIT_REFUSED if left else EXIT_OK
 
 
-async def _replay(data: DataFolder, chosen: list[_Found]) -> list[tuple[str, str]]:
-    """Post each letter once. Return the letters that stay, each with the reason."""
+async def _replay(
+    data: DataFolder, chosen: list[_Found]
+) -> tuple[list[str], list[tuple[str, str]]]:
+    """Post each letter once. Return the accepted letters, and the others with their reasons."""
     if not data.topology.exists():
         raise NotRunning(
             f"No cluster ever ran on {str(data.path)!r}.", hint="Name the data folder with --data."
         )
     topology = load(data.topology, key_needed=False)
     posters: dict[tuple[str, str], Poster] = {}
-    left = []
+    done, left = [], []
     try:
-        for one in chosen:
-            letter = one.read()
+        for one, letter in _still_there(chosen):
             place = (one.gateway, letter.webhook)
             if place not in posters:
                 posters[place] = poster_of(topology, *place)
             verdict = await posters[place].post(letter.event, letter.content)
             if verdict.taken is Taken.YES:
                 one.letters.drop(one.name)
+                done.append(one.title)
             else:
                 left.append((one.title, verdict.why))
     finally:
         for poster in posters.values():
             await poster.close()
-    return left
+    return done, left

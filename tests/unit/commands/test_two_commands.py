@@ -12,6 +12,7 @@ from zmqim.cli import main
 from zmqim.commands import down, restart
 from zmqim.commands.parts import bus_keys
 from zmqim.errors import AlreadyRunning, NotRunning
+from zmqim.gateway.webhooks.letters import DeadLetters, letter_of, letters_of
 from zmqim.node import cluster
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder, write_json
@@ -126,3 +127,22 @@ def test_no_other_command_changes_keys_while_the_bus_key_changes(
     monkeypatch.delenv("ZMQIM_BUS_KEY", raising=False)
     monkeypatch.setattr(bus_keys, "wait_for_processes", wait_for_processes)
     assert main(["keys", "bus", "new", "--data", str(data.path)]) == 0
+
+
+@pytest.mark.parametrize(
+    ("words", "said"), [(["list"], "No dead letters"), (["replay", "--all"], "replayed: 0")]
+)
+def test_a_dead_letter_that_another_command_has_taken_is_left_out(
+    data: DataFolder,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    words: list[str],
+    said: str,
+) -> None:
+    letters = letters_of(data.path / "gateway-1", "im")
+    letters.keep(letter_of("im", "msg.notify", "HTTP status 422", 1, b"[]"))
+    (name,) = letters.names()
+    letters.drop(name)
+    monkeypatch.setattr(DeadLetters, "names", lambda _: [name])
+    assert main(["webhooks", *words, "--data", str(data.path)]) == 0
+    assert said in capsys.readouterr().out
