@@ -14,6 +14,7 @@ from base64 import b64decode
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
+from itertools import count
 from pathlib import Path
 from shutil import rmtree
 from typing import Any, Final, NamedTuple
@@ -290,7 +291,7 @@ class _Backup:
         for left in reversed(range(TRIES_MAX)):
             writer = RowsWriter(self._folder, name)
             try:
-                for rows in self._rows(held.storage, number):
+                for rows in self._rows(held, number):
                     writer.add(rows)
                 stored = writer.finish()
             except DeadlinePassed:
@@ -303,21 +304,28 @@ class _Backup:
                 writer.close()
         raise AssertionError("the last try returns or raises")
 
-    def _rows(self, storage: str, number: int) -> Iterable[list[Row]]:
-        question = "first"
-        while True:
-            answer = self._ask(storage, f"{question} {number}")
+    def _rows(self, held: _Held, number: int) -> Iterable[list[Row]]:
+        storage = held.storage
+        for page in count(1):
+            answer = self._ask(storage, f"{'first' if page == 1 else 'next'} {number}")
             if "error" in answer:
                 raise NotRunning(
                     f"{storage} closed the backup of partition {number}: it was restarted, or it"
                     " waited for too long.",
                     hint="Run `zmqim backup create` again. It goes on with what is there.",
                 )
+            # A storage of an earlier version does not give the place.
+            place = [held.facts["applied"], page]
+            if answer.get("place", place) != place:
+                raise ZmqimError(
+                    f"Another backup has read partition {number} of {storage} at the same time.",
+                    hint="Restart each `zmqim backup follow` that runs an earlier version. Then run"
+                    " `zmqim backup create` again.",
+                )
             packed = b64decode(answer["rows"])
             yield _decode_rows(packed)
             if answer["is_last"]:
                 return
-            question = "next"
             self._rows_bytes += len(packed)
             self._copied_some(len(packed), what="rows")
             ahead = self._rows_bytes / ROWS_BYTES_PER_SECOND - (time.monotonic() - self._began)

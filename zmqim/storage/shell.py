@@ -394,7 +394,11 @@ class _Shell:
         if page is None:
             return {"error": "the backup was closed"}
         rows, is_last = page
-        return {"rows": b64encode(encode_rows(rows)).decode(), "is_last": is_last}
+        return {
+            "rows": b64encode(encode_rows(rows)).decode(),
+            "is_last": is_last,
+            "place": self._core.backup.place_of_page(number),
+        }
 
     def _log_states(self) -> dict[str, object]:
         states = self._core.log_source.states(wall_ms())

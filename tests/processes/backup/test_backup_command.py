@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import sys
 import time
+from collections import Counter
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -18,8 +19,10 @@ from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text
 
 from zmqim.backup import create
 from zmqim.backup.acknowledged import ask_ends
+from zmqim.errors import ZmqimError
 from zmqim.limits import FAR_BEHIND_ENTRIES
 from zmqim.node.cluster import Running, running_cluster
+from zmqim.node.control import ask
 
 
 def backup(*words: str | Path, code: int = 0) -> Any:
@@ -239,6 +242,24 @@ def test_a_backup_into_another_folder_waits_while_the_storages_give_their_rows(
     create.create_backup(running, tmp_path / "a", begin_another, give_up, with_key=False)
     assert waits == [True]
     assert backup("verify", tmp_path / "a")["messages"] >= 1
+
+
+@pytest.mark.parametrize("question", ["first", "next"])
+def test_a_backup_fails_if_a_reader_without_the_lock_takes_a_page(
+    cluster: RunningCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, question: str
+) -> None:
+    asked = Counter[str]()
+
+    def ask_with_a_second_reader(folder: Path, storage: str, text: str) -> dict[str, Any]:
+        asked[text] += 1
+        if text == "backup next 0" and asked[text] == 2:
+            ask(folder, storage, f"backup {question} 0")
+        return ask(folder, storage, text)
+
+    monkeypatch.setattr(create, "ask", ask_with_a_second_reader)
+    with pytest.raises(ZmqimError, match="Another backup has read partition 0 of storage-1"):
+        create.create_backup(running_cluster(cluster.data), tmp_path, print, print, with_key=False)
+    assert not list(tmp_path.rglob("*.rows"))
 
 
 def test_a_copy_of_a_stopped_cluster_goes_on_after_it_was_adopted(

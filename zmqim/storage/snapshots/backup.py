@@ -72,6 +72,7 @@ class PartitionReader:
         "is_all_held",
         "next_key",
         "old",
+        "pages",
         "prefix",
         "replica",
         "sealing",
@@ -92,10 +93,13 @@ class PartitionReader:
 
     def begin(self) -> None:
         self.tag = 0
+        self.pages = 0
+        """Number of pages that were read since `begin`."""
         self.next_key = self._first_key()
 
     def read(self, rows: RowSnapshot, journal: JournalReader) -> Page:
         """Return the next page. It may be empty although further pages follow."""
+        self.pages += 1
         if self.tag == len(TAGS):
             return [], True
         stop = self.prefix + bytes((TAGS[self.tag] + 1,))
@@ -228,6 +232,12 @@ class BackupSource:
         reading.begin()
         rows, is_last = reading.read(self._rows, self._journal)
         return [reading.first_row(self._journal), *rows], is_last
+
+    def place_of_page(self, partition: int) -> tuple[int, int]:
+        """Return the applied index of the partition in the snapshot, and the number of its last
+        given page. With these, the command finds out if another reader has taken a page."""
+        reading = self._readings[partition]
+        return reading.applied, reading.pages
 
     def keep_rows(self, now: int) -> dict[str, object]:
         """Keep the snapshot for a while longer."""
