@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any, Final
 
+from zmqim import limits
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.operations import ChangeList, SetUser, UpsertChannel
@@ -158,18 +159,33 @@ async def _change_list(
 ) -> Ok:
     key = _list_key(channel_type, channel_id)
     check_uids(uids)
-    operations = [
-        ChangeList(
-            channel_type,
-            channel_id,
-            which,
-            ListAction.ADD if action is ListAction.SET and number else action,
-            part,
-            request_id(),
-        )
-        for number, part in enumerate(slices(uids))
-    ]
-    outbox_upto = await write_all(partitions, key, operations, len(uids))
+
+    async def write(change: ListAction, names: Sequence[str]) -> int:
+        operations = [
+            ChangeList(channel_type, channel_id, which, change, part, request_id())
+            for part in slices(names)
+        ]
+        return await write_all(partitions, key, operations, len(names))
+
+    wanted = frozenset(uids)
+    if action is ListAction.SET and len(wanted) > limits.MEMBERS_PER_ENTRY_MAX:
+        # A SET with the first part would remove the uids of the later parts for a moment.
+        old = await _read_list(partitions, which, channel_type, channel_id)
+        leaving = [uid for uid in old if uid not in wanted]
+        try:
+            outbox_upto = await write(ListAction.ADD, uids)
+            if leaving:
+                outbox_upto = max(outbox_upto, await write(ListAction.REMOVE, leaving))
+        except Problem as problem:
+            raise Problem(
+                problem.status,
+                problem.code,
+                f"the list is not yet replaced: {problem.msg}",
+                hint="send the same call again",
+                reason=problem.reason,
+            ) from problem
+    else:
+        outbox_upto = await write(action, uids)
     # The lists of a user also apply in the partitions of this user's person channels. A repeated
     # call may change nothing (`outbox_upto` is 0), and must wait for the changes of the first call.
     if channel_type == ChannelType.PERSON:
@@ -182,6 +198,19 @@ def _list_key(channel_type: int, channel_id: str) -> bytes:
         check_uid(channel_id)
         return route_key_of_user(channel_id)
     return check_group(channel_type, channel_id)
+
+
+async def _read_list(
+    partitions: PartitionCalls, which: ListName, channel_type: int, channel_id: str
+) -> list[str]:
+    key = _list_key(channel_type, channel_id)
+    uids: list[str] = []
+    while True:
+        query = ListQuery(channel_type, channel_id, which, uids[-1] if uids else "")
+        page = await partitions.read(key, query, MembersPage)
+        uids.extend(page.uids)
+        if not page.more:
+            return uids
 
 
 async def _wait_for_outbox(partitions: PartitionCalls, key: bytes, upto: int) -> None:
@@ -250,12 +279,5 @@ async def whitelist(
 ) -> list[ListRow]:
     """Return the whitelist of a channel or user, in byte order. For a user, set channel_type to 1
     and channel_id to the uid."""
-    key = _list_key(channel_type, channel_id)
-    uids: list[str] = []
-    while True:
-        after = uids[-1] if uids else ""
-        query = ListQuery(channel_type, channel_id, ListName.ALLOW, after)
-        page = await partitions.read(key, query, MembersPage)
-        uids.extend(page.uids)
-        if not page.more:
-            return [ListRow(number, uid) for number, uid in enumerate(uids, 1)]
+    uids = await _read_list(partitions, ListName.ALLOW, channel_type, channel_id)
+    return [ListRow(number, uid) for number, uid in enumerate(uids, 1)]

@@ -178,6 +178,45 @@ def test_a_repeated_blacklist_is_answered_once_the_first_one_acts(rig: HttpRig) 
         assert rig.port.asked[before:] == [ItemKind.WRITE, ItemKind.READ]
 
 
+@pytest.mark.parametrize("channel_type", [1, 2])
+@pytest.mark.parametrize(("name", "on", "off"), [("blacklist", 4, 1), ("whitelist", 1, 13)])
+def test_a_long_set_does_not_touch_the_uids_that_stay(
+    monkeypatch: pytest.MonkeyPatch, channel_type: int, name: str, on: int, off: int
+) -> None:
+    monkeypatch.setattr("zmqim.limits.MEMBERS_PER_ENTRY_MAX", 2)
+    channel = {"channel_id": "own", "channel_type": channel_type}
+    path, new = f"/channel/{name}_set", ["u1", "u2", "u3", "u4", "stays"]
+    write = PartitionCalls.write
+    writes_left = 0
+
+    async def broken(self: PartitionCalls, key: bytes, operation: Operation) -> Done:
+        nonlocal writes_left
+        if not writes_left:
+            raise Problem(503, "unavailable", "no leader")
+        writes_left -= 1
+        return await write(self, key, operation)
+
+    with HttpRig() as rig:
+
+        def reason_for(uid: str) -> Any:
+            _, answer = rig.post(
+                "/message/send", **channel, from_uid=uid, payload="aGk=", as_client=1
+            )
+            return answer.get("data", answer)["reason"]
+
+        rig.done("/channel/subscriber_add", channel_id="own", subscribers=["stays", "goes"])
+        rig.done(path, **channel, uids=["stays", "goes"])
+        monkeypatch.setattr(PartitionCalls, "write", broken)
+        for count in (1, 2, 3):
+            writes_left = count
+            status, answer = rig.post(path, **channel, uids=new)
+            assert reason_for("stays") == on
+            assert (status, answer["hint"]) == (503, "send the same call again")
+        writes_left = 4
+        rig.done(path, **channel, uids=new)
+        assert (reason_for("stays"), reason_for("goes")) == (on, off)
+
+
 def test_a_list_is_returned_in_byte_order(rig: HttpRig) -> None:
     rig.done("/channel/whitelist_set", {**GROUP, "uids": ["cid", "ada", "bob"]})
     rig.done("/channel/whitelist_remove", {**GROUP, "uids": ["bob"]})
