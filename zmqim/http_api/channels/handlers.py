@@ -172,18 +172,9 @@ async def _change_list(
         # A SET with the first part would remove the uids of the later parts for a moment.
         old = await _read_list(partitions, which, channel_type, channel_id)
         leaving = [uid for uid in old if uid not in wanted]
-        try:
-            outbox_upto = await write(ListAction.ADD, uids)
-            if leaving:
-                outbox_upto = max(outbox_upto, await write(ListAction.REMOVE, leaving))
-        except Problem as problem:
-            raise Problem(
-                problem.status,
-                problem.code,
-                f"the list is not yet replaced: {problem.msg}",
-                hint="send the same call again",
-                reason=problem.reason,
-            ) from problem
+        outbox_upto = await write(ListAction.ADD, uids)
+        if leaving:
+            outbox_upto = max(outbox_upto, await write(ListAction.REMOVE, leaving))
     else:
         outbox_upto = await write(action, uids)
     # The lists of a user also apply in the partitions of this user's person channels. A repeated

@@ -150,7 +150,7 @@ async def write_all(
                 problem.status,
                 problem.code,
                 f"stopped after {applied} of {total} uids: {problem.msg}",
-                hint="send the rest again, or the whole list",
+                hint="send the same call again",
                 reason=problem.reason,
             )
             raise problem_here from problem
