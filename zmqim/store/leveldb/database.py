@@ -446,7 +446,8 @@ def _check_layout(path: Path) -> None:
     raise UsageError(
         f"{path} was made by another version of zmqim: it says {content.decode().strip()!r}, this"
         f" version reads {wanted!r}.",
-        hint="Start the version that made the folder. Nothing was changed.",
+        hint="Start the version that made the folder. Nothing was changed. If no other version has"
+        f" run here, {path / CLEAN_NAME} is damaged: let its only line be {wanted!r}.",
     )
 
 

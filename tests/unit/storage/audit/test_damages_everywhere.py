@@ -38,6 +38,7 @@ PAGE = 4_096
 SIZES = Sizes(rows_wait_ms=0, segment_bytes=20_000, seal_look_ms=100, entries_kept=20)
 CHANNELS = (("i", 0), ("g", 1), ("h", 1))
 """(channel, partition)"""
+LAYOUT = re.compile(rb"leveldb \d\n")
 KINDS = (
     r"segments/\d+/.*\.segment",
     r"state/\d+\.ldb",
@@ -128,6 +129,8 @@ def harm(folder: Path, random: Random, *, runs: bool) -> str:
 
     While the storage runs, no table is cut, because the kernel would end the process: LevelDB maps
     its tables into memory. tests/processes/damage/test_bad_sector.py shows what happens then.
+    No file CLEAN gets the number of another layout, because only an operator can tell this damage
+    from the folder of another version.
     """
     names = [str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file()]
     while True:
@@ -140,7 +143,8 @@ def harm(folder: Path, random: Random, *, runs: bool) -> str:
         way = random.choice(("flipped bit", "zeroed page", "cut", "swapped pages"))
         after = harmed(before, way, random)
         is_mapped = runs and path.suffix == ".ldb"
-        if after != before and not (is_mapped and len(after) < len(before)):
+        is_cut_while_mapped = is_mapped and len(after) < len(before)
+        if after != before and not is_cut_while_mapped and not LAYOUT.fullmatch(after):
             with path.open("r+b") as file:
                 file.write(after)
                 file.truncate()

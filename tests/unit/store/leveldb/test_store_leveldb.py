@@ -198,8 +198,10 @@ def test_a_folder_of_another_engine_or_version_is_refused(tmp_path: Path) -> Non
 def test_a_folder_of_another_version_is_refused_but_not_called_damaged(tmp_path: Path) -> None:
     create_level_folder(tmp_path / "db", OPTIONS)
     (tmp_path / "db" / "CLEAN").write_bytes(b"leveldb 1\n")
-    with pytest.raises(UsageError, match="another version of zmqim"):
+    with pytest.raises(UsageError, match="another version of zmqim") as refusal:
         LevelFolder(tmp_path / "db", OPTIONS)
+    # One flipped bit gives this content too.
+    assert "CLEAN is damaged: let its only line be 'leveldb 3'" in refusal.value.hint
 
 
 @pytest.mark.promise("P8")
