@@ -36,11 +36,16 @@ class FullSeal:
         its leader. The name is empty if the partition had no leader."""
         self._kept_for: list[str] = []
         """The readers that kept old messages in the logs when the step MESSAGES ended."""
+        self._is_shrinking = False
+        """True while the stores are in the middle of giving space back."""
+        self._must_shrink = False
+        """True until the stores begin to give space back for the present request."""
 
     def begin(self, now: int) -> None:
         """Begin with all messages that are stored now."""
         self._core.sealer.seal_all(now)
         self._core.old_entries.begin()
+        self._must_shrink = True
         self._step = Step.MESSAGES
         self._next_at = now + SETTLED_MS
 
@@ -71,6 +76,15 @@ class FullSeal:
                 self._step = Step.SPACE
                 self._next_at = now + SETTLED_MS
                 return True
-        elif self._step is Step.SPACE and now >= self._next_at and self._stores.shrink():
+        elif self._step is Step.SPACE and now >= self._next_at and self._shrink():
             self._step = Step.DONE
         return False
+
+    def _shrink(self) -> bool:
+        """Give some space back. Return True if nothing is left to do."""
+        # Work that an earlier request has begun leaves out the newer files. They can have the
+        # content of deleted messages, so the stores finish that work and begin again.
+        if not self._is_shrinking:
+            self._must_shrink = False
+        self._is_shrinking = not self._stores.shrink()
+        return not self._is_shrinking and not self._must_shrink

@@ -13,7 +13,7 @@ from zmqim.chat.queries import FollowQuery
 from zmqim.chat.results import EventAppended, FollowedPage
 from zmqim.limits import FOLLOWED_ENTRIES_MAX
 from zmqim.raft.entry import decode_entry
-from zmqim.storage.segments.full_seal import FullSeal
+from zmqim.storage.segments.full_seal import FullSeal, Step
 from zmqim.storage.snapshots.log_source import ArchivedLog
 from zmqim.storage.stores import Stores
 
@@ -109,3 +109,23 @@ def test_an_archive_that_is_behind_is_named() -> None:
     world.core.log_source.keep_after(world.now, [ArchivedLog(0, last, last)])
     _add_event(world)
     assert _seal(world) == ["zmqim backup follow"]
+
+
+def test_a_second_request_does_not_rely_on_the_space_that_the_first_gives_back() -> None:
+    class SlowStores:
+        calls = 0
+
+        def shrink(self) -> bool:
+            self.calls += 1
+            return self.calls % 3 == 0
+
+    world, stores = StorageWorld(ring(1)), SlowStores()
+    seal = FullSeal(world.core, cast("Stores", stores))
+    seal.begin(world.now)
+    for _ in range(1_000):
+        world.turn(50)
+        seal.go_on(world.now)
+        if stores.calls == 1 and seal.state()["step"] == Step.SPACE.value:
+            seal.begin(world.now)
+            stores.calls += 1
+    assert (seal.state()["is_done"], stores.calls) == (True, 6)
