@@ -12,9 +12,12 @@ import pytest
 from helpers.disks.old_cluster import OldCluster
 from helpers.real.running_cluster import on_hosts, topology_text
 
+from zmqim.backup.create import birth_of
 from zmqim.backup.log import confirmed_times
 from zmqim.backup.log import follower as follower_module
+from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.follower import Follower
+from zmqim.backup.log.log_file import LogFile
 from zmqim.chat.operations import EraseUser
 from zmqim.errors import NotRunning, ZmqimError
 from zmqim.ids import NodeUuid
@@ -26,6 +29,7 @@ from zmqim.ring.document import ring_of
 from zmqim.storage.snapshots.backup import encode_rows
 from zmqim.storage.snapshots.log_source import LogState
 from zmqim.store.folder.identity import write_birth
+from zmqim.store.folder.names import BIRTH_NAME
 
 
 class OldStorage:
@@ -154,3 +158,25 @@ def test_the_archive_is_not_complete_while_a_leader_on_another_host_has_more(
         assert 0 < follower.look().until_ms <= old.now_ms
     finally:
         follower.close()
+
+
+def test_a_follower_notices_a_restored_cluster_although_it_missed_the_stop(
+    running: Running, old: OldCluster, tmp_path: Path
+) -> None:
+    folder, topology = running.data / "storage-1", running.topology()
+    uuids = {"storage-1": NodeUuid(b"n" * 16)}
+    record = born(topology.cluster_id, ring_of(topology), topology.storages, uuids)
+    births = [birth_of(running, ["storage-1"]), record.digest.hex()]
+    follower = Follower(lambda: running, tmp_path / "backups", 60, lambda _: None)
+    try:
+        old.apply(0, EraseUser("ann"))
+        follower.look()
+        (folder / BIRTH_NAME).unlink()
+        write_birth(folder, record)
+        old.apply(0, EraseUser("ann"))
+        follower.look()
+        follower.finish()
+    finally:
+        follower.close()
+    files = [LogFile(path) for path in log_paths(tmp_path / "backups")]
+    assert [file.info.birth for file in files if file.info.blocks] == births

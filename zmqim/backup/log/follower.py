@@ -196,6 +196,10 @@ class Follower:
         Raise `ZmqimError` if the storages cannot give their logs, or if the disk is full.
         """
         states = self._states()
+        if states and not self._is_away and self._is_replaced():
+            self._say("The cluster was restored or recovered. The archive goes on with its log.")
+            self.finish()
+            self._is_away = True
         if states and self._is_away:
             try:
                 self._begin()
@@ -224,7 +228,8 @@ class Follower:
         return Progress(self._until_written, file, size)
 
     def finish(self) -> None:
-        """End the last file, because the operator stops `zmqim backup follow`."""
+        """End the last file, because the operator stops `zmqim backup follow`, or because the
+        cluster was replaced."""
         if self._read:
             self._end_file()
 
@@ -257,6 +262,14 @@ class Follower:
             self._say(f"{', '.join(old)} must be restarted with this version to give its log.")
         self._old = old
         return dict(sorted(found.items()))
+
+    def _is_replaced(self) -> bool:
+        """Return True if a cluster with another birth runs now. A paused `Follower` does not see
+        the old cluster stop."""
+        try:
+            return birth_of(self._running, self._storages) != self._birth
+        except ZmqimError:
+            return False  # A storage that is being replaced has no readable birth record.
 
     def _ask(self, storage: str, question: str) -> dict[str, Any]:
         try:
