@@ -563,6 +563,20 @@ def test_repair_leaves_no_unfinished_file_on_a_full_disk(data: Path, segment: Co
     assert set(path.parent.iterdir()) == before
 
 
+def test_repair_does_not_write_into_the_file_of_another_repair(
+    data: Path, segment: Command
+) -> None:
+    path = with_blocks(data)
+    flip_byte(path, 100)
+    unfinished = path.with_name(path.name + ".salvaged.jsonl.tmp")
+    unfinished.write_bytes(b"{}\n")
+    lock = FileLock(path.parent, path.parent, create=False)
+    done = segment("repair")
+    lock.release()
+    assert (done.code, "Another `zmqim segment repair`" in done.err) == (4, True)
+    assert unfinished.read_bytes() == b"{}\n"
+
+
 def test_repair_keeps_the_messages_that_an_earlier_repair_saved(
     data: Path, segment: Command
 ) -> None:
