@@ -51,6 +51,7 @@ from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, UsageError, ZmqimError
 from zmqim.formats.saved_text import read_saved_text
 from zmqim.ids import NodeName
+from zmqim.layout import parted
 from zmqim.meta.next_layout import next_topology, paused
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import read_bus_keys
@@ -100,7 +101,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     if not (arguments["--yes"] or arguments["--pause"] or arguments["--resume"]):
         _confirm()
     with running.bus() as bus:
-        _propose(running, bus, wanted)
+        _propose(running, bus, wanted, is_pause=arguments["--pause"] or arguments["--resume"])
         if arguments["--pause"] and not is_json:
             print("No further replica moves until `zmqim apply --resume`.")
         new = _new_hosts(present, wanted)
@@ -231,8 +232,9 @@ def _proposer(bus: BusClient, present: int) -> NodeName | None:
         time.sleep(LOOK_SECONDS / 3)
 
 
-def _propose(running: Running, bus: BusClient, wanted: Topology) -> None:
-    """Ask a storage to propose the description, and wait until it is accepted."""
+def _propose(running: Running, bus: BusClient, wanted: Topology, *, is_pause: bool = False) -> None:
+    """Ask a storage to propose the description, and wait until it is accepted. `is_pause` says that
+    the description only pauses or resumes the moves."""
     supervisor = running.supervisor()
     if "renewals" not in supervisor and "problem" not in supervisor:
         raise UsageError(
@@ -264,4 +266,14 @@ def _propose(running: Running, bus: BusClient, wanted: Topology) -> None:
     if accepted.version == wanted.version and accepted.text != wanted.text:
         raise NotAdmitted(
             "Another change came first, so this one was not made.", hint="Run the command again."
+        )
+    # Nobody keeps earlier descriptions. So after further changes only the result can tell.
+    (text, layout), (wanted_text, wanted_layout) = parted(accepted.text), parted(wanted.text)
+    assert layout is not None
+    assert wanted_layout is not None
+    has_change = layout.is_paused == wanted_layout.is_paused if is_pause else text == wanted_text
+    if not has_change:
+        raise NotAdmitted(
+            "The cluster does not have this change: another change came first, or has replaced it.",
+            hint="Run the command again if you still want the change.",
         )

@@ -11,7 +11,7 @@ import pytest
 from zmqim.commands import apply, join
 from zmqim.commands.parts.change_checks import check_hosts
 from zmqim.errors import DeadlinePassed, NotAdmitted, PortInUse, UsageError
-from zmqim.meta.next_layout import next_topology
+from zmqim.meta.next_layout import next_topology, paused
 from zmqim.node.bus_client import BusClient
 from zmqim.node.cluster import Running
 from zmqim.node.folders import DataFolder
@@ -50,22 +50,30 @@ def test_of_two_changes_at_the_same_time_only_the_first_is_done(
     here = running(tmp_path)
     here.folder.create()
 
-    def propose(accepted: Topology) -> None:
-        """Propose `mine`, while the cluster accepts `accepted`."""
+    def propose(accepted: Topology, wanted: Topology = mine, *, is_pause: bool = False) -> None:
+        """Propose `wanted`, while the cluster accepts `accepted`."""
         here.folder.topology.write_text(BEFORE.text, encoding="utf-8")
 
         def ask(*_: object) -> dict[str, dict[str, object]]:
             here.folder.topology.write_text(accepted.text, encoding="utf-8")
-            return {"storage-1": {"version": 1}}
+            return {"storage-1": {"version": wanted.version - 1}}
 
         monkeypatch.setattr(BusClient, "ask", ask)
         with BusClient(BEFORE.cluster_id, {}, ["none"]) as storages:
-            apply._propose(here, storages, mine)
+            apply._propose(here, storages, wanted, is_pause=is_pause)
 
     monkeypatch.setattr(Running, "supervisor", lambda _: {"renewals": []})
     propose(mine)
     with pytest.raises(NotAdmitted, match="Another change came first"):
         propose(other)
+    # The command can be so late that it finds a further change.
+    pause = paused(mine, is_paused=True)
+    propose(pause)
+    with pytest.raises(NotAdmitted, match="does not have this change"):
+        propose(paused(other, is_paused=True))
+    propose(next_topology(pause, TEXT), pause, is_pause=True)
+    with pytest.raises(NotAdmitted, match="does not have this change"):
+        propose(paused(pause, is_paused=False), pause, is_pause=True)
 
 
 def asked_storages(
