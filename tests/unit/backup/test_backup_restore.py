@@ -27,6 +27,7 @@ from msgspec.structs import replace
 from zmqim.backup.folder import (
     backup_set,
 )
+from zmqim.backup.restoring import restore as restore_module
 from zmqim.backup.restoring.gaps import Lost
 from zmqim.backup.restoring.restore import restore, write_storages
 from zmqim.backup.verify import check_backup
@@ -45,6 +46,7 @@ from zmqim.cli import main
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_USAGE, AlreadyRunning, DamagedData, UsageError
 from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import partition_of
+from zmqim.store.folder.files import create_folder
 from zmqim.store.interface import END_OF_KEYS
 
 
@@ -364,6 +366,26 @@ def test_a_restore_that_was_killed_can_be_repeated(tmp_path: Path) -> None:
     with pytest.raises(UsageError, match="is not finished"):
         data.check_restored()
     restore(backup_set([tmp_path]), topology, data, lambda size: None)
+    assert [one.name for one in data.path.iterdir()] == ["storage-1"]
+
+
+def test_a_late_restore_keeps_the_result_of_another_restore(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    whole_backup(tmp_path)
+    topology, data = new_topology(tmp_path, 2, 1), DataFolder(tmp_path / "new")
+
+    def refuse_another(size: int) -> None:
+        with pytest.raises(AlreadyRunning, match="in use by another process"):
+            restore(backup_set([tmp_path]), topology, data, lambda size: None)
+
+    def let_another_go_first(folder: Path) -> None:
+        monkeypatch.setattr(restore_module, "create_folder", create_folder)
+        restore(backup_set([tmp_path]), topology, data, refuse_another)
+
+    monkeypatch.setattr(restore_module, "create_folder", let_another_go_first)
+    with pytest.raises(UsageError, match="is not empty: it has storage-1"):
+        restore(backup_set([tmp_path]), topology, data, lambda size: None)
     assert [one.name for one in data.path.iterdir()] == ["storage-1"]
 
 

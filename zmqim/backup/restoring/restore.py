@@ -7,6 +7,7 @@ start while this folder exists. If something fails, the folder is removed again.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import ExitStack
 from pathlib import Path
 from shutil import rmtree
 from typing import Final, NamedTuple
@@ -26,7 +27,6 @@ from zmqim.store.folder.names import NODE_NAME, RESTORED_NAME
 from zmqim.store.stopped.entries import entries_of
 from zmqim.topology import Topology
 
-_LOCK: Final = "lock"
 _REPLAYED: Final = ".replayed"
 _MS_SHIFT: Final = 22
 
@@ -64,25 +64,26 @@ def restore(
     _check_target(data)
     is_new = not data.path.exists()
     place = data.restoring
-    create_folder(place)
-    lock = FileLock(place / _LOCK, data.path)
-    try:
-        _remove_remains(data)
-        if replay is not None:
-            found = replay(place / _REPLAYED)
-        restored = write_storages(found.sources, topology, place, progress, lost=lost)
-        _move_in(found, topology, data)
-    except BaseException:
-        _remove_remains(data)
-        rmtree(place, ignore_errors=True)
-        if is_new:
-            data.path.rmdir()
-        raise
-    finally:
-        lock.release()
-    with disk_errors(place):
-        rmtree(place)
-        sync_folder(data.path)
+    create_folder(data.path)
+    with ExitStack() as held:
+        held.callback(FileLock(data.path, data.path, create=False).release)
+        _check_target(data)  # Another restore may have ended since the first check.
+        create_folder(place)
+        try:
+            _remove_remains(data)
+            if replay is not None:
+                found = replay(place / _REPLAYED)
+            restored = write_storages(found.sources, topology, place, progress, lost=lost)
+            _move_in(found, topology, data)
+        except BaseException:
+            _remove_remains(data)
+            rmtree(place, ignore_errors=True)
+            if is_new:
+                data.path.rmdir()
+            raise
+        with disk_errors(place):
+            rmtree(place)
+            sync_folder(data.path)
     return restored
 
 
@@ -109,7 +110,7 @@ def _check_target(data: DataFolder) -> None:
 
 def _remove_remains(data: DataFolder) -> None:
     for path in data.restoring.iterdir():
-        if path.name != _LOCK:
+        if path.is_dir():
             rmtree(path)
     remove_unstarted(data)
 
