@@ -159,6 +159,8 @@ def write_manifest(folder: Path, manifest: Manifest) -> None:
         write_file(path, msgspec.json.format(body, indent=2) + b"\n")
     except BaseException:
         path.with_name(path.name + TEMPORARY_SUFFIX).unlink(missing_ok=True)
+        # The manifest may have its name already, but the caller removes the rows after an error.
+        path.unlink(missing_ok=True)
         raise
 
 

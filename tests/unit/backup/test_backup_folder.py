@@ -25,6 +25,7 @@ from zmqim.backup.rows_file import RowsWriter, read_rows
 from zmqim.backup.segment_file import copy_segment
 from zmqim.cli import main
 from zmqim.errors import DamagedData, UsageError
+from zmqim.store.folder import files
 
 ROWS = [(b"C%04d" % number, b"body" * number) for number in range(3_000)]
 
@@ -171,3 +172,15 @@ def test_a_bad_sector_in_a_segment_is_damage_of_the_source(
 def test_a_temporary_manifest_that_a_crash_left_does_not_matter(tmp_path: Path) -> None:
     (tmp_path / "a.backup.json.tmp").touch()
     check_folder(tmp_path)
+
+
+def test_no_manifest_stays_if_the_command_is_interrupted_at_its_end(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def interrupt(folder: Path) -> None:
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(files, "sync_folder", interrupt)
+    with pytest.raises(KeyboardInterrupt):
+        write_manifest(tmp_path, manifest("a", "2026-01-01T04:00:00Z", 0))
+    assert list(tmp_path.iterdir()) == []
