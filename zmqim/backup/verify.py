@@ -96,7 +96,8 @@ def check_log(folders: Iterable[Path], progress: Callable[[int], None]) -> list[
             except DamagedData as error:
                 damages.append(Damage(entries.partition, str(path), error.what))
         progress(file.size)
-    return damages
+    # `zmqim backup remove` may have removed old files meanwhile.
+    return [damage for damage in damages if Path(damage.file).exists()]
 
 
 def _damage(source: Source, file: str, what: str) -> Damage:

@@ -9,6 +9,7 @@ from helpers.disks.old_cluster import ALL, OldCluster, write_backup
 from msgspec.structs import replace
 
 from zmqim.backup.folder import manifests, write_manifest
+from zmqim.backup.log import archive as archive_module
 from zmqim.backup.log.archive import Archive, Period
 from zmqim.backup.log.log_file import LogFile
 from zmqim.backup.remove import remove_backups
@@ -143,3 +144,44 @@ def test_files_that_no_backup_needs_are_removed_with_the_old_backups(tmp_path: P
     remove_backups(tmp_path, ["a"], None)
     assert [path.name for path in sorted((tmp_path / "log").iterdir())] == ["c2.log"]
     assert Archive([tmp_path]).periods[-1].end_ms == end
+
+
+def with_old_files(folder: Path) -> OldCluster:
+    """Write the backups "a" and "b". Only "a" needs the first five files of the archived log."""
+    old = OldCluster()
+    saved(old, folder, "a")
+    for name in "12345":
+        talk(old)
+        old.archive(folder, name)
+    saved(old, folder, "b")
+    talk(old)
+    old.archive(folder, "6")
+    old.archive(folder, "7")
+    return old
+
+
+def test_old_files_that_are_removed_meanwhile_are_no_damage(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    old = with_old_files(tmp_path)
+    paths, bases = archive_module.log_paths(tmp_path), Archive([tmp_path]).latest()
+
+    def remove(size: int) -> None:
+        remove_backups(tmp_path, [], 1)
+
+    assert check_log([tmp_path], remove) == []
+    assert not paths[4].exists()
+    for (_, _, partition, _), run in bases:
+        found = [entry.index for entry in run.entries(partition.applied)]
+        assert found == list(range(partition.applied + 1, len(old.logs[partition.id]) + 1))
+    monkeypatch.setattr(archive_module, "log_paths", lambda _: paths)
+    assert Archive([tmp_path]).log.damaged == []
+
+
+def test_a_restore_notices_that_a_file_which_it_needs_is_removed_meanwhile(tmp_path: Path) -> None:
+    with_old_files(tmp_path)
+    source, run = Archive([tmp_path]).latest()[0]
+    for name in "123456":
+        (tmp_path / "log" / f"{name}.log").unlink()
+    with pytest.raises(DamagedData, match=r"6\.log is missing"):
+        list(run.entries(source.partition.applied))

@@ -30,6 +30,7 @@ from zmqim.backup.folder import (
 )
 from zmqim.backup.log.log_file import SUFFIX, UNTIL, LogFile, LogRange
 from zmqim.backup.log.moment import text_of
+from zmqim.backup.rows_file import damaged_file
 from zmqim.errors import DamagedData, UsageError
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.raft.entry import Entry, decode_entry, follows
@@ -81,15 +82,23 @@ class Stretch:
         Raise `DamagedData` if a file is damaged.
         """
 
+        def range_in(file: LogFile) -> LogRange:
+            return next(one for one in file.info.ranges if one.partition == partition)
+
         def last_in(place: int) -> int:
-            ranges = LogFile(self._files[place]).info.ranges
-            return next(one.last for one in ranges if one.partition == partition)
+            file = unless_removed(self._files[place])
+            return 0 if file is None else range_in(file).last
 
         places = range(self._start, self._stop)
         # The last file needs no look: it has the next entry if no earlier file has it.
         for place in places[bisect_right(places[:-1], after, key=last_in) :]:
             path = self._files[place]
-            for body in LogFile(path).entries(partition, after):
+            file = LogFile(path)
+            if place > self._start and range_in(file).first > after + 1:
+                before = self._files[place - 1]
+                if not before.exists():
+                    raise damaged_file(before, "is missing")
+            for body in file.entries(partition, after):
                 after += 1
                 yield body, path
 
@@ -233,9 +242,11 @@ class LogReader:
         open_ones: dict[tuple[str, int], Stretch] = {}
         for place, path in enumerate(files):
             try:
-                file = LogFile(path)
+                file = unless_removed(path)
             except DamagedData as error:
                 self.damaged.append(error)
+                continue
+            if file is None:
                 continue
             self.count += 1
             self.bytes += file.size
@@ -332,6 +343,19 @@ def host_in(path: Path) -> str:
 def log_paths(folder: Path) -> list[Path]:
     """Return the files of the archived log in a folder of backups, the oldest first."""
     return sorted((folder / LOG).glob("*" + SUFFIX))
+
+
+def unless_removed(path: Path) -> LogFile | None:
+    """Return a file of `log_paths`, or None if `zmqim backup remove` has removed it meanwhile.
+
+    Raise `DamagedData` if the file is damaged.
+    """
+    try:
+        return LogFile(path)
+    except DamagedData:
+        if path.exists():
+            raise
+        return None
 
 
 def _age_order(base: Base) -> tuple[int, datetime, int]:
