@@ -64,6 +64,8 @@ from zmqim.topology import Topology, find, load
 ACCEPT_SECONDS = 20.0
 """Maximum time until a storage knows the last change, and again until the meta group has accepted
 the next change. The group may need an election first."""
+REFUSED_SECONDS = 2.0
+"""Time after a refusal in which a storage can still learn that the cluster has the next version."""
 
 
 @dropping_unread_output()
@@ -252,10 +254,15 @@ def _propose(running: Running, bus: BusClient, wanted: Topology, *, is_pause: bo
         )
     if "error" in answer:
         raise ZmqimError(str(answer["error"]))
+    unrefused_at = time.monotonic()
     while running.topology().version < wanted.version:
-        refusals = [one.get("refusal") for one in bus.ask("changes", names=[chosen]).values()]
-        if any(refusals):
-            raise NotAdmitted(f"The cluster refused the change: {refusals[0]}.")
+        changes = bus.ask("changes", names=[chosen]).get(chosen, {})
+        # A storage keeps one refusal for all commands. The cluster may have accepted this change,
+        # and then refused the change of another command.
+        if not changes.get("refusal") or changes["version"] >= wanted.version:
+            unrefused_at = time.monotonic()
+        elif time.monotonic() >= min(unrefused_at + REFUSED_SECONDS, deadline):
+            raise NotAdmitted(f"The cluster refused the change: {changes['refusal']}.")
         if time.monotonic() > deadline:
             raise DeadlinePassed(
                 f"The cluster has not accepted the change within {ACCEPT_SECONDS:.0f} s.",

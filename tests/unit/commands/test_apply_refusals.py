@@ -76,6 +76,35 @@ def test_of_two_changes_at_the_same_time_only_the_first_is_done(
         propose(paused(pause, is_paused=False), pause, is_pause=True)
 
 
+def test_the_refusal_of_another_change_does_not_count(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    mine = next_topology(BEFORE, f"{TEXT}[retention]\ndays = 7\n")
+    here = running(tmp_path)
+    here.folder.create()
+
+    def propose(*versions: int) -> None:
+        """Propose `mine` to a storage that has a refusal, and names these versions."""
+        here.folder.topology.write_text(BEFORE.text, encoding="utf-8")
+        left = [1, 1, *versions]
+
+        def ask(*_: object, **__: object) -> dict[str, dict[str, object]]:
+            if len(left) == 1:
+                here.folder.topology.write_text(mine.text, encoding="utf-8")
+            return {"storage-1": {"version": left.pop(0), "refusal": "too late"}}
+
+        monkeypatch.setattr(BusClient, "ask", ask)
+        with BusClient(BEFORE.cluster_id, {}, ["none"]) as storages:
+            apply._propose(here, storages, mine)
+
+    monkeypatch.setattr(Running, "supervisor", lambda _: {"renewals": []})
+    propose(1, 2)
+    monkeypatch.setattr(apply, "REFUSED_SECONDS", 0.0)
+    propose(2, 2)
+    with pytest.raises(NotAdmitted, match="refused the change: too late"):
+        propose(1, 1)
+
+
 def asked_storages(
     folder: Path, monkeypatch: pytest.MonkeyPatch, answers: list[dict[str, int]]
 ) -> list[str]:
