@@ -8,7 +8,8 @@ from __future__ import annotations
 import asyncio
 
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel, route_key_of_user
-from zmqim.chat.operations import DeleteMessages, EraseUser
+from zmqim.chat.machine.rows.users import EVERY_FLAG
+from zmqim.chat.operations import ClearToken, DeleteMessages, EraseUser
 from zmqim.chat.queries import ErasureQuery, MessagesBy, OutboxQuery
 from zmqim.chat.results import Done, Erasure, MessagesFound
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
@@ -20,6 +21,7 @@ from zmqim.http_api.messages.shapes import ChannelClearRequest, MessageDeleteReq
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import channel_read_by, check_uid
 from zmqim.http_api.users.shapes import ErasureAnswer, Uid, UserRequest
+from zmqim.ring.partitions import partition_of
 
 
 @post("/message/delete", status_code=200, tags=["messages"])
@@ -72,12 +74,18 @@ async def erase_user(data: UserRequest, partitions: GivenPartitions, port: Given
     check_uid(data.uid)
     if data.uid == SYSTEM_UID:
         raise bad_request(f"{SYSTEM_UID} is the system account, not a user", "use another uid")
+    count, own_key = port.context.topology.partitions, route_key_of_user(data.uid)
+    # An open session could go on sending to partitions that have already erased the user.
+    await partitions.write(own_key, ClearToken(data.uid, EVERY_FLAG, request_id()))
+    keys = keys_of_partitions(count)
+    own = partition_of(own_key, count)
     operation = EraseUser(data.uid, request_id())
-    keys = keys_of_partitions(port.context.topology.partitions).values()
-    await asyncio.gather(*[partitions.write(key, operation) for key in keys])
+    await asyncio.gather(*[partitions.write(keys[one], operation) for one in keys if one != own])
     # An earlier change of members or a first message may be on its way to the user's partition,
     # and would create a conversation there.
-    waits = await partitions.read_each([(key, OutboxQuery(0)) for key in keys], Done)
+    waits = await partitions.read_each([(key, OutboxQuery(0)) for key in keys.values()], Done)
+    # The user's partition comes last, because GET /user/erase reads `is_erased` there.
+    await partitions.write(own_key, EraseUser(data.uid, request_id()))
     if any(isinstance(wait, Problem) for wait in waits):
         raise Problem(
             503,
@@ -85,7 +93,6 @@ async def erase_user(data: UserRequest, partitions: GivenPartitions, port: Given
             "the user is erased, but earlier changes of members may still add a conversation",
             hint="send the same call again",
         )
-    await partitions.write(route_key_of_user(data.uid), EraseUser(data.uid, request_id()))
     return Ok()
 
 

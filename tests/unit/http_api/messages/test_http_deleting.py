@@ -11,6 +11,7 @@ from helpers.cores.http_rig import HttpRig
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.operations import ClearToken, EraseUser, decode_operation
 from zmqim.gateway.plugin import Answer
 from zmqim.ring.partitions import partition_of
 
@@ -97,6 +98,23 @@ def test_an_erasure_asks_for_a_repeat_if_earlier_changes_take_too_long(
         status, answer = rig.post("/user/erase", uid=ADA)
     assert (status, answer["code"]) == (503, "not_yet_everywhere")
     assert texts(rig, **GROUP) == ["-", "-", "-"]
+
+
+def test_an_erasure_first_ends_the_sessions_and_marks_the_user_only_after_all_partitions(
+    rig: HttpRig, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ask, count = rig.port.ask, rig.port.context.topology.partitions
+    own = partition_of(route_key_of_user(ADA), count)
+    writes: list[tuple[bool, type]] = []
+
+    async def noted(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        if kind == ItemKind.WRITE:
+            writes.append((partition_of(key, count) == own, type(decode_operation(body))))
+        return await ask(kind, key, body, deadline_ms)
+
+    monkeypatch.setattr(rig.port, "ask", noted)
+    rig.done("/user/erase", uid=ADA)
+    assert writes == [(True, ClearToken), *[(False, EraseUser)] * (count - 1), (True, EraseUser)]
 
 
 def test_a_user_who_was_never_erased_does_not_look_erased(rig: HttpRig) -> None:
