@@ -66,11 +66,16 @@ async def create_channel(data: ChannelCreateRequest, partitions: GivenPartitions
     check = check_members if adds else check_group
     key = check(data.channel_type, data.channel_id)
     check_uids(data.subscribers)
-    await partitions.write(key, upsert_of(data))
+    # A closed channel must not open while it has the members that the reset removes.
+    has_flags_last = data.reset and not (data.ban or data.disband or data.send_ban)
+    if not has_flags_last:
+        await partitions.write(key, upsert_of(data))
     if adds:
         await add_members(
             partitions, key, data.channel_type, data.channel_id, data.subscribers, bool(data.reset)
         )
+    if has_flags_last:
+        await partitions.write(key, upsert_of(data))
     return Ok()
 
 

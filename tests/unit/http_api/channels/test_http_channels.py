@@ -10,9 +10,10 @@ from helpers.cores.http_rig import HttpRig
 
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.notices import MembersNotice
-from zmqim.chat.operations import Operation, RemoveMembers
+from zmqim.chat.operations import Operation, RemoveMembers, SendMessage
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import Done, MembersPage
+from zmqim.gateway.plugin import Answer
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.requests import PartitionCalls
 
@@ -244,3 +245,24 @@ def test_calls_find_the_members_among_many_former_members(
     assert members(rig, "sparse") == ["new", uids[20]]
     rig.done("/channel/subscriber_remove_all", **group)
     assert members(rig, "sparse") == []
+
+
+@pytest.mark.parametrize("flag", ["ban", "disband", "send_ban"])
+def test_a_reset_that_opens_or_closes_a_channel_never_lets_a_wrong_user_write(
+    flag: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with HttpRig() as rig:
+        ask, state = rig.port.ask, rig.port.partition.state
+        writers: set[str] = set()
+
+        async def watched(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+            answer = await ask(kind, key, body, deadline_ms)
+            for uid in ("old", "new"):
+                if state.refusal(SendMessage(2, "g", uid, "n", b"{}")) is None:
+                    writers.add(uid)
+            return answer
+
+        monkeypatch.setattr(rig.port, "ask", watched)
+        rig.done("/channel", {**GROUP, "reset": 1, "subscribers": ["old"], flag: 1})
+        rig.done("/channel", **GROUP, reset=1, subscribers=["new"])
+        assert writers == {"new"}
