@@ -7,11 +7,13 @@ among all commands of the person (`zmqim.chat.machine.shown_commands`).
 
 from __future__ import annotations
 
+from typing import Final
+
 from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.channels import named_in
-from zmqim.chat.codes import Reason
+from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.operations import (
     AcknowledgeCommands,
     BindCommands,
@@ -40,6 +42,8 @@ from zmqim.http_api.partitions.requests import channel_of, check_group, check_ui
 NOTED_TRIES = 5
 """Maximum number of tries of /message/sync to give numbers to new commands. A try fails if another
 call for the person was faster. When reached: the call is refused with 503."""
+_ONLY_ACTIVATED: Final = frozenset((ChannelType.COMMUNITY_TOPIC, ChannelType.LIVE))
+"""Types of channels whose members get no conversation when they join."""
 
 
 @post("/message/sync", status_code=200, tags=["messages"])
@@ -131,6 +135,8 @@ async def _gets_commands(
     """Return True if `uid` gets the channel's commands up to `last` without a subscription."""
     if uid in named_in(channel_type, channel_id):
         return True
+    if channel_type not in _ONLY_ACTIVATED:
+        await directory.wait_for_outbox(channel_type, channel_id)  # `uid` may have just joined.
     rows = [one.row for one in (await directory.rows(uid)).rows if one.row.present]
     if not any((row.channel_type, row.channel_id) == (channel_type, channel_id) for row in rows):
         return False

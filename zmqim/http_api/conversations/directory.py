@@ -26,10 +26,12 @@ from zmqim.chat.queries import (
     HeadsQuery,
     HeadWanted,
     MessagesQuery,
+    OutboxQuery,
     PendingQuery,
 )
 from zmqim.chat.results import (
     CommandsPage,
+    Done,
     HeadView,
     MessageRow,
     PackedConversations,
@@ -221,6 +223,11 @@ class Directory:
         query = CommandsQuery([CommandsWanted(channel_type, channel_id, 0)], 1)
         page = await self._partitions.read(key, query, CommandsPage)
         return page.channels[0].last_sequence
+
+    async def wait_for_outbox(self, channel_type: int, channel_id: str) -> None:
+        """Wait until earlier changes of a channel's members have reached their conversations."""
+        key = route_key_of_channel(channel_type, channel_id)
+        await self._partitions.read(key, OutboxQuery(0), Done)
 
     async def pending(self, uid: str) -> PendingCommands:
         """Return the commands that /message/sync has returned to `uid` and that `uid` has not

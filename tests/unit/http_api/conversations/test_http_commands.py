@@ -43,6 +43,17 @@ def test_a_bind_gives_earlier_commands_only_to_a_member(rig: HttpRig) -> None:
     assert (shown(rig, "ada"), shown(rig, "bob")) == (["before", "after"], ["after"])
 
 
+def test_a_bind_keeps_the_commands_of_a_member_who_has_just_joined(rig: HttpRig) -> None:
+    command(rig, "before")
+    rig.port.is_outbox_late = True
+    rig.done("/channel/subscriber_add", **GROUP, subscribers=["bob"])
+    welcome = {"client_msg_no": "welcome", "payload": "e30=", "header": {"sync_once": 1}}
+    rig.done("/message/send", {**GROUP, **welcome})
+    rig.done("/message/cmd/bind", **GROUP, uid="bob")
+    rig.port.settle()
+    assert shown(rig, "bob") == ["welcome"]
+
+
 def test_a_bind_gives_a_removed_member_no_earlier_commands_of_a_topic(rig: HttpRig) -> None:
     community = {"channel_id": "c", "channel_type": 4, "subscribers": ["ada"]}
     topic = {"channel_id": "c@t", "channel_type": 5}
