@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import secrets
 from collections.abc import Iterator
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -32,6 +33,9 @@ from zmqim.http_api.messages.send import (
 )
 from zmqim.http_api.messages.shapes import SendBatchAnswer, SendBatchRequest
 from zmqim.http_api.partitions.requests import PartitionCalls, check_uid, send_again
+
+_PASSING: Final = frozenset(("busy", "disk_full", "system_error", "unavailable", "unknown_outcome"))
+"""Codes of the refusals after which a repeat of the call may succeed."""
 
 
 @post("/message/sendbatch", status_code=200, tags=["messages"])
@@ -84,9 +88,10 @@ class _Batch:
         return SendBatchAnswer(failed, [self._failed[uid] for uid in failed])
 
     async def _send_some(self, left: Iterator[str]) -> None:
+        again = send_again(self._message)
         for uid in left:
             if self._loop.time() > self._deadline:
-                self._failed[uid] = "not sent: the call took too long; repeat it"
+                self._failed[uid] = f"not sent: the call took too long; {again}"
                 continue
             message = self._message
             copy = replace(
@@ -98,7 +103,7 @@ class _Batch:
                 check_uid(uid)
                 result = await commit(self._partitions, await approved(self._port, copy, uid))
             except Problem as problem:
-                self._failed[uid] = problem.msg
+                self._failed[uid] = problem.msg + (f"; {again}" if problem.code in _PASSING else "")
                 continue
             if isinstance(result, Rejected):
                 self._failed[uid] = sentence_of(result.reason)

@@ -15,7 +15,7 @@ from zmqim import limits
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import uid_list_id
 from zmqim.chat.codes import Reason
-from zmqim.gateway.plugin import Draft, HookVerdict
+from zmqim.gateway.plugin import Answer, Draft, HookVerdict
 from zmqim.topology import parse
 
 PAYLOAD = base64.b64encode(b"hi").decode()
@@ -110,6 +110,22 @@ def test_without_an_answer_the_reason_says_so(rig: HttpRig) -> None:
     answer = rig.done("/message/sendbatch", body)
     assert answer["fail_uids"] == ["bob", "cid"]
     assert all("may or may not" in reason for reason in answer["reason"])
+
+
+@pytest.mark.parametrize("code", [OutcomeCode.UNKNOWN, OutcomeCode.UNAVAILABLE, OutcomeCode.BUSY])
+def test_a_batch_that_is_repeated_as_its_reason_says_stores_no_message_twice(
+    rig: HttpRig, monkeypatch: pytest.MonkeyPatch, code: OutcomeCode
+) -> None:
+    ask = rig.port.ask
+
+    async def without_cid(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        return Answer(code, b"") if b"cid" in body else await ask(kind, key, body, deadline_ms)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(rig.port, "ask", without_cid)
+        (reason,) = batch(rig, "bob", "cid")[1]["reason"]
+    batch(rig, "bob", "cid", client_msg_no=reason.partition("client_msg_no, ")[2])
+    assert [last(rig, uid)["message_seq"] for uid in ("bob", "cid")] == [1, 1]
 
 
 def test_a_call_that_takes_too_long_lists_the_remaining_users(
