@@ -10,11 +10,9 @@ from msgspec import Meta
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_user
 from zmqim.chat.codes import Reason
 from zmqim.chat.operations import ClearToken, SetToken
-from zmqim.chat.queries import UserQuery
-from zmqim.chat.results import UserRow
 from zmqim.gateway.sessions.tokens import SALT_BYTES, token_hash
 from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
-from zmqim.http_api.calls.problems import bad_request
+from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok, Text
 from zmqim.http_api.partitions.batches import request_id
@@ -35,10 +33,6 @@ async def set_token(data: TokenRequest, partitions: GivenPartitions) -> Ok:
 
 async def store_token(partitions: PartitionCalls, data: TokenRequest) -> bool:
     """Store the salted hash of a login token. Return False if the user is banned."""
-    key = route_key_of_user(data.uid)
-    row = await partitions.read(key, UserQuery(data.uid, data.device_flag), UserRow)
-    if row.ban:
-        return False
     salt = secrets.token_bytes(SALT_BYTES)
     operation = SetToken(
         data.uid,
@@ -48,7 +42,12 @@ async def store_token(partitions: PartitionCalls, data: TokenRequest) -> bool:
         token_hash(salt, data.token),
         request_id(),
     )
-    await partitions.write(key, operation)
+    try:
+        await partitions.write(route_key_of_user(data.uid), operation)
+    except Problem as problem:
+        if problem.reason != Reason.BANNED:
+            raise
+        return False
     return True
 
 

@@ -10,7 +10,7 @@ from helpers.cores.http_rig import HttpRig
 
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.notices import MembersNotice
-from zmqim.chat.operations import Operation, RemoveMembers, SendMessage
+from zmqim.chat.operations import Operation, RemoveMembers, SendMessage, SetUser
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import Done, MembersPage
 from zmqim.gateway.plugin import Answer
@@ -266,3 +266,18 @@ def test_a_reset_that_opens_or_closes_a_channel_never_lets_a_wrong_user_write(
         rig.done("/channel", {**GROUP, "reset": 1, "subscribers": ["old"], flag: 1})
         rig.done("/channel", **GROUP, reset=1, subscribers=["new"])
         assert writers == {"new"}
+
+
+def test_a_ban_just_before_the_write_of_a_token_gives_the_usual_answer(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    with HttpRig() as rig:
+        ask = rig.port.ask
+
+        async def after_a_ban(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+            if kind == ItemKind.WRITE:
+                rig.port.partition.apply(SetUser("ada", True, False))
+            return await ask(kind, key, body, deadline_ms)
+
+        monkeypatch.setattr(rig.port, "ask", after_a_ban)
+        assert rig.post("/user/token", uid="ada", token="t") == (200, {"status": 19})
