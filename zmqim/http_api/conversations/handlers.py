@@ -66,6 +66,8 @@ from zmqim.http_api.partitions.requests import channel_of, check_uid
 from zmqim.ids import HLC_COUNTER_BITS
 
 _ORDER: Final = attrgetter("order")
+_FIRST_VERSION: Final = 1 << HLC_COUNTER_BITS
+"""Lowest version above 0. A list of the changes since 0 would have no `deletes`."""
 _WUKONGIM_VERSION_MIN: Final = 1 << 59
 """Lowest number that counts as a version of WuKongIM, which uses nanoseconds since 1970. The
 versions of zmqim are lower until the year 2248."""
@@ -247,6 +249,9 @@ async def conversation_list(
     views, heads_promise = await directory.heads(data.uid, [head_wanted(row, 1) for row in rows])
     promise = min(start.promise, page.promise, heads_promise)
     listed, hidden, unresolved = _changes_since(data.uid, rows, views, start.since)
+    if unresolved:
+        # A partition that did not answer gave no promise, and its clock may be behind.
+        promise = min(promise, start.since or _FIRST_VERSION)
     deletes = hidden if start.since else []
     done = not page.next
     following = "" if done else _Cursor(page.next, promise, start.since).text()

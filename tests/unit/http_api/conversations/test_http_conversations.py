@@ -6,6 +6,9 @@ import pytest
 from helpers.cores.http_rig import HttpRig
 
 from zmqim import limits
+from zmqim.bus.messages import OutcomeCode
+from zmqim.chat.queries import HeadsQuery, decode_query
+from zmqim.gateway.plugin import Answer
 
 Channel = dict[str, object]
 GROUP: Channel = {"channel_id": "team", "channel_type": 2}
@@ -145,3 +148,25 @@ def test_the_list_marks_a_last_message_that_was_deleted() -> None:
         rig.done("/message/delete", **GROUP, message_seqs=[1])
         (row,) = rig.done("/conversation/list", uid="ada")["conversations"]
         assert row["last_message"]["is_deleted"] == 1
+
+
+def test_the_coverage_of_a_list_covers_no_unresolved_channel(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    with HttpRig() as rig:
+        rig.done("/channel", **GROUP, subscribers=["ada"])
+        rig.sent("bob", "team", "hi")
+        rig.sent("bob", "eve", "later", channel_type=1)
+        ask = rig.port.ask
+
+        async def without_heads(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+            if isinstance(decode_query(body), HeadsQuery):
+                return Answer(OutcomeCode.UNAVAILABLE, b"")
+            return await ask(kind, key, body, deadline_ms)
+
+        with monkeypatch.context() as patch:
+            patch.setattr(rig.port, "ask", without_heads)
+            first = rig.done("/conversation/list", uid="ada")
+        assert first["unresolved"] == [GROUP]
+        second = rig.done("/conversation/list", uid="ada", completed_coverage=first["coverage"])
+        assert [one["channel_id"] for one in second["conversations"]] == ["team"]
