@@ -114,7 +114,7 @@ side-by-side: .compiled/.installed  ## this build and another one, under load at
 
 soak: $(ALL) $(NEEDED)  ## hours: the tests marked soak, EXAMPLES (20) times as many examples, SEEDS (10000) seeds (resumed), DELETES (2000) seeds with deletions, STREAMS (1000) with deleted streams and SPLITS (1000) with splits (resumed), STATES (100000000) of the log core (resumed), DAMAGES (1000), CUTS (50), KILLS (100), HTTP (10000) requests, FUZZ (50000) random frames, chaos
 	$(BIN)/python $(PYTEST) -m soak
-	ZMQIM_EXAMPLES=$(or $(EXAMPLES),20) $(BIN)/python $(PYTEST) tests/property
+	ZMQIM_EXAMPLES=$(or $(EXAMPLES),20) $(BIN)/python $(PYTEST) --timeout 2400 tests/property
 	$(BIN)/python -m zmqim.sim --seeds $(or $(SEEDS),10000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
 	$(BIN)/python -m zmqim.sim --changing --seeds $(or $(SEEDS),10000) --first 20000 --jobs $$(nproc) --held $(or $(HELD),.held)
 	$(BIN)/python -m zmqim.sim --deletes --seeds $(or $(DELETES),2000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
