@@ -105,6 +105,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
         _check_before_the_first_start(topology, data, processes)
     data.create()
     lock_fd = data.lock()
+    data.check_restored()  # A `zmqim recover` that held the lock may have been killed.
     check_ports(processes, metrics=topology.metrics)
     _free_reserves(topology, data, processes)
     moved = _moved_ports(topology, data)

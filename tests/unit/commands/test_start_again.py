@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
+from zmqim.cli import main
 from zmqim.commands.up import has_changed, present_topology
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.folders import DataFolder
@@ -71,3 +74,13 @@ def test_a_new_file_changes_settings_of_a_stopped_cluster_with_one_host(tmp_path
     after = started(tmp_path, changed(ONE_HOST), ONE_HOST.replace("days = 90", "days = 7"))
     assert after.version == 2
     assert "days = 7\n" in after.text
+
+
+def test_up_refuses_a_recovery_that_was_killed_while_up_waited_for_the_lock(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    DataFolder(tmp_path).create()
+    monkeypatch.setattr(DataFolder, "lock", lambda data: data.recovering.mkdir())
+    monkeypatch.setattr("zmqim.commands.up.check_ports", lambda *_, **__: pytest.fail("it starts"))
+    assert main(["up", "--data", str(tmp_path)]) == 2
+    assert "is not finished" in capsys.readouterr().err
