@@ -22,6 +22,8 @@ SYSTEM_UIDS: Final = (0, SYSTEM_UID)
 CHANNEL_TYPE_MAX: Final = 255
 """A route key has one byte for the type of a channel."""
 FORBIDDEN_UID_CHARACTERS: Final = frozenset("@#&")
+TYPES_WITHOUT_CONVERSATION: Final = frozenset((ChannelType.LIVE,))
+"""Types of channels whose members get no conversation when they join."""
 
 
 def person_channel_id(one: str, other: str) -> str:

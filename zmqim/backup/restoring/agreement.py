@@ -26,7 +26,13 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqim.backup.restoring.new_storages import NewPartition, NewStorages
-from zmqim.chat.channels import named_in, person_channel_id, route_key_of_head, route_key_of_user
+from zmqim.chat.channels import (
+    TYPES_WITHOUT_CONVERSATION,
+    named_in,
+    person_channel_id,
+    route_key_of_head,
+    route_key_of_user,
+)
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.machine.channel_changes import derive_rule
 from zmqim.chat.machine.rows.heads import Channel, Head
@@ -51,7 +57,6 @@ _PAGE_ROWS: Final = 1_000
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode_head: Final = msgspec.msgpack.Decoder(HeadRow).decode
 _decode_pending: Final = msgspec.msgpack.Decoder(PendingRow).decode
-_WITHOUT_CONVERSATION: Final = (ChannelType.LIVE,)
 
 
 class Agreement:
@@ -168,7 +173,7 @@ class Agreement:
         old = partition_of(
             route_key_of_head(head.channel_type, head.channel_id), len(self._applied)
         )
-        if head.channel_type in _WITHOUT_CONVERSATION or member.version <= self._settled[old]:
+        if head.channel_type in TYPES_WITHOUT_CONVERSATION or member.version <= self._settled[old]:
             return
         last, last_command = member.last_sequence, member.last_command
         if member.present:

@@ -14,8 +14,7 @@ from typing import Final
 from msgspec import Raw
 from msgspec.structs import replace
 
-from zmqim.chat.channels import named_in, route_key_of_user
-from zmqim.chat.codes import ChannelType
+from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, named_in, route_key_of_user
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import Keys, channel_digest, probes
@@ -25,7 +24,6 @@ from zmqim.limits import MEMBERS_PER_ENTRY_MAX
 from zmqim.replicated.view import RowView
 from zmqim.ring.partitions import partition_of
 
-_TYPES_WITHOUT_CONVERSATION: Final = frozenset((ChannelType.LIVE,))
 TAKEN_RUNS_MAX: Final = 64
 """Maximum number of runs (first, last) of received commands that are stored for a person in a
 channel. When reached: the lowest run is forgotten, and its commands are shown once more."""
@@ -195,7 +193,7 @@ def membership_reports(
 ) -> list[Derived]:
     """Return the operations that report joined and removed members to the members' partitions."""
     head = channel.head
-    if head.channel_type in _TYPES_WITHOUT_CONVERSATION:
+    if head.channel_type in TYPES_WITHOUT_CONVERSATION:
         return []
     command = heads.find(head.channel_type, head.channel_id, command=True)
     at = (head.last_sequence, command.head.last_sequence)
