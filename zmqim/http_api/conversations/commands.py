@@ -7,13 +7,11 @@ among all commands of the person (`zmqim.chat.machine.shown_commands`).
 
 from __future__ import annotations
 
-from typing import Final
-
 from msgspec.structs import replace
 
 from zmqim import limits
-from zmqim.chat.channels import named_in
-from zmqim.chat.codes import ChannelType, Reason
+from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, named_in
+from zmqim.chat.codes import Reason
 from zmqim.chat.operations import (
     AcknowledgeCommands,
     BindCommands,
@@ -42,8 +40,6 @@ from zmqim.http_api.partitions.requests import channel_of, check_group, check_ui
 NOTED_TRIES = 5
 """Maximum number of tries of /message/sync to give numbers to new commands. A try fails if another
 call for the person was faster. When reached: the call is refused with 503."""
-_ONLY_ACTIVATED: Final = frozenset((ChannelType.COMMUNITY_TOPIC, ChannelType.LIVE))
-"""Types of channels whose members get no conversation when they join."""
 
 
 @post("/message/sync", status_code=200, tags=["messages"])
@@ -135,14 +131,26 @@ async def _gets_commands(
     """Return True if `uid` gets the channel's commands up to `last` without a subscription."""
     if uid in named_in(channel_type, channel_id):
         return True
-    if channel_type not in _ONLY_ACTIVATED:
-        await directory.wait_for_outbox(channel_type, channel_id)  # `uid` may have just joined.
-    rows = [one.row for one in (await directory.rows(uid)).rows if one.row.present]
-    if not any((row.channel_type, row.channel_id) == (channel_type, channel_id) for row in rows):
-        return False
+    if not await _has_conversation(directory, uid, channel_type, channel_id):
+        if channel_type in TYPES_WITHOUT_CONVERSATION:
+            return False
+        if not await directory.is_member(uid, channel_type, channel_id):
+            return False
+        # `uid` may have just joined. Only this case waits, because an outbox is stuck while any
+        # partition that it writes to has no leader.
+        await directory.wait_for_outbox(channel_type, channel_id)
+        if not await _has_conversation(directory, uid, channel_type, channel_id):
+            return False  # An erased user stays a member, but has lost the conversation.
     # The conversation with a topic or a live channel stays after the person's removal.
     wanted = CommandsWanted(channel_type, channel_id, last - 1, uid=uid)
     return bool(await directory.commands([wanted], 1))
+
+
+async def _has_conversation(
+    directory: Directory, uid: str, channel_type: int, channel_id: str
+) -> bool:
+    rows = [one.row for one in (await directory.rows(uid)).rows if one.row.present]
+    return any((row.channel_type, row.channel_id) == (channel_type, channel_id) for row in rows)
 
 
 async def _bind(

@@ -8,6 +8,7 @@ client continues from the lowest promise, so it misses no change
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Sequence
 from functools import lru_cache, partial
 from typing import Final, NamedTuple, TypeVar
@@ -25,6 +26,7 @@ from zmqim.chat.queries import (
     ConversationsQuery,
     HeadsQuery,
     HeadWanted,
+    MembersQuery,
     MessagesQuery,
     OutboxQuery,
     PendingQuery,
@@ -223,6 +225,14 @@ class Directory:
         query = CommandsQuery([CommandsWanted(channel_type, channel_id, 0)], 1)
         page = await self._partitions.read(key, query, CommandsPage)
         return page.channels[0].last_sequence
+
+    async def is_member(self, uid: str, channel_type: int, channel_id: str) -> bool:
+        """Return True if `uid` is among the channel's own members."""
+        # Read the first member after `before`. No valid uid lies between `before` and `uid`.
+        before = f"{uid[:-1]}{chr(ord(uid[-1]) - 1)}{chr(sys.maxunicode)}"
+        query = MembersQuery(channel_type, channel_id, before, 1)
+        page = await self._partitions.members(route_key_of_channel(channel_type, channel_id), query)
+        return uid in page.uids
 
     async def wait_for_outbox(self, channel_type: int, channel_id: str) -> None:
         """Wait until earlier changes of a channel's members have reached their conversations."""

@@ -8,8 +8,11 @@ import pytest
 from helpers.cores.http_rig import HttpRig
 
 from zmqim import limits
+from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.codes import MessageFlag
 from zmqim.chat.operations import SendMessage
+from zmqim.chat.queries import OutboxQuery, decode_query
+from zmqim.gateway.plugin import Answer
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 
@@ -52,6 +55,27 @@ def test_a_bind_keeps_the_commands_of_a_member_who_has_just_joined(rig: HttpRig)
     rig.done("/message/cmd/bind", **GROUP, uid="bob")
     rig.port.settle()
     assert shown(rig, "bob") == ["welcome"]
+
+
+@pytest.mark.parametrize(
+    ("uid", "status"), [("ada", 200), ("bo", 200), ("boa", 200), ("bob", 503), ("bobby", 200)]
+)
+def test_only_the_bind_of_a_new_member_needs_the_outbox(
+    rig: HttpRig, monkeypatch: pytest.MonkeyPatch, uid: str, status: int
+) -> None:
+    """An outbox is stuck while any partition that it writes to has no leader."""
+    command(rig, "before")
+    rig.port.is_outbox_late = True
+    rig.done("/channel/subscriber_add", **GROUP, subscribers=["boa-too", "bob"])
+    ask = rig.port.ask
+
+    async def stuck(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        if kind != ItemKind.WRITE and isinstance(decode_query(body), OutboxQuery):
+            return Answer(OutcomeCode.UNAVAILABLE, b"")
+        return await ask(kind, key, body, deadline_ms)
+
+    monkeypatch.setattr(rig.port, "ask", stuck)
+    assert rig.post("/message/cmd/bind", **GROUP, uid=uid)[0] == status
 
 
 def test_a_bind_gives_a_removed_member_no_earlier_commands_of_a_topic(rig: HttpRig) -> None:
