@@ -298,7 +298,7 @@ class Client:
             raise UsageError(
                 "`history` needs the address and key of the HTTP API: api=…, api_key=…"
             )
-        start, end = int(start), int(end)  # The API takes numbers as text too, for example "10".
+        start, end = int(start or 0), int(end or 0)  # The API also takes "10" for 10, None for 0.
         if has_wrong_direction(start, end, upwards=upwards):
             return []
         backend = Backend(self._api, self._api_key, ssl_context=self._ssl_context)

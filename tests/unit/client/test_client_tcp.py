@@ -482,8 +482,12 @@ def test_history_asks_the_api_with_the_key_and_gives_messages() -> None:
     }  # fmt: skip
 
 
-@pytest.mark.parametrize(("start", "end"), [("9", "10"), ("9", 10)])
-def test_history_takes_sequences_as_text(start: Any, end: Any) -> None:
+@pytest.mark.parametrize(
+    ("start", "end", "sent"), [("9", "10", (9, 10)), ("9", 10, (9, 10)), (None, None, (0, 0))]
+)
+def test_history_takes_sequences_as_the_api_does(
+    start: Any, end: Any, sent: tuple[int, int]
+) -> None:
     asked: list[bytes] = []
 
     async def body() -> None:
@@ -493,7 +497,7 @@ def test_history_takes_sequences_as_text(start: Any, end: Any) -> None:
 
     run(body)
     [question] = [json.loads(one.partition(b"\r\n\r\n")[2]) for one in asked]
-    assert (question["start_message_seq"], question["end_message_seq"]) == (9, 10)
+    assert (question["start_message_seq"], question["end_message_seq"]) == sent
 
 
 def test_history_without_an_api_names_the_missing_argument() -> None:
