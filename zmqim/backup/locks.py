@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Final
 
 from zmqim.backup.folder import LOCKS, LOG
-from zmqim.errors import AlreadyRunning
+from zmqim.errors import AlreadyRunning, NotRunning
 from zmqim.node.folders import DataFolder
 from zmqim.store.folder.files import FileLock
 
@@ -47,8 +47,20 @@ def lock_for_backup(folder: Path, host: str, waiting: Waiting) -> ExitStack:
 
 
 def lock_storages(data: DataFolder, waiting: Waiting) -> ExitStack:
-    """Wait until no other backup reads the storages of this host, and return the lock."""
-    return _awaited(data.path, waiting, lambda: [data.run])
+    """Wait until no other backup reads the storages of this host, and return the lock.
+
+    Raise `NotRunning` if the data folder was emptied meanwhile, for example for a restore.
+    """
+
+    def paths() -> list[Path]:
+        if not data.run.is_dir():
+            raise NotRunning(
+                f"The cluster on {str(data.path)!r} is gone.",
+                hint="Run this command again when `zmqim up` serves.",
+            )
+        return [data.run]
+
+    return _awaited(data.path, waiting, paths)
 
 
 def lock_for_removal(folder: Path, waiting: Waiting) -> ExitStack:
@@ -87,5 +99,5 @@ def _locked(folder: Path, paths: Iterable[Path]) -> ExitStack:
     """Return all these locks, or raise `AlreadyRunning` and hold none."""
     with ExitStack() as held:
         for path in paths:
-            held.callback(FileLock(path, folder, create=not path.is_dir()).release)
+            held.callback(FileLock(path, folder, create=path.name.endswith(LOCKS)).release)
         return held.pop_all()

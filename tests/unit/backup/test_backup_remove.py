@@ -20,10 +20,11 @@ from zmqim.backup.folder import (
     unfinished_backups,
     write_manifest,
 )
-from zmqim.backup.locks import lock_for_backup, lock_for_removal
+from zmqim.backup.locks import lock_for_backup, lock_for_removal, lock_storages
 from zmqim.backup.remove import remove_backups
 from zmqim.cli import main
-from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, AlreadyRunning, UsageError
+from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, AlreadyRunning, NotRunning, UsageError
+from zmqim.node.folders import DataFolder
 from zmqim.store.folder.files import FileLock
 
 
@@ -212,6 +213,16 @@ def test_the_first_backup_of_a_host_waits_for_a_removal(folder: Path) -> None:
         assert waits
         with pytest.raises(AlreadyRunning, match="This host already makes a backup"):
             lock_for_backup(folder, "new", must_not_wait)
+
+
+def test_a_waiting_backup_writes_nothing_into_a_data_folder_that_was_emptied(
+    tmp_path: Path,
+) -> None:
+    data = DataFolder(tmp_path)
+    data.run.mkdir()
+    with lock_storages(data, must_not_wait), pytest.raises(NotRunning, match="is gone"):
+        lock_storages(data, data.run.rmdir)
+    assert list(tmp_path.iterdir()) == []
 
 
 def test_a_removal_creates_no_lock(folder: Path) -> None:
