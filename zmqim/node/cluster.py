@@ -96,9 +96,11 @@ class Running:
         """
         deadline = time.monotonic() + HANDOVER_SECONDS_MAX
         while True:
+            # Read the pid first: the new version opens its socket, then rewrites the pid file.
+            pid = self.folder.running_pid(SUPERVISOR)
             with suppress(NotRunning):
                 return ask(self.folder.run, SUPERVISOR, question)
-            if not self.folder.running_pid(SUPERVISOR):
+            if not pid:
                 raise NotRunning(
                     f"The cluster on {str(self.data)!r} has stopped, or is just starting.",
                     hint="Run this command again when `zmqim up` serves.",

@@ -56,6 +56,22 @@ def test_a_question_waits_while_the_supervisor_changes_its_version(
     assert running_cluster(locked.path).supervisor() == {"version": "new"}
 
 
+def test_a_supervisor_that_writes_its_pid_again_has_not_stopped(
+    locked: DataFolder, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    pid_file = locked.pid("supervisor")
+    pid_file.write_text(f"{os.getpid()}\n")
+
+    def ask(*_: object) -> dict[str, object]:
+        if not pid_file.read_text():
+            return {"version": "new"}
+        pid_file.write_text("")  # The new version has just opened its socket, and now this file.
+        raise NotRunning("supervisor does not run.")
+
+    monkeypatch.setattr(cluster, "ask", ask)
+    assert running_cluster(locked.path).supervisor() == {"version": "new"}
+
+
 def test_down_waits_for_the_processes_although_no_supervisor_answers(
     data: DataFolder, monkeypatch: pytest.MonkeyPatch
 ) -> None:
