@@ -136,13 +136,17 @@ def test_a_second_restart_of_all_processes_is_refused(
 def test_no_other_command_changes_keys_while_the_bus_key_changes(
     data: DataFolder, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    waits = []
+
     def wait_for_processes(*_: object) -> None:
         with pytest.raises(AlreadyRunning):
             FileLock(data.secrets, data.path, create=False)
+        waits.append(True)
 
     monkeypatch.delenv("ZMQIM_BUS_KEY", raising=False)
     monkeypatch.setattr(bus_keys, "wait_for_processes", wait_for_processes)
     assert main(["keys", "bus", "new", "--data", str(data.path)]) == 0
+    assert waits == [True]
 
 
 @pytest.mark.parametrize(
