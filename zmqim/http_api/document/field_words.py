@@ -20,7 +20,7 @@ FIELD_WORDS: Final = {
     "answered_age_ms": "Milliseconds since the gateway answered the SEND.",
     "answered_ms": "Time at which the gateway answered the SEND.",
     "api_url": "Address of the gateway's HTTP API.",
-    "as_client": "1: apply the channel's rules to the sender as if a client had sent the message.",
+    "as_client": "1: apply the rules for clients to the sender (docs/CHANNELS.md).",
     "at_ms": "Time at which the gateway gave the event up, in milliseconds since 1970.",
     "ban": "1: the channel is banned, and clients cannot send to it. For a user (channel_type 1): "
     "the user cannot log in or send.",
