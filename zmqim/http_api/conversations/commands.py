@@ -134,13 +134,13 @@ async def _gets_commands(
     if not await _has_conversation(directory, uid, channel_type, channel_id):
         if channel_type in TYPES_WITHOUT_CONVERSATION:
             return False
-        if not await directory.is_member(uid, channel_type, channel_id):
+        if not await directory.may_have_joined(uid, channel_type, channel_id):
             return False
         # `uid` may have just joined. Only this case waits, because an outbox is stuck while any
         # partition that it writes to has no leader.
         await directory.wait_for_outbox(channel_type, channel_id)
         if not await _has_conversation(directory, uid, channel_type, channel_id):
-            return False  # An erased user stays a member, but has lost the conversation.
+            return False  # The user was removed or erased.
     # The conversation with a topic or a live channel stays after the person's removal.
     wanted = CommandsWanted(channel_type, channel_id, last - 1, uid=uid)
     return bool(await directory.commands([wanted], 1))

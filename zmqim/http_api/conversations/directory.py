@@ -8,7 +8,6 @@ client continues from the lowest promise, so it misses no change
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable, Sequence
 from functools import lru_cache, partial
 from typing import Final, NamedTuple, TypeVar
@@ -26,7 +25,7 @@ from zmqim.chat.queries import (
     ConversationsQuery,
     HeadsQuery,
     HeadWanted,
-    MembersQuery,
+    MembershipQuery,
     MessagesQuery,
     OutboxQuery,
     PendingQuery,
@@ -226,13 +225,16 @@ class Directory:
         page = await self._partitions.read(key, query, CommandsPage)
         return page.channels[0].last_sequence
 
-    async def is_member(self, uid: str, channel_type: int, channel_id: str) -> bool:
-        """Return True if `uid` is among the channel's own members."""
-        # Read the first member after `before`. No valid uid lies between `before` and `uid`.
-        before = f"{uid[:-1]}{chr(ord(uid[-1]) - 1)}{chr(sys.maxunicode)}"
-        query = MembersQuery(channel_type, channel_id, before, 1)
-        page = await self._partitions.members(route_key_of_channel(channel_type, channel_id), query)
-        return uid in page.uids
+    async def may_have_joined(self, uid: str, channel_type: int, channel_id: str) -> bool:
+        """Return False if `uid` has never been a member of the channel."""
+        key = route_key_of_channel(channel_type, channel_id)
+        query = MembershipQuery(channel_type, channel_id, uid)
+        try:
+            return (await self._partitions.read(key, query, Done)).log_index > 0
+        except Problem as problem:
+            if problem.code != "bad_request":
+                raise
+            return True  # A storage of an earlier version does not know this query.
 
     async def wait_for_outbox(self, channel_type: int, channel_id: str) -> None:
         """Wait until earlier changes of a channel's members have reached their conversations."""

@@ -11,7 +11,7 @@ from zmqim import limits
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.codes import MessageFlag
 from zmqim.chat.operations import SendMessage
-from zmqim.chat.queries import OutboxQuery, decode_query
+from zmqim.chat.queries import MembershipQuery, OutboxQuery, decode_query
 from zmqim.gateway.plugin import Answer
 
 GROUP = {"channel_id": "g", "channel_type": 2}
@@ -57,16 +57,14 @@ def test_a_bind_keeps_the_commands_of_a_member_who_has_just_joined(rig: HttpRig)
     assert shown(rig, "bob") == ["welcome"]
 
 
-@pytest.mark.parametrize(
-    ("uid", "status"), [("ada", 200), ("bo", 200), ("boa", 200), ("bob", 503), ("bobby", 200)]
-)
+@pytest.mark.parametrize(("uid", "status"), [("ada", 200), ("eve", 200), ("bob", 503)])
 def test_only_the_bind_of_a_new_member_needs_the_outbox(
     rig: HttpRig, monkeypatch: pytest.MonkeyPatch, uid: str, status: int
 ) -> None:
     """An outbox is stuck while any partition that it writes to has no leader."""
     command(rig, "before")
     rig.port.is_outbox_late = True
-    rig.done("/channel/subscriber_add", **GROUP, subscribers=["boa-too", "bob"])
+    rig.done("/channel/subscriber_add", **GROUP, subscribers=["bob"])
     ask = rig.port.ask
 
     async def stuck(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
@@ -76,6 +74,24 @@ def test_only_the_bind_of_a_new_member_needs_the_outbox(
 
     monkeypatch.setattr(rig.port, "ask", stuck)
     assert rig.post("/message/cmd/bind", **GROUP, uid=uid)[0] == status
+
+
+def test_a_bind_works_with_a_storage_that_does_not_know_the_query_for_a_membership(
+    rig: HttpRig, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    rig.port.is_outbox_late = True
+    rig.done("/channel/subscriber_add", **GROUP, subscribers=["bob"])
+    command(rig, "welcome")
+    ask = rig.port.ask
+
+    async def earlier(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        if kind != ItemKind.WRITE and isinstance(decode_query(body), MembershipQuery):
+            return Answer(OutcomeCode.BAD_REQUEST, b"unknown query")
+        return await ask(kind, key, body, deadline_ms)
+
+    monkeypatch.setattr(rig.port, "ask", earlier)
+    rig.done("/message/cmd/bind", **GROUP, uid="bob")
+    assert shown(rig, "bob") == ["welcome"]
 
 
 def test_a_bind_gives_a_removed_member_no_earlier_commands_of_a_topic(rig: HttpRig) -> None:
