@@ -610,3 +610,23 @@ def test_a_full_disk_changes_nothing(small_disk: Path) -> None:
     with pytest.raises(DiskError):
         recovered(small_disk)
     assert names_in(small_disk) == sorted([*before, "ballast", "new.toml"])
+
+
+def test_a_recovery_is_undone_although_the_first_try_was_interrupted(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def interrupt(folder: Path, *, dir_fd: int | None = None) -> None:
+        for path in tmp_path.rglob("RESTORED"):  # A removal can take this file first.
+            path.unlink()
+        raise KeyboardInterrupt
+
+    fill(tmp_path / NAME, ("g",), 400)
+    before = names_in(tmp_path / NAME)
+    data = DataFolder(tmp_path)
+    recovered(tmp_path).aside.rename(data.recovering)
+    with monkeypatch.context() as patch:
+        patch.setattr(os, "rmdir", interrupt)
+        with pytest.raises(KeyboardInterrupt):
+            recovered(tmp_path)
+    with remains_of(data):
+        assert names_in(tmp_path / NAME) == before

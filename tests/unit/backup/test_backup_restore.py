@@ -423,3 +423,22 @@ def test_a_folder_of_backups_gets_no_data_folder(
     assert main(words) == EXIT_USAGE
     assert "is inside of" in capsys.readouterr().err
     assert not drill.exists()
+
+
+def test_a_restore_goes_on_after_the_removal_of_its_remains_was_interrupted(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def remove_only_one_file(folder: Path, *, ignore_errors: bool = False) -> None:
+        (folder / "RESTORED").unlink(missing_ok=True)
+        raise KeyboardInterrupt
+
+    whole_backup(tmp_path)
+    topology, data = new_topology(tmp_path, 2, 1), DataFolder(tmp_path / "new")
+    restore(backup_set([tmp_path]), topology, data, lambda size: None)
+    data.restoring.mkdir()  # As if the last step were missing.
+    with monkeypatch.context() as patch:
+        patch.setattr(restore_module, "rmtree", remove_only_one_file)
+        with pytest.raises(KeyboardInterrupt):
+            restore(backup_set([tmp_path]), topology, data, lambda size: None)
+    restore(backup_set([tmp_path]), topology, data, lambda size: None)
+    assert [one.name for one in data.path.iterdir()] == ["storage-1"]

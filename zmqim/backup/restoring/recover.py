@@ -22,7 +22,7 @@ from typing import Final, NamedTuple
 from zmqim.backup.folder import FORMAT, TIME_FORMAT, Manifest, Source, StoredFile, StoredPartition
 from zmqim.backup.restoring.distribution import copies_of, whole_block
 from zmqim.backup.restoring.gaps import Lost
-from zmqim.backup.restoring.restore import Restored, remove_unstarted, write_storages
+from zmqim.backup.restoring.restore import Restored, move_unstarted, write_storages
 from zmqim.backup.restoring.stopped import LogPlace, StoppedStorage, stopped_storage, time_of
 from zmqim.backup.rows_file import RowsWriter
 from zmqim.errors import DamagedData, NotRunning, UsageError
@@ -321,7 +321,7 @@ def _put_back(data: DataFolder) -> None:
     if not place.exists():
         return
     with disk_errors(data.path):
-        remove_unstarted(data)
+        move_unstarted(data, place / _NEW)
         for path in place.iterdir():
             if path.name not in (_NEW, _ROWS):
                 path.rename(data.path / path.name)

@@ -109,17 +109,22 @@ def _check_target(data: DataFolder) -> None:
 
 
 def _remove_remains(data: DataFolder) -> None:
-    for path in data.restoring.iterdir():
-        if path.is_dir():
-            rmtree(path)
-    remove_unstarted(data)
+    with disk_errors(data.path):
+        move_unstarted(data, data.restoring)
+        for path in data.restoring.iterdir():
+            if path.is_dir():
+                rmtree(path)
 
 
-def remove_unstarted(data: DataFolder) -> None:
-    """Remove the new folders on which no storage has ever started."""
+def move_unstarted(data: DataFolder, place: Path) -> None:
+    """Move the new folders on which no storage has ever started back into `place`.
+
+    Remove them only there, because nobody could recognise a half removed folder as a new one.
+    """
     for path in entries_of(data.path):
         if (path / RESTORED_NAME).exists() and not (path / NODE_NAME).exists():
-            rmtree(path)
+            create_folder(place)
+            path.rename(place / path.name)
 
 
 def write_storages(
