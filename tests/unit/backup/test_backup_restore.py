@@ -26,6 +26,7 @@ from msgspec.structs import replace
 
 from zmqim.backup.folder import (
     backup_set,
+    write_manifest,
 )
 from zmqim.backup.restoring import restore as restore_module
 from zmqim.backup.restoring.gaps import Lost
@@ -43,7 +44,14 @@ from zmqim.chat.operations import (
     SetToken,
 )
 from zmqim.cli import main
-from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_USAGE, AlreadyRunning, DamagedData, UsageError
+from zmqim.errors import (
+    EXIT_DATA_DAMAGED,
+    EXIT_USAGE,
+    AlreadyRunning,
+    DamagedData,
+    DiskError,
+    UsageError,
+)
 from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import partition_of
 from zmqim.store.folder.files import create_folder
@@ -442,3 +450,26 @@ def test_a_restore_goes_on_after_the_removal_of_its_remains_was_interrupted(
             restore(backup_set([tmp_path]), topology, data, lambda size: None)
     restore(backup_set([tmp_path]), topology, data, lambda size: None)
     assert [one.name for one in data.path.iterdir()] == ["storage-1"]
+
+
+@pytest.mark.parametrize("was_killed", [False, True])
+def test_a_restore_that_fails_at_the_key_can_be_repeated(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, was_killed: bool
+) -> None:
+    def fail(path: Path, content: bytes) -> None:
+        raise DiskError("The disk is full.")
+
+    whole_backup(tmp_path)
+    found = backup_set([tmp_path])
+    write_manifest(tmp_path, replace(found.main, api_key="k" * 16))
+    topology, data = new_topology(tmp_path, 2, 1), DataFolder(tmp_path / "new")
+    if was_killed:
+        data.restoring.mkdir(parents=True)
+        data.create_secrets()
+    with monkeypatch.context() as patch:
+        patch.setattr(restore_module, "write_whole", fail)
+        with pytest.raises(DiskError):
+            restore(backup_set([tmp_path]), topology, data, lambda size: None)
+    assert (data.path.exists(), data.secrets.exists()) == (was_killed, was_killed)
+    restore(backup_set([tmp_path]), topology, data, lambda size: None)
+    assert data.api_key.read_text() == "k" * 16 + "\n"

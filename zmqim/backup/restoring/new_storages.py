@@ -38,7 +38,7 @@ from zmqim.replicated.view import RowView
 from zmqim.ring.document import ring_of
 from zmqim.storage.cluster.genesis import FIRST_INSTALL
 from zmqim.storage.stores import Stores, create_stores, open_stores
-from zmqim.store.folder.files import create_folder
+from zmqim.store.folder.files import create_folder, disk_errors
 from zmqim.store.folder.identity import write_restored
 from zmqim.store.interface import JournalBatch, Rows
 from zmqim.topology import Topology
@@ -103,7 +103,8 @@ class NewStorages:
         try:
             for name, uuid in self._uuids.items():
                 create_folder(folder / name)
-                (folder / name).chmod(0o700)
+                with disk_errors(folder / name):
+                    (folder / name).chmod(0o700)
                 born_whole = record.with_complete(True)
                 create_stores(folder / name, NodeUuid(uuid), self._topology, born_whole)
                 self._stores[name] = open_stores(folder / name, self._topology)

@@ -7,7 +7,7 @@ start while this folder exists. If something fails, the folder is removed again.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from shutil import rmtree
 from typing import Final, NamedTuple
@@ -17,7 +17,7 @@ from zmqim.backup.restoring.agreement import Agreement
 from zmqim.backup.restoring.distribution import Distribution
 from zmqim.backup.restoring.gaps import Lost
 from zmqim.backup.restoring.new_storages import NewStorages
-from zmqim.errors import AlreadyRunning, DamagedData, UsageError
+from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.ring.partitions import ranges
@@ -68,6 +68,7 @@ def restore(
     with ExitStack() as held:
         held.callback(FileLock(data.path, data.path, create=False).release)
         _check_target(data)  # Another restore may have ended since the first check.
+        had_secrets = data.secrets.exists()
         create_folder(place)
         try:
             _remove_remains(data)
@@ -76,10 +77,11 @@ def restore(
             restored = write_storages(found.sources, topology, place, progress, lost=lost)
             _move_in(found, topology, data)
         except BaseException:
-            _remove_remains(data)
-            rmtree(place, ignore_errors=True)
-            if is_new:
-                data.path.rmdir()
+            # If the disk refuses this too, the next restore removes the rest.
+            with suppress(OSError, DiskError):
+                _undo(data, had_secrets=had_secrets)
+                if is_new:
+                    data.path.rmdir()
             raise
         with disk_errors(place):
             rmtree(place)
@@ -106,6 +108,16 @@ def _check_target(data: DataFolder) -> None:
             hint="A backup is only restored into an empty folder, because a restored storage in a"
             " running cluster would lack acknowledged messages. Name another folder with --data.",
         )
+
+
+def _undo(data: DataFolder, *, had_secrets: bool) -> None:
+    """Remove everything that a failed restore wrote. Keys that were there before stay."""
+    _remove_remains(data)
+    if not had_secrets and data.secrets.exists():
+        rmtree(data.secrets)
+    # Only ``.restoring`` lets the next restore use a folder that is not empty.
+    if entries_of(data.path) == [data.restoring]:
+        rmtree(data.restoring)
 
 
 def _remove_remains(data: DataFolder) -> None:
@@ -171,7 +183,8 @@ def _move_in(found: BackupSet, topology: Topology, data: DataFolder) -> None:
             (data.restoring / storage.name).rename(data.path / storage.name)
     if found.main.api_key and not topology.api_key_file:
         create_folder(data.secrets)
-        data.secrets.chmod(0o700)
+        with disk_errors(data.secrets):
+            data.secrets.chmod(0o700)
         write_whole(data.api_key, found.main.api_key.encode() + b"\n")
     with disk_errors(data.path):
         sync_folder(data.path)
