@@ -44,7 +44,7 @@ from zmqim.commands.parts.progress import ProgressLine, after_interruption
 from zmqim.commands.parts.tables import print_table
 from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_OK, UsageError
-from zmqim.node.folders import DataFolder, write_whole
+from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import ranges
 from zmqim.store.stopped.entries import permission_errors
 from zmqim.topology import Topology, find, load, without_layout
@@ -86,8 +86,6 @@ def run(arguments: Mapping[str, Any]) -> int:
             try:
                 with after_interruption("Nothing was changed. You can run the command again."):
                     recovered = recover(remains, topology, data, line.add, allows_losses=is_forced)
-                if last is not None and last.layout is not None:
-                    write_whole(data.topology, topology.text.encode())
             finally:
                 line.clear()
         if is_json:

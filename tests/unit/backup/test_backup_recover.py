@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import json
 import os
 import re
@@ -38,6 +39,7 @@ from zmqim.errors import (
     UsageError,
 )
 from zmqim.limits import MB
+from zmqim.meta.next_layout import next_topology
 from zmqim.meta.record import born
 from zmqim.node.folders import DataFolder
 from zmqim.raft.config import GroupConfig, Place
@@ -630,3 +632,32 @@ def test_a_recovery_is_undone_although_the_first_try_was_interrupted(
             recovered(tmp_path)
     with remains_of(data):
         assert names_in(tmp_path / NAME) == before
+
+
+@pytest.mark.parametrize("step", ["topology.toml", "before-recovery"])
+def test_the_storages_and_the_layout_change_together(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, step: str
+) -> None:
+    """With the old layout, `zmqim up` would place the partitions as in the old cluster."""
+    rename = os.rename
+
+    def fail_at_the_step(source: str, target: Path) -> None:
+        if target.name.startswith(step):
+            raise OSError(errno.ENOSPC, "No space left on device")
+        rename(source, target)
+
+    fill(tmp_path / NAME, ("g",), 400)
+    before = names_in(tmp_path / NAME)
+    data = DataFolder(tmp_path)
+    data.create()
+    applied = next_topology(topology_of(tmp_path), TOPOLOGY + "[retention]\ndays = 9\n").text
+    data.topology.write_text(applied)
+    words = ["recover", str(tmp_path / "new.toml"), f"--data={tmp_path}", "--force", "--yes=test"]
+    with monkeypatch.context() as patch:
+        patch.setattr(os, "umask", lambda mask: 0)
+        patch.setattr(os, "rename", fail_at_the_step)
+        patch.setattr(os, "replace", fail_at_the_step)
+        assert main(words) != EXIT_OK
+    assert (names_in(tmp_path / NAME), data.topology.read_text()) == (before, applied)
+    recovered(tmp_path)
+    assert data.topology.read_text() == TOPOLOGY

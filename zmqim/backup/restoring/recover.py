@@ -28,12 +28,12 @@ from zmqim.backup.rows_file import RowsWriter
 from zmqim.errors import DamagedData, NotRunning, UsageError
 from zmqim.ids import NodeUuid
 from zmqim.meta.record import BirthRecord
-from zmqim.node.folders import DataFolder
+from zmqim.node.folders import DataFolder, write_whole
 from zmqim.store.folder.damage import HINT
 from zmqim.store.folder.files import FileLock, create_folder, disk_errors, sync_folder
 from zmqim.store.folder.names import BIRTH_NAME
 from zmqim.store.stopped.entries import entries_of
-from zmqim.topology import Topology
+from zmqim.topology import Topology, load
 from zmqim.version import version_text
 
 _NEW: Final = ".new"
@@ -310,9 +310,18 @@ def _swap(remains: Remains, topology: Topology, data: DataFolder, aside: Path) -
         for name in sorted(names):
             (place / _NEW / name).rename(data.path / name)
         sync_folder(data.path)
+        _replace_layout(topology, data)
         (place / _NEW).rmdir()
         place.rename(aside)
         sync_folder(data.path)
+
+
+def _replace_layout(topology: Topology, data: DataFolder) -> None:
+    """Replace the topology of the last start if it has a layout, because `zmqim up` would prefer
+    this layout to the new topology. Keep the old file for `_put_back`."""
+    if data.topology.exists() and load(data.topology, key_needed=False).layout is not None:
+        write_whole(data.recovering / data.topology.name, data.topology.read_bytes())
+        write_whole(data.topology, topology.text.encode())
 
 
 def _put_back(data: DataFolder) -> None:
@@ -322,8 +331,11 @@ def _put_back(data: DataFolder) -> None:
         return
     with disk_errors(data.path):
         move_unstarted(data, place / _NEW)
+        old = place / data.topology.name
         for path in place.iterdir():
-            if path.name not in (_NEW, _ROWS):
+            if path != old and not path.name.startswith("."):
                 path.rename(data.path / path.name)
+        if old.exists() and old.read_bytes() != data.topology.read_bytes():
+            write_whole(data.topology, old.read_bytes())
         sync_folder(data.path)
         rmtree(place)
