@@ -20,7 +20,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from zmqim.errors import EXIT_OK, ZmqimError
+from zmqim.errors import EXIT_OK
+from zmqim.node.folders import write_error
 from zmqim.render.compose import files_for_compose
 from zmqim.render.kubernetes import files_for_kubernetes
 from zmqim.render.needs import variables_of
@@ -66,4 +67,4 @@ def _write(path: Path, text: str) -> None:
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text, encoding="utf-8")
     except OSError as error:
-        raise ZmqimError(f"{str(path)!r} cannot be written: {error.strerror}.") from None
+        raise write_error(path, error) from None

@@ -13,6 +13,7 @@ the same data while a process of an earlier run is alive.
 
 from __future__ import annotations
 
+import errno
 import fcntl
 import os
 import time
@@ -23,8 +24,9 @@ from pathlib import Path
 
 import orjson
 
-from zmqim.errors import AlreadyRunning, NotRunning, UsageError, ZmqimError
+from zmqim.errors import AlreadyRunning, DiskError, NotRunning, UsageError, ZmqimError
 from zmqim.formats.saved_text import as_seen, read_saved_text
+from zmqim.store.folder.files import sync_folder
 from zmqim.topology import API_KEY_VARIABLE, Topology, check_api_key, given_api_key
 
 LOCK_WAIT_S = 15.0
@@ -199,8 +201,10 @@ def write_json(path: Path, value: Mapping[str, object]) -> None:
 
 
 def write_whole(path: Path, content: bytes) -> None:
-    """Write a temporary file with mode 0600 in the same folder, then rename it to `path`. If root
-    does this, the file belongs to the owner of the folder, whose processes must read it."""
+    """Write a temporary file with mode 0600 in the same folder, then rename it to `path`, durably.
+
+    If root does this, the file belongs to the owner of the folder, whose processes must read it.
+    """
     import tempfile  # Takes 1 MB of memory, and most processes write no such file.
 
     beside = ""
@@ -214,10 +218,22 @@ def write_whole(path: Path, content: bytes) -> None:
             file.flush()
             os.fsync(file.fileno())
         os.replace(beside, path)
+        beside = ""
+        sync_folder(path.parent)
     except OSError as error:
-        with suppress(OSError):
-            os.unlink(beside)
-        raise ZmqimError(f"{str(path)!r} cannot be written: {error.strerror}.") from None
+        raise write_error(path, error) from None
+    finally:
+        if beside:
+            with suppress(OSError):
+                os.unlink(beside)
+
+
+def write_error(path: Path, error: OSError) -> ZmqimError:
+    """Return the error for a file that cannot be written: a DiskError if the disk is full or has
+    failed."""
+    is_disk = error.errno in (errno.ENOSPC, errno.EDQUOT, errno.EIO)
+    fault = DiskError if is_disk else ZmqimError
+    return fault(f"{str(path)!r} cannot be written: {error.strerror}.")
 
 
 def _is_alive(pid: int) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import fcntl
 import os
 import subprocess
@@ -154,3 +155,34 @@ def test_webhooks_names_a_data_folder_inside_of_a_closed_folder(
     finally:
         data.run.chmod(0o700)
     assert "This user may not read the data folder" in capsys.readouterr().err
+
+
+def test_a_new_key_survives_a_power_cut(data: DataFolder, monkeypatch: pytest.MonkeyPatch) -> None:
+    synced: list[tuple[int, bool]] = []
+    monkeypatch.setattr(
+        os, "fsync", lambda fd: synced.append((os.fstat(fd).st_ino, data.api_key.exists()))
+    )
+    new_api_key(data)
+    assert synced == [(data.api_key.stat().st_ino, False), (data.secrets.stat().st_ino, True)]
+
+
+@pytest.mark.parametrize(
+    ("error", "code"),
+    [
+        (KeyboardInterrupt(), 130),
+        (OSError(errno.ENOSPC, "No space left on device"), 9),
+        (OSError(errno.EIO, "Input/output error"), 9),
+        (OSError(errno.EACCES, "Permission denied"), 1),
+    ],
+)
+def test_a_failed_change_of_the_key_leaves_only_the_old_key(
+    data: DataFolder, monkeypatch: pytest.MonkeyPatch, error: BaseException, code: int
+) -> None:
+    def fail(fd: int) -> None:
+        raise error
+
+    key = new_api_key(data)
+    monkeypatch.delenv("ZMQIM_API_KEY", raising=False)
+    monkeypatch.setattr(os, "fsync", fail)
+    assert main(["keys", "new", "--data", str(data.path)]) == code
+    assert [path.read_text() for path in data.secrets.iterdir()] == [f"{key}\n"]
