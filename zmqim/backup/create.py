@@ -204,7 +204,8 @@ class _Backup:
             manifest = self._manifest(name, moment, partitions, with_key=with_key)
             write_manifest(self._folder, manifest)
         except BaseException:
-            if name:
+            # A manifest must never lose its rows.
+            if name and not (self._folder / (name + SUFFIX)).exists():
                 rmtree(self._folder / ROWS / name, ignore_errors=True)
             raise
         finally:

@@ -18,6 +18,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from hashlib import sha256
 from pathlib import Path
@@ -158,9 +159,10 @@ def write_manifest(folder: Path, manifest: Manifest) -> None:
     try:
         write_file(path, msgspec.json.format(body, indent=2) + b"\n")
     except BaseException:
-        path.with_name(path.name + TEMPORARY_SUFFIX).unlink(missing_ok=True)
-        # The manifest may have its name already, but the caller removes the rows after an error.
-        path.unlink(missing_ok=True)
+        # The manifest may have its name already, but the caller reports that no backup was made.
+        for written in (path.with_name(path.name + TEMPORARY_SUFFIX), path):
+            with suppress(OSError):
+                written.unlink()
         raise
 
 

@@ -27,6 +27,7 @@ from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.log_file import LogFile
 from zmqim.errors import AlreadyRunning, DamagedData, TopologyError, UsageError
 from zmqim.store.folder.files import FileLock, disk_errors, sync_folder
+from zmqim.store.folder.names import TEMPORARY_SUFFIX
 from zmqim.topology import read_learned
 
 _SEGMENT: Final = r"[^.]+\.segment(?:(?:\..*)?\.tmp)?"
@@ -111,6 +112,9 @@ def remove_backups(
                 (folder / (name + SUFFIX)).unlink()
             sync_folder(folder)
             size = _remove_unfinished_log(folder)
+            for path in folder.glob("*" + SUFFIX + TEMPORARY_SUFFIX):  # It can have the API key.
+                size += path.stat().st_size
+                path.unlink()
             for name in {*chosen, *unfinished_backups(folder)}:
                 rows = folder / ROWS / name
                 if rows.exists():

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import json
+import os
 from io import BytesIO
 from pathlib import Path
 
@@ -24,7 +25,7 @@ from zmqim.backup.folder import (
 from zmqim.backup.rows_file import RowsWriter, read_rows
 from zmqim.backup.segment_file import copy_segment
 from zmqim.cli import main
-from zmqim.errors import DamagedData, UsageError
+from zmqim.errors import DamagedData, DiskError, UsageError
 from zmqim.store.folder import files
 
 ROWS = [(b"C%04d" % number, b"body" * number) for number in range(3_000)]
@@ -184,3 +185,16 @@ def test_no_manifest_stays_if_the_command_is_interrupted_at_its_end(
     with pytest.raises(KeyboardInterrupt):
         write_manifest(tmp_path, manifest("a", "2026-01-01T04:00:00Z", 0))
     assert list(tmp_path.iterdir()) == []
+
+
+def test_a_read_only_disk_gives_a_disk_error_for_the_manifest(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def refuse(*arguments: object) -> None:
+        raise OSError(errno.EROFS, "Read-only file system")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(os, "fsync", refuse)
+        patch.setattr(os, "unlink", refuse)
+        with pytest.raises(DiskError, match="Read-only"):
+            write_manifest(tmp_path, manifest("a", "2026-01-01T04:00:00Z", 0))

@@ -145,7 +145,11 @@ def test_files_of_the_operator_among_the_segments_stay(folder: Path) -> None:
 
 def test_the_files_of_killed_commands_are_removed(folder: Path) -> None:
     """Host b is gone, so no `create` or `follow` removes its files. `follow` runs on host a."""
-    killed = ["rows/20260101-040000-b/0000.rows", "log/20260101-040000-b.log.tmp"]
+    killed = [
+        "rows/20260101-040000-b/0000.rows",
+        "log/20260101-040000-b.log.tmp",
+        "20260101-040000-b.backup.json.tmp",
+    ]
     others = [
         "log/20260101-040000-a.log.tmp",
         "log/notes.tmp",
@@ -159,7 +163,7 @@ def test_the_files_of_killed_commands_are_removed(folder: Path) -> None:
     FileLock(folder / "log" / "b.lock", folder).release()
     follower = FileLock(folder / "log" / "a.lock", folder)
     before = set(folder.rglob("*"))
-    assert remove_backups(folder, [], 3) == ([], 4 + 4, [], [], [])
+    assert remove_backups(folder, [], 3) == ([], 3 * 4, [], [], [])
     follower.release()
     gone = {str(path.relative_to(folder)) for path in before - set(folder.rglob("*"))}
     assert gone == {*killed, "rows/20260101-040000-b"}
