@@ -13,6 +13,7 @@ from __future__ import annotations
 import base64
 import os
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
@@ -20,6 +21,7 @@ import msgspec
 from zmqim.errors import DamagedData, DiskError, UsageError
 from zmqim.limits import DEAD_LETTERS_BYTES_MAX, DEAD_LETTERS_MAX
 from zmqim.store.folder.files import create_folder, disk_errors, sync_folder, write_file
+from zmqim.store.folder.names import TEMPORARY_SUFFIX
 
 FOLDER = "dead-letters"
 _SUFFIX = ".json"
@@ -148,5 +150,13 @@ def all_letters(data: Path) -> Iterator[tuple[str, DeadLetters]]:
 
 
 def letters_of(folder: Path, webhook: str) -> DeadLetters:
-    """Return the dead letters of one webhook. `folder` is the data folder of one gateway."""
-    return DeadLetters(folder / FOLDER / webhook)
+    """Open the dead letters of one webhook for the gateway with the data folder `folder`.
+
+    Remove the letters that a killed gateway did not finish, because they have messages too.
+    """
+    letters = DeadLetters(folder / FOLDER / webhook)
+    with suppress(OSError):  # The disk may be read-only.
+        for name in os.listdir(letters.folder):
+            if name.endswith(_SUFFIX + TEMPORARY_SUFFIX):
+                (letters.folder / name).unlink()
+    return letters
