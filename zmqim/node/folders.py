@@ -32,6 +32,7 @@ from zmqim.topology import API_KEY_VARIABLE, Topology, check_api_key, given_api_
 LOCK_WAIT_S = 15.0
 """Maximum time for which a new `up` waits for processes whose supervisor was killed. These
 processes normally end sooner."""
+_DISK_FAULTS = (errno.ENOSPC, errno.EDQUOT, errno.EIO)
 
 
 class DataFolder:
@@ -89,11 +90,11 @@ class DataFolder:
             )
 
     def create(self) -> None:
-        """Create the folders. Raise UsageError if that fails."""
+        """Create the folders. Raise UsageError or DiskError if that fails."""
         self._create(self.logs, self.secrets, self.run)
 
     def create_secrets(self) -> None:
-        """Create the folder for keys. Raise UsageError if that fails."""
+        """Create the folder for keys. Raise UsageError or DiskError if that fails."""
         self._create(self.secrets)
 
     def _create(self, *folders: Path) -> None:
@@ -111,6 +112,8 @@ class DataFolder:
                     with suppress(PermissionError):  # A container can deny this to root.
                         os.chown(folder, owner.st_uid, owner.st_gid, follow_symlinks=False)
         except OSError as error:
+            if error.errno in _DISK_FAULTS:
+                raise write_error(self.path, error) from None
             raise UsageError(
                 f"The data folder {str(self.path)!r} cannot be used: {error.strerror} "
                 f"({error.filename}).",
@@ -231,8 +234,7 @@ def write_whole(path: Path, content: bytes) -> None:
 def write_error(path: Path, error: OSError) -> ZmqimError:
     """Return the error for a file that cannot be written: a DiskError if the disk is full or has
     failed."""
-    is_disk = error.errno in (errno.ENOSPC, errno.EDQUOT, errno.EIO)
-    fault = DiskError if is_disk else ZmqimError
+    fault = DiskError if error.errno in _DISK_FAULTS else ZmqimError
     return fault(f"{str(path)!r} cannot be written: {error.strerror}.")
 
 

@@ -15,7 +15,7 @@ import pytest
 from helpers.real.ordinary_user import ordinary_user
 
 from zmqim.cli import main
-from zmqim.errors import AlreadyRunning, NotRunning, UsageError, ZmqimError
+from zmqim.errors import AlreadyRunning, DiskError, NotRunning, UsageError, ZmqimError
 from zmqim.node.folders import DataFolder, new_api_key, read_api_key, write_whole
 
 
@@ -186,3 +186,14 @@ def test_a_failed_change_of_the_key_leaves_only_the_old_key(
     monkeypatch.setattr(os, "fsync", fail)
     assert main(["keys", "new", "--data", str(data.path)]) == code
     assert [path.read_text() for path in data.secrets.iterdir()] == [f"{key}\n"]
+
+
+def test_a_full_disk_is_no_wrong_data_folder(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def fail(path: Path, mode: int) -> None:
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    monkeypatch.setattr(os, "mkdir", fail)
+    with pytest.raises(DiskError, match="No space left on device"):
+        DataFolder(tmp_path / "data").create()
