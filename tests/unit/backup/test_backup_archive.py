@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import errno
+import os
 from pathlib import Path
 
 import pytest
@@ -11,7 +13,7 @@ from msgspec.structs import replace
 from zmqim.backup.folder import manifests, write_manifest
 from zmqim.backup.log import archive as archive_module
 from zmqim.backup.log.archive import Archive, Period
-from zmqim.backup.log.log_file import LogFile
+from zmqim.backup.log.log_file import LogFile, LogWriter
 from zmqim.backup.remove import remove_backups
 from zmqim.backup.verify import check_log
 from zmqim.errors import DamagedData, UsageError
@@ -185,3 +187,16 @@ def test_a_restore_notices_that_a_file_which_it_needs_is_removed_meanwhile(tmp_p
         (tmp_path / "log" / f"{name}.log").unlink()
     with pytest.raises(DamagedData, match=r"6\.log is missing"):
         list(run.entries(source.partition.applied))
+
+
+def test_a_read_only_disk_keeps_an_unfinished_file_without_another_error(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def refuse(path: Path) -> None:
+        raise OSError(errno.EROFS, "Read-only file system")
+
+    writer = LogWriter(tmp_path / "a.log")
+    with monkeypatch.context() as patch:
+        patch.setattr(os, "unlink", refuse)
+        writer.close()
+    assert [path.name for path in tmp_path.iterdir()] == ["a.log.tmp"]

@@ -132,7 +132,8 @@ class LogWriter:
         if not self._file.closed:
             with suppress(OSError):  # The disk may be full.
                 self._file.close()
-            self._temporary.unlink(missing_ok=True)
+            with suppress(OSError):  # The next `follow` removes the file.
+                self._temporary.unlink()
 
     def _end_block(self, partition: int) -> None:
         entries = self._waiting.pop(partition)
