@@ -260,15 +260,15 @@ async function logInHere() {
 
 // ---- writing -------------------------------------------------------------------------------------
 
-function send(payload) {
+function send(conversation, payload) {
   const message = {
     number: randomDigits(), sequence: 0, sender: me, time: Date.now(), payload, state: "sending",
     stream: null,
   };
-  open.put(message);
-  outbox.add(open, message);
+  conversation.put(message);
+  outbox.add(conversation, message);
   draw();
-  toEnd();
+  if (conversation === open) toEnd();
 }
 
 /** Take what became of a message of this tab. */
@@ -296,15 +296,16 @@ function sendText(event) {
   if (content) {
     field.value = "";
     keepDraft();
-    send({ type: 1, content });
+    send(open, { type: 1, content });
   }
   field.focus();
 }
 
 async function sendPicture(file) {
   if (!file) return;
+  const conversation = open; // Another one may be open when the picture is ready.
   try {
-    send(await picturePayload(file));
+    send(conversation, await picturePayload(file));
   } catch {
     toast(say("noPicture"), "bad");
   }

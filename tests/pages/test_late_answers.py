@@ -1,0 +1,137 @@
+"""The chat page and the console in Chromium, while answers come late or in another order."""
+
+from __future__ import annotations
+
+import base64
+import json
+import secrets
+from collections.abc import Iterator
+from typing import Any
+from urllib.request import Request, urlopen
+
+import pytest
+from helpers.real.chromium import Chromium, Page
+from helpers.real.running_cluster import RunningCluster
+
+pytestmark = pytest.mark.needs_chromium
+
+TEXTS = "[...document.querySelectorAll('.message .text')].map(one => one.textContent)"
+# `late(name, value)` keeps a value back if the name contains a word of `wanted`, once per word.
+DELAYS = """
+window.wanted = JSON.parse(sessionStorage.getItem("wanted") ?? "[]");
+window.held = [];
+window.asked = [];
+const late = (name, value) => {
+  const index = wanted.findIndex(word => name.includes(word));
+  if (index < 0) return value;
+  wanted.splice(index, 1);
+  return new Promise(resolve => held.push(() => resolve(value)));
+};
+const [realFetch, realBitmap] = [fetch, createImageBitmap];
+window.fetch = async (url, options) => {
+  asked.push(url.pathname);
+  const answer = await realFetch(url, options);
+  const text = await late(url.pathname, await answer.text());
+  return { status: answer.status, headers: answer.headers, text: () => text };
+};
+window.createImageBitmap = async file => late("picture", await realBitmap(file));
+window.sockets = [];
+window.WebSocket = class extends WebSocket {
+  set onmessage(take) {
+    sockets.push(this);
+    super.onmessage = async event => take(await late(event.data, event));
+  }
+};
+"""
+
+
+class Tab:
+    """A new person in a tab, whose answers a test can keep back."""
+
+    def __init__(self, cluster: RunningCluster, page: Page) -> None:
+        self.cluster = cluster
+        self.page = page
+        self.uid = f"user-{secrets.token_hex(4)}"
+        page.call("Page.addScriptToEvaluateOnNewDocument", source=DELAYS)
+
+    def chat(self) -> Page:
+        """Open the chat with Zoe, and wait until the page has read everything."""
+        self.receive("Zoe", "hello", red_dot=0)
+        self.page.go(f"{self.cluster.http}/chat/#key={self.cluster.api_key}&as={self.uid}&with=Zoe")
+        self.page.wait_text("hello", "#messages")
+        self.page.wait("asked.filter(path => path === '/conversation/sync').length === 2")
+        self.settle()
+        return self.page
+
+    def post(self, path: str, **body: object) -> Any:
+        headers = {"token": self.cluster.api_key}
+        request = Request(self.cluster.http + path, json.dumps(body).encode(), headers)
+        with urlopen(request, timeout=20) as answer:
+            return json.load(answer)
+
+    def receive(self, sender: str, text: str, red_dot: int = 1) -> None:
+        payload = base64.b64encode(json.dumps({"type": 1, "content": text}).encode()).decode()
+        to = {"channel_id": self.uid, "channel_type": 1, "header": {"red_dot": red_dot}}
+        self.post("/message/send", from_uid=sender, payload=payload, **to)
+
+    def unread(self) -> int:
+        """Return the number of unread messages that the server knows."""
+        rows = self.post("/conversation/sync", uid=self.uid, version=0, msg_count=1)
+        return sum(row["unread"] for row in rows)
+
+    def say(self, text: str) -> None:
+        self.page.write("#text", text)
+        self.page.press("Enter")
+
+    def hold(self, word: str) -> None:
+        """Keep back the next answer whose path, or the next frame whose text, has this word."""
+        self.page.run(f"wanted.push({json.dumps(word)})")
+
+    def wait_held(self) -> None:
+        self.page.wait("wanted.length === 0")
+
+    def release(self) -> None:
+        """Give the page the oldest answer that is kept back."""
+        self.page.run("held.shift()()")
+        self.settle()
+
+    def settle(self) -> None:
+        """Wait for a call to the gateway and two frames, so that the page has drawn."""
+        self.page.run(
+            "fetch(new URL('/health', location)).then(() => new Promise(done =>"
+            "requestAnimationFrame(() => requestAnimationFrame(done))))"
+        )
+
+    def log_out(self) -> None:
+        self.post("/user/device_quit", uid=self.uid, device_flag=1)
+        self.page.wait_text("Log in here", "#connection")
+
+    def log_in(self) -> None:
+        self.page.click("text=Log in here")
+        self.page.wait("document.querySelector('#connection').hidden")
+
+
+@pytest.fixture
+def tab(cluster: RunningCluster, chromium: Chromium) -> Iterator[Tab]:
+    page = chromium.open("about:blank")
+    yield Tab(cluster, page)
+    page.close()
+    assert page.errors == []
+
+
+def test_a_picture_goes_to_the_conversation_in_which_it_was_chosen(tab: Tab) -> None:
+    tab.receive("Yan", "hi")
+    page = tab.chat()
+    tab.hold("picture")
+    page.run(
+        "new Promise(done => document.createElement('canvas').toBlob(done)).then(blob => {"
+        "const files = new DataTransfer(); files.items.add(new File([blob], 'a.png'));"
+        "const field = document.querySelector('#picture'); field.files = files.files;"
+        "field.dispatchEvent(new Event('change')); })"
+    )
+    tab.wait_held()
+    page.click("text=Yan")
+    tab.release()
+    assert page.run("document.querySelector('.message img') === null")
+    page.click("text=Zoe")
+    page.wait("document.querySelector('.message.sent img') !== null")
