@@ -18,7 +18,7 @@ pytestmark = pytest.mark.needs_chromium
 TEXTS = "[...document.querySelectorAll('.message .text')].map(one => one.textContent)"
 # `late(name, value)` keeps a value back if the name contains a word of `wanted`, once per word.
 DELAYS = """
-window.wanted = JSON.parse(sessionStorage.getItem("wanted") ?? "[]");
+window.wanted = [];
 window.held = [];
 window.asked = [];
 const late = (name, value) => {
@@ -135,3 +135,21 @@ def test_a_picture_goes_to_the_conversation_in_which_it_was_chosen(tab: Tab) -> 
     assert page.run("document.querySelector('.message img') === null")
     page.click("text=Zoe")
     page.wait("document.querySelector('.message.sent img') !== null")
+
+
+def test_the_next_person_gets_no_message_and_no_draft_of_the_last_one(tab: Tab) -> None:
+    page = tab.chat()
+    tab.hold('"messageSeq":2')
+    tab.hold('"messageSeq":3')
+    tab.say("first")
+    tab.say("second")
+    page.write("#text", "a draft")
+    page.wait("held.length === 1")
+    page.run("addEventListener('beforeunload', () => held.shift()())")
+    tab.uid += "-next"
+    tab.receive("Zoe", "welcome")
+    page.click("#me")
+    page.run(f"document.querySelector('#your-name').value = {tab.uid!r}")
+    page.press("Enter")
+    page.wait_text("welcome", "#messages")
+    assert page.run(f"[{TEXTS}, document.querySelector('#text').value]") == [["welcome"], ""]

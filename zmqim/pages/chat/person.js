@@ -22,16 +22,17 @@ export async function personHere(as) {
   return person;
 }
 
-/** Change the person of this tab. */
+/** Change the person of this tab. The new page forgets the old person, because this page can still
+ * write its outbox until the reload ends. */
 export function become(uid) {
-  forgetPerson();
-  sessionStorage.setItem("person", uid);
+  history.replaceState(null, "", `#${new URLSearchParams({ as: uid })}`);
   location.reload();
 }
 
 /** A tab that a page has opened begins with a copy of that page's sessionStorage. */
 function forgetPerson() {
-  for (const key of ["person", "open", "outbox"]) sessionStorage.removeItem(key);
+  const drafts = Object.keys(sessionStorage).filter((key) => key.startsWith("draft "));
+  for (const key of ["person", "open", "outbox", ...drafts]) sessionStorage.removeItem(key);
 }
 
 /** Return the first usual name that nobody uses now, and that is not `me`. */
