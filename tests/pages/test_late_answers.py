@@ -153,3 +153,34 @@ def test_the_next_person_gets_no_message_and_no_draft_of_the_last_one(tab: Tab) 
     page.press("Enter")
     page.wait_text("welcome", "#messages")
     assert page.run(f"[{TEXTS}, document.querySelector('#text').value]") == [["welcome"], ""]
+
+
+def test_a_reconnect_during_paging_leaves_no_gap(tab: Tab) -> None:
+    for number in range(41):
+        tab.receive("Zoe", str(number))
+    page = tab.chat()
+    tab.hold("messagesync")
+    page.run("document.querySelector('#scroll').scrollTop = 0")
+    tab.wait_held()
+    tab.log_out()
+    tab.receive("Zoe", "missed")
+    tab.log_in()
+    page.wait_text("missed", "#conversations")
+    tab.release()
+    page.wait(f"{TEXTS}.length === 43", 5)
+
+
+def test_history_from_before_a_reconnect_is_read_again(tab: Tab) -> None:
+    tab.receive("Yan", "hi")
+    page = tab.chat()
+    tab.hold("messagesync")
+    page.click("text=Yan")
+    tab.wait_held()
+    page.click("text=Zoe")
+    tab.log_out()
+    tab.receive("Yan", "missed")
+    tab.log_in()
+    page.wait_text("missed", "#conversations")
+    tab.release()
+    page.click("text=Yan")
+    page.wait(f"{TEXTS}.join() === 'hi,missed'", 5)

@@ -118,6 +118,7 @@ function showTyping(conversation, uid) {
 /** Read what happened while there was no connection. */
 async function refresh() {
   conversations.markOld();
+  for (const conversation of loading.keys()) loading.set(conversation, true);
   for (const row of await conversationsOf(me)) {
     const conversation = conversations.at({ type: row.channel_type, id: row.channel_id });
     conversation.unread = row.unread;
@@ -127,6 +128,7 @@ async function refresh() {
   drawSoon();
 }
 
+/** The conversations that wait for history. True if the newest messages must be read afterwards. */
 const loading = new Map();
 
 /** Read the newest messages of a conversation. If this is called meanwhile, read them again. */
@@ -139,6 +141,7 @@ async function load(conversation) {
       loading.set(conversation, false);
       const found = await historyOf(me, conversation);
       conversation.putNewest(found.messages.map(storedMessage), found.more === 1);
+      conversation.isLoaded = !loading.get(conversation);
       drawSoon();
     } while (loading.get(conversation));
   } finally {
@@ -190,7 +193,9 @@ async function loadOlder() {
     found.messages.forEach((row) => conversation.put(storedMessage(row)));
     conversation.hasOlder = found.more === 1;
   } finally {
+    const isOld = loading.get(conversation);
     loading.delete(conversation);
+    if (isOld) load(conversation);
   }
   if (conversation !== open) return;
   const fromEnd = area.scrollHeight - area.scrollTop;

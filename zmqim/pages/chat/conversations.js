@@ -75,7 +75,6 @@ class Conversation {
     this.messages = this.messages.filter((one) => !one.sequence || one.sequence >= first);
     this.hasOlder = hasOlder && first > 1;
     for (const message of messages) this.put(message);
-    this.isLoaded = true;
   }
 
   /** Stored messages stand in the order of their sequence, and those that are being sent behind
