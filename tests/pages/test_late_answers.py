@@ -11,7 +11,7 @@ from urllib.request import Request, urlopen
 
 import pytest
 from helpers.real.chromium import Chromium, Page
-from helpers.real.running_cluster import RunningCluster
+from helpers.real.running_cluster import RunningCluster, wait_for
 
 pytestmark = pytest.mark.needs_chromium
 
@@ -184,3 +184,21 @@ def test_history_from_before_a_reconnect_is_read_again(tab: Tab) -> None:
     tab.release()
     page.click("text=Yan")
     page.wait(f"{TEXTS}.join() === 'hi,missed'", 5)
+
+
+def test_a_conversation_is_read_only_when_its_messages_are_shown(tab: Tab) -> None:
+    tab.receive("Yan", "hi")
+    tab.receive("Zoe", "line\n" * 100, red_dot=0)
+    page = tab.chat()
+    tab.hold("messagesync")
+    page.click("text=Yan")
+    tab.wait_held()
+    page.click("text=Zoe")
+    page.run("document.querySelector('#scroll').scrollTop = 0")
+    tab.receive("Zoe", "below the window")
+    page.wait_text("below the window", "#messages")
+    tab.release()
+    assert page.run("document.querySelector('#scroll').scrollTop") == 0
+    assert tab.unread() == 2
+    page.click("text=Yan")
+    wait_for(lambda: tab.unread() == 1, 5, "the shown message stays unread")

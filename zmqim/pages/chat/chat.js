@@ -166,6 +166,7 @@ async function choose(conversation, { focus = true } = {}) {
   toEnd();
   if (focus) (PHONE.matches ? part("talk-name") : part("text")).focus();
   if (!conversation.isLoaded) await load(conversation);
+  if (conversation !== open) return;
   draw();
   toEnd();
 }
@@ -227,9 +228,9 @@ function drawOpen(stays) {
   if (stays) toEnd();
   part("newest").hidden = stays;
   part("newest").textContent = unseen ? say("newMessages", { count: unseen }) : say("toNewest");
-  if (open.unread && !document.hidden && stays) {
+  if (open.unread && open.isLoaded && !document.hidden && stays) {
     open.unread = 0;
-    markRead(me, open, open.lastSequence || open.preview.sequence);
+    markRead(me, open, open.lastSequence || open.preview?.sequence);
   }
 }
 
