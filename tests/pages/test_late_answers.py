@@ -202,3 +202,16 @@ def test_a_conversation_is_read_only_when_its_messages_are_shown(tab: Tab) -> No
     assert tab.unread() == 2
     page.click("text=Yan")
     wait_for(lambda: tab.unread() == 1, 5, "the shown message stays unread")
+
+
+def test_a_push_that_crosses_the_list_of_conversations_counts_once(tab: Tab) -> None:
+    tab.receive("Yan", "hi")
+    page = tab.chat()
+    tab.log_out()
+    tab.hold("/conversation/sync")
+    tab.log_in()
+    tab.wait_held()
+    tab.receive("Yan", "crossing")
+    page.wait_text("crossing", "#conversations")
+    tab.release()
+    assert page.run("document.title").startswith("(2)")

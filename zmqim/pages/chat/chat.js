@@ -91,9 +91,9 @@ connection.addEventListener("recv", ({ detail }) => {
   }
   const [message, isNew] = conversation.put(pushedMessage(detail));
   conversation.typing.delete(fromUid);
-  if (isNew && fromUid !== me) {
-    if (header.redDot) conversation.unread += 1;
-    if (conversation === open && !isAtEnd()) unseen += 1;
+  if (fromUid !== me) {
+    if (header.redDot) conversation.addUnread(message);
+    if (isNew && conversation === open && !isAtEnd()) unseen += 1;
   }
   if (message.stream) conversation.typing.delete(fromUid);
   drawSoon();
@@ -121,7 +121,7 @@ async function refresh() {
   for (const conversation of loading.keys()) loading.set(conversation, true);
   for (const row of await conversationsOf(me)) {
     const conversation = conversations.at({ type: row.channel_type, id: row.channel_id });
-    conversation.unread = row.unread;
+    conversation.putUnread(row.unread, row.last_msg_seq);
     if (row.recents.length) conversation.preview = storedMessage(row.recents.at(-1));
   }
   if (open) await load(open);
@@ -229,8 +229,7 @@ function drawOpen(stays) {
   part("newest").hidden = stays;
   part("newest").textContent = unseen ? say("newMessages", { count: unseen }) : say("toNewest");
   if (open.unread && open.isLoaded && !document.hidden && stays) {
-    open.unread = 0;
-    markRead(me, open, open.lastSequence || open.preview?.sequence);
+    markRead(me, open, open.clearUnread());
   }
 }
 

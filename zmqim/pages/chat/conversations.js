@@ -15,7 +15,10 @@ export const keyOf = ({ type, id }) => `${type} ${id}`;
 
 class Conversation {
   messages = [];
-  unread = 0;
+  /** The number of unread messages up to a sequence. */
+  #counted = { unread: 0, sequence: 0 };
+  /** The sequences of the unread messages that the server has pushed. */
+  #pushed = new Set();
   /** True if `messages` reaches up to the newest message. */
   isLoaded = false;
   /** True if the server may have older messages. */
@@ -42,6 +45,29 @@ class Conversation {
 
   get lastSequence() {
     return this.messages.findLast((message) => message.sequence)?.sequence ?? 0;
+  }
+
+  get unread() {
+    const { unread, sequence } = this.#counted;
+    return unread + [...this.#pushed].filter((one) => one > sequence).length;
+  }
+
+  /** Take the server's count up to `sequence`, unless the page knows a newer count. */
+  putUnread(unread, sequence) {
+    const known = this.#counted;
+    if (sequence > known.sequence) this.#counted = { unread, sequence };
+    else if (sequence === known.sequence) known.unread = Math.min(known.unread, unread);
+  }
+
+  addUnread({ sequence }) {
+    this.#pushed.add(sequence);
+  }
+
+  /** Count all messages as read. Return the sequence of the last one. */
+  clearUnread() {
+    this.#counted = { unread: 0, sequence: this.lastSequence || this.#counted.sequence };
+    this.#pushed.clear();
+    return this.#counted.sequence;
   }
 
   /** Add a message, or update it if it is here already. Return it, and whether it is new. */
