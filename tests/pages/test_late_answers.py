@@ -215,3 +215,15 @@ def test_a_push_that_crosses_the_list_of_conversations_counts_once(tab: Tab) -> 
     page.wait_text("crossing", "#conversations")
     tab.release()
     assert page.run("document.title").startswith("(2)")
+
+
+def test_a_late_acknowledgement_puts_the_message_in_its_place(tab: Tab) -> None:
+    page = tab.chat()
+    page.run("document.querySelector('#text').value = 'question'")
+    tab.hold("messageSeq")
+    page.click("#send")
+    tab.wait_held()
+    tab.receive("Zoe", "answer")
+    page.wait_text("answer", "#messages")
+    tab.release()
+    assert page.run(TEXTS) == ["hello", "question", "answer"]
