@@ -227,3 +227,15 @@ def test_a_late_acknowledgement_puts_the_message_in_its_place(tab: Tab) -> None:
     page.wait_text("answer", "#messages")
     tab.release()
     assert page.run(TEXTS) == ["hello", "question", "answer"]
+
+
+def test_two_clicks_on_log_in_open_one_socket(tab: Tab) -> None:
+    page = tab.chat()
+    tab.log_out()
+    tab.hold("/user/token")
+    page.click("text=Log in here")
+    tab.wait_held()
+    tab.log_in()
+    tab.release()
+    tab.settle()
+    assert page.run("sockets.length") == 2

@@ -260,7 +260,7 @@ function showConnection() {
 
 async function logInHere() {
   await personHere(me);
-  connection.connect();
+  if (connection.state === "ended") connection.connect(); // A double click comes here twice.
 }
 
 // ---- writing -------------------------------------------------------------------------------------
