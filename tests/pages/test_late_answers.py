@@ -239,3 +239,16 @@ def test_two_clicks_on_log_in_open_one_socket(tab: Tab) -> None:
     tab.release()
     tab.settle()
     assert page.run("sockets.length") == 2
+
+
+def test_a_late_group_does_not_replace_the_conversation_opened_meanwhile(tab: Tab) -> None:
+    tab.receive("Yan", "hi")
+    page = tab.chat()
+    tab.hold("messagesync")
+    page.click("#new-chat")
+    page.write("#people", "Ann, Ben")
+    page.press("Enter")
+    tab.wait_held()
+    page.click("text=Yan")
+    tab.release()
+    assert page.run("document.querySelector('#talk-name').textContent") == "Yan"

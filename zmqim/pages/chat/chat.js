@@ -383,8 +383,9 @@ part("new-chat").addEventListener("click", async () => {
     choose(conversations.at({ type: PERSON, id: people[0] }));
   } else if (people.length) {
     const group = conversations.at({ type: GROUP, id: newGroupId(asked.name) });
+    const before = open;
     await tellAdded(group, people, [me, ...people], GROUP_CREATED);
-    choose(group);
+    if (open === before) choose(group);
   }
 });
 
@@ -418,11 +419,12 @@ part("second-person").addEventListener("click", async () => {
     toast(say("popUp"), "bad");
     return;
   }
+  const before = open;
   const name = await freeName(me);
   const address = new URL(location.href);
   address.hash = new URLSearchParams({ key: currentKey(), as: name, with: me });
   tab.location = address.href;
-  choose(conversations.at({ type: PERSON, id: name }), { focus: false });
+  if (open === before) choose(conversations.at({ type: PERSON, id: name }), { focus: false });
 });
 
 const callsPanel = part("calls");
@@ -451,12 +453,16 @@ addEventListener("keydown", (event) => {
 page.inert = false; // Nobody could click before everything here was ready.
 await refresh();
 assistant.resume(me)?.catch(tellProblem);
-const before = JSON.parse(sessionStorage.getItem("open") ?? "null");
-const partner = wishes.get("with");
-const [newest] = conversations.listed(null);
-if (partner) await choose(conversations.at({ type: PERSON, id: partner }));
-else if (before) await choose(conversations.at(before), { focus: false });
-else if (!newest) {
-  await choose(conversations.at({ type: PERSON, id: ASSISTANT }));
-  assistant.greet(me).catch(tellProblem);
-} else if (!PHONE.matches) await choose(newest, { focus: false });
+if (!open) await chooseFirst();
+
+async function chooseFirst() {
+  const before = JSON.parse(sessionStorage.getItem("open") ?? "null");
+  const partner = wishes.get("with");
+  const [newest] = conversations.listed(null);
+  if (partner) await choose(conversations.at({ type: PERSON, id: partner }));
+  else if (before) await choose(conversations.at(before), { focus: false });
+  else if (!newest) {
+    await choose(conversations.at({ type: PERSON, id: ASSISTANT }));
+    assistant.greet(me).catch(tellProblem);
+  } else if (!PHONE.matches) await choose(newest, { focus: false });
+}
