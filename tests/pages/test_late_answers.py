@@ -252,3 +252,22 @@ def test_a_late_group_does_not_replace_the_conversation_opened_meanwhile(tab: Ta
     page.click("text=Yan")
     tab.release()
     assert page.run("document.querySelector('#talk-name').textContent") == "Yan"
+
+
+def test_a_double_click_removes_one_refused_message(tab: Tab) -> None:
+    tab.receive("Zoe", "line\n" * 100)
+    page = tab.chat()
+    tab.post("/channel/blacklist_add", channel_id="Zoe", channel_type=1, uids=[tab.uid])
+    for text in ("one", "two"):
+        tab.say(text)
+    page.wait("document.querySelectorAll('.failed').length === 2")
+    tab.settle()
+    at = page.run(
+        "[...document.querySelectorAll('.failure button')].at(-1).getBoundingClientRect().toJSON()"
+    )
+    mouse = {"x": at["x"] + at["width"] / 2, "y": at["y"] + at["height"] / 2, "button": "left"}
+    for count in (1, 2):
+        for kind in ("mousePressed", "mouseReleased"):
+            page.call("Input.dispatchMouseEvent", type=kind, clickCount=count, **mouse)
+        tab.settle()
+    assert page.run(TEXTS)[-2:] == ["hello", "one"]

@@ -134,11 +134,13 @@ function stateOf({ state }) {
 }
 
 function failure(message, { retry, discard }) {
+  // The second click of a double click would hit the message that has moved to this place.
+  const once = (act) => (event) => event.detail < 2 && act(message);
   return element(
     "div",
     { class: "failure small" },
     element("span", {}, say("failed", { problem: message.problem })),
-    element("button", { class: "button quiet small", onclick: () => retry(message) }, say("retry")),
-    element("button", { class: "button quiet small", onclick: () => discard(message) }, say("discard")),
+    element("button", { class: "button quiet small", onclick: once(retry) }, say("retry")),
+    element("button", { class: "button quiet small", onclick: once(discard) }, say("discard")),
   );
 }
