@@ -271,3 +271,19 @@ def test_a_double_click_removes_one_refused_message(tab: Tab) -> None:
             page.call("Input.dispatchMouseEvent", type=kind, clickCount=count, **mouse)
         tab.settle()
     assert page.run(TEXTS)[-2:] == ["hello", "one"]
+
+
+def console_of(tab: Tab) -> Page:
+    """Open the console's view of the tab's user."""
+    tab.page.go(f"{tab.cluster.http}/console/#key={tab.cluster.api_key}")
+    tab.page.run(f"location.hash = '#/user/{tab.uid}'")
+    tab.page.wait_text("offline", ".badge")
+    return tab.page
+
+
+def test_a_dialog_of_the_console_ends_with_its_view(tab: Tab) -> None:
+    page = console_of(tab)
+    page.click("text=Ban")
+    page.run("location.hash = '#/user/other'")
+    page.wait("document.querySelector('#field-uid').value === 'other'")
+    assert page.run("document.querySelector('dialog[open]') === null")

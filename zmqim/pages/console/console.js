@@ -37,6 +37,7 @@ show();
 function show() {
   ending.abort();
   ending = new AbortController();
+  document.querySelector("dialog[data-action]")?.close(); // Its button acts on the old view.
   const [, asked, ...words] = location.hash.split("/").map(wordOf);
   const name = Object.hasOwn(VIEWS, asked) ? asked : "health";
   for (const link of links) {

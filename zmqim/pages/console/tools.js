@@ -106,7 +106,7 @@ export function action(name, explanation, act, { isDangerous = true, label = say
   const ask = () => {
     const dialog = element(
       "dialog",
-      { class: "dialog", "aria-label": label },
+      { class: "dialog", "aria-label": label, "data-action": name },
       element(
         "form",
         { method: "dialog", onsubmit: (event) => act(new FormData(event.target)) },
