@@ -287,3 +287,22 @@ def test_a_dialog_of_the_console_ends_with_its_view(tab: Tab) -> None:
     page.run("location.hash = '#/user/other'")
     page.wait("document.querySelector('#field-uid').value === 'other'")
     assert page.run("document.querySelector('dialog[open]') === null")
+
+
+def test_a_late_answer_does_not_replace_a_newer_view_of_the_console(tab: Tab) -> None:
+    page = console_of(tab)
+
+    def ban() -> None:
+        page.click("text=Ban")
+        page.click("dialog .row.end button:last-child")
+
+    tab.hold("/conversation/sync")
+    ban()
+    tab.wait_held()
+    tab.post("/channel/info", channel_id=tab.uid, channel_type=1, send_ban=1)
+    ban()
+    page.wait_text("Lift the ban")
+    newest = page.run("document.querySelector('#view').innerText")
+    tab.release()
+    tab.settle()
+    assert page.run("document.querySelector('#view').innerText") == newest

@@ -1,17 +1,18 @@
 // Dead letters: events that an application did not accept from its webhook.
 
+import { call } from "../calls.js";
 import { element, toast } from "../elements.js";
 import { say } from "./texts.js";
-import { action, attempt, cutOf, number, silentOf, table, time } from "./tools.js";
+import { action, attempt, cutOf, fill, number, silentOf, table, time } from "./tools.js";
 
-export async function showLetters(place, _words, signal) {
+export function showLetters(place) {
   const about = element("p", { class: "muted" }, say("aboutLetters"));
   const rows = element("div");
   place.append(about, rows);
-  async function look() {
-    const found = await attempt("/cluster/dead_letters", {});
-    if (!found || signal.aborted) return;
-    rows.replaceChildren(
+  const look = () => fill(rows, read);
+  async function read() {
+    const found = await call("/cluster/dead_letters", {});
+    return [
       ...cutOf(found.letters, found.total),
       table(
         ["time", "webhook", "event", "why", "size", ""],
@@ -25,7 +26,7 @@ export async function showLetters(place, _words, signal) {
         ]),
       ),
       ...silentOf(found),
-    );
+    ];
   }
   look();
 }

@@ -46,10 +46,17 @@ const sentenceOf = (refusal) => [refusal.message, refusal.hint].filter(Boolean).
 export const failure = (refusal) =>
   element("p", { class: "card hint bad", role: "alert" }, say("unreadable", { why: sentenceOf(refusal) }));
 
-/** Fill `place` with the elements that `read` returns, or with the reason why a call failed. */
+/** The last read that `fill` has begun for each place. */
+const readings = new WeakMap();
+
+/** Fill `place` with the elements that `read` returns, or with the reason why a call failed. Ignore
+ * the result if a newer read for this place has begun. */
 export async function fill(place, read) {
   if (!place.hasChildNodes()) place.append(element("p", { class: "muted" }, say("loading")));
-  place.replaceChildren(...[await read().catch(failure)].flat());
+  const reading = read().catch(failure);
+  readings.set(place, reading);
+  const found = await reading;
+  if (readings.get(place) === reading) place.replaceChildren(...[found].flat());
 }
 
 /** Return a table with the names of texts as headings. Each row is a list of cells. */
