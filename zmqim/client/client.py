@@ -47,7 +47,7 @@ from zmqim.limits import (
 )
 from zmqim.wkproto.codec import LATEST_VERSION, ClientCodec
 from zmqim.wkproto.crypto import KEY_BYTES
-from zmqim.wkproto.packets import Setting
+from zmqim.wkproto.packets import Packet, Setting
 
 READ_BYTES = 1 << 16
 SCHEME_WITH_TLS = "wkproto+tls"
@@ -367,8 +367,7 @@ class Client:
         for effect in self._core.turn():
             match effect:
                 case Transmit(packets):
-                    if self._writer is not None and self._codec is not None:
-                        self._writer.write(self._codec.encode(packets))
+                    self._transmit(packets)
                 case Resolve(client_seq, answer):
                     self._resolve(client_seq, answer)
                 case Deliver(message):
@@ -383,6 +382,12 @@ class Client:
                 case Stop(error):
                     self._stop(error)
         self._arm()
+
+    def _transmit(self, packets: list[Packet]) -> None:
+        # The core learns of a broken connection some turns of the loop later. Until then a write
+        # raises RuntimeError on uvloop. The core repeats the messages on the next connection.
+        if self._writer is not None and self._codec is not None and not self._writer.is_closing():
+            self._writer.write(self._codec.encode(packets))
 
     def _resolve(self, client_seq: int, answer: Sent | ZmqimError) -> None:
         future = self._answers.get(client_seq)

@@ -5,11 +5,13 @@ from __future__ import annotations
 import asyncio
 import json
 import socket
+import struct
 from collections.abc import Awaitable, Callable
 from os import urandom
 from typing import Any
 
 import pytest
+import uvloop
 
 from zmqim import limits
 from zmqim.client import Backend, Client, ClientClosed, Message, Sent
@@ -387,6 +389,31 @@ def test_a_cancelled_async_with_leaves_no_client_behind() -> None:
             await closed.wait()
 
     run(body)
+
+
+def test_a_reader_on_uvloop_loses_no_message_while_the_connection_breaks() -> None:
+    connections: list[Connection] = []
+
+    async def script(connection: Connection, number: int) -> None:
+        connections.append(connection)
+        await connection.login()
+        connection.put(*map(recv, range(1, 21)))
+        await connection.next()
+
+    async def body(turns: int) -> None:
+        async with Server(script) as address, Client(address, "alice", "token") as alice:
+            writer = connections[-1].writer
+            with_reset = struct.pack("ii", 1, 0)
+            writer.get_extra_info("socket").setsockopt(
+                socket.SOL_SOCKET, socket.SO_LINGER, with_reset
+            )
+            writer.transport.abort()
+            for _ in range(turns):
+                await asyncio.sleep(0)
+            assert [(await anext(alice)).message_id for _ in range(20)] == list(range(1, 21))
+
+    for turns in range(6):
+        uvloop.run(asyncio.wait_for(body(turns), DEADLINE_SECONDS))
 
 
 def test_closing_ends_open_sends_and_iteration() -> None:
