@@ -51,8 +51,8 @@ from zmqim.wkproto.packets import Packet, Setting
 
 READ_BYTES = 1 << 16
 SCHEME_WITH_TLS = "wkproto+tls"
-TLS_CLOSE_SECONDS_MAX = 1.0
-"""Maximum time for closing a connection with TLS. When reached: the client does not wait longer."""
+CLOSE_SECONDS_MAX = 1.0
+"""Maximum time for closing a connection. When reached: the client drops the unsent bytes."""
 UNCONNECTED_SECONDS_MAX = 10.0
 """Maximum time that a `send` waits for the first call of `connect`. When reached: UsageError."""
 
@@ -349,7 +349,7 @@ class Client:
             wall_ms = int(time.time() * 1000)
             self._core.opened(self._now(), wall_ms, codec.client_key, self._version, connack_ms)
             self._perform_effects()
-            while data := await reader.read(READ_BYTES):
+            while self._error is None and (data := await reader.read(READ_BYTES)):
                 now = self._now()
                 self._core.heard(now)
                 for packet in codec.feed(data):
@@ -357,11 +357,23 @@ class Client:
                 self._perform_effects()
         finally:
             self._codec = self._writer = None
+            await self._close_connection(there, writer)
+
+    async def _close_connection(self, there: Endpoint, writer: asyncio.StreamWriter) -> None:
+        """Close the socket, also if the server does not read or this task is cancelled.
+
+        `writer.close` alone keeps the socket until all bytes are sent. With TLS it also waits for
+        the server's answer.
+        """
+        if not writer.is_closing():  # With TLS, `abort` fails after a second `close`.
             writer.close()
-            if there.has_tls:  # The connection is closed once both sides have said so.
-                with suppress(OSError):
-                    async with asyncio.timeout(TLS_CLOSE_SECONDS_MAX):
-                        await writer.wait_closed()
+        try:
+            with suppress(OSError):
+                async with asyncio.timeout(CLOSE_SECONDS_MAX):
+                    await writer.wait_closed()
+        finally:
+            if there.has_tls or writer.transport.get_write_buffer_size():
+                writer.transport.abort()
 
     def _perform_effects(self) -> None:
         for effect in self._core.turn():
@@ -404,8 +416,6 @@ class Client:
             self._resolve(client_seq, error)
         self._messages.put_nowait(None)
         self._online.set()
-        if self._writer is not None:
-            self._writer.close()
 
     def _arm(self) -> None:
         if self._timer is not None:

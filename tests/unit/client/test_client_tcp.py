@@ -416,6 +416,27 @@ def test_a_reader_on_uvloop_loses_no_message_while_the_connection_breaks() -> No
         uvloop.run(asyncio.wait_for(body(turns), DEADLINE_SECONDS))
 
 
+def test_closing_frees_the_socket_although_the_server_does_not_read(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("zmqim.client.client.CLOSE_SECONDS_MAX", 0.01)
+
+    async def deaf(connection: Connection, number: int) -> None:
+        await connection.login()
+        await asyncio.Event().wait()
+
+    async def body() -> None:
+        async with Server(deaf) as address, Client(address, "alice", "token") as alice:
+            assert alice._writer is not None
+            own = alice._writer.get_extra_info("socket")
+            own.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 4096)
+            sends = [alice.send("bob", bytes(60_000)) for _ in range(30)]
+            await asyncio.gather(*sends, alice.close(), return_exceptions=True)
+            assert own.fileno() == -1
+
+    run(body)
+
+
 def test_closing_ends_open_sends_and_iteration() -> None:
     async def script(connection: Connection, number: int) -> None:
         await connection.login()
