@@ -248,6 +248,7 @@ class Client:
             finally:
                 del self._answers[client_seq]
                 self._core.withdraw(client_seq)
+                answer.cancel()  # Otherwise asyncio logs an error that nobody has awaited.
 
     async def _wait_for_connect(self, answer: asyncio.Future[Sent]) -> None:
         """Give another task time to call `connect`. Raise UsageError if no task does so."""

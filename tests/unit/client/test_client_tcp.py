@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import gc
 import json
 import socket
 import struct
@@ -435,6 +436,22 @@ def test_closing_frees_the_socket_although_the_server_does_not_read(
             assert own.fileno() == -1
 
     run(body)
+
+
+def test_a_send_that_is_cancelled_while_the_client_closes_logs_nothing(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    async def body() -> None:
+        alice = Client("127.0.0.1:1", "alice", "token")
+        sending = asyncio.create_task(alice.send("bob", "hello"))
+        await asyncio.sleep(0)
+        sending.cancel()
+        await alice.close()
+        await asyncio.wait([sending])
+
+    run(body)
+    gc.collect()
+    assert "the client of alice was closed" not in caplog.text
 
 
 def test_closing_ends_open_sends_and_iteration() -> None:
