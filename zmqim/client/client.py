@@ -332,7 +332,8 @@ class Client:
                     await self._use_connection(there, connack_ms)
                     self._fault = self._fault or "the server closed the connection"
                 except (OSError, WireError) as error:
-                    self._fault = f"{there.host}:{there.port}: {error or type(error).__name__}"
+                    why = str(error) or type(error).__name__
+                    self._fault = f"{there.host}:{there.port}: {why}"
                 if core.state is State.STOPPED:
                     return
                 core.lost(self._now())

@@ -454,6 +454,18 @@ def test_a_send_that_is_cancelled_while_the_client_closes_logs_nothing(
     assert "the client of alice was closed" not in caplog.text
 
 
+def test_connect_says_that_a_connection_did_not_open_in_time(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("zmqim.client.client.CLIENT_OPEN_MS_MAX", 0)
+
+    async def body() -> None:
+        with pytest.raises(DeadlinePassed, match=r"127\.0\.0\.1:1: TimeoutError"):
+            await Client("127.0.0.1:1", "alice", "token").connect(deadline_seconds=0.3)
+
+    run(body)
+
+
 def test_closing_ends_open_sends_and_iteration() -> None:
     async def script(connection: Connection, number: int) -> None:
         await connection.login()
