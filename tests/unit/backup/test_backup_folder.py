@@ -175,6 +175,7 @@ def test_a_temporary_manifest_that_a_crash_left_does_not_matter(tmp_path: Path) 
     check_folder(tmp_path)
 
 
+@pytest.mark.plain_source
 def test_no_manifest_stays_if_the_command_is_interrupted_at_its_end(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

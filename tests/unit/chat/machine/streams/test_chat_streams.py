@@ -560,6 +560,7 @@ def test_a_message_that_the_reader_cannot_see_hides_no_stream_with_its_client_ms
     assert numbers(group, reader) == [1, 2]
 
 
+@pytest.mark.plain_source
 def test_a_page_of_events_reads_its_message_once(
     group: Partition, monkeypatch: pytest.MonkeyPatch
 ) -> None:
