@@ -47,10 +47,12 @@ import os
 import re
 import sys
 from collections.abc import Sequence
+from contextlib import nullcontext
 from typing import Any, TextIO
 
 from docopt import DocoptExit, docopt
 
+from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_DISK, EXIT_INTERRUPTED, EXIT_OK, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.limits import BACKGROUND_NICENESS
@@ -78,6 +80,8 @@ COMMANDS = (
     "render",
     "probe",
 )
+_ENDLESS = ("up", "top", "chat", "tail")
+"""Commands that print until they are stopped, and must notice that nobody reads their output."""
 _HIDDEN = "\0"
 """Hides a dash from docopt. No word of a command line can have this character."""
 _OPTION = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
@@ -154,7 +158,9 @@ def _dispatch(words: list[str]) -> int:
     version = f"zmqim {version_text()}"
     found = _parsed(__doc__ or "", words, version=version, options_first=True)
     command = importlib.import_module(f"zmqim.commands.{found['COMMAND']}")
-    code = command.run(_arguments(command.__doc__ or "", words))
+    arguments = _arguments(command.__doc__ or "", words)
+    with nullcontext() if found["COMMAND"] in _ENDLESS else dropping_unread_output():
+        code = command.run(arguments)
     assert isinstance(code, int), "a command returns its exit code"
     return code
 

@@ -47,7 +47,6 @@ from zmqim.commands.parts.change_progress import (
     about_other_hosts,
     topology_before,
 )
-from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, UsageError, ZmqimError
 from zmqim.formats.saved_text import read_saved_text
 from zmqim.ids import NodeName
@@ -68,7 +67,6 @@ REFUSED_SECONDS = 2.0
 """Time after a refusal in which a storage can still learn that the cluster has the next version."""
 
 
-@dropping_unread_output()
 def run(arguments: Mapping[str, Any]) -> int:
     """Compare the file with the cluster, show the plan, and make the change."""
     is_json = arguments["--json"]

@@ -95,7 +95,6 @@ from zmqim.backup.verify import check_backup, check_log
 from zmqim.commands.parts.first_start import print_first_start
 from zmqim.commands.parts.progress import ProgressLine, StatusLine, after_interruption
 from zmqim.commands.parts.tables import print_table
-from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_FAILED, EXIT_OK, DamagedData, UsageError
 from zmqim.limits import CLOCK_JUMP_MS
 from zmqim.node.cluster import running_cluster
@@ -130,7 +129,6 @@ _PERIODS_SHOWN = 20
 _LOOK_SECONDS = 1.0
 
 
-@dropping_unread_output()
 def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     commands: dict[str, Callable[[Mapping[str, Any]], int]] = {

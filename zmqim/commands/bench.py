@@ -48,12 +48,10 @@ from rich.console import Console
 from zmqim.bench.plan import Plan, Shape
 from zmqim.bench.report import show
 from zmqim.bench.run import measure
-from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_FAILED, EXIT_OK, NotRunning, UsageError
 from zmqim.node.cluster import Running, running_cluster
 
 
-@dropping_unread_output()
 def run(arguments: dict[str, Any]) -> int:
     """Run the command and return its exit code."""
     plan = plan_of(arguments)

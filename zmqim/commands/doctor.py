@@ -29,7 +29,6 @@ from typing import Any, Final
 import orjson
 
 from zmqim.bus.messages import Role
-from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.folders import DataFolder
@@ -47,7 +46,6 @@ CLOCK_MS_MAX: Final = 500
 """Maximum difference between the clocks of two hosts."""
 
 
-@dropping_unread_output()
 def run(arguments: Mapping[str, Any]) -> int:
     """Check the machine, and the cluster if it runs."""
     if arguments["TOPOLOGY"]:

@@ -36,7 +36,6 @@ from typing import Any, Final
 import msgspec
 
 from zmqim.commands.parts.start_checks import check_hook_secrets, check_stored_data, hooks_of
-from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import (
     EXIT_OK,
     AlreadyRunning,
@@ -63,7 +62,6 @@ ANSWER_SECONDS: Final = 8.0
 """Maximum time until a process of the cluster answers. Three refused bus keys take two seconds."""
 
 
-@dropping_unread_output()
 def run(arguments: Mapping[str, Any]) -> int:
     """Print a token, or join the cluster of a token."""
     if arguments["--make-token"]:

@@ -42,7 +42,6 @@ from zmqim.backup.restoring.recover import Recovered, Remains, damaged_blocks, r
 from zmqim.commands.parts.first_start import print_first_start
 from zmqim.commands.parts.progress import ProgressLine, after_interruption
 from zmqim.commands.parts.tables import print_table
-from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_OK, UsageError
 from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import ranges
@@ -53,7 +52,6 @@ _TIME = "%Y-%m-%d %H:%M:%S"
 
 
 @permission_errors()
-@dropping_unread_output()
 def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     os.umask(0o077)

@@ -26,21 +26,19 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
-from zmqim.commands.parts.unread_output import dropping_unread_output
-from zmqim.errors import EXIT_OK, AlreadyRunning, DeadlinePassed, UsageError, ZmqimError
+from zmqim.errors import EXIT_OK, DeadlinePassed, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.supervising.supervision import STOP_ORDER, Condition
 from zmqim.node.supervising.supervisor import RENEW, restart_question
 from zmqim.ring.partitions import ranges
-from zmqim.store.folder.files import FileLock
+from zmqim.store.folder.files import locked_folder
 from zmqim.version import build_text
 
 LOOK_SECONDS = 0.05
 PARTITIONS_LOOK_SECONDS = 0.5
 
 
-@dropping_unread_output()
 def run(arguments: Mapping[str, Any]) -> int:
     """Restart one process or all, and wait until they serve."""
     try:
@@ -69,22 +67,14 @@ def _restart_all(running: Running, seconds: float) -> None:
     """Restart all processes of this host in the order of an upgrade."""
     processes = running.topology().processes(running.host)
     names = [one.name for role in reversed(STOP_ORDER) for one in processes if one.role is role]
-    try:
-        # Two such commands could stop two storages at once, and with them a majority.
-        lock = FileLock(running.data, running.data, create=False)
-    except AlreadyRunning:
-        raise AlreadyRunning(
-            "Another `zmqim restart --all` already restarts the processes of this host.",
-            hint="Wait for its end.",
-        ) from None
-    try:
+    # Two such commands could stop two storages at once, and with them a majority.
+    refusal = "Another `zmqim restart --all` already restarts the processes of this host."
+    with locked_folder(running.data, refusal):
         for number, name in enumerate(names, 1):
             _wait_until_replicated(running, name, seconds)
             state = "serves again" if _restart(running, name, seconds) else "has left the cluster"
             print(f"{name} {state} ({number} of {len(names)}).", flush=True)
         _renew_supervisor(running, seconds)
-    finally:
-        lock.release()
     print(f"All processes of this host run zmqim {build_text()}.")
 
 

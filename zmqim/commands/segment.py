@@ -80,7 +80,6 @@ from rich.text import Text
 from zmqim import limits
 from zmqim.commands.parts.progress import ProgressLine
 from zmqim.commands.parts.tables import print_table
-from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import (
     EXIT_DATA_DAMAGED,
     EXIT_OK,
@@ -129,7 +128,6 @@ _encode: Final = msgspec.json.Encoder().encode
 
 
 @permission_errors()
-@dropping_unread_output()
 def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     places = _places(arguments)

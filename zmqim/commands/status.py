@@ -47,7 +47,6 @@ from rich.table import Table
 from rich.text import Text
 
 from zmqim.commands.parts.tables import print_table
-from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.limits import LEADERLESS_MS
 from zmqim.node.cluster import Running, ask_all, running_cluster
@@ -119,7 +118,6 @@ def settled(cluster: Running) -> dict[str, Any]:
         time.sleep(PAUSE_S)
 
 
-@dropping_unread_output()
 def _check(cluster: Running) -> int:
     """Print the problems that last longer than LEADERLESS_MS, and return the exit code."""
     deadline = time.monotonic() + LEADERLESS_MS / 1000

@@ -43,7 +43,6 @@ from rich.table import Table
 
 from zmqim.commands.parts.access import access_of
 from zmqim.commands.parts.tables import print_table
-from zmqim.commands.parts.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError
 from zmqim.gateway.webhooks.http_post import Poster, Taken
 from zmqim.gateway.webhooks.letters import DeadLetters, Letter, all_letters
@@ -66,7 +65,6 @@ class _Found(NamedTuple):
         return self.letters.read(self.name)
 
 
-@dropping_unread_output()
 def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     if arguments["forget"]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import filecmp
 import os
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, suppress
 from enum import StrEnum
 from pathlib import Path
 from time import monotonic, sleep
@@ -17,7 +17,7 @@ from typing import Any, Final, NamedTuple
 
 import msgspec
 
-from zmqim.errors import AlreadyRunning, DamagedData, ZmqimError
+from zmqim.errors import DamagedData, ZmqimError
 from zmqim.node.cluster import Running
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
@@ -32,7 +32,7 @@ from zmqim.repair.records import Gap
 from zmqim.repair.segment_file import WrongSegment, opened
 from zmqim.ring.document import ring_of
 from zmqim.storage.segments.requested_check import CHECK_QUESTION
-from zmqim.store.folder.files import FileLock, disk_errors, sync_folder
+from zmqim.store.folder.files import disk_errors, locked_folder, sync_folder
 from zmqim.store.folder.identity import read_birth
 from zmqim.store.folder.names import TEMPORARY_SUFFIX
 from zmqim.store.folder.quarantine import set_store_aside
@@ -151,7 +151,9 @@ class Repairer:
         if self._dry_run:
             count, lost = _write_readable(damage, messages, lambda line: None)
         else:
-            with _saving_in(target.parent):
+            # Two repairs would write the same temporary file.
+            refusal = f"Another `zmqim segment repair` saves messages in {target.parent}."
+            with locked_folder(target.parent, refusal):
                 count, lost = _save_readable(damage, messages, target)
         damage = damage._replace(messages=tuple(lost))
         text = "No storage has a good copy."
@@ -245,22 +247,6 @@ def _is_another_segment(path: Path) -> bool:
     except (DamagedData, FileNotFoundError) as fault:
         return isinstance(fault, WrongSegment)
     return False
-
-
-@contextmanager
-def _saving_in(folder: Path) -> Iterator[None]:
-    """Lock a folder of segments, because two repairs would write the same temporary file."""
-    try:
-        lock = FileLock(folder, folder, create=False)
-    except AlreadyRunning:
-        raise AlreadyRunning(
-            f"Another `zmqim segment repair` saves messages in {folder}.",
-            hint="Wait for its end, then run this command again.",
-        ) from None
-    try:
-        yield
-    finally:
-        lock.release()
 
 
 def _save_readable(damage: Damage, messages: Messages, target: Path) -> tuple[int, list[Run]]:

@@ -30,7 +30,7 @@ from zmqim.ids import NodeUuid
 from zmqim.meta.record import BirthRecord
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.store.folder.damage import HINT
-from zmqim.store.folder.files import FileLock, create_folder, disk_errors, sync_folder
+from zmqim.store.folder.files import create_folder, disk_errors, locked_folder, sync_folder
 from zmqim.store.folder.names import BIRTH_NAME
 from zmqim.store.stopped.entries import entries_of
 from zmqim.topology import Topology, load
@@ -87,7 +87,7 @@ def remains_of(data: DataFolder, *, allows_losses: bool = False) -> Iterator[Rem
             hint="Name the data folder of the cluster with --data.",
         )
     with ExitStack() as opened:
-        opened.callback(FileLock(data.path, data.path, create=False).release)
+        opened.enter_context(locked_folder(data.path))
         if data.run.is_dir():
             opened.callback(os.close, data.lock())
         _put_back(data)

@@ -7,7 +7,7 @@ start while this folder exists. If something fails, the folder is removed again.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from contextlib import ExitStack, suppress
+from contextlib import suppress
 from pathlib import Path
 from shutil import rmtree
 from typing import Final, NamedTuple
@@ -22,7 +22,7 @@ from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.ring.partitions import ranges
 from zmqim.storage.snapshots.backup import SETTLED_MS
-from zmqim.store.folder.files import FileLock, create_folder, disk_errors, sync_folder
+from zmqim.store.folder.files import create_folder, disk_errors, locked_folder, sync_folder
 from zmqim.store.folder.names import NODE_NAME, RESTORED_NAME
 from zmqim.store.stopped.entries import entries_of
 from zmqim.topology import Topology
@@ -65,8 +65,7 @@ def restore(
     is_new = not data.path.exists()
     place = data.restoring
     create_folder(data.path)
-    with ExitStack() as held:
-        held.callback(FileLock(data.path, data.path, create=False).release)
+    with locked_folder(data.path):
         _check_target(data)  # Another restore may have ended since the first check.
         had_secrets = data.secrets.exists()
         create_folder(place)

@@ -1,7 +1,7 @@
 """Lets a command finish its work although nobody reads its output any more, as after `| head -1`.
 
-`zmqim.cli` ends a command with exit code 0 when a write meets a closed pipe. This is right for a
-command that only prints. A command that changes or checks something would claim a false success.
+If the closed pipe ended the command with exit code 0, a command that changes or checks something
+would claim a false success.
 """
 
 from __future__ import annotations

@@ -82,6 +82,22 @@ def write_file(path: Path, content: bytes) -> None:
         raise disk_error(path, error) from error
 
 
+@contextmanager
+def locked_folder(folder: Path, refusal: str = "") -> Iterator[None]:
+    """Lock an existing folder itself for the block. Raise `AlreadyRunning` if the lock is taken,
+    with the sentence `refusal` if one is given."""
+    try:
+        lock = FileLock(folder, folder, create=False)
+    except AlreadyRunning:
+        if not refusal:
+            raise
+        raise AlreadyRunning(refusal, hint="Wait for its end.") from None
+    try:
+        yield
+    finally:
+        lock.release()
+
+
 class FileLock:
     """A lock on a folder, held until `release` or the end of the process.
 

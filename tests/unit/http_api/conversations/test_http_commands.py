@@ -57,6 +57,18 @@ def test_a_bind_keeps_the_commands_of_a_member_who_has_just_joined(rig: HttpRig)
     assert shown(rig, "bob") == ["welcome"]
 
 
+def refuse(rig: HttpRig, monkeypatch: pytest.MonkeyPatch, query: type, code: OutcomeCode) -> None:
+    """Let the partitions answer each query of this type with `code`."""
+    ask = rig.port.ask
+
+    async def refusing(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        if kind != ItemKind.WRITE and isinstance(decode_query(body), query):
+            return Answer(code, b"")
+        return await ask(kind, key, body, deadline_ms)
+
+    monkeypatch.setattr(rig.port, "ask", refusing)
+
+
 @pytest.mark.parametrize(("uid", "status"), [("ada", 200), ("eve", 200), ("bob", 503)])
 def test_only_the_bind_of_a_new_member_needs_the_outbox(
     rig: HttpRig, monkeypatch: pytest.MonkeyPatch, uid: str, status: int
@@ -65,14 +77,7 @@ def test_only_the_bind_of_a_new_member_needs_the_outbox(
     command(rig, "before")
     rig.port.is_outbox_late = True
     rig.done("/channel/subscriber_add", **GROUP, subscribers=["bob"])
-    ask = rig.port.ask
-
-    async def stuck(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
-        if kind != ItemKind.WRITE and isinstance(decode_query(body), OutboxQuery):
-            return Answer(OutcomeCode.UNAVAILABLE, b"")
-        return await ask(kind, key, body, deadline_ms)
-
-    monkeypatch.setattr(rig.port, "ask", stuck)
+    refuse(rig, monkeypatch, OutboxQuery, OutcomeCode.UNAVAILABLE)
     assert rig.post("/message/cmd/bind", **GROUP, uid=uid)[0] == status
 
 
@@ -82,14 +87,7 @@ def test_a_bind_works_with_a_storage_that_does_not_know_the_query_for_a_membersh
     rig.port.is_outbox_late = True
     rig.done("/channel/subscriber_add", **GROUP, subscribers=["bob"])
     command(rig, "welcome")
-    ask = rig.port.ask
-
-    async def earlier(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
-        if kind != ItemKind.WRITE and isinstance(decode_query(body), MembershipQuery):
-            return Answer(OutcomeCode.BAD_REQUEST, b"unknown query")
-        return await ask(kind, key, body, deadline_ms)
-
-    monkeypatch.setattr(rig.port, "ask", earlier)
+    refuse(rig, monkeypatch, MembershipQuery, OutcomeCode.BAD_REQUEST)
     rig.done("/message/cmd/bind", **GROUP, uid="bob")
     assert shown(rig, "bob") == ["welcome"]
 
