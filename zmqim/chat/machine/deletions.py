@@ -3,6 +3,10 @@
 Every read checks these rows, so a deletion is visible at once. The content leaves the disk later,
 when the message moves into a segment or its segment is written again. All rows `L` are also in
 memory, to keep reads fast.
+
+Each replica forgets a row at its own time, after the content has left its files. If a deletion is
+repeated meanwhile, only the replicas that have forgotten the row store it again. The content is
+gone by then, so such a row only waits for an `Erased` with a later stamp.
 """
 
 from __future__ import annotations

@@ -218,7 +218,9 @@ class Planner:
         search = self._searches.get(partition)
         if search is None or search.state is not state:
             if not deletions.count or deletions.last <= sealing.erased:
-                return None
+                # Replicas have the same rows `L` until the first `Erased`.
+                is_due = self._request.take_confirmation(replica) and sealing.erased > 0
+                return Erased(state.applied.hlc) if is_due else None
             age = wall_ms - (deletions.first >> HLC_COUNTER_BITS)
             if not self._request.must_erase(replica) and age < self._erase_wait_ms:
                 return None

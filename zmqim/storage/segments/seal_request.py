@@ -19,10 +19,13 @@ class SealRequest:
         self._partitions = partitions
         self._stamps: dict[int, int] = {}
         """For each partition that is not done: the stamp of the last covered entry."""
+        self._unconfirmed: set[int] = set()
+        """The partitions for which `take_confirmation` has not returned True since the request."""
 
     def begin(self) -> None:
         """Cover all present messages and deletions."""
         self._stamps = {number: one.raft.log.hlc for number, one in self._partitions.items()}
+        self._unconfirmed = set(self._partitions)
 
     def must_seal(self, replica: Partition) -> bool:
         """Return True if covered messages may be in no finished segment."""
@@ -38,6 +41,16 @@ class SealRequest:
         if not deletions.count or deletions.first > stamp:
             return False
         return replica.state.sealed.sealing.erased < min(deletions.last, stamp)
+
+    def take_confirmation(self, replica: Partition) -> bool:
+        """Return True once for each request and partition. The leader then logs that no deleted
+        content is left, so that followers forget the rows `L` that the leader lacks.
+
+        The request does not wait for this entry, because a leader with a full disk logs nothing.
+        """
+        is_due = replica.partition in self._unconfirmed
+        self._unconfirmed.discard(replica.partition)
+        return is_due
 
     def left(self) -> int:
         """Return the number of partitions for which the request still waits.

@@ -180,6 +180,34 @@ def test_deleted_content_leaves_a_damaged_segment_when_the_segment_is_whole_agai
     assert contents(trio, ONE).count(b"text 4 ") == 5, "only channel h has it"
 
 
+def test_a_request_to_seal_ends_a_repeated_deletion_that_the_leader_has_not_stored() -> None:
+    """ONE is away while the others forget a deletion. So only ONE knows the second as a repeat."""
+    trio = chatting(3, SIZES._replace(entries_kept=1_000))
+    clear = DeleteMessages(GROUP, "g", [], upto=2)
+
+    def undone_after_seal(*names: NodeName) -> list[int]:
+        for name in names:
+            trio[name].core.sealer.seal_all(trio.now)
+        trio.run(1_000)
+        return [number for name in names for number in trio[name].core.sealer.undone()]
+
+    def deletions() -> list[int]:
+        return [trio.group(name).state.deletions.count for name in NAMES]
+
+    trio.write(clear)
+    trio.crash(ONE)
+    trio.until(lambda: trio.leader() is not None)
+    assert undone_after_seal(TWO, THREE) == []
+    trio.write(clear)
+    trio.boot(ONE)
+    trio.run(10_000)
+    assert trio.leads(ONE)
+    assert deletions() == [0, 1, 1]
+
+    assert undone_after_seal(*NAMES) == []
+    assert deletions() == [0, 0, 0]
+
+
 @pytest.mark.parametrize("is_late", [False, True])
 def test_the_content_of_deleted_messages_leaves_all_storages(is_late: bool) -> None:
     """Also a storage that dies meanwhile, and one that is added later, have no content."""
