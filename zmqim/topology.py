@@ -438,6 +438,7 @@ class _ProcessReader:
             table = Table(document, path, item)
             url = table.text("url", None).lstrip(" ")
             if _is_webhook(url):
+                url = url.rstrip()
                 table.only(("url", *webhook_settings.KEYS))
                 settings = webhook_settings.read_settings(table)
             else:
@@ -514,7 +515,9 @@ def _listener_settings(
 
 def _faults_of_url(url: str, schemes: AbstractSet[str] | None) -> list[str]:
     faults = []
-    if odd := odd_sign(url):
+    # Only the application knows which characters belong in the path of a webhook.
+    without_path = "/".join(url.split("/")[:3])
+    if odd := odd_sign(without_path if _is_webhook(url) else url):
         return [f"{url!r} {odd}"]
     try:
         parts = urlsplit(url)

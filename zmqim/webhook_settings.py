@@ -121,7 +121,7 @@ def read_hook(table: Table) -> HookSettings:
         )
     _check_secret(table)
     return HookSettings(
-        table.text("url", None),
+        table.text("url", None).rstrip(),
         table.text("secret_file", "") if "secret_file" in table else "",
         table.text("secret_env", "") if "secret_env" in table else "",
         table.integer("timeout_ms", HOOK_TIMEOUT_MS, 1, HOOK_TIMEOUT_MS_MAX),

@@ -423,6 +423,19 @@ def test_gateways_that_share_a_webhook_need_equal_settings() -> None:
 ASK = '[before_send]\nurl = "webhook://127.0.0.1:9000/ask"\nfail = "open"\nsecret_env = "S"\n'
 
 
+@pytest.mark.parametrize(
+    ("written", "path"), [("/im ", "/im"), ("/a\uff081\uff09", "/a\uff081\uff09")]
+)
+def test_the_url_of_a_webhook_may_have_any_path_and_end_with_a_space(
+    written: str, path: str
+) -> None:
+    text = with_hook(HOOK.replace("/im", written)) + ASK.replace("/ask", written)
+    topology = parse(text, "t.toml")
+    assert topology.before_send is not None
+    urls = {topology.gateways[0].listeners[1].url, topology.before_send.url}
+    assert urls == {f"webhook://127.0.0.1:9000{path}"}
+
+
 def test_before_send_is_one_application_for_all_gateways() -> None:
     hook = parse(BASE + ASK + "timeout_ms = 300\n", "t.toml").before_send
     assert hook == HookSettings("webhook://127.0.0.1:9000/ask", "", "S", 300, True, False)
@@ -441,6 +454,7 @@ def test_before_send_is_one_application_for_all_gateways() -> None:
         ('secret_env = "S"\n', "", "before_send", "needs secret_file"),
         ("webhook://", "http://", "before_send.url", "is not a webhook"),
         (":9000", "", "before_send.url", "needs a port"),
+        (":9000", "\uff1a9000", "before_send.url", "fullwidth colon"),
         ('"S"\n', '"S"\ntimeout_ms = 99_999\n', "before_send.timeout_ms", "is not between"),
         ('"S"\n', '"S"\nfails = 1\n', "before_send.fails", "did you mean 'fail'"),
     ],
