@@ -18,9 +18,9 @@ from pathlib import Path
 
 import msgspec
 
-from zmqim.errors import DamagedData, DiskError, UsageError
+from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError
 from zmqim.limits import DEAD_LETTERS_BYTES_MAX, DEAD_LETTERS_MAX
-from zmqim.store.folder.files import create_folder, disk_errors, sync_folder, write_file
+from zmqim.store.folder.files import FileLock, create_folder, disk_errors, sync_folder, write_file
 from zmqim.store.folder.names import TEMPORARY_SUFFIX
 
 FOLDER = "dead-letters"
@@ -106,6 +106,19 @@ class DeadLetters:
             raise DamagedData(
                 f"{path} is not a dead letter.", path=str(path), hint="Look at it, or delete it."
             ) from None
+
+    def lock(self, name: str) -> FileLock | None:
+        """Lock a letter for a replay. Return None if another replay has locked the letter, or has
+        just dropped it."""
+        path = self.folder / f"{name}{_SUFFIX}"
+        try:
+            return FileLock(path, path, create=False)
+        except AlreadyRunning:
+            return None
+        except DiskError:
+            if path.exists():
+                raise
+            return None
 
     def drop(self, name: str) -> None:
         """Delete a letter if it is still there."""

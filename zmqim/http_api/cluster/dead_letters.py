@@ -64,12 +64,18 @@ async def replay_dead_letter(data: LetterRequest, port: GivenPort) -> LetterAnsw
         return msgspec.convert(answer, LetterAnswer)
     try:
         letters = await asyncio.to_thread(_folder_of, port, data)
-        letter = await asyncio.to_thread(letters.read, data.name)
-        why = await replay(port.context.topology, port.name, letter)
-        if why:
-            return LetterAnswer(0, why)
-        await asyncio.to_thread(letters.drop, data.name)
-        return LetterAnswer(1)
+        lock = await asyncio.to_thread(letters.lock, data.name)
+        if lock is None:
+            return LetterAnswer(0, "another call is posting this dead letter")
+        try:
+            letter = await asyncio.to_thread(letters.read, data.name)
+            why = await replay(port.context.topology, port.name, letter)
+            if why:
+                return LetterAnswer(0, why)
+            await asyncio.to_thread(letters.drop, data.name)
+            return LetterAnswer(1)
+        finally:
+            lock.release()
     except ZmqimError as error:
         raise Problem(400, "bad_request", error.what, hint=error.hint) from error
 

@@ -233,7 +233,8 @@ class LetterRequest(JsonObject):
 
 class LetterAnswer(Struct):
     """Answer of /cluster/dead_letters/replay and /cluster/dead_letters/drop. `done` is 0 if the
-    application did not accept the event. Then the dead letter stays."""
+    application did not accept the event, or if another call is posting the event. Then this call
+    leaves the dead letter as it is."""
 
     done: int
     why: str = ""

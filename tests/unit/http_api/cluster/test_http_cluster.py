@@ -7,7 +7,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from helpers.cores.http_rig import HttpRig
+from helpers.cores.http_rig import TOPOLOGY, HttpRig
+from helpers.real.webhook_application import Application, hooked
 
 from zmqim.chat.machine import look_up
 from zmqim.errors import NotRunning
@@ -139,6 +140,32 @@ def test_a_dead_letter_is_listed_and_dropped(rig: HttpRig) -> None:
     assert rig.done("/cluster/dead_letters/drop", place) == {"done": 1, "why": ""}
     assert rig.done("/cluster/dead_letters", {})["total"] == 0
     assert rig.post("/cluster/dead_letters/drop", place)[0] == 404
+
+
+def test_a_dead_letter_is_not_posted_while_another_call_posts_it(
+    rig: HttpRig, tmp_path: Path
+) -> None:
+    replay, place = "/cluster/dead_letters/replay", _letter(rig)
+    meanwhile: list[Any] = []
+
+    class Slow(Application):
+        def take(self, path: str, headers: dict[str, str], body: bytes) -> int:
+            if self.connections == 2:
+                meanwhile.append(rig.done(replay, place))
+            return super().take(path, headers, body)
+
+    application = Slow().start()
+    try:
+        text = hooked(tmp_path, application, TOPOLOGY)
+        rig.port.context.topology = parse(text, "http.toml", api_key_given=True)
+        application.status = 500
+        assert rig.done(replay, place) == {"done": 0, "why": "HTTP status 500"}
+        application.status = 200
+        assert rig.done(replay, place) == {"done": 1, "why": ""}
+    finally:
+        application.stop()
+    assert application.told == [("msg.notify", [])]
+    assert meanwhile == [{"done": 0, "why": "another call is posting this dead letter"}]
 
 
 def test_a_dead_letter_of_a_removed_webhook_cannot_be_replayed(rig: HttpRig) -> None:
