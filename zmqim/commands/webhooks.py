@@ -27,7 +27,8 @@ letter is dropped. Otherwise it stays.
 webhook from the topology, and the gateways of all hosts have restarted. A gateway that still runs
 with the webhook stores the position again.
 
-The exit code is 8 if an application did not accept an event. docs/WEBHOOKS.md has more.
+The exit code is 8 if an application did not accept an event, or if another replay is posting it.
+docs/WEBHOOKS.md has more.
 """
 
 from __future__ import annotations
@@ -46,7 +47,7 @@ from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError
 from zmqim.gateway.webhooks.http_post import Poster, Taken
 from zmqim.gateway.webhooks.letters import DeadLetters, Letter, all_letters
-from zmqim.gateway.webhooks.replay import poster_of
+from zmqim.gateway.webhooks.replay import TAKEN_BY_ANOTHER, poster_of
 from zmqim.node.folders import DataFolder
 from zmqim.topology import load
 
@@ -191,13 +192,28 @@ async def _replay(
             place = (one.gateway, letter.webhook)
             if place not in posters:
                 posters[place] = poster_of(topology, *place)
-            verdict = await posters[place].post(letter.event, letter.content)
-            if verdict.taken is Taken.YES:
-                one.letters.drop(one.name)
+            why = await _post(posters[place], one, letter)
+            if why is None:
                 done.append(one.title)
             else:
-                left.append((one.title, verdict.why))
+                left.append((one.title, why))
     finally:
         for poster in posters.values():
             await poster.close()
     return done, left
+
+
+async def _post(poster: Poster, one: _Found, letter: Letter) -> str | None:
+    """Post a letter, and drop the letter if the application accepts it. Otherwise return why the
+    letter stays."""
+    lock = one.letters.lock(one.name)
+    if lock is None:
+        return TAKEN_BY_ANOTHER
+    try:
+        verdict = await poster.post(letter.event, letter.content)
+        if verdict.taken is not Taken.YES:
+            return verdict.why
+        one.letters.drop(one.name)
+        return None
+    finally:
+        lock.release()

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from helpers.real.webhook_application import Application, hooked
 
 from zmqim.cli import main
 from zmqim.commands import down, restart
@@ -166,3 +167,23 @@ def test_a_dead_letter_that_another_command_has_taken_is_left_out(
     monkeypatch.setattr(DeadLetters, "names", lambda _: [name])
     assert main(["webhooks", *words, "--data", str(data.path)]) == 0
     assert said in capsys.readouterr().out
+
+
+def test_a_dead_letter_that_another_replay_is_posting_is_not_posted_again(
+    data: DataFolder, capsys: pytest.CaptureFixture[str]
+) -> None:
+    letters = letters_of(data.path / "gateway-1", "im")
+    letters.keep(letter_of("im", "msg.notify", "HTTP status 422", 1, b"[]"))
+    replay = ["webhooks", "replay", "--all", "--data", str(data.path)]
+    application = Application().start()
+    try:
+        data.topology.write_text(hooked(data.path, application, data.topology.read_text()))
+        lock = letters.lock(*letters.names())
+        assert lock is not None
+        assert main(replay) == 8
+        assert "stays: another call is posting" in capsys.readouterr().err
+        lock.release()
+        assert main(replay) == 0
+    finally:
+        application.stop()
+    assert application.told == [("msg.notify", [])]

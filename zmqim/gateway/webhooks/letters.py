@@ -112,13 +112,17 @@ class DeadLetters:
         just dropped it."""
         path = self.folder / f"{name}{_SUFFIX}"
         try:
-            return FileLock(path, path, create=False)
+            lock = FileLock(path, path, create=False)
         except AlreadyRunning:
             return None
         except DiskError:
             if path.exists():
                 raise
             return None
+        if path.exists():
+            return lock
+        lock.release()
+        return None
 
     def drop(self, name: str) -> None:
         """Delete a letter if it is still there."""

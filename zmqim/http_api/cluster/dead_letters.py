@@ -56,7 +56,10 @@ async def dead_letters(data: LettersRequest, port: GivenPort) -> DeadLettersAnsw
 async def replay_dead_letter(data: LetterRequest, port: GivenPort) -> LetterAnswer:
     """Post the event of a dead letter once more. If the application accepts the event, the dead
     letter is dropped."""
-    from zmqim.gateway.webhooks.replay import replay  # Only webhooks need an HTTP client.
+    from zmqim.gateway.webhooks.replay import (
+        TAKEN_BY_ANOTHER,
+        replay,
+    )  # Only webhooks need an HTTP client.
 
     if data.gateway != port.name:
         gateway, body = _known(port, data.gateway), _body_of(data)
@@ -66,7 +69,7 @@ async def replay_dead_letter(data: LetterRequest, port: GivenPort) -> LetterAnsw
         letters = await asyncio.to_thread(_folder_of, port, data)
         lock = await asyncio.to_thread(letters.lock, data.name)
         if lock is None:
-            return LetterAnswer(0, "another call is posting this dead letter")
+            return LetterAnswer(0, TAKEN_BY_ANOTHER)
         try:
             letter = await asyncio.to_thread(letters.read, data.name)
             why = await replay(port.context.topology, port.name, letter)
