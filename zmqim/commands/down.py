@@ -7,8 +7,8 @@ Options:
   --data DIR  The data folder of the cluster [default: zmqim-data].
   -h --help   Show this.
 
-The command waits until every process has ended. The exit code is 3 if no cluster runs on the data
-folder.
+The command waits until every process has ended. It also stops a cluster that is just starting. The
+exit code is 3 if no cluster runs on the data folder.
 """
 
 from __future__ import annotations
@@ -21,15 +21,22 @@ from zmqim import limits
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotRunning
 from zmqim.node.cluster import running_cluster
 from zmqim.node.control import ask
+from zmqim.node.folders import DataFolder
 from zmqim.node.supervising.supervision import STOP_ORDER
 from zmqim.node.supervising.supervisor import SUPERVISOR
 
 GRACE_S = 5.0
+START_SECONDS_MAX = 15.0
+"""Maximum time for which the command waits for a `zmqim up` that has the lock and has not described
+its cluster yet. When reached: the exit code is 3."""
+_LOOK_SECONDS = 0.02
 
 
 def run(arguments: Mapping[str, str]) -> int:
     """Ask the supervisor to stop, and wait until the lock is free."""
-    data = running_cluster(arguments["--data"]).folder
+    data = DataFolder(arguments["--data"])
+    _wait_for_start(data)
+    running_cluster(data.path)  # Raises NotRunning.
     is_asked = False
     deadline = time.monotonic() + len(STOP_ORDER) * limits.DRAIN_MS_MAX / 1000 + GRACE_S
     while data.locked():
@@ -44,6 +51,14 @@ def run(arguments: Mapping[str, str]) -> int:
                 f"The cluster on {str(data.path)!r} has not ended yet.",
                 hint=f"{data.run}/*.pid has the pids of its processes.",
             )
-        time.sleep(0.02)
+        time.sleep(_LOOK_SECONDS)
     print(f"Stopped the cluster on {data.path}.")
     return EXIT_OK
+
+
+def _wait_for_start(data: DataFolder) -> None:
+    """Wait while `zmqim up` prepares its start. The lock alone does not prove that a cluster runs,
+    because `zmqim recover` takes the lock too."""
+    deadline = time.monotonic() + START_SECONDS_MAX
+    while data.locked() and not data.cluster.exists() and time.monotonic() < deadline:
+        time.sleep(_LOOK_SECONDS)

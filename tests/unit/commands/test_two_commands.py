@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import threading
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -88,6 +89,27 @@ def test_down_waits_for_the_processes_although_no_supervisor_answers(
     monkeypatch.setattr(down, "ask", ask)
     assert main(["down", "--data", str(data.path)]) == 0
     assert not data.locked()
+
+
+def test_down_stops_a_cluster_that_is_just_starting(
+    data: DataFolder, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    lock = data.lock()
+    later = data.cluster.rename(data.run / "later")
+    start = threading.Timer(0.2, later.rename, [data.cluster])
+    monkeypatch.setattr(down, "ask", lambda *_: os.close(lock))
+    start.start()
+    code = main(["down", "--data", str(data.path)])
+    start.join()
+    assert (code, data.locked()) == (0, False)
+
+
+def test_down_does_not_take_a_recovery_for_a_cluster(
+    locked: DataFolder, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    locked.cluster.unlink()
+    monkeypatch.setattr(down, "START_SECONDS_MAX", 0.05)
+    assert main(["down", "--data", str(locked.path)]) == 3
 
 
 @pytest.mark.parametrize(
