@@ -7,6 +7,7 @@ from base64 import b64encode
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
+from shutil import copytree
 
 import pytest
 from helpers.disks.old_cluster import OldCluster
@@ -180,3 +181,21 @@ def test_a_follower_notices_a_restored_cluster_although_it_missed_the_stop(
         follower.close()
     files = [LogFile(path) for path in log_paths(tmp_path / "backups")]
     assert [file.info.birth for file in files if file.info.blocks] == births
+
+
+def test_a_follower_finds_the_storage_that_replaced_the_only_one(
+    running: Running, old: OldCluster, tmp_path: Path
+) -> None:
+    text, topology = topology_text(), running.folder.topology
+    topology.write_text(text.replace("storage-1", "storage-0"))
+    copytree(running.data / "storage-1", running.data / "storage-0")
+    follower = Follower(lambda: running, tmp_path / "backups", 0, lambda _: None)
+    try:
+        topology.unlink()
+        assert follower.look().until_ms == 0
+        topology.write_text(text)
+        old.apply(0, EraseUser("ann"))
+        follower.look()
+        assert follower.look().until_ms > 0
+    finally:
+        follower.close()

@@ -16,6 +16,7 @@ from base64 import b64decode
 from collections import defaultdict
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any, Final, NamedTuple
@@ -196,6 +197,10 @@ class Follower:
         Raise `ZmqimError` if the storages cannot give their logs, or if the disk is full.
         """
         states = self._states()
+        if not states:
+            # `zmqim apply` may have replaced all storages. During a restore there is no topology.
+            with suppress(ZmqimError):
+                self._storages = storages_of(self._running, self._running.topology())
         if states and not self._is_away and self._is_replaced():
             self._say("The cluster was restored or recovered. The archive goes on with its log.")
             self.finish()
