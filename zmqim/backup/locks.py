@@ -6,6 +6,9 @@ backup passes the gate before it takes its lock. So no host begins its first bac
 
 A storage gives its rows to one backup at a time, and cannot tell two commands apart. So a backup
 also locks the folder with the control sockets, which backups into other folders lock too.
+
+A storage also keeps its log for only one archive. So `zmqim backup follow` locks a file beside the
+control sockets, and a second such command is refused, whichever folder it names.
 """
 
 from __future__ import annotations
@@ -19,13 +22,14 @@ from typing import Final
 from zmqim.backup.folder import LOCKS, LOG
 from zmqim.errors import AlreadyRunning, NotRunning
 from zmqim.node.folders import DataFolder
-from zmqim.store.folder.files import FileLock
+from zmqim.store.folder.files import FileLock, disk_errors
 
 WAIT_SECONDS_MAX: Final = 3_600
 """Maximum time for which a command waits for other commands. When reached: the command fails."""
 _LOOK_SECONDS: Final = 0.2
 _GATE: Final = LOCKS
 """The name of the gate. Each host has a name, so no host has this lock."""
+_FOLLOW: Final = "follow.lock"
 
 Waiting = Callable[[], None]
 """A function that is called again and again while a command waits."""
@@ -77,6 +81,23 @@ def lock_for_removal(folder: Path, waiting: Waiting) -> ExitStack:
 def lock_of_follower(folder: Path, host: str) -> Path:
     """Return the file that `zmqim backup follow` locks while it runs on this host."""
     return folder / LOG / f"{host or 'follow'}{LOCKS}"
+
+
+def lock_logs(data: DataFolder) -> FileLock:
+    """Return the lock on the logs of this host's storages. Raise `AlreadyRunning` if another
+    `zmqim backup follow` has the lock."""
+    path = data.run / _FOLLOW
+    with disk_errors(path), suppress(FileExistsError):
+        path.touch(exist_ok=False)
+        path.chmod(0o644)  # If root creates the file, the owner of the folder must still open it.
+    try:
+        return FileLock(path, data.path, create=False)
+    except AlreadyRunning:
+        raise AlreadyRunning(
+            f"`zmqim backup follow` already archives the cluster on {str(data.path)!r}.",
+            hint="The storages of a host keep their logs for only one archive. For a second"
+            " archive, copy the folder of the first one.",
+        ) from None
 
 
 def _awaited(folder: Path, waiting: Waiting, paths: Callable[[], Iterable[Path]]) -> ExitStack:

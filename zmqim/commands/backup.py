@@ -45,7 +45,7 @@ hosts, run it on each host that has storages. While this host makes a backup int
 `follow` archives the log all the time, until Ctrl-C. With it you can restore any moment, and not
 only the moments of backups. It continues where it stopped, and makes a backup when one is needed.
 Keep making backups with `create`: the newer the last backup, the faster the restore. On a cluster
-of several hosts, run it on each host that has storages.
+of several hosts, run it on each host that has storages. A second `follow` on a host is refused.
 
 A backup is not encrypted: everybody who can read DIR can read all messages.
 

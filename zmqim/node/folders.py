@@ -5,7 +5,7 @@
     <data>/secrets/        api_key and bus_key, mode 0600
     <data>/run/            lock, cluster.json, topology.toml, <process>.pid, <process>.sock,
                            <process>.toml (a newer topology that the process has learned),
-                           <process>.modules/ (see `build_copy`)
+                           <process>.modules/ (see `build_copy`), follow.lock (`zmqim.backup.locks`)
 
 The supervisor holds the lock, and each of its children inherits it. So no second `up` can start on
 the same data while a process of an earlier run is alive.

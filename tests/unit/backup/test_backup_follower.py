@@ -5,6 +5,7 @@ from __future__ import annotations
 import threading
 from base64 import b64encode
 from collections.abc import Iterator
+from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 from shutil import copytree
@@ -20,7 +21,7 @@ from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.follower import Follower
 from zmqim.backup.log.log_file import LogFile
 from zmqim.chat.operations import EraseUser
-from zmqim.errors import NotRunning, ZmqimError
+from zmqim.errors import AlreadyRunning, NotRunning, ZmqimError
 from zmqim.ids import NodeUuid
 from zmqim.meta.record import born
 from zmqim.node.cluster import Running
@@ -199,3 +200,27 @@ def test_a_follower_finds_the_storage_that_replaced_the_only_one(
         assert follower.look().until_ms > 0
     finally:
         follower.close()
+
+
+def test_a_host_has_one_follower_whatever_its_folder(running: Running, tmp_path: Path) -> None:
+    def follow(name: str) -> Follower:
+        return Follower(lambda: running, tmp_path / name, 60, lambda _: None)
+
+    with closing(follow("first")), pytest.raises(AlreadyRunning, match="already archives"):
+        follow("second")
+    assert not (tmp_path / "second").exists()
+    follow("second").close()
+
+
+def test_a_follower_locks_the_new_data_folder_after_a_restore(
+    running: Running, old: OldCluster, tmp_path: Path
+) -> None:
+    socket, away = running.folder.run / "storage-1.sock", tmp_path / "away"
+    with closing(Follower(lambda: running, tmp_path / "first", 60, lambda _: None)) as follower:
+        socket.rename(away)
+        follower.look()
+        (running.folder.run / "follow.lock").unlink()
+        away.rename(socket)
+        follower.look()
+        with pytest.raises(AlreadyRunning, match="already archives"):
+            Follower(lambda: running, tmp_path / "second", 60, lambda _: None)

@@ -34,7 +34,7 @@ from zmqim.backup.create import (
     storages_of,
 )
 from zmqim.backup.folder import LOG, manifests
-from zmqim.backup.locks import lock_of_follower
+from zmqim.backup.locks import lock_logs, lock_of_follower
 from zmqim.backup.log.archive import History, LogReader, host_in
 from zmqim.backup.log.confirmed_times import ConfirmedTimes
 from zmqim.backup.log.log_file import (
@@ -117,6 +117,8 @@ class Follower:
         self._say = say
         self._running = find()
         check_place(self._running, folder, self._running.topology())
+        lock_logs(self._running.folder).release()  # A refused command creates no folder.
+        self._logs_lock: FileLock | None = None
         create_folder(folder / LOG)
         host = self._running.host
         self._ending = f"-{host}{SUFFIX}" if host else SUFFIX
@@ -157,6 +159,8 @@ class Follower:
     def _begin(self) -> None:
         """Continue after the last files, for the cluster that runs now."""
         self._running = self._find()
+        self._release_logs()  # After a restore, the data folder has another file for the lock.
+        self._logs_lock = lock_logs(self._running.folder)
         topology = self._running.topology()
         self._storages = storages_of(self._running, topology)
         self._partition_count = topology.partitions
@@ -177,6 +181,10 @@ class Follower:
         self._until_written = self._complete_until()
         self._end_at = time.monotonic() + self._file_seconds
         self._backup_look_at = 0.0
+
+    def _release_logs(self) -> None:
+        if self._logs_lock is not None:
+            self._logs_lock.release()
 
     def _start_at(self, partition: int, position: _Position) -> None:
         """Read a partition from the entry after this position."""
@@ -245,6 +253,7 @@ class Follower:
             self._writer.close()
         self._maker.shutdown()
         self._lock.release()
+        self._release_logs()
 
     def _states(self) -> dict[int, Holders]:
         """Return the storages of each partition. Raise `ZmqimError` if only storages of
