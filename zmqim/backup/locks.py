@@ -4,6 +4,9 @@ Each host holds its own lock while it makes a backup. A removal needs the locks 
 because a new backup uses files that no manifest names yet. A removal also holds the *gate*, and a
 backup passes the gate before it takes its lock. So no host begins its first backup unnoticed.
 
+Restores and checks share the *readers' lock*, which a removal needs too. Backups create its file,
+because a reader may run as another user, or on a disk that is read-only.
+
 A storage gives its rows to one backup at a time, and cannot tell two commands apart. So a backup
 also locks the folder with the control sockets, which backups into other folders lock too.
 
@@ -13,9 +16,11 @@ control sockets, and a second such command is refused, whichever folder it names
 
 from __future__ import annotations
 
+import fcntl
 import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, suppress
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -29,6 +34,8 @@ WAIT_SECONDS_MAX: Final = 3_600
 _LOOK_SECONDS: Final = 0.2
 _GATE: Final = LOCKS
 """The name of the gate. Each host has a name, so no host has this lock."""
+_READERS: Final = f"_readers{LOCKS}"
+"""The name of the readers' lock. No name of a host begins with an underscore."""
 _FOLLOW: Final = "follow.lock"
 
 Waiting = Callable[[], None]
@@ -41,6 +48,8 @@ def lock_for_backup(folder: Path, host: str, waiting: Waiting) -> ExitStack:
     Raise `AlreadyRunning` if this host already makes a backup in the folder.
     """
     with _awaited(folder, waiting, lambda: [folder / _GATE]):
+        with disk_errors(folder), suppress(FileExistsError):
+            (folder / _READERS).touch(0o600, exist_ok=False)
         try:
             return _locked(folder, [folder / f"{host}{LOCKS}"])
         except AlreadyRunning:
@@ -68,7 +77,7 @@ def lock_storages(data: DataFolder, waiting: Waiting) -> ExitStack:
 
 
 def lock_for_removal(folder: Path, waiting: Waiting) -> ExitStack:
-    """Wait until no backup is being made and no other removal runs, and return all locks."""
+    """Wait until no backup is being made or read and no other removal runs. Return all locks."""
 
     def paths() -> Iterator[Path]:
         # A removal creates no lock, because it may run as another user than the backups.
@@ -76,6 +85,14 @@ def lock_for_removal(folder: Path, waiting: Waiting) -> ExitStack:
         yield from folder.glob(f"?*{LOCKS}")
 
     return _awaited(folder, waiting, paths)
+
+
+def lock_for_reading(folders: Iterable[Path], waiting: Waiting) -> ExitStack:
+    """Wait until no removal runs in these folders, and return locks that make removals wait."""
+    with ExitStack() as held:
+        for folder in folders:
+            held.enter_context(_retried(folder, waiting, partial(_shared, folder / _READERS)))
+        return held.pop_all()
 
 
 def lock_of_follower(folder: Path, host: str) -> Path:
@@ -102,10 +119,15 @@ def lock_logs(data: DataFolder) -> FileLock:
 
 def _awaited(folder: Path, waiting: Waiting, paths: Callable[[], Iterable[Path]]) -> ExitStack:
     """Return the locks that `paths` names. Hold none of them while waiting."""
+    return _retried(folder, waiting, lambda: _locked(folder, paths()))
+
+
+def _retried(folder: Path, waiting: Waiting, lock: Callable[[], ExitStack]) -> ExitStack:
+    """Call `lock` until it no longer raises `AlreadyRunning`, and return its result."""
     deadline = time.monotonic() + WAIT_SECONDS_MAX
     while True:
         with suppress(AlreadyRunning):
-            return _locked(folder, paths())
+            return lock()
         if time.monotonic() >= deadline:
             raise AlreadyRunning(
                 f"Another command has used {folder} for {WAIT_SECONDS_MAX // 60} minutes.",
@@ -121,4 +143,16 @@ def _locked(folder: Path, paths: Iterable[Path]) -> ExitStack:
     with ExitStack() as held:
         for path in paths:
             held.callback(FileLock(path, folder, create=path.name.endswith(LOCKS)).release)
+        return held.pop_all()
+
+
+def _shared(path: Path) -> ExitStack:
+    """Return a shared lock on the file. Raise `AlreadyRunning` if a removal has the lock."""
+    with ExitStack() as held:
+        try:
+            fcntl.flock(held.enter_context(path.open("rb")), fcntl.LOCK_SH | fcntl.LOCK_NB)
+        except BlockingIOError:
+            raise AlreadyRunning(f"{path} is locked.") from None
+        except OSError:
+            return ExitStack()  # A restore must also work from a copy without the file or locks.
         return held.pop_all()

@@ -88,7 +88,7 @@ def remove_backups(
     """Remove the backups `names`, or with `keep` all except the newest `keep` ones of each host.
 
     All segments and log files stay while another backup has a damaged manifest, because that backup
-    may need them. Wait while a backup is being made.
+    may need them. Wait while a backup is being made or read.
 
     Also remove the unfinished files of killed commands, because these files have messages too.
     """

@@ -58,8 +58,9 @@ If two backups may be the newest because a clock was wrong, `restore` names both
 
 `remove` also removes the segments and the parts of the archived log that no other backup needs. If
 another backup has a damaged manifest, these all stay, and the exit code is 6. Then remove the
-damaged backup by its name. `remove` and `create` wait for each other, for an hour at most. `remove`
-also removes the unfinished files of a `create`, `follow` or `remove` that was killed.
+damaged backup by its name. `remove` waits for each `create`, `verify` and `restore` in DIR, and
+they wait for `remove`, for an hour at most. `remove` also removes the unfinished files of a
+`create`, `follow` or `remove` that was killed.
 
 `adopt` allows a cluster with one storage to run on a plain copy of its data folder. Make the copy
 while the cluster is stopped, and never start the original again.
@@ -83,6 +84,7 @@ from rich.table import Table
 
 from zmqim.backup.create import create_backup, sentence_of_missing
 from zmqim.backup.folder import BackupSet, Manifest, all_manifests, backup_set, name_in, rival_of
+from zmqim.backup.locks import lock_for_reading
 from zmqim.backup.log.archive import Archive, Base, LogReader, log_paths
 from zmqim.backup.log.follower import Follower, Progress
 from zmqim.backup.log.moment import parse_moment, text_of
@@ -140,7 +142,9 @@ def run(arguments: Mapping[str, Any]) -> int:
         "remove": _remove,
         "adopt": _adopt,
     }
-    return next(command(arguments) for name, command in commands.items() if arguments[name])
+    read = _folders(arguments) if arguments["verify"] or arguments["restore"] else []
+    with lock_for_reading(read, _saying_once(_WAITING)):
+        return next(command(arguments) for name, command in commands.items() if arguments[name])
 
 
 def _create(arguments: Mapping[str, Any]) -> int:

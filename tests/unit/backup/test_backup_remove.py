@@ -20,7 +20,7 @@ from zmqim.backup.folder import (
     unfinished_backups,
     write_manifest,
 )
-from zmqim.backup.locks import lock_for_backup, lock_for_removal, lock_storages
+from zmqim.backup.locks import lock_for_backup, lock_for_reading, lock_for_removal, lock_storages
 from zmqim.backup.remove import remove_backups
 from zmqim.cli import main
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, AlreadyRunning, NotRunning, UsageError
@@ -191,6 +191,33 @@ def test_a_removal_waits_while_a_backup_is_made(folder: Path) -> None:
         backup.close()
 
     assert remove_backups(folder, [], 1, end_the_backup).names == ["a-2", "a-1"]
+
+
+def test_a_removal_waits_for_all_readers_and_a_backup_does_not(folder: Path) -> None:
+    before = left(folder)
+    lock_for_backup(folder, "a", must_not_wait).close()
+    readers = [lock_for_reading([folder / "nowhere", folder], must_not_wait) for _ in range(2)]
+    lock_for_backup(folder, "a", must_not_wait).close()
+
+    def end_a_reader() -> None:
+        assert left(folder) == before
+        readers.pop().close()
+
+    assert (remove_backups(folder, [], 1, end_a_reader).names, readers) == (["a-2", "a-1"], [])
+
+
+@pytest.mark.parametrize("words", [["verify"], ["restore", "quickstart", "--data", "/dev/null/a"]])
+def test_verify_and_restore_wait_for_a_removal_in_each_folder(
+    folder: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    words: list[str],
+) -> None:
+    monkeypatch.setattr(locks, "WAIT_SECONDS_MAX", 0)
+    lock_for_backup(folder, "a", must_not_wait).close()
+    with lock_for_removal(folder, must_not_wait):
+        code = main(["backup", words[0], str(folder / "other"), *words[1:], "--also", str(folder)])
+    assert (code, f"Another command has used {folder}" in capsys.readouterr().err) == (4, True)
 
 
 def test_the_wait_of_a_removal_ends(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
