@@ -47,6 +47,7 @@ from zmqim.node.folders import (
     api_key_path,
     new_api_key,
     read_api_key,
+    remove_unfinished,
     write_json,
     write_whole,
 )
@@ -110,6 +111,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
     _free_reserves(topology, data, processes)
     moved = _moved_ports(topology, data)
     write_whole(data.topology, topology.text.encode())
+    remove_unfinished(data.secrets)
     key_path = _make_api_key(topology, data)
     has_bus_key = NO_KEY not in _make_bus_key(topology, data)
     write_json(data.cluster, _description(topology, host, path, key_path))

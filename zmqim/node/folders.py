@@ -33,6 +33,8 @@ LOCK_WAIT_S = 15.0
 """Maximum time for which a new `up` waits for processes whose supervisor was killed. These
 processes normally end sooner."""
 _DISK_FAULTS = (errno.ENOSPC, errno.EDQUOT, errno.EIO)
+_UNFINISHED = ".zmqim-tmp"
+"""The suffix of a file that `write_whole` has not renamed yet. Its writer locks the file."""
 
 
 class DataFolder:
@@ -208,11 +210,10 @@ def write_whole(path: Path, content: bytes) -> None:
 
     If root does this, the file belongs to the owner of the folder, whose processes must read it.
     """
-    import tempfile  # Takes 1 MB of memory, and most processes write no such file.
-
+    remove_unfinished(path.parent)
     beside = ""
     try:
-        fd, beside = tempfile.mkstemp(dir=path.parent, prefix=f".{path.name}.")
+        fd, beside = _new_locked_file(path)
         with os.fdopen(fd, "wb") as file:
             if os.geteuid() == 0:
                 folder = path.parent.stat()
@@ -220,7 +221,7 @@ def write_whole(path: Path, content: bytes) -> None:
             file.write(content)
             file.flush()
             os.fsync(file.fileno())
-        os.replace(beside, path)
+            os.replace(beside, path)
         beside = ""
         sync_folder(path.parent)
     except OSError as error:
@@ -229,6 +230,28 @@ def write_whole(path: Path, content: bytes) -> None:
         if beside:
             with suppress(OSError):
                 os.unlink(beside)
+
+
+def remove_unfinished(folder: Path) -> None:
+    """Remove the temporary files of writers that were killed. Such a file can have a valid key."""
+    with suppress(OSError):
+        for path in folder.glob(f".*{_UNFINISHED}"):
+            with suppress(OSError), path.open("rb") as file:
+                fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+                path.unlink()
+
+
+def _new_locked_file(path: Path) -> tuple[int, str]:
+    """Create and lock a temporary file beside `path`. Return its descriptor and its path."""
+    import tempfile  # Takes 1 MB of memory, and most processes write no such file.
+
+    while True:
+        fd, beside = tempfile.mkstemp(_UNFINISHED, f".{path.name}.", path.parent)
+        with suppress(OSError):  # Where locks do not work, nobody removes the file either.
+            fcntl.flock(fd, fcntl.LOCK_EX)
+        if os.path.exists(beside):
+            return fd, beside
+        os.close(fd)  # Another process has removed the file before it was locked.
 
 
 def write_error(path: Path, error: OSError) -> ZmqimError:

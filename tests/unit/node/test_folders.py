@@ -91,6 +91,27 @@ def test_a_failed_write_leaves_no_file_behind(data: DataFolder) -> None:
     assert list(data.run.iterdir()) == [data.topology]
 
 
+def test_the_next_write_removes_the_key_of_a_killed_writer_but_not_of_a_living_one(
+    data: DataFolder,
+) -> None:
+    stalled = (
+        "import os, sys; from zmqim.node.folders import DataFolder, new_api_key\n"
+        "os.replace = lambda *_: (print(flush=True), sys.stdin.read())\n"
+        "new_api_key(DataFolder(sys.argv[1]))"
+    )
+    of_operator = data.secrets / ".api_key.original"
+    of_operator.touch()
+    command = [sys.executable, "-c", stalled, str(data.path)]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as writer:
+        assert writer.stdout is not None
+        writer.stdout.readline()
+        write_whole(data.bus_key, b"key")
+        while_alive = len(list(data.secrets.iterdir()))
+        writer.kill()
+    write_whole(data.bus_key, b"key")
+    assert (while_alive, set(data.secrets.iterdir())) == (3, {of_operator, data.bus_key})
+
+
 @pytest.mark.needs_root
 def test_a_file_that_root_writes_belongs_to_the_owner_of_the_folder(data: DataFolder) -> None:
     os.chown(data.secrets, 12_345, 23_456)
