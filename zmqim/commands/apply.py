@@ -63,8 +63,6 @@ from zmqim.topology import Topology, find, load
 ACCEPT_SECONDS = 20.0
 """Maximum time until a storage knows the last change, and again until the meta group has accepted
 the next change. The group may need an election first."""
-REFUSED_SECONDS = 2.0
-"""Time after a refusal in which a storage can still learn that the cluster has the next version."""
 
 
 def run(arguments: Mapping[str, Any]) -> int:
@@ -252,16 +250,16 @@ def _propose(running: Running, bus: BusClient, wanted: Topology, *, is_pause: bo
         )
     if "error" in answer:
         raise ZmqimError(str(answer["error"]))
-    unrefused_at = time.monotonic()
     while running.topology().version < wanted.version:
         changes = bus.ask("changes", names=[chosen]).get(chosen, {})
-        # A storage keeps one refusal for all commands. The cluster may have accepted this change,
-        # and then refused the change of another command.
-        if not changes.get("refusal") or changes["version"] >= wanted.version:
-            unrefused_at = time.monotonic()
-        elif time.monotonic() >= min(unrefused_at + REFUSED_SECONDS, deadline):
-            raise NotAdmitted(f"The cluster refused the change: {changes['refusal']}.")
-        if time.monotonic() > deadline:
+        is_late = time.monotonic() > deadline
+        if "proposal" in answer:
+            refusal = changes.get("refusals", {}).get(answer["proposal"])
+        else:  # A storage of an earlier version keeps one refusal, which may be another command's.
+            refusal = changes.get("refusal") if is_late else None
+        if refusal:
+            raise NotAdmitted(f"The cluster refused the change: {refusal}.")
+        if is_late:
             raise DeadlinePassed(
                 f"The cluster has not accepted the change within {ACCEPT_SECONDS:.0f} s.",
                 hint="`zmqim status` shows the problem. A majority of the meta group must be up.",

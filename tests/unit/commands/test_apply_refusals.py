@@ -83,26 +83,29 @@ def test_the_refusal_of_another_change_does_not_count(
     here = running(tmp_path)
     here.folder.create()
 
-    def propose(*versions: int) -> None:
-        """Propose `mine` to a storage that has a refusal, and names these versions."""
+    def propose(**facts: object) -> None:
+        """Propose `mine` to a storage that has a refusal. The third look finds `mine` accepted."""
         here.folder.topology.write_text(BEFORE.text, encoding="utf-8")
-        left = [1, 1, *versions]
+        answers = [{"version": 1, "refusal": "too late", **facts}] * 5
 
         def ask(*_: object, **__: object) -> dict[str, dict[str, object]]:
-            if len(left) == 1:
+            if len(answers) == 1:
                 here.folder.topology.write_text(mine.text, encoding="utf-8")
-            return {"storage-1": {"version": left.pop(0), "refusal": "too late"}}
+            return {"storage-1": answers.pop()}
 
         monkeypatch.setattr(BusClient, "ask", ask)
         with BusClient(BEFORE.cluster_id, {}, ["none"]) as storages:
             apply._propose(here, storages, mine)
 
     monkeypatch.setattr(Running, "supervisor", lambda _: {"renewals": []})
-    propose(1, 2)
-    monkeypatch.setattr(apply, "REFUSED_SECONDS", 0.0)
-    propose(2, 2)
+    propose(proposal="mine", refusals={"other": "too late"})
+    with pytest.raises(NotAdmitted, match="refused the change: it is wrong"):
+        propose(proposal="mine", refusals={"mine": "it is wrong", "other": "too late"})
+    # A storage of an earlier version does not say whose refusal it has.
+    propose()
+    monkeypatch.setattr(apply, "ACCEPT_SECONDS", 0.0)
     with pytest.raises(NotAdmitted, match="refused the change: too late"):
-        propose(1, 1)
+        propose()
 
 
 def asked_storages(

@@ -36,6 +36,7 @@ from zmqim.bus.replication import (
     ChangeGroup,
     ChangeResult,
     LayoutProposal,
+    LayoutRefused,
     RemovedReplicas,
     VoteRequest,
     VoteResult,
@@ -58,6 +59,7 @@ from zmqim.meta.state import MetaState
 from zmqim.raft.config import StepKind
 from zmqim.raft.log import LogExtent
 from zmqim.raft.replica_meta import ReplicaMeta, ReplicaStatus
+from zmqim.storage.cluster.meta_group import REFUSALS_MAX, proposal_id
 from zmqim.storage.sizes import Sizes
 from zmqim.store.memory import MemoryRowStore
 
@@ -435,6 +437,46 @@ def test_a_leader_that_hands_over_takes_no_new_description(trio: Trio) -> None:
     core.receive(trio.now, ONE, LayoutProposal(encode(publish)))
     trio.turn(name)
     assert core.multi_raft.cores[META].last == last
+
+
+def unsound(text: str, version: int = 2) -> PublishLayout:
+    """Return a proposal that the meta group refuses."""
+    return PublishLayout(text, Layout(version, b"", (), (), (), ()))
+
+
+def test_each_proposal_has_its_own_refusal(trio: Trio) -> None:
+    name = next(one for one in NAMES if one != meta_leader(trio))
+    registry = trio[name].core.registry
+    first, second = unsound("first"), unsound("second")
+    registry.propose_layout(trio.now, first)
+    trio.turn(name)
+    registry.propose_layout(trio.now, second)
+    trio.until(lambda: bool(registry.refusals))
+    assert list(registry.refusals) == [proposal_id(first)]
+    assert (registry.refusal, registry.is_proposing) == ("", True)
+    trio.until(lambda: not registry.is_proposing)
+    assert list(registry.refusals) == [proposal_id(first), proposal_id(second)]
+    assert registry.refusal == "the layout does not fit this cluster"
+    registry.propose_layout(trio.now, first)
+    assert list(registry.refusals) == [proposal_id(second)]
+
+
+def test_a_proposal_for_a_version_that_the_cluster_has_gets_no_refusal(trio: Trio) -> None:
+    registry = trio[ONE].core.registry
+    registry.propose_layout(trio.now, unsound("late", version=1))
+    trio.turn(ONE)
+    trio.run(500)
+    assert (registry.refusals, registry.is_proposing) == ({}, True)
+
+
+def test_a_refusal_of_an_earlier_version_of_zmqim_counts_for_the_last_proposal(trio: Trio) -> None:
+    core = trio[ONE].core
+    for number in range(REFUSALS_MAX + 1):
+        core.registry.propose_layout(trio.now, unsound(str(number)))
+        core.receive(trio.now, TWO, LayoutRefused(2, f"reason {number}"))
+        trio.turn(ONE)
+        assert (core.registry.refusal, core.registry.is_proposing) == (f"reason {number}", False)
+    assert len(core.registry.refusals) == REFUSALS_MAX
 
 
 def test_a_replica_that_is_removed_before_it_has_applied_everything_needs_no_more_turns(

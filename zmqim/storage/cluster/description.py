@@ -12,7 +12,7 @@ from zmqim.errors import TopologyError, WireError
 from zmqim.ids import Milliseconds
 from zmqim.layout import LAYOUT_LEVEL, joined, level_of, parted
 from zmqim.meta.operations import PublishLayout
-from zmqim.storage.cluster.meta_group import MetaGroup
+from zmqim.storage.cluster.meta_group import MetaGroup, proposal_id
 from zmqim.storage.core import StorageCore
 from zmqim.topology import read_learned
 
@@ -46,8 +46,9 @@ def propose(
             "error": f"An older version of zmqim runs {', '.join(old)}, which cannot learn this"
             " topology. Restart these processes first."
         }
-    core.registry.propose_layout(now, PublishLayout(text, layout))
-    return {"version": layout.version}
+    operation = PublishLayout(text, layout)
+    core.registry.propose_layout(now, operation)
+    return {"version": layout.version, "proposal": proposal_id(operation)}
 
 
 def notes(core: StorageCore) -> list[str]:
@@ -80,7 +81,8 @@ def progress(core: StorageCore, endpoint: Endpoint) -> dict[str, object]:
     published = registry.published
     return {
         "version": endpoint.topology.version,
-        "refusal": registry.refusal,
+        "refusal": registry.refusal,  # For commands of earlier versions.
+        "refusals": dict(registry.refusals),
         "moves_left": None if registry.group is None else registry.group.state.moves_left,
         "moves_version": 0 if published is None else published.layout.version,
         "waits": {str(number): why for number, why in sorted(registry.waits.items())},

@@ -61,7 +61,11 @@ from zmqim.raft.groups import MultiRaft
 from zmqim.raft.replica_meta import ReplicaMeta
 from zmqim.ring.document import RingDocument, StorageLike
 from zmqim.storage.partition.replica import Machine, Replica
+from zmqim.system.blake2 import blake2b
 from zmqim.topology_values import Topology
+
+REFUSALS_MAX = 16
+"""Maximum number of refused proposals that a storage keeps. When reached: it forgets the oldest."""
 
 
 class MetaGroup(Replica):
@@ -111,6 +115,11 @@ def boot_request(me: Peer, storages: Sequence[StorageLike], start: bytes) -> Boo
     return BootRequest(me.name, me.node_uuid, me.incarnation, start, mine.zone, mine.weight)
 
 
+def proposal_id(operation: PublishLayout) -> str:
+    """Return the id that tells a proposal from other proposals for the same version."""
+    return blake2b(encode(operation), digest_size=16).hexdigest()
+
+
 def _unknown() -> bool:
     """Return True: without an endpoint nobody knows the feature levels."""
     return True
@@ -126,8 +135,8 @@ class _Lead:
         self.is_founding = False
         self.booting: dict[bytes, tuple[NodeName, BootRequest, tuple[int, ...]]] = {}
         """By `start`: each `BootRequest` whose operations are not applied yet."""
-        self.layouts: dict[int, tuple[NodeName, int]] = {}
-        """By log index: (proposer, version) of each layout that is not applied yet."""
+        self.layouts: dict[int, tuple[NodeName, PublishLayout]] = {}
+        """By log index: each layout that is not applied yet, with its proposer."""
         self.away: dict[str, int] = {}
         """Storages without a link to this one, and since when."""
 
@@ -171,8 +180,9 @@ class Registry:
         """By group: a sentence that says what the next change of the group waits for."""
         self.removed: list[tuple[int, int]] = []
         """(partition, replica id) of each replica here that was removed from its group."""
-        self.refusal = ""
-        """The reason why the meta group refused the last layout that was proposed here."""
+        self.refusals: dict[str, str] = {}
+        """By `proposal_id`: why the meta group refused a layout that was proposed here."""
+        self._last_proposed = ""
 
     @property
     def number(self) -> int:
@@ -214,6 +224,11 @@ class Registry:
         return self._proposal is not None
 
     @property
+    def refusal(self) -> str:
+        """The reason why the meta group refused the last layout that was proposed here."""
+        return self.refusals.get(self._last_proposed, "")
+
+    @property
     def feature_level(self) -> int:
         """The cluster's feature level, as the replica on this storage has applied it; 0 if there is
         no replica."""
@@ -225,7 +240,8 @@ class Registry:
         group answers."""
         self._proposal = operation
         self._propose_at = now
-        self.refusal = ""
+        self._last_proposed = proposal_id(operation)
+        self.refusals.pop(self._last_proposed, None)
 
     # ---- events ----------------------------------------------------------------------------------
 
@@ -264,15 +280,26 @@ class Registry:
                     self._lead.driver.answer(now, message)
             case LayoutProposal():
                 self._take_layout(now, wall_ms, source, message)
-            case LayoutRefused(version=version, text=text):
-                if self._proposal is not None and self._proposal.layout.version == version:
-                    self._proposal, self.refusal = None, text
+            case LayoutRefused():
+                self._note_refusal(message)
             case RemovedReplicas(replicas=replicas):
                 self.removed += replicas
             case ReplicaQuery():
                 self._answer_replica_query(now, wall_ms, source, message)
             case _:
                 raise AssertionError(f"{type(message).__name__} is not for the registry")
+
+    def _note_refusal(self, refused: LayoutRefused) -> None:
+        """Keep a refusal for the command that waits for it, and stop repeating its proposal."""
+        which, proposal = refused.proposal, self._proposal
+        if proposal is not None and proposal.layout.version == refused.version:
+            which = which or self._last_proposed
+            if which == self._last_proposed:
+                self._proposal = None
+        if which:
+            self.refusals[which] = refused.text
+            if len(self.refusals) > REFUSALS_MAX:
+                del self.refusals[next(iter(self.refusals))]
 
     # ---- the turn --------------------------------------------------------------------------------
 
@@ -304,12 +331,16 @@ class Registry:
                 if len(results) == len(indices):
                     del lead.booting[start]
                     self._send(now, wall_ms, Send(source, answered(request, results)))
-            for index, (source, version) in list(lead.layouts.items()):
+            for index, (source, operation) in list(lead.layouts.items()):
                 result = group.results.get(index)
                 if result is not None:
                     del lead.layouts[index]
-                if isinstance(result, Refused):
-                    self._send(now, wall_ms, Send(source, LayoutRefused(version, result.text)))
+                # If the cluster has this version already, the proposer learns the description. The
+                # proposal may be a retry of one that the group has accepted.
+                ring, version = group.state.ring, operation.layout.version
+                if isinstance(result, Refused) and (ring is None or ring.version < version):
+                    refused = LayoutRefused(version, result.text, proposal_id(operation))
+                    self._send(now, wall_ms, Send(source, refused))
         group.results.clear()
 
     def report_soon(self) -> None:
@@ -391,7 +422,7 @@ class Registry:
         if group.state.cluster.feature_level < level:
             self._propose(now, wall_ms, group, SetFeatureLevel(level))
         index = self._propose(now, wall_ms, group, operation)
-        lead.layouts[index] = (source, operation.layout.version)
+        lead.layouts[index] = (source, operation)
 
     def _answer_replica_query(
         self, now: int, wall_ms: int, source: NodeName, query: ReplicaQuery
