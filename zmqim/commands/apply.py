@@ -11,7 +11,7 @@ Options:
   --no-wait   Return when the cluster has accepted the change. The work goes on in the cluster.
   --pause     Let no further replica move. A replica that is being copied takes over after --resume.
   --resume    Go on after --pause.
-  --undo      Go back to the topology before the last change.
+  --undo      Go back to the topology before the last change, also if that change was an undo.
   --data DIR  The data folder of the cluster [default: zmqim-data].
   -h --help   Show this.
 
@@ -29,6 +29,7 @@ it shows the rest of the last change.
 from __future__ import annotations
 
 import json
+import shlex
 import sys
 import time
 from collections.abc import Mapping, Sequence
@@ -80,6 +81,8 @@ def run(arguments: Mapping[str, Any]) -> int:
     plan = plan_of(present, wanted, _replica_bytes(running, present))
     plan += about_silent_storages(running, present, wanted)
     is_changed = bool(plan) or arguments["--pause"] or arguments["--resume"]
+    if arguments["--undo"] and plan:
+        _explain_undo(running)
     if is_json:
         print(json.dumps({"version": present.version, "changes": plan}), flush=True)
     else:
@@ -133,6 +136,20 @@ def _wanted(present: Topology, running: Running, arguments: Mapping[str, Any]) -
         wanted = next_topology(present, read_saved_text(path, "The topology file"))
     check_this_host(running, present, wanted)
     return wanted
+
+
+def _explain_undo(running: Running) -> None:
+    """Warn that an undo must not be repeated. The cluster does not know whether its last change was
+    an undo. The warning comes before the change, because the operator can lose the connection."""
+    words = ["zmqim", "apply", str(running.folder.topology), "--data", str(running.data)]
+    print(
+        "This reverses the last change. If that was an undo, the undone change is made again.",
+        "After an interruption, do not repeat --undo. This command shows the rest instead:",
+        f"  {shlex.join(words)}",
+        sep="\n",
+        file=sys.stderr,
+        flush=True,
+    )
 
 
 def _new_hosts(before: Topology, after: Topology) -> list[str]:

@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
+import json
+import os
+import shlex
 import socket
 from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
 
+from zmqim.cli import main
 from zmqim.commands import apply, join
 from zmqim.commands.parts.change_checks import check_hosts
 from zmqim.errors import DeadlinePassed, NotAdmitted, PortInUse, UsageError
 from zmqim.meta.next_layout import next_topology, paused
 from zmqim.node.bus_client import BusClient
 from zmqim.node.cluster import Running
-from zmqim.node.folders import DataFolder
+from zmqim.node.folders import DataFolder, write_json
 from zmqim.topology import Topology, read_learned
 
 TEXT = """cluster = "grows"
@@ -188,3 +192,23 @@ def test_a_missing_file_for_the_api_key_is_refused_also_by_undo(tmp_path: Path) 
     key.unlink()
     with pytest.raises(UsageError, match="There is no API key in"):
         apply._wanted(after, running(tmp_path), {**asked, "--undo": True})
+
+
+def test_an_undo_says_what_to_run_in_place_of_a_second_undo(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(Running, "supervisor", lambda _: {"processes": {}})
+    data = DataFolder(tmp_path / "my data")
+    data.create()
+    data.topology.write_text(next_topology(BEFORE, f"replace_after = 30\n{TEXT}").text)
+    write_json(data.cluster, {"cluster": "a", "host": "", "gateways": [], "api_key_file": "key"})
+    lock = data.lock()
+    try:
+        assert main(["apply", "--undo", "--dry-run", "--json", "--data", str(data.path)]) == 0
+        plan, warning = capsys.readouterr()
+        assert json.loads(plan)["changes"]
+        assert "the undone change is made again" in warning
+        assert main([*shlex.split(warning.splitlines()[-1])[1:], "--dry-run"]) == 0
+        assert "Nothing to change" in capsys.readouterr().out
+    finally:
+        os.close(lock)
