@@ -448,11 +448,12 @@ def _name(number: int) -> str:
 def _numbers_to_open(folder: Path, create: bool) -> list[int]:
     """Return the numbers of the generations to open, oldest first, and tidy up after a crash."""
     with disk_errors(folder):
-        names = sorted(entry.name for entry in folder.iterdir() if entry.is_dir())
+        names = [entry.name for entry in folder.iterdir() if entry.is_dir()]
         for name in names:
             if name.endswith(".dead"):
                 shutil.rmtree(folder / name)
-    numbers = [int(match.group(1)) for match in map(_NAME.fullmatch, names) if match]
+    # Sort the numbers, because the name g1000000 comes before g999999.
+    numbers = sorted(int(match.group(1)) for match in map(_NAME.fullmatch, names) if match)
     if numbers and not is_created(folder / _name(numbers[-1])) and (create or len(numbers) > 1):
         _set_aside(folder / _name(numbers.pop()))
     for before, after in pairwise(numbers):

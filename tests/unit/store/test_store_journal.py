@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -15,7 +16,7 @@ from zmqim.errors import AlreadyRunning, DamagedData, DiskError
 from zmqim.limits import KB, MB
 from zmqim.store.interface import Extent, JournalBatch, LoadedPartition
 from zmqim.store.journal import LevelJournal, open_journal
-from zmqim.store.keys import RUN_BYTES_MAX, entry_key
+from zmqim.store.keys import READY_KEY, RUN_BYTES_MAX, entry_key, number_body
 from zmqim.store.mark import DurableMark
 from zmqim.store.rows import open_rows
 
@@ -314,6 +315,19 @@ def test_the_only_generation_is_never_set_aside(
     with pytest.raises(DamagedData):
         open_raft()
     assert folders(tmp_path / "raft") == ["g000001"]
+
+
+def test_generations_open_in_order_when_their_names_get_a_seventh_digit(
+    tmp_path: Path, open_raft: Opener
+) -> None:
+    open_raft(create=True).close()
+    first = tmp_path / "raft" / "g000001"
+    with closing(open_rows(first)) as rows:
+        rows.write([(READY_KEY, number_body(999_999))])
+    first.rename(first.with_name("g999999"))
+    append(open_raft(), 0, Extent(1, 500, 0, 0))
+    assert folders(tmp_path / "raft") == ["g1000000", "g999999"]
+    assert open_raft().read(0, 1, 500, MB) == bodies(0, 1, 500)
 
 
 def test_a_missing_generation_in_the_middle_is_damage(tmp_path: Path, open_raft: Opener) -> None:
