@@ -114,15 +114,14 @@ class GatewayCore:
         self.name = name
         self.counters = Counters()
         number = int.from_bytes(node_uuid[:ORIGIN_BYTES])
-        origin = number << 32
         self._transients: list[TransientSent] = []
         self._wheel = Wheel()
         self._routers = Routers(ring)
         numbers = Numbers()
-        self._sessions = Sessions(bounds, self.counters.count)
+        self._sessions = Sessions(bounds, self.counters.count, number << 32)
         self._requests = Requests(self._routers, self._wheel, numbers)
         self._system = SystemUids(self._requests, self._wheel)
-        self._trail = Trail(origin)
+        self._trail = Trail()
         self._sender = Sender(
             self._sessions,
             self._requests,
@@ -133,7 +132,6 @@ class GatewayCore:
             random,
             self.counters,
             bounds,
-            origin,
             self._trail,
         )
         self._approvals = Approvals(self._sessions, self._sender)
@@ -145,7 +143,6 @@ class GatewayCore:
             self._wheel,
             self.counters,
             self._command_acks,
-            origin,
             self._trail,
         )
         self._fan_out = FanOut(self._sessions, self._pusher, self._wheel, self.counters)

@@ -26,9 +26,7 @@ _Acknowledged = tuple[int, int, str, int, int, int, int]
 class Trail:
     """The last answered SENDs and the last acknowledged pushes of this gateway."""
 
-    def __init__(self, gateway_origin: int) -> None:
-        """`gateway_origin` is this gateway's part of every `SendMessage.origin`."""
-        self._origin = gateway_origin
+    def __init__(self) -> None:
         self._sends: deque[_Sent] = deque(maxlen=limits.TRAIL_MAX)
         self._pushes: deque[_Acknowledged] = deque(maxlen=limits.TRAIL_MAX)
 
@@ -117,7 +115,7 @@ class Trail:
         for session in sessions.by_number.values():
             if session.phase is not OPEN or session.number in known:
                 continue
-            if message.origin != self._origin | session.number:
+            if message.origin != session.origin:
                 push = _push_to(now, session, message)
                 if push is not None:
                     found.append(push)

@@ -97,10 +97,8 @@ class Sender:
         random: Random,
         counters: Counters,
         bounds: Limits,
-        gateway_origin: int,
         trail: Trail,
     ) -> None:
-        """`gateway_origin` is this gateway's part of every `SendMessage.origin`."""
         self._sessions = sessions
         self._requests = requests
         self._system = system
@@ -112,7 +110,6 @@ class Sender:
         self._trail = trail
         self._per_second = bounds.sends_per_second
         self._burst = 1_000 * bounds.send_burst
-        self._origin = gateway_origin
         self._waiting: dict[int, Waiting] = {}
         self._ready: list[Lane] = []
         self._waves = Waves(self._waiting)
@@ -174,7 +171,7 @@ class Sender:
                 flags,
                 packet.expire,
                 packet.topic,
-                self._origin | session.number,
+                session.origin,
                 session.uid in self._system.uids,
                 _ASK if packet.channel_type == _PERSON else 0,
             )

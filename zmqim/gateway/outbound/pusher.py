@@ -156,7 +156,6 @@ class Pusher:
         wheel: Wheel,
         counters: Counters,
         command_acks: CommandAcks,
-        gateway_origin: int,
         trail: Trail,
     ) -> None:
         self._sessions = sessions
@@ -164,7 +163,6 @@ class Pusher:
         self._wheel = wheel
         self._counters = counters
         self._command_acks = command_acks
-        self._origin = gateway_origin
         self._trail = trail
         self._pulls: dict[tuple[ChannelKey, int], list[Session]] = {}
         """The sessions that wait for a read from the log, by its channel and first sequence."""
@@ -208,7 +206,7 @@ class Pusher:
         # Messages with NO_PERSIST have no sequence, so a session that cannot take one now never
         # gets it.
         outbound = session.outbound
-        if message.origin == self._origin | session.number:
+        if message.origin == session.origin:
             return
         if self._is_over(now, message.expires_at):
             return
@@ -224,7 +222,7 @@ class Pusher:
         # marker either, because a RECV cannot say that its message is deleted.
         outbound = session.outbound
         outbound.cursors[message.key] = message.sequence
-        if message.origin == self._origin | session.number or message.flags & _DELETED:
+        if message.origin == session.origin or message.flags & _DELETED:
             return
         if self._is_over(now, message.expires_at):
             return

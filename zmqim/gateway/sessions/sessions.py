@@ -53,6 +53,7 @@ class Session:
         "inbound",
         "number",
         "opened_at",
+        "origin",
         "out",
         "outbound",
         "packets_in",
@@ -68,8 +69,10 @@ class Session:
         "version",
     )
 
-    def __init__(self, now: int, number: int, peer_address: str, tokens: int) -> None:
+    def __init__(self, now: int, number: int, origin: int, peer_address: str, tokens: int) -> None:
         self.number = number
+        self.origin = origin
+        """The `SendMessage.origin` of this session's messages."""
         self.peer_address = peer_address
         self.phase = Phase.NEW
         self.opened_at = now
@@ -102,7 +105,8 @@ class Session:
 class Sessions:
     """All sessions of this gateway, by number and by uid."""
 
-    def __init__(self, bounds: Limits, count: Callable[[str], None]) -> None:
+    def __init__(self, bounds: Limits, count: Callable[[str], None], gateway_origin: int) -> None:
+        """`gateway_origin` is this gateway's part of every `SendMessage.origin`."""
         self.by_number: dict[int, Session] = {}
         self.connecting = 0
         """Number of sessions that are not OPEN yet."""
@@ -115,6 +119,7 @@ class Sessions:
         self.is_watched = False
         self._bounds = bounds
         self._count = count
+        self._origin = gateway_origin
         self._by_uid: dict[str, list[Session]] = {}
         self._spoken_to: list[Session] = []
         self._effects: list[Effect] = []
@@ -131,7 +136,8 @@ class Sessions:
 
     def open(self, now: int, number: int, peer_address: str) -> Session:
         """Add a session in phase NEW."""
-        session = Session(now, number, peer_address, self._bounds.send_burst)
+        # With XOR, numbers beyond 32 bits also get different origins.
+        session = Session(now, number, self._origin ^ number, peer_address, self._bounds.send_burst)
         self.by_number[number] = session
         self.connecting += 1
         return session

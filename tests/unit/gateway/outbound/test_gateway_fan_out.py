@@ -15,6 +15,7 @@ from helpers.cores.gateway_rig import (
     queries,
     recvs,
     sequences,
+    submitted,
     to_client,
 )
 
@@ -143,6 +144,17 @@ class TestOrder:
         assert sequences(effects, 1) == [1, 3]
         assert sequences(effects, 2) == [1, 2, 3]
         assert queries(effects) == []
+
+    def test_sessions_with_numbers_beyond_32_bits_have_origins_of_their_own(self, rig: Rig) -> None:
+        late = 2**32 + 1
+        rig.open_session(late, "cid")
+        rig.send(late, "ada")
+        [sent] = submitted(rig.turn())
+        rig.push(1, [1, late], origin=sent.origin)
+        rig.push(2, [1, late], origin=ORIGIN | 1)
+        effects = rig.turn()
+        assert sequences(effects, 1) == [1]
+        assert sequences(effects, late) == [2]
 
     def test_the_command_channel_has_a_cursor_of_its_own(self, rig: Rig) -> None:
         rig.push(5, [1])
