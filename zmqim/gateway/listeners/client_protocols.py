@@ -12,13 +12,13 @@ import os
 from collections.abc import Sequence
 from typing import Final
 
-from zmqim.chat.codes import ChannelType
+from zmqim.chat.codes import ChannelType, Reason
 from zmqim.errors import WireError
 from zmqim.gateway.plugin import Connection, GatewayPort
 from zmqim.jsonrpc.codec import ServerCodec as JsonCodec
 from zmqim.jsonrpc.texts import received
 from zmqim.wkproto.codec import ENTROPY_BYTES, ServerCodec
-from zmqim.wkproto.packets import FromServer, Recv
+from zmqim.wkproto.packets import FromServer, Recv, Recvack, Sendack
 from zmqim.wkproto.sealed import SharedRecv
 
 _PERSON: Final = int(ChannelType.PERSON)
@@ -98,8 +98,8 @@ class Client:
     def frames_of(self, packets: Sequence[FromServer]) -> list[bytes]:
         """Return one frame or message for each packet.
 
-        Leave out and count a packet that the client's protocol version cannot express. Example: a
-        sequence above 2³² − 1 needs version 6.
+        Count a packet that the client's protocol version cannot express, and leave it out or
+        replace it. Example: a sequence above 2³² − 1 needs version 6.
         """
         raise AssertionError("each protocol has frames of its own")
 
@@ -134,7 +134,7 @@ class WkprotoClient(Client):
         return True
 
     def frames_of(self, packets: Sequence[FromServer]) -> list[bytes]:
-        """Return one frame for each packet."""
+        """Return at most one frame for each packet."""
         frames = []
         codec = self._codec
         for packet in packets:
@@ -145,7 +145,20 @@ class WkprotoClient(Client):
                     frames.append(codec.encode_one(packet))
             except WireError:
                 self._port.count("packets_without_form")
+                frames += self._frames_without_sequence(packet)
         return frames
+
+    def _frames_without_sequence(self, packet: FromServer) -> list[bytes]:
+        """Return the frames in place of a packet whose sequence needs version 6."""
+        if type(packet) is Sendack:
+            reason = int(Reason.PROTOCOL_UPGRADE_REQUIRED)
+            return [
+                self._codec.encode_one(Sendack(packet.message_id, packet.client_seq, 0, reason))
+            ]
+        if type(packet) is Recv and self.session:
+            # Otherwise such messages fill the session's window, and stop all other channels.
+            self._port.packets(self.session, (Recvack(packet.message_id, packet.message_seq),))
+        return []
 
 
 class JsonClient(Client):
