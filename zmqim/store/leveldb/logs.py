@@ -26,6 +26,10 @@ from zmqim.store.leveldb.manifest import read_manifest
 BATCH: Final = Struct("<QI")
 """Layout of the beginning of a batch: sequence number of its first change, and number of
 changes."""
+MANIFEST_RECORDS_MAX: Final = 16
+"""Maximum number of records at the end of a manifest that the check decodes. Each record after the
+first one has the oldest log and the last sequence number. A manifest grows until its folder is
+opened again, by gigabytes a year on a busy storage."""
 
 
 class Span(NamedTuple):
@@ -50,7 +54,7 @@ def check_logs(folder: Path) -> None:
 def _check_manifest(folder: Path, logs: Mapping[int, Path]) -> None:
     """Raise `DamagedData` if the manifest lacks its last records. LevelDB finds all other damage in
     it."""
-    manifest = read_manifest(folder)
+    manifest = read_manifest(folder, MANIFEST_RECORDS_MAX)
     if manifest is None:
         return
     oldest_log = manifest.oldest_log

@@ -5,6 +5,7 @@ LevelDB's db/version_edit.cc describes the records of a manifest.
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -32,16 +33,19 @@ class Manifest(NamedTuple):
     """Numbers of the tables in use. LevelDB adds a table only after it has finished the table."""
 
 
-def read_manifest(folder: Path) -> Manifest | None:
+def read_manifest(folder: Path, records_max: int | None = None) -> Manifest | None:
     """Return the manifest that the file CURRENT names, or None if the manifest is missing or its
-    records make no sense. LevelDB checks the checksums of the records when it opens the folder."""
+    records make no sense. LevelDB checks the checksums of the records when it opens the folder.
+
+    With `records_max`, decode only the last records. Then `tables` is incomplete.
+    """
     current = folder / "CURRENT"
     name = current.read_bytes().strip().decode(errors="replace") if current.exists() else ""
     path = folder / name
     if not name.startswith("MANIFEST-") or not path.is_file():
         return None
     # Read to the end first: a compiled generator that is left early keeps its file open.
-    records = list(records_of(path, RECORD_BYTES_MAX))
+    records = deque(records_of(path, RECORD_BYTES_MAX), records_max)
     oldest_log = last_sequence = 0
     tables: set[int] = set()
     try:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import tracemalloc
 from pathlib import Path
 from random import Random
 
@@ -11,6 +12,8 @@ from helpers.real.running_cluster import wait_for
 
 from zmqim.limits import KB, MB
 from zmqim.store.leveldb.database import LevelFolder, LevelOptions, create_level_folder
+from zmqim.store.leveldb.log_records import FULL, HEADER
+from zmqim.store.leveldb.logs import check_logs
 from zmqim.store.leveldb.manifest import read_manifest, tables_in_use
 
 OPTIONS = LevelOptions(
@@ -39,3 +42,18 @@ def test_the_tables_in_use_are_known_after_compactions(tmp_path: Path, is_ordere
     manifest = read_manifest(path)
     assert manifest is not None
     assert manifest.tables == {int(table.stem) for table in listed}
+
+
+def test_the_check_before_opening_keeps_only_the_end_of_a_long_manifest(tmp_path: Path) -> None:
+    path = tmp_path / "db"
+    create_level_folder(path, OPTIONS)
+    (manifest,) = path.glob("MANIFEST-*")
+    record = bytes([3, 1] * 59 + [3, 0x80, 1])  # Only numbers of files. 256 records fill a block.
+    manifest.write_bytes((HEADER.pack(0, len(record), FULL) + record) * 2_048)
+    tracemalloc.start()
+    try:
+        check_logs(path)
+        _, peak = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert peak < manifest.stat().st_size // 4
