@@ -100,21 +100,24 @@ def lock_of_follower(folder: Path, host: str) -> Path:
     return folder / LOG / f"{host or 'follow'}{LOCKS}"
 
 
-def lock_logs(data: DataFolder) -> FileLock:
+def lock_logs(data: DataFolder) -> ExitStack:
     """Return the lock on the logs of this host's storages. Raise `AlreadyRunning` if another
     `zmqim backup follow` has the lock."""
     path = data.run / _FOLLOW
-    with disk_errors(path), suppress(FileExistsError):
+    with suppress(OSError):
         path.touch(exist_ok=False)
         path.chmod(0o644)  # If root creates the file, the owner of the folder must still open it.
+    held = ExitStack()
     try:
-        return FileLock(path, data.path, create=False)
+        if path.exists():  # The archive must also work with a read-only or full data folder.
+            held.callback(FileLock(path, data.path, create=False).release)
     except AlreadyRunning:
         raise AlreadyRunning(
             f"`zmqim backup follow` already archives the cluster on {str(data.path)!r}.",
             hint="The storages of a host keep their logs for only one archive. For a second"
             " archive, copy the folder of the first one.",
         ) from None
+    return held
 
 
 def _awaited(folder: Path, waiting: Waiting, paths: Callable[[], Iterable[Path]]) -> ExitStack:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import threading
 from base64 import b64encode
 from collections.abc import Iterator
@@ -210,6 +211,19 @@ def test_a_host_has_one_follower_whatever_its_folder(running: Running, tmp_path:
         follow("second")
     assert not (tmp_path / "second").exists()
     follow("second").close()
+
+
+def test_a_follower_needs_no_write_to_the_data_folder(
+    running: Running, old: OldCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def refuse(*_: object, **__: object) -> None:
+        raise OSError(errno.EROFS, "Read-only file system")
+
+    monkeypatch.setattr(Path, "touch", refuse)
+    with closing(Follower(lambda: running, tmp_path / "backups", 0, lambda _: None)) as follower:
+        old.apply(0, EraseUser("ann"))
+        follower.look()
+        assert follower.look().until_ms > 0
 
 
 def test_a_follower_locks_the_new_data_folder_after_a_restore(

@@ -16,7 +16,7 @@ from base64 import b64decode
 from collections import defaultdict
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any, Final, NamedTuple
@@ -117,8 +117,8 @@ class Follower:
         self._say = say
         self._running = find()
         check_place(self._running, folder, self._running.topology())
-        lock_logs(self._running.folder).release()  # A refused command creates no folder.
-        self._logs_lock: FileLock | None = None
+        lock_logs(self._running.folder).close()  # A refused command creates no folder.
+        self._logs_lock = ExitStack()
         create_folder(folder / LOG)
         host = self._running.host
         self._ending = f"-{host}{SUFFIX}" if host else SUFFIX
@@ -159,7 +159,7 @@ class Follower:
     def _begin(self) -> None:
         """Continue after the last files, for the cluster that runs now."""
         self._running = self._find()
-        self._release_logs()  # After a restore, the data folder has another file for the lock.
+        self._logs_lock.close()  # After a restore, the data folder has another file for the lock.
         self._logs_lock = lock_logs(self._running.folder)
         topology = self._running.topology()
         self._storages = storages_of(self._running, topology)
@@ -181,10 +181,6 @@ class Follower:
         self._until_written = self._complete_until()
         self._end_at = time.monotonic() + self._file_seconds
         self._backup_look_at = 0.0
-
-    def _release_logs(self) -> None:
-        if self._logs_lock is not None:
-            self._logs_lock.release()
 
     def _start_at(self, partition: int, position: _Position) -> None:
         """Read a partition from the entry after this position."""
@@ -253,7 +249,7 @@ class Follower:
             self._writer.close()
         self._maker.shutdown()
         self._lock.release()
-        self._release_logs()
+        self._logs_lock.close()
 
     def _states(self) -> dict[int, Holders]:
         """Return the storages of each partition. Raise `ZmqimError` if only storages of
