@@ -46,8 +46,8 @@ from zmqim.commands.parts.access import access_of
 from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError
 from zmqim.gateway.webhooks.http_post import Poster, Taken
-from zmqim.gateway.webhooks.letters import DeadLetters, Letter, all_letters
-from zmqim.gateway.webhooks.replay import TAKEN_BY_ANOTHER, poster_of
+from zmqim.gateway.webhooks.letters import TAKEN_BY_ANOTHER, DeadLetters, Letter, all_letters
+from zmqim.gateway.webhooks.replay import poster_of
 from zmqim.node.folders import DataFolder
 from zmqim.topology import load
 

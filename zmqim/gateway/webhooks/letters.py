@@ -24,6 +24,8 @@ from zmqim.store.folder.files import FileLock, create_folder, disk_errors, sync_
 from zmqim.store.folder.names import TEMPORARY_SUFFIX
 
 FOLDER = "dead-letters"
+TAKEN_BY_ANOTHER = "another call is posting this dead letter"
+"""Why a replay posts nothing if it cannot lock its letter."""
 _SUFFIX = ".json"
 
 

@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Final
-
 from zmqim.errors import UsageError
 from zmqim.gateway.webhooks.http_post import Poster, Taken
 from zmqim.gateway.webhooks.letters import Letter
 from zmqim.gateway.webhooks.secret import secret_of
 from zmqim.topology_values import Topology
 from zmqim.webhook_settings import settings_of
-
-TAKEN_BY_ANOTHER: Final = "another call is posting this dead letter"
 
 
 def poster_of(topology: Topology, gateway: str, webhook: str) -> Poster:
