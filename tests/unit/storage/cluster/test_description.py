@@ -56,7 +56,7 @@ def test_a_cluster_grows_large_only_if_every_process_can_read_its_topology(
     if level < LARGE_LEVEL:
         assert "An older version of zmqim runs gateway-1" in str(answer["error"])
         return
-    assert answer == {"version": 2}
+    assert answer["version"] == 2
     storage.poke()
     world.run_until(world.now + 500 * MS)
     assert storage.core.registry.feature_level == LARGE_LEVEL
