@@ -197,7 +197,7 @@ class _Shell:
         endpoint.answers["apply"] = self._propose
         endpoint.answers["status"] = lambda _: self._status()
         endpoint.answers["changes"] = lambda _: progress(core, endpoint)
-        self._full_seal = FullSeal(core, stores)
+        self._full_seal = FullSeal(core, stores.shrink)
         context.control.add("seal", self._seal)
         context.control.add(BUSIEST, lambda: core.proposals.busy_channels.take(now_ms()))
         context.control.add("sealing", self._full_seal.state)

@@ -3,11 +3,11 @@ their rows and log entries goes back to the disk."""
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from enum import Enum
 from typing import Final
 
 from zmqim.storage.core import StorageCore
-from zmqim.storage.stores import Stores
 
 SETTLED_MS: Final = 1_000
 """Time without work after which a step counts as done. Followers begin a segment a moment
@@ -26,10 +26,11 @@ class Step(Enum):
 class FullSeal:
     """The present request of `zmqim segment seal`. A second request starts it again."""
 
-    def __init__(self, core: StorageCore, stores: Stores) -> None:
+    def __init__(self, core: StorageCore, give_back: Callable[[], bool]) -> None:
+        """`give_back` gives some unused space back to the disk, as `Stores.shrink` does."""
         self._core = core
-        self._stores = stores
-        self._step = Step.NO_REQUEST
+        self._give_back = give_back
+        self.step = Step.NO_REQUEST
         self._next_at = 0
         self._undone: list[tuple[int, str]] = []
         """The partitions that were not done when the step MESSAGES ended, each with the name of
@@ -46,38 +47,38 @@ class FullSeal:
         self._core.sealer.seal_all(now)
         self._core.old_entries.begin()
         self._must_shrink = True
-        self._step = Step.MESSAGES
+        self.step = Step.MESSAGES
         self._next_at = now + SETTLED_MS
 
     def state(self) -> dict[str, object]:
         core = self._core
         left = core.sealer.left()
         return {
-            "step": self._step.value,
+            "step": self.step.value,
             "partitions_left": left,
             # A leader begins a segment with a log entry, and logs nothing on a full disk.
             "needs_room": core.proposals.is_disk_full and core.led > 0 and left > 0,
-            "needs_request": self._step is Step.NO_REQUEST,
-            "is_done": self._step is Step.DONE,
+            "needs_request": self.step is Step.NO_REQUEST,
+            "is_done": self.step is Step.DONE,
             "undone": self._undone,
             "log_kept_for": self._kept_for,
         }
 
     def go_on(self, now: int) -> bool:
         """Do the next short step, if it is time. Return True if the core needs a turn."""
-        if self._step is Step.MESSAGES:
-            if self._core.sealer.left() or self._core.old_entries.is_moving:
+        if self.step is Step.MESSAGES:
+            if self._core.sealer.left() or self._core.old_entries.has_steps:
                 self._next_at = now + SETTLED_MS
             elif now >= self._next_at:
                 leader_of = self._core.multi_raft.leader_of
                 self._undone = [(one, leader_of(one)) for one in self._core.sealer.undone()]
                 self._core.trim_logs()
                 self._kept_for = self._core.old_entries.kept_for()
-                self._step = Step.SPACE
+                self.step = Step.SPACE
                 self._next_at = now + SETTLED_MS
                 return True
-        elif self._step is Step.SPACE and now >= self._next_at and self._shrink():
-            self._step = Step.DONE
+        elif self.step is Step.SPACE and now >= self._next_at and self._shrink():
+            self.step = Step.DONE
         return False
 
     def _shrink(self) -> bool:
@@ -86,5 +87,5 @@ class FullSeal:
         # content of deleted messages, so the stores finish that work and begin again.
         if not self._is_shrinking:
             self._must_shrink = False
-        self._is_shrinking = not self._stores.shrink()
+        self._is_shrinking = not self._give_back()
         return not self._is_shrinking and not self._must_shrink

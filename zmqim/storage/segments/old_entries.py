@@ -7,6 +7,9 @@ partition the events of a stream, retries and refused messages would stay in the
 The leader therefore moves each webhook past the entries that have nothing to report. Example: the
 position is 10, the entries 11 to 13 are events of a stream, and entry 14 stored a message. The
 position becomes 13.
+
+A follower keeps the entries after the last `Notified`, if they may have notices. After a restart it
+does not know which entries have notices. So the leader logs up to which entry no notice is open.
 """
 
 from __future__ import annotations
@@ -16,7 +19,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from zmqim.chat.encoding import encode
-from zmqim.chat.operations import AppendEvent, FollowerMoved, SendMessage, decode_logged
+from zmqim.chat.operations import AppendEvent, FollowerMoved, Notified, SendMessage, decode_logged
 from zmqim.chat.queries import FollowQuery
 from zmqim.errors import SegmentDamaged
 from zmqim.limits import FOLLOWED_PAGE_BYTES_MAX
@@ -41,19 +44,22 @@ class OldEntries:
         """The last old entry of each partition."""
         self._moves: deque[tuple[int, FollowQuery]] = deque()
         """The webhooks that must still be moved: the partition, and the next page to read."""
+        self._must_record = False
+        """True until the leaders have logged which notices are acknowledged."""
         self._step_at = 0
 
     @property
-    def is_moving(self) -> bool:
-        """True if a webhook must still be moved."""
-        return bool(self._moves)
+    def has_steps(self) -> bool:
+        """True if the leaders must still log something."""
+        return self._must_record or bool(self._moves)
 
     def next_wake(self) -> int:
-        return self._step_at if self._moves else NEVER
+        return self._step_at if self.has_steps else NEVER
 
     def begin(self) -> None:
         """Count all present entries as old, and begin to move the webhooks."""
         self._ends = {number: one.raft.last for number, one in self._partitions.items()}
+        self._must_record = True
         self._moves = deque(
             (number, FollowQuery(name, -1, 1))
             for number, replica in self._partitions.items()
@@ -66,6 +72,9 @@ class OldEntries:
         if now < self.next_wake():
             return []
         self._step_at = now + PAUSE_MS
+        if self._must_record:
+            self._must_record = False
+            return self._record_notices(stamp) if can_log else []
         number, query = self._moves.popleft()
         replica, end = self._partitions.get(number), self._ends[number]
         if replica is None or replica.duties is None or replica.is_stuck:
@@ -86,6 +95,16 @@ class OldEntries:
             return []
         replica.raft.propose(encode(FollowerMoved(query.name, upto)), stamp)
         return [replica]
+
+    def _record_notices(self, stamp: int) -> list[Partition]:
+        """Log in each partition that this storage leads up to which entry no notice is open."""
+        recorded = []
+        for replica in self._partitions.values():
+            raft, duties = replica.raft, replica.duties
+            if duties is not None and raft.accepts and not replica.is_stuck:
+                raft.propose(encode(Notified(duties.notices.cut_bound(raft.applied))), stamp)
+                recorded.append(replica)
+        return recorded
 
     def kept_for(self) -> list[str]:
         """Return the readers for which the logs keep old entries with content. Call this after the

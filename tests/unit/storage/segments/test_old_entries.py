@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import cast
-
 import pytest
-from helpers.cores.storage_world import GROUP, StorageWorld, ack_of, message, ring, user_key
+from helpers.cores.storage_trio import NAMES, ONE, TWO, Trio
+from helpers.cores.storage_world import GROUP, ROUTER, StorageWorld, ack_of, message, ring, user_key
 
 from zmqim.chat.codes import EventType
 from zmqim.chat.operations import STREAM_SETTING, AppendEvent, Follow, FollowerMoved, SendMessage
@@ -15,17 +14,9 @@ from zmqim.limits import FOLLOWED_ENTRIES_MAX
 from zmqim.raft.entry import decode_entry
 from zmqim.storage.segments.full_seal import FullSeal, Step
 from zmqim.storage.snapshots.log_source import ArchivedLog
-from zmqim.storage.stores import Stores
-
-pytestmark = pytest.mark.plain_source  # The compiled `FullSeal` takes only real `Stores`.
 
 KEY = user_key("alice")
 SECRET = b"a secret"
-
-
-class StoresWithoutFiles:
-    def shrink(self) -> bool:
-        return True
 
 
 def _world_with_webhook() -> StorageWorld:
@@ -62,7 +53,7 @@ def _seal(world: StorageWorld) -> object:
     raft = world.core.partitions[0].raft
     world.turn()
     world.receive(ack_of(0, raft.term, raft.last))
-    seal = FullSeal(world.core, cast("Stores", StoresWithoutFiles()))
+    seal = FullSeal(world.core, world.journal.shrink)
     seal.begin(world.now)
     for _ in range(1_000):
         world.turn(50)
@@ -103,6 +94,36 @@ def test_a_webhook_still_learns_of_its_gap() -> None:
     assert _page(world).lost_upto == lost
 
 
+@pytest.mark.parametrize("is_acknowledged", [True, False])
+def test_a_follower_that_has_restarted_keeps_only_entries_whose_notices_are_open(
+    is_acknowledged: bool,
+) -> None:
+    trio = Trio()
+    trio.add("g", "ann")
+    trio.write(message("ann", "g", "1"))
+    raft = trio.group(ONE).raft
+    if is_acknowledged:
+        trio[ONE].core.receive(trio.now, ROUTER, ack_of(0, raft.term, raft.last))
+    trio.write(SendMessage(GROUP, "g", "stranger", "refused", SECRET))
+    trio.run(5_000)
+    trio[TWO].core.settle()
+    trio.turn(TWO)
+    trio.crash(TWO)
+    trio.boot(TWO)
+    trio.run(1_000)
+
+    seals = [FullSeal(trio[name].core, lambda: True) for name in NAMES]
+    for seal in seals:
+        seal.begin(trio.now)
+    for _ in range(100):
+        trio.run(50)
+        for seal in seals:
+            seal.go_on(trio.now)
+    kept_for = [] if is_acknowledged else ["a router or storage"]
+    assert [seal.state()["log_kept_for"] for seal in seals] == [kept_for] * 3
+    assert all(seal.state()["is_done"] for seal in seals)
+
+
 def test_an_archive_that_is_behind_is_named() -> None:
     world = _world_with_webhook()
     last = world.core.partitions[0].raft.last
@@ -120,7 +141,7 @@ def test_a_second_request_does_not_rely_on_the_space_that_the_first_gives_back()
             return self.calls % 3 == 0
 
     world, stores = StorageWorld(ring(1)), SlowStores()
-    seal = FullSeal(world.core, cast("Stores", stores))
+    seal = FullSeal(world.core, stores.shrink)
     seal.begin(world.now)
     for _ in range(1_000):
         world.turn(50)
