@@ -169,7 +169,7 @@ class StorageCore:
         request = boot_request(me, storages, random.randbytes(BOOT_START_BYTES))
         boot = Boot(request, [NodeName(one.name) for one in storages], now)
         self.registry = Registry(me, record, ring, storages, self.multi_raft, boot, now)
-        self._garbage = Garbage(self._view)
+        self.garbage = Garbage(self._view, sizes.garbage_rows)
         self.held_replicas = HeldReplicas(
             record,
             ring,
@@ -178,7 +178,7 @@ class StorageCore:
             self.multi_raft,
             self.registry,
             memory,
-            self._garbage,
+            self.garbage,
             sizes.digest_entries,
             segments,
         )
@@ -186,7 +186,7 @@ class StorageCore:
         self.partitions = self.held_replicas.partitions
         self.snapshot_sender = SnapshotSender(self.held_replicas, self.multi_raft, rows, sizes, now)
         self.snapshot_receiver = SnapshotReceiver(
-            self.held_replicas, self.multi_raft, self._garbage, segments
+            self.held_replicas, self.multi_raft, self.garbage, segments
         )
         self.backup = BackupSource(self.partitions, self.multi_raft, rows, journal)
         self.log_source = LogSource(self.partitions, self.multi_raft, journal)
@@ -398,7 +398,7 @@ class StorageCore:
             self.snapshot_sender.next_wake(),
             self.snapshot_receiver.next_wake(),
             self.comparison.next_wake(),
-            self._garbage.next_wake(),
+            self.garbage.next_wake(),
             self.sealer.next_wake(),
             self.old_entries.next_wake(),
             self.mender.next_wake(),
@@ -475,7 +475,7 @@ class StorageCore:
         turn.effects += self.mender.take(now)
         turn.effects += self.snapshot_receiver.take_parts()
         turn.effects += self.sealer.work(now, self._copied(), self._counters["journal_entries"])
-        self._garbage.sweep(now)
+        self.garbage.sweep(now)
         rows = self.snapshot_receiver.take_rows()
         is_wanted = self.snapshot_sender.is_wanted or self.backup.is_wanted
         rows += self._row_buffer.take(now, turn.replicas, at_once=is_wanted)

@@ -9,6 +9,7 @@ from zmqim.limits import (
     DIGEST_ENTRIES,
     ERASE_WAIT_MS,
     FAR_BEHIND_ENTRIES,
+    GARBAGE_ROWS_MAX,
     JOURNAL_ENTRIES_KEPT,
     SEAL_LOOK_MS,
     SEGMENT_BYTES,
@@ -45,3 +46,5 @@ class Sizes(NamedTuple):
     """Interval at which a leader looks for messages that are too old."""
     erase_wait_ms: int = ERASE_WAIT_MS
     """Time after which the content of a deleted message begins to leave the disk."""
+    garbage_rows: int = GARBAGE_ROWS_MAX
+    """Maximum number of rows of a replaced or removed replica that one turn deletes."""

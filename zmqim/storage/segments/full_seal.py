@@ -67,13 +67,15 @@ class FullSeal:
     def go_on(self, now: int) -> bool:
         """Do the next short step, if it is time. Return True if the core needs a turn."""
         if self.step is Step.MESSAGES:
-            if self._core.sealer.left() or self._core.old_entries.has_steps:
+            # The rows of a replica that was replaced or has moved away can have deleted content.
+            core = self._core
+            if core.sealer.left() or core.old_entries.has_steps or core.garbage.is_left:
                 self._next_at = now + SETTLED_MS
             elif now >= self._next_at:
-                leader_of = self._core.multi_raft.leader_of
-                self._undone = [(one, leader_of(one)) for one in self._core.sealer.undone()]
-                self._core.trim_logs()
-                self._kept_for = self._core.old_entries.kept_for()
+                leader_of = core.multi_raft.leader_of
+                self._undone = [(one, leader_of(one)) for one in core.sealer.undone()]
+                core.trim_logs()
+                self._kept_for = core.old_entries.kept_for()
                 self.step = Step.SPACE
                 self._next_at = now + SETTLED_MS
                 return True

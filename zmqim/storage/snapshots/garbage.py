@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections import deque
 
 from zmqim.chat.machine.rows.keys import Keys, install_of
-from zmqim.limits import GARBAGE_PAUSE_MS, GARBAGE_ROWS_MAX
+from zmqim.limits import GARBAGE_PAUSE_MS
 from zmqim.raft.peers import NEVER
 from zmqim.replicated.view import RowView
 
@@ -21,8 +21,9 @@ from zmqim.replicated.view import RowView
 class Garbage:
     """The garbage rows of one storage."""
 
-    def __init__(self, view: RowView) -> None:
+    def __init__(self, view: RowView, slice_rows: int) -> None:
         self._view = view
+        self._slice_rows = slice_rows
         self._dead: deque[Keys] = deque()
         self._highest: dict[int, int] = {}
         """The highest install number that was ever used, by partition."""
@@ -57,6 +58,11 @@ class Garbage:
         self._view.forget_unused(dead.prefix)
         self._dead.append(dead)
 
+    @property
+    def is_left(self) -> bool:
+        """True if some rows must still be deleted."""
+        return bool(self._dead)
+
     def next_wake(self) -> int:
         return self._sweep_at if self._dead else NEVER
 
@@ -67,10 +73,10 @@ class Garbage:
         self._sweep_at = now + GARBAGE_PAUSE_MS
         dead = self._dead[0]
         start = self._swept + b"\0" if self._swept else dead.prefix
-        found = self._view.scan(start, dead.stop, limit=GARBAGE_ROWS_MAX)
+        found = self._view.scan(start, dead.stop, limit=self._slice_rows)
         for key, _ in found:
             self._view.delete(key)
-        if len(found) < GARBAGE_ROWS_MAX:
+        if len(found) < self._slice_rows:
             self._dead.popleft()
             self._swept = b""
         else:

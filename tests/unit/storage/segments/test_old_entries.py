@@ -7,10 +7,11 @@ from helpers.cores.storage_trio import NAMES, ONE, TWO, Trio
 from helpers.cores.storage_world import GROUP, ROUTER, StorageWorld, ack_of, message, ring, user_key
 
 from zmqim.chat.codes import EventType
+from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.operations import STREAM_SETTING, AppendEvent, Follow, FollowerMoved, SendMessage
 from zmqim.chat.queries import FollowQuery
 from zmqim.chat.results import EventAppended, FollowedPage
-from zmqim.limits import FOLLOWED_ENTRIES_MAX
+from zmqim.limits import FOLLOWED_ENTRIES_MAX, GARBAGE_ROWS_MAX
 from zmqim.raft.entry import decode_entry
 from zmqim.storage.segments.full_seal import FullSeal, Step
 from zmqim.storage.snapshots.log_source import ArchivedLog
@@ -130,6 +131,15 @@ def test_an_archive_that_is_behind_is_named() -> None:
     world.core.log_source.keep_after(world.now, [ArchivedLog(0, last, last)])
     _add_event(world)
     assert _seal(world) == ["zmqim backup follow"]
+
+
+def test_a_seal_waits_for_the_rows_of_a_replaced_replica() -> None:
+    world, dead = StorageWorld(ring(1)), Keys(0, 7)
+    count = 100 * GARBAGE_ROWS_MAX
+    world.rows.write([(dead.prefix + b"%d" % number, SECRET) for number in range(count)])
+    world.restart()
+    assert _seal(world) == []
+    assert not world.rows.scan(dead.prefix, dead.stop)
 
 
 def test_a_second_request_does_not_rely_on_the_space_that_the_first_gives_back() -> None:
