@@ -402,6 +402,16 @@ def keep_deleted_words(history: History) -> None:
     history.words["n1"] = "storage-2"
 
 
+def keep_a_deleted_message_after_a_seal(history: History) -> None:
+    history.deletions.append(Deletion(9 * SECOND, GROUP, frozenset({3}), answered=10 * SECOND))
+    history.sealed["storage-2"] = {"the rows": b"... " + seen(3).payload}
+
+
+def keep_deleted_words_after_a_seal(history: History) -> None:
+    delete_the_stream(history)
+    history.sealed["storage-2"] = {"the log of partition 0": b"... <n1> ..."}
+
+
 def miss_a_message_that_nobody_deleted(history: History) -> None:
     history.added[2].not_found = history.added[2].answered
 
@@ -480,6 +490,8 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-24", push_a_word_after_the_marker),
     ("I-24", keep_deleted_words),
     ("I-24", miss_a_message_that_nobody_deleted),
+    ("I-25", keep_a_deleted_message_after_a_seal),
+    ("I-25", keep_deleted_words_after_a_seal),
 ]
 
 

@@ -44,6 +44,7 @@ from zmqim.sim.cluster.nodes import (
     give_birth,
 )
 from zmqim.sim.cluster.operator import Operator
+from zmqim.sim.cluster.seals import SealingOperator
 from zmqim.sim.users.audience import Audience
 from zmqim.sim.users.backend import Backend
 from zmqim.sim.users.channels import Channels, make_channels
@@ -80,6 +81,11 @@ ANSWERS_US_MAX = 40 * SECOND
 PROBES_US_MAX = 15 * SECOND
 REMOVAL_US_MAX = 40 * SECOND
 """Maximum time until the leaders have removed all deleted content."""
+SEAL_US_MAX = 60 * SECOND
+"""Maximum time for one `zmqim segment seal` after the faults."""
+SEALS_MAX = 2
+"""Maximum number of runs of this command until it reports no open work. During the first run, a
+partition may get another leader."""
 DUMP_ROWS = 10_000
 
 
@@ -192,6 +198,7 @@ class Simulation:
         self.channels: Channels = {}
         self.audience: Audience | None = None
         self.deleter: Deleter | None = None
+        self.sealing: SealingOperator | None = None
         self.phone_changers: list[PhoneChanger] = []
         self.operator = Operator(
             self.world,
@@ -272,6 +279,7 @@ class Simulation:
         self._set_up()
         self._do_harm()
         self._heal()
+        self._seal()
         self._elect()
         self._probe()
         self._dump()
@@ -332,6 +340,8 @@ class Simulation:
                 list(self.channels),
                 self.cluster.ring.partitions,
             )
+        if self.plan.seals:
+            self.sealing = SealingOperator(self.world, self.history, self.storages)
         self.phone_changers = [
             PhoneChanger(self.world, self.history, self.gateways, self.backend, f"p{number}")
             for number in range(self.plan.phone_changers)
@@ -399,6 +409,8 @@ class Simulation:
             self.audience.live()
         if self.deleter is not None:
             self.deleter.live()
+        if self.sealing is not None:
+            self.sealing.live()
         for person in self.phone_changers:
             person.live()
         self.nemesis.start()
@@ -416,6 +428,8 @@ class Simulation:
             self.audience.quiet()
         if self.deleter is not None:
             self.deleter.is_quiet = True
+        if self.sealing is not None:
+            self.sealing.is_quiet = True
         for client in self.clients:
             client.is_quiet = True
         for person in self.phone_changers:
@@ -445,6 +459,19 @@ class Simulation:
             self.history.missing.append(f"the stale sessions of {self._stale_sessions()} end")
         self._must("every group is whole", WHOLE_US_MAX, lambda: is_whole(self.storages))
         self.history.healed = self.world.now
+
+    def _seal(self) -> None:
+        """Run `zmqim segment seal` until it reports no open work, and note what the disks keep."""
+        sealing = self.sealing
+        if sealing is None:
+            return
+        for _ in range(SEALS_MAX):
+            sealing.ask_all()
+            self._must("the seal ends", SEAL_US_MAX, sealing.is_done)
+            if not sealing.open_work():
+                sealing.note_disks()
+                return
+        self.history.missing.append(f"the seal leaves no open work, but {sealing.open_work()}")
 
     def _elect(self) -> None:
         """Kill storages one by one. Other storages must lead their partitions soon, and the

@@ -85,6 +85,23 @@ def deleted_streams_are_gone(history: History) -> Complaints:
     yield from _refused_without_reason(history)
 
 
+def seal_leaves_nothing(history: History) -> Complaints:
+    """P2: after `zmqim segment seal` has reported no open work, no log, row or segment has a
+    deleted message or the words of its stream."""
+    if not history.sealed:
+        return
+    gone = _gone_since(history)
+    for place, (sending, seen) in _sent(history).items():
+        # After its retention a retried message is stored again, under another sequence.
+        may_be_again = len(sending.attempts) > 1 and may_be_too_old(history, sending, history.ended)
+        if place in gone and not may_be_again:
+            contents = (sending.payload, f"<{sending.client_msg_no}>".encode())
+            for storage, disk in history.sealed.items():
+                for name, kept in disk.items():
+                    if any(content in kept for content in contents):
+                        yield f"{seen} is deleted, but after a seal in {name} of {storage}"
+
+
 def _words_pushed(history: History, gone: dict[tuple[ChannelKey, int], int]) -> Complaints:
     """Yield a sentence for each word that a session got long after the deletion, or after the
     marker of the message."""

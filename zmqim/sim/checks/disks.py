@@ -4,10 +4,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from typing import Final
 
 from zmqim.chat.machine.rows.message_body import id_in, is_marker
 from zmqim.chat.machine.state import ChatState
+from zmqim.errors import SegmentDamaged
+from zmqim.segments.segment import Segment
+from zmqim.sim.cluster.disk import Disk
 from zmqim.sim.cluster.nodes import StorageNode
 
 _WORD: Final = re.compile(rb"<(http-\d+)>")
@@ -39,6 +43,21 @@ def words_on(storages: Sequence[StorageNode]) -> dict[str, str]:
     }
 
 
+def everything_on(disk: Disk) -> dict[str, bytes]:
+    """Return the content of the logs, the rows and each segment file of a disk, by a name for the
+    place. Rows and files count even if no replica uses them."""
+    found = {"the rows": b"".join([body for _, body in disk.rows.scan(b"", b"\xff" * 8)])}
+    for number, loaded in disk.journal.load().items():
+        if loaded.extent is not None:
+            entries = disk.journal.read(number, loaded.extent.first, loaded.extent.last, 1 << 30)
+            found[f"the log of partition {number}"] = b"".join(entries)
+    for number, name in disk.segments.files:
+        with suppress(SegmentDamaged):  # A real storage sets such a file aside.
+            segment = disk.segments.open(number, name)
+            found[f"segment {number}/{name}"] = b"".join(_records(segment))
+    return found
+
+
 def _states(storages: Sequence[StorageNode]) -> Iterator[tuple[StorageNode, ChatState]]:
     for storage in storages:
         if storage.is_alive:
@@ -55,6 +74,10 @@ def _bodies(state: ChatState) -> Iterator[bytes]:
     for _, body in state.view.scan(*state.keys.all_messages(b"")):
         yield body
     for segment in state.sealed.held:
-        for number in range(segment.block_count):
-            for _, _, body in segment.read_block(number).records():
-                yield body
+        yield from _records(segment)
+
+
+def _records(segment: Segment) -> Iterator[bytes]:
+    for number in range(segment.block_count):
+        for _, _, body in segment.read_block(number).records():
+            yield body

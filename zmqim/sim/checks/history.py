@@ -352,6 +352,8 @@ class History:
     """By message id: a storage that has the content at the end, and plans to remove nothing."""
     words: dict[str, str] = field(default_factory=dict)
     """As `contents`, for the words of streams, by the client_msg_no of their message."""
+    sealed: dict[str, dict[str, bytes]] = field(default_factory=dict)
+    """By storage and place: the bytes on the disk after the last `zmqim segment seal`."""
     firsts: dict[ChannelKey, int] = field(default_factory=dict)
     """The oldest message that exists in each channel at the end."""
     keep_us: int = 0

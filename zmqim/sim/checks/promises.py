@@ -16,6 +16,7 @@ from zmqim.sim.checks.deletions import (
     is_excused,
     is_same,
     may_be_too_old,
+    seal_leaves_nothing,
 )
 from zmqim.sim.checks.history import (
     MARKER,
@@ -373,6 +374,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-22": later_login_wins,
     "I-23": one_clock_is_outvoted,
     "I-24": deleted_streams_are_gone,
+    "I-25": seal_leaves_nothing,
 }
 
 

@@ -84,6 +84,8 @@ class Plan:
     plans also keep messages for a short time only."""
     deletes_streams: bool = False
     """True if a plan with `deletes` and `readers` also has streams, whose messages are deleted."""
+    seals: bool = False
+    """True if an operator runs `zmqim segment seal` during the faults, and again after them."""
     phone_changers: int = 0
     """Number of people who sign in on one new phone after the other. Some are logged out."""
     cut_ms: tuple[int, ...] = (200, 1_000, 4_000, 9_000)
@@ -219,6 +221,16 @@ def draw_deleting_streams(random: Random) -> Plan:
     return replace(plan, deletes_streams=True, manners=manners)
 
 
+def draw_sealing(random: Random) -> Plan:
+    """Return a random plan in which an operator seals while messages are deleted. In half of these
+    plans, the storages seal and erase only at the operator's request. In a third, replicas move."""
+    plan = random.choice((draw_deleting, draw_deleting_streams))(random)
+    sizes, usual = plan.sizes._replace(garbage_rows=random.choice((2, 64))), Sizes()
+    if random.randrange(2):
+        sizes = sizes._replace(segment_bytes=usual.segment_bytes, erase_wait_ms=usual.erase_wait_ms)
+    return replace(plan, seals=True, sizes=sizes, changes=random.choice((0, 0, 3)))
+
+
 def draw_logins(random: Random) -> Plan:
     """Return a random plan in which logins compete, at several gateways."""
     return replace(
@@ -263,6 +275,7 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "large": draw_large,
     "deletes": draw_deleting,
     "streams": draw_deleting_streams,
+    "seals": draw_sealing,
     "logins": draw_logins,
     "splits": draw_splits,
 }

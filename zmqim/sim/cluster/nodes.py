@@ -48,6 +48,7 @@ from zmqim.storage.effects import (
     WriteState,
     write_segment,
 )
+from zmqim.storage.segments.full_seal import FullSeal, Step
 from zmqim.storage.sizes import Sizes
 from zmqim.topology_values import Topology
 from zmqim.wkproto.packets import FromClient, FromServer
@@ -402,6 +403,9 @@ class StorageNode(Node[StorageCore]):
         """Number of effects after which the process dies, or -1 if no crash is planned."""
         self.must_cut_logs = False
         """True if the next turn begins with logs that are too large."""
+        self.full_seal: FullSeal
+        self._must_seal = False
+        """True if the next turn begins with a request of `zmqim segment seal`."""
         self._knows_full = False
         """True if the core was told that the disk is full."""
         self._vain_turns = 0
@@ -416,6 +420,18 @@ class StorageNode(Node[StorageCore]):
         self.world.note("lose_disk", self.name)
         self.disk = Disk(self.world, self.disk.sync_us)
         self._uuid = NodeUuid(self._random.randbytes(16))
+
+    def ask_to_seal(self) -> None:
+        """Send the request of `zmqim segment seal`. A storage that is dead does not get it."""
+        self._must_seal = self.is_alive
+        self.poke()
+
+    @property
+    def is_sealing(self) -> bool:
+        """True if this life got a request to seal, and has not finished it."""
+        if not self.is_alive:
+            return False
+        return self._must_seal or self.full_seal.step not in (Step.NO_REQUEST, Step.DONE)
 
     def _make_core(self) -> StorageCore:
         disk = self.disk
@@ -437,7 +453,8 @@ class StorageNode(Node[StorageCore]):
         return core
 
     def _joined(self) -> None:
-        self._knows_full = False
+        self._knows_full = self._must_seal = False
+        self.full_seal = FullSeal(self.core, self.disk.journal.shrink)
         self.core.topology_changed(self.now(), self.topology)
         self.core.registry.has_old_processes = lambda: bool(self.endpoint.outdated())
 
@@ -483,8 +500,12 @@ class StorageNode(Node[StorageCore]):
             self.core.disk_state(now, self._knows_full)
         if self.must_cut_logs:
             self._cut_logs()
+        if self._must_seal:
+            self._must_seal = False
+            self.full_seal.begin(now)
+        has_trimmed = self.full_seal.go_on(now)
         due = self.core.next_wake()
-        if self._has_events or (due is not None and due <= now):
+        if self._has_events or has_trimmed or (due is not None and due <= now):
             effects = self.core.turn(now, self.wall())
             self._vain_turns = 0 if self._has_events or effects else self._vain_turns + 1
             assert self._vain_turns < VAIN_TURNS_MAX, f"{self.name} has turns without any work"
