@@ -28,7 +28,7 @@ class SendMessage(Value, tag=1, frozen=True):
     channel's command channel.
 
     `origin` is the session that sent the message, and gets no push of it:
-    ``first 4 bytes of the gateway's uuid << 32 | session``. `origin` is 0 for a message over HTTP.
+    ``first 4 bytes of the gateway's uuid << 32 ^ session``. `origin` is 0 for a message over HTTP.
 
     `privileged` marks a message of a system uid, and `backend` a message of a backend. Fewer rules
     apply to them (`zmqim.chat.machine.permissions`).

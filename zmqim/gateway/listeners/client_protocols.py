@@ -17,6 +17,7 @@ from zmqim.errors import WireError
 from zmqim.gateway.plugin import Connection, GatewayPort
 from zmqim.jsonrpc.codec import ServerCodec as JsonCodec
 from zmqim.jsonrpc.texts import received
+from zmqim.wkproto.bodies import SEQUENCE_U32_MAX
 from zmqim.wkproto.codec import ENTROPY_BYTES, ServerCodec
 from zmqim.wkproto.packets import FromServer, Recv, Recvack, Sendack
 from zmqim.wkproto.sealed import SharedRecv
@@ -155,7 +156,7 @@ class WkprotoClient(Client):
             return [
                 self._codec.encode_one(Sendack(packet.message_id, packet.client_seq, 0, reason))
             ]
-        if type(packet) is Recv and self.session:
+        if type(packet) is Recv and packet.message_seq > SEQUENCE_U32_MAX and self.session:
             # Otherwise such messages fill the session's window, and stop all other channels.
             self._port.packets(self.session, (Recvack(packet.message_id, packet.message_seq),))
         return []
