@@ -277,7 +277,8 @@ class FollowedPage(Value, tag=40, frozen=True):
 
     `messages` are in the order of the log, up to index `upto`, where the next page continues.
     `more` means that the next page is ready now. The log no longer has the entries `lost_from` to
-    `lost_upto`, if these are not 0.
+    `lost_upto`, if these are not 0. `is_cut` means that the log lacks the entry after `position`.
+    The follower should then store its position, even if it has read these entries already.
     """
 
     position: int
@@ -286,6 +287,7 @@ class FollowedPage(Value, tag=40, frozen=True):
     more: bool = False
     lost_from: int = 0
     lost_upto: int = 0
+    is_cut: bool = False
 
 
 class EventAppended(Value, tag=50, frozen=True):

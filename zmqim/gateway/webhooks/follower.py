@@ -59,7 +59,8 @@ class Place:
         self.upto = -1
         """The log index from which the next page continues; -1 for the stored position."""
         self.is_dirty = False
-        """True if the application has got events that come after the stored position."""
+        """True if the application has got events that come after the stored position, or if the
+        log no longer reaches back to this position."""
         self.booked_at = 0
         self.aside: dict[asyncio.Task[bool], int] = {}
         """The tasks that retry events aside. The stored position must not pass the log index of an
@@ -149,7 +150,7 @@ class WebhookFollower:
         except Unanswered:
             return False
         place.upto = page.upto
-        place.is_dirty |= bool(page.messages or page.lost_upto)
+        place.is_dirty |= bool(page.messages or page.lost_upto or page.is_cut)
         ahead = place.settled - page.position
         is_worth_it = (place.is_dirty and ahead > 0) or ahead >= WEBHOOK_IDLE_ENTRIES_MAX
         if is_worth_it and now - place.booked_at >= WEBHOOK_BOOK_MS:

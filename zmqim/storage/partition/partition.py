@@ -290,7 +290,8 @@ class Partition(Replica):
                         if len(messages) == limit:
                             break
             self.state.heads.trim()
-        return FollowedPage(page.position, after, messages, after < durable, *lost)
+        is_cut = page.position + 1 < first
+        return FollowedPage(page.position, after, messages, after < durable, *lost, is_cut)
 
     def needed_here(self, *, past_followers: bool = False) -> int:
         """Return the index up to which this storage does not need the log any more.

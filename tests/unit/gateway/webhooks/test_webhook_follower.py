@@ -28,6 +28,7 @@ from zmqim.limits import (
     WEBHOOK_OFFLINE_UIDS_MAX,
     WEBHOOK_TRANSIENTS_MAX,
 )
+from zmqim.raft.entry import decode_entry
 
 PARTITIONS = 4
 
@@ -281,6 +282,23 @@ def test_removed_entries_are_reported_as_a_gap_before_later_messages(
     assert 1 < messages[0]["message_seq"] < 60
     assert gateway.position() == gateway.place.upto
     assert gateway.counts["webhook_gaps"] == 1
+
+
+def test_a_position_that_the_log_no_longer_reaches_is_stored_again() -> None:
+    """The log of a new leader begins at its snapshot. No message is lost, so there is no gap."""
+    gateway = Gateway()
+    world = gateway.world
+    gateway.step()
+    world.add("g", "ada")
+    world.add("g", "bob")
+    gateway.step(ms=WEBHOOK_BOOK_MS)
+    log, read = world.core.partitions[0].raft.log, gateway.place.upto
+    assert gateway.position() != read
+    log.cut_before(decode_entry(world.journal.read(0, read, read, 1)[0]))
+    gateway.step(ms=WEBHOOK_BOOK_MS)
+    restarted = Gateway(world=world)
+    restarted.step()
+    assert (gateway.take(), restarted.take()) == ([], [])
 
 
 def test_a_forgotten_follower_registers_again() -> None:
