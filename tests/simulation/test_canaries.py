@@ -23,6 +23,7 @@ from zmqim.sim.checks.history import (
     Push,
     Received,
     Refused,
+    Reported,
     Seen,
     Sending,
     Served,
@@ -412,6 +413,42 @@ def keep_deleted_words_after_a_seal(history: History) -> None:
     history.sealed["storage-2"] = {"the log of partition 0": b"... <n1> ..."}
 
 
+def report(history: History, *pages: tuple[Seen, ...], gap_at: int = -1) -> None:
+    """Let a webhook report these pages of GROUP, and all messages of the other channels."""
+    others = [channel for channel in history.stored if channel != GROUP]
+    history.partitions = {channel: number for number, channel in enumerate([GROUP, *others])}
+    history.reported = [
+        *(Reported(0, 20 * SECOND, page, number == gap_at) for number, page in enumerate(pages)),
+        *(Reported(history.partitions[one], 0, tuple(history.stored[one])) for one in others),
+    ]
+
+
+def hide_a_message_from_the_webhook(history: History) -> None:
+    report(history, (seen(1), seen(3)))
+
+
+def hide_a_message_before_a_gap(history: History) -> None:
+    history.may_have_gaps = True
+    report(history, (seen(2),), (seen(3),), gap_at=1)
+
+
+def report_a_gap_without_a_reason(history: History) -> None:
+    report(history, (seen(1),), (seen(3),), gap_at=1)
+
+
+def report_out_of_order(history: History) -> None:
+    report(history, (seen(1), seen(3)), (seen(2),))
+
+
+def report_other_content(history: History) -> None:
+    report(history, (seen(1), seen(2)._replace(payload=b"other"), seen(3)))
+
+
+def report_deleted_content(history: History) -> None:
+    history.deletions.append(Deletion(9 * SECOND, GROUP, frozenset({3}), answered=10 * SECOND))
+    report(history, (seen(1), seen(2), seen(3)))
+
+
 def miss_a_message_that_nobody_deleted(history: History) -> None:
     history.added[2].not_found = history.added[2].answered
 
@@ -492,6 +529,12 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-24", miss_a_message_that_nobody_deleted),
     ("I-25", keep_a_deleted_message_after_a_seal),
     ("I-25", keep_deleted_words_after_a_seal),
+    ("I-26", hide_a_message_from_the_webhook),
+    ("I-26", hide_a_message_before_a_gap),
+    ("I-26", report_a_gap_without_a_reason),
+    ("I-26", report_out_of_order),
+    ("I-26", report_other_content),
+    ("I-26", report_deleted_content),
 ]
 
 
@@ -530,6 +573,13 @@ def test_a_deleted_stream_may_refuse_an_event_that_it_added_before() -> None:
     history.added[-1].not_found = 10 * SECOND
     history.heard.append(Heard(8 * SECOND + 5, BOB, 101, "e5", 4, "plan", "a"))
     history.told.append(Told(GROUP, 1, "cid", 10 * SECOND, 11 * SECOND, (), is_deleted=True))
+    assert check(history) == []
+
+
+def test_a_webhook_may_repeat_messages_and_report_a_gap_in_place_of_others() -> None:
+    history = valid()
+    history.may_have_gaps = True
+    report(history, (seen(1),), (seen(1),), (seen(3),), gap_at=2)
     assert check(history) == []
 
 

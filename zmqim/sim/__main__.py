@@ -14,6 +14,7 @@ Options:
   --deletes    Let an application delete messages, clear channels and erase a user.
   --streams    As --deletes, and delete messages while their streams are written.
   --seals      As --deletes or --streams, and let an operator run `zmqim segment seal`.
+  --webhooks   Let a webhook follow the logs, also while replicas move or an operator seals.
   --logins     Let people sign in on one new phone after the other.
   --splits     Split the network of three hosts, for up to 40 s at a time.
   --jobs N     Number of seeds that run at the same time, in a process each [default: 1].

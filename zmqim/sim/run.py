@@ -52,6 +52,7 @@ from zmqim.sim.users.clients import Client
 from zmqim.sim.users.connections import seen_in
 from zmqim.sim.users.deleting import Deleter
 from zmqim.sim.users.phone_changers import PhoneChanger
+from zmqim.sim.users.webhook import Webhook
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.topology import parse
 from zmqim.topology_values import Topology
@@ -86,6 +87,8 @@ SEAL_US_MAX = 60 * SECOND
 SEALS_MAX = 2
 """Maximum number of runs of this command until it reports no open work. During the first run, a
 partition may get another leader."""
+WEBHOOK_US = 10 * SECOND
+"""Time in which a webhook catches up and stores its position, after the faults."""
 DUMP_ROWS = 10_000
 
 
@@ -199,6 +202,7 @@ class Simulation:
         self.audience: Audience | None = None
         self.deleter: Deleter | None = None
         self.sealing: SealingOperator | None = None
+        self.webhook: Webhook | None = None
         self.phone_changers: list[PhoneChanger] = []
         self.operator = Operator(
             self.world,
@@ -327,6 +331,10 @@ class Simulation:
         self._must(
             "gateways are ready", SETUP_US_MAX, lambda: all(g.core.ready for g in self.gateways)
         )
+        if self.plan.webhook:
+            partitions = self.cluster.ring.partitions
+            webhook = self.webhook = Webhook(self.world, self.history, self.gateways, partitions)
+            self._must("the webhook is registered", SETUP_US_MAX, lambda: not webhook.waiting)
         people = [f"u{number}" for number in range(self.plan.people)]
         self.channels = make_channels(self.plan, self.backend, people)
         for uid in people:
@@ -367,7 +375,8 @@ class Simulation:
                 deletes_streams=self.plan.deletes_streams,
             )
         self.history.may_miss_pushes = self.plan.may_miss_pushes
-        self.history.is_calm = not self.plan.faults and not self.plan.may_miss_pushes
+        self.history.may_have_gaps = self.plan.may_have_gaps
+        self.history.is_calm = self.plan.is_calm
         self.history.keep_us = max([ms for _, ms in self.plan.sizes.keep_ms], default=0) * MS
         self._sample()
 
@@ -411,6 +420,8 @@ class Simulation:
             self.deleter.live()
         if self.sealing is not None:
             self.sealing.live()
+        if self.webhook is not None:
+            self.webhook.live()
         for person in self.phone_changers:
             person.live()
         self.nemesis.start()
@@ -466,6 +477,8 @@ class Simulation:
         if sealing is None:
             return
         for _ in range(SEALS_MAX):
+            if self.webhook is not None:
+                self.world.run_until(self.world.now + WEBHOOK_US)
             sealing.ask_all()
             self._must("the seal ends", SEAL_US_MAX, sealing.is_done)
             if not sealing.open_work():
@@ -578,6 +591,11 @@ class Simulation:
         if self.audience is not None:
             self.audience.end()
             self._must("everything is read", ANSWERS_US_MAX, lambda: not self._audience_waiting())
+        if (webhook := self.webhook) is not None:
+            # A webhook gets a message only after the leader has written its rows.
+            self.world.run_until(self.world.now + SECOND)
+            webhook.end()
+            self._must("the webhook catches up", ANSWERS_US_MAX, lambda: not webhook.waiting)
         for client in self._present():
             client.sync()
         self._must(
@@ -625,6 +643,7 @@ class Simulation:
                 if isinstance(page, MessagesPage):
                     channel = (channel_type, channel_id, command)
                     self.history.stored[channel] = list(seen_in(channel, page))
+                    self.history.partitions[channel] = partition
                     self.history.firsts[channel] = page.first_sequence
         if self.audience is not None:
             alike = self.audience.replicas_are_alike

@@ -40,7 +40,7 @@ def is_same(one: Seen, other: Seen) -> bool:
 def deleted_is_gone(history: History) -> Complaints:
     """P2: after the answer to a deletion, no reader finds the content of the messages, and no
     session gets a first push with it. A storage that has finished the removal has no copy."""
-    gone = _gone_since(history)
+    gone = gone_since(history)
     for log in history.stored.values():
         for seen in log:
             is_deleted = seen.payload == MARKER or (seen.channel, seen.sequence) in gone
@@ -65,7 +65,7 @@ def deleted_is_gone(history: History) -> Complaints:
 def deleted_streams_are_gone(history: History) -> Complaints:
     """P2: after the answer to a deletion, the stream of the message takes no event, no reader finds
     the stream, and its words are not pushed. In the end no storage has the words."""
-    gone = _gone_since(history)
+    gone = gone_since(history)
     served = [
         *history.served,
         *(Served(one.event_id, *_place(one), one.began) for one in history.added if one.number),
@@ -90,7 +90,7 @@ def seal_leaves_nothing(history: History) -> Complaints:
     deleted message or the words of its stream."""
     if not history.sealed:
         return
-    gone = _gone_since(history)
+    gone = gone_since(history)
     for place, (sending, seen) in _sent(history).items():
         # After its retention a retried message is stored again, under another sequence.
         may_be_again = len(sending.attempts) > 1 and may_be_too_old(history, sending, history.ended)
@@ -147,7 +147,7 @@ def _sent(history: History) -> dict[tuple[ChannelKey, int], tuple[Sending, Seen]
     }
 
 
-def _gone_since(history: History) -> dict[tuple[ChannelKey, int], int]:
+def gone_since(history: History) -> dict[tuple[ChannelKey, int], int]:
     """Return the times from which on the content of deleted messages must be gone, by channel and
     sequence."""
     acknowledged = [

@@ -308,6 +308,16 @@ class Taken:
     answered: int = 0
 
 
+class Reported(NamedTuple):
+    """A page of messages that a webhook asked for at the time `began`."""
+
+    partition: int
+    began: int
+    messages: tuple[Seen, ...]
+    has_gap: bool = False
+    """True if the log lacked entries before these messages."""
+
+
 @dataclass
 class History:
     """Everything from one run that the checks need."""
@@ -332,7 +342,7 @@ class History:
     may_miss_pushes: bool = True
     """True if an open session may miss a message. Then the checks do not demand each push."""
     is_calm: bool = False
-    """True if the run has no faults, and loses no frames."""
+    """True if the run has no faults, loses no frames, and moves no replicas."""
     missing: list[str] = field(default_factory=list)
     """The conditions that should have become true and did not, as sentences."""
     differing: list[str] = field(default_factory=list)
@@ -354,6 +364,12 @@ class History:
     """As `contents`, for the words of streams, by the client_msg_no of their message."""
     sealed: dict[str, dict[str, bytes]] = field(default_factory=dict)
     """By storage and place: the bytes on the disk after the last `zmqim segment seal`."""
+    reported: list[Reported] | None = None
+    """The pages of the webhook, or None if the run has no webhook."""
+    may_have_gaps: bool = False
+    """True if the webhook may lose log entries."""
+    partitions: dict[ChannelKey, int] = field(default_factory=dict)
+    """The partition of each channel in `stored`."""
     firsts: dict[ChannelKey, int] = field(default_factory=dict)
     """The oldest message that exists in each channel at the end."""
     keep_us: int = 0

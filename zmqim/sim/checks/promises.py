@@ -34,6 +34,7 @@ from zmqim.sim.checks.reading import (
     counted_as_the_formula_says,
     streams_are_whole,
 )
+from zmqim.sim.checks.webhooks import webhook_reports_everything
 from zmqim.sim.world import MS, SECOND
 
 REDELIVERY_SLACK = 2 * SECOND
@@ -375,6 +376,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-23": one_clock_is_outvoted,
     "I-24": deleted_streams_are_gone,
     "I-25": seal_leaves_nothing,
+    "I-26": webhook_reports_everything,
 }
 
 

@@ -86,6 +86,8 @@ class Plan:
     """True if a plan with `deletes` and `readers` also has streams, whose messages are deleted."""
     seals: bool = False
     """True if an operator runs `zmqim segment seal` during the faults, and again after them."""
+    webhook: bool = False
+    """True if a webhook follows the logs."""
     phone_changers: int = 0
     """Number of people who sign in on one new phone after the other. Some are logged out."""
     cut_ms: tuple[int, ...] = (200, 1_000, 4_000, 9_000)
@@ -111,6 +113,17 @@ class Plan:
             return True
         is_harmless = self.one_split and self.replicas > 1
         return not is_harmless and not set(SPLITS).isdisjoint(self.faults)
+
+    @property
+    def is_calm(self) -> bool:
+        """True if the run has no faults, loses no frames, and moves no replicas."""
+        return not self.faults and not self.may_miss_pushes and not self.changes
+
+    @property
+    def may_have_gaps(self) -> bool:
+        """True if a webhook may lose log entries, because a storage gets a snapshot or its logs get
+        too large."""
+        return self.short_logs or self.changes > 0 or not set(DISK_FAULTS).isdisjoint(self.faults)
 
     @property
     def knows_clocks(self) -> bool:
@@ -231,6 +244,12 @@ def draw_sealing(random: Random) -> Plan:
     return replace(plan, seals=True, sizes=sizes, changes=random.choice((0, 0, 3)))
 
 
+def draw_webhook(random: Random) -> Plan:
+    """Return a random plan with a webhook. In most of these plans replicas move, or an operator
+    seals."""
+    return replace(random.choice((draw, draw_changing, draw_sealing))(random), webhook=True)
+
+
 def draw_logins(random: Random) -> Plan:
     """Return a random plan in which logins compete, at several gateways."""
     return replace(
@@ -276,6 +295,7 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "deletes": draw_deleting,
     "streams": draw_deleting_streams,
     "seals": draw_sealing,
+    "webhooks": draw_webhook,
     "logins": draw_logins,
     "splits": draw_splits,
 }

@@ -520,8 +520,8 @@ class StorageNode(Node[StorageCore]):
         for effect in effects:
             if isinstance(effect, Send) and isinstance(effect.message, NoticeBatches):
                 for notices in effect.message.items:
-                    state = self.core.partitions[notices.partition].state
-                    events = list(deleted_events_in(notices, state))
+                    replica = self.core.partitions.get(notices.partition)  # It may just have left.
+                    events = list(deleted_events_in(notices, replica.state)) if replica else []
                     assert not events, f"events of deleted messages are sent: {self.name}, {events}"
 
     def _cut_logs(self) -> None:

@@ -1,0 +1,85 @@
+"""The simulated cluster, in which a webhook follows the logs.
+
+To repeat a failure: ``python -m zmqim.sim --webhooks --seeds 1 --first SEED``.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from random import Random
+from typing import Any
+
+import pytest
+from msgspec.structs import replace as changed
+
+from zmqim.chat.queries import FollowQuery
+from zmqim.chat.results import FollowedPage
+from zmqim.sim.cluster.faults import CALM, Plan, draw_small
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.run import run
+from zmqim.sim.world import SECOND
+from zmqim.storage.core import StorageCore
+from zmqim.storage.partition.partition import Partition
+from zmqim.storage.sizes import Sizes
+from zmqim.store.interface import JournalReader
+
+SLOW_SEEDS = range(3)
+SOAK_SEEDS = range(3, 100)
+
+
+@pytest.mark.parametrize(
+    "seed",
+    [
+        *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW_SEEDS),
+        *(pytest.param(seed, marks=pytest.mark.soak) for seed in SOAK_SEEDS),
+    ],
+)
+def test_a_webhook_gets_each_message_or_a_gap(seed: int) -> None:
+    report = run(seed, world="webhooks")
+    again = f"python -m zmqim.sim --webhooks --seeds 1 --first {seed}"
+    assert not report.violations, f"{report}\nagain: {again}"
+
+
+def _calm_plan() -> Plan:
+    """Return a short plan without faults, in which an operator seals, and so trims the logs."""
+    plan = replace(draw_small(Random(0)), faults=(), weather=CALM, safety_us=5 * SECOND)
+    return replace(plan, webhook=True, seals=True, sizes=Sizes())
+
+
+class _Inconsiderate(Partition):
+    """Keeps no log entries for webhooks."""
+
+    __slots__ = ()
+
+    def needed_here(self, *, past_followers: bool = False) -> int:
+        return super().needed_here(past_followers=True)
+
+
+class _Hasty(Partition):
+    """Continues behind the entries that are applied, although a page has fewer entries."""
+
+    __slots__ = ()
+
+    def read_followed(self, journal: JournalReader, query: FollowQuery) -> FollowedPage:
+        return changed(super().read_followed(journal, query), upto=self.raft.applied)
+
+
+def _violations(kind: type[Partition]) -> tuple[str, ...]:
+    class Storage(StorageCore):
+        def __init__(self, *arguments: Any, **more: Any) -> None:
+            super().__init__(*arguments, **more)
+            for replica in self.partitions.values():
+                replica.__class__ = kind
+
+    return run(0, Cores(storage=Storage), _calm_plan()).violations
+
+
+def test_a_webhook_misses_nothing_while_an_operator_seals() -> None:
+    assert _violations(Partition) == ()
+
+
+@pytest.mark.parametrize(
+    ("kind", "words"), [(_Inconsiderate, "without a reason"), (_Hasty, "neither it nor a gap")]
+)
+def test_a_message_that_the_webhook_misses_is_noticed(kind: type[Partition], words: str) -> None:
+    assert any(one.startswith("I-26") and words in one for one in _violations(kind))

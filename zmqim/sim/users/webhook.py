@@ -1,0 +1,96 @@
+"""A webhook that follows the logs of all partitions.
+
+The real webhook needs asyncio and HTTP. This one sends the same requests
+(`zmqim.gateway.webhooks.follower`). Sometimes it forgets its place, as after the death of its
+gateway, and sometimes its application is slow.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+from typing import Final
+
+from zmqim.chat.codes import MessageFlag
+from zmqim.chat.operations import Follow, FollowerMoved, decode_send
+from zmqim.chat.queries import FollowQuery
+from zmqim.chat.results import FollowedPage, MessageRow
+from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.limits import FOLLOWED_MESSAGES_MAX, WEBHOOK_BOOK_MS, WEBHOOK_POLL_MS
+from zmqim.sim.checks.history import History, Reported, Seen, channel_key
+from zmqim.sim.cluster.nodes import GatewayNode
+from zmqim.sim.users.calls import Calls, Steps, reading, writing
+from zmqim.sim.world import MS, SECOND, World
+
+NAME: Final = "im"
+AWAY_US: Final = (SECOND, 6 * SECOND)
+"""The time for which a slow application takes no event."""
+
+
+class Webhook:
+    """One program for each partition."""
+
+    def __init__(
+        self, world: World, history: History, gateways: Sequence[GatewayNode], partitions: int
+    ) -> None:
+        """Register the webhook in all partitions."""
+        self._world = world
+        self._history = history
+        self._calls = Calls(world, gateways)
+        self._random = world.fork()
+        self._keys = sorted(keys_of_partitions(partitions).items())
+        self._is_ending = False
+        history.reported = []
+        for _, key in self._keys:
+            self._calls.run(self._register(key))
+
+    @property
+    def waiting(self) -> list[str]:
+        """The calls that have no answer yet."""
+        return self._calls.waiting
+
+    def live(self) -> None:
+        """Report the messages of all partitions."""
+        for partition, key in self._keys:
+            self._calls.run(self._follow(partition, key))
+
+    def end(self) -> None:
+        """Report the messages that are stored by now, and then stop."""
+        self._is_ending = True
+
+    def _register(self, key: bytes) -> Steps:
+        yield from writing(key, partial(Follow, NAME))
+
+    def _follow(self, partition: int, key: bytes) -> Steps:
+        random, reported = self._random, self._history.reported
+        assert reported is not None
+        upto, booked_at, is_dirty = -1, 0, False
+        while True:
+            began, is_last = self._world.now, self._is_ending
+            query = FollowQuery(NAME, upto, random.choice((3, FOLLOWED_MESSAGES_MAX)))
+            page = yield from reading(key, query, FollowedPage)
+            assert page.position >= 0, f"partition {partition} has forgotten the webhook"
+            messages = tuple(map(_seen_of, page.messages))
+            reported.append(Reported(partition, began, messages, bool(page.lost_upto)))
+            upto, is_dirty = page.upto, is_dirty or bool(page.messages or page.is_cut)
+            if is_dirty and self._world.now - booked_at >= WEBHOOK_BOOK_MS * MS:
+                booked_at, is_dirty = self._world.now, False
+                yield from writing(key, partial(FollowerMoved, NAME, upto))
+            if is_last and not page.more:
+                return
+            dice = random.random()
+            if dice < 0.02:
+                upto = -1
+            elif dice < 0.04 and not self._is_ending:
+                yield random.randint(*AWAY_US)
+            elif not page.more:
+                yield WEBHOOK_POLL_MS * MS
+
+
+def _seen_of(row: MessageRow) -> Seen:
+    send = decode_send(row.operation)
+    is_command = bool(send.flags & MessageFlag.SYNC_ONCE)
+    channel = channel_key(send.channel_type, send.channel_id, send.from_uid, is_command)
+    return Seen(
+        channel, row.sequence, row.message_id, send.from_uid, send.client_msg_no, send.payload
+    )
