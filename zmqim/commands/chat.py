@@ -203,7 +203,9 @@ class Lines:
         if _is_terminal():
             self._settings = termios.tcgetattr(STDIN)
             tty.setcbreak(STDIN, termios.TCSADRAIN)
-            self._editor = LineEditor(_write, lambda: shutil.get_terminal_size().columns)
+            self._editor = LineEditor(
+                _write, lambda: shutil.get_terminal_size().columns, sys.stdin.encoding
+            )
         self._rest = b""
         self._ended = False
         self._lines: asyncio.Queue[str | None] = asyncio.Queue()
@@ -265,10 +267,18 @@ class Lines:
         if not data and self._rest:
             lines.append(self._rest)
         for line in lines:
-            self._lines.put_nowait(line.removesuffix(b"\r").decode("utf-8", "replace"))
+            self._lines.put_nowait(_decoded(line.removesuffix(b"\r")))
         if not data:
             self._ended = True
             self._lines.put_nowait(None)
+
+
+def _decoded(line: bytes) -> str:
+    """Decode a line of a file or pipe. It can be UTF-8 although the locale has another encoding."""
+    try:
+        return line.decode()
+    except UnicodeDecodeError:
+        return line.decode(sys.stdin.encoding, "replace")
 
 
 def _is_terminal() -> bool:

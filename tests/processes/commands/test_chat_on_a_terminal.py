@@ -10,6 +10,7 @@ import sys
 import termios
 import time
 from collections.abc import Iterator
+from contextlib import closing
 
 import pytest
 from helpers.real.running_cluster import RunningCluster, zmqim
@@ -20,7 +21,8 @@ SECONDS = 30.0
 class Terminal:
     """A command on a pseudo terminal of its own."""
 
-    def __init__(self, *words: str) -> None:
+    def __init__(self, *words: str, encoding: str = "utf-8") -> None:
+        self.encoding = encoding
         self.ours, self.theirs = pty.openpty()
         self.before = termios.tcgetattr(self.theirs)
         self.shown = ""
@@ -29,7 +31,7 @@ class Terminal:
             stdin=self.theirs,
             stdout=self.theirs,
             stderr=self.theirs,
-            env={**os.environ, "TERM": "xterm"},
+            env={**os.environ, "TERM": "xterm", "PYTHONIOENCODING": encoding},
         )
 
     def until(self, text: str) -> None:
@@ -38,10 +40,10 @@ class Terminal:
         while text not in self.shown:
             assert time.monotonic() < deadline, f"no {text!r} in {self.shown!r}"
             if select.select([self.ours], [], [], 0.1)[0]:
-                self.shown += os.read(self.ours, 4_096).decode()
+                self.shown += os.read(self.ours, 4_096).decode(self.encoding)
 
     def press(self, keys: str) -> None:
-        os.write(self.ours, keys.encode())
+        os.write(self.ours, keys.encode(self.encoding))
 
     def close(self) -> None:
         if self.process.poll() is None:
@@ -98,3 +100,19 @@ def test_a_line_that_waits_for_a_connection_is_reported(
     assert terminal.process.wait(SECONDS) == 0
     again = zmqim("chat", "--as", "bob", "--with", "alice", "--data", str(cluster.data))
     assert again.stdout.splitlines()[-1] == "alice: anybody there?"
+
+
+def test_chat_reads_gbk_from_a_terminal_and_from_a_pipe(cluster: RunningCluster) -> None:
+    words = ("chat", "--as", "li", "--with", "wang", "--data", str(cluster.data))
+    subprocess.run(
+        [sys.executable, "-P", "-m", "zmqim.cli", *words],
+        input="你好\n".encode("gbk") + "谢谢\n".encode(),
+        env={**os.environ, "PYTHONIOENCODING": "gbk"},
+        check=True,
+        timeout=SECONDS,
+    )
+    with closing(Terminal(*words, encoding="gbk")) as terminal:
+        terminal.until("Ctrl-D ends")
+        assert "li: 你好\r\nli: 谢谢\r\n" in terminal.shown
+        terminal.press("再见\n")
+        terminal.until("再见\r\n")

@@ -27,12 +27,15 @@ _CUT = f"This line was cut after {CHARACTERS_MAX:,} characters. The rest was not
 
 
 class LineEditor:
-    """Edits one line. `write` puts text on the terminal, which is `columns()` wide."""
+    """Edits one line. `write` puts text on the terminal, which is `columns()` wide and sends
+    its keys in `encoding`."""
 
-    def __init__(self, write: Callable[[str], object], columns: Callable[[], int]) -> None:
+    def __init__(
+        self, write: Callable[[str], object], columns: Callable[[], int], encoding: str = "utf-8"
+    ) -> None:
         self._write = write
         self._columns = columns
-        self._decoder = codecs.getincrementaldecoder("utf-8")("replace")
+        self._decoder = codecs.getincrementaldecoder(encoding)("replace")
         self._text = ""
         self._drawn = ""
         self._is_cut = False
