@@ -91,6 +91,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     """Run one command, print its error as a sentence, and return the exit code."""
     words = list(sys.argv[1:] if argv is None else argv)
     if argv is None:
+        _restart_python_if_needed()
         _open_closed_streams()
     if argv is None and words[:1] == ["apply"]:
         os.nice(BACKGROUND_NICENESS)  # Lower the priority before the slow imports.
@@ -137,6 +138,17 @@ def _drop_output(stream: TextIO) -> None:
         stream.flush()
     except OSError:
         os.dup2(os.open(os.devnull, os.O_WRONLY), stream.fileno())
+
+
+def _restart_python_if_needed() -> None:
+    """Start this command again if a variable has put Python into a mode that zmqim cannot use."""
+    environment = dict(os.environ)
+    if sys.flags.optimize:  # Asserts must stay on, and the docstrings are the usage texts.
+        environment.pop("PYTHONOPTIMIZE", None)
+    if sys.getfilesystemencoding() == "ascii":  # Paths, uids and texts need more characters.
+        environment["PYTHONUTF8"] = "1"
+    if environment != dict(os.environ):
+        os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], environment)
 
 
 def _open_closed_streams() -> None:
