@@ -48,6 +48,7 @@ import re
 import sys
 from collections.abc import Sequence
 from contextlib import nullcontext
+from io import TextIOWrapper
 from typing import Any, TextIO
 
 from docopt import DocoptExit, docopt
@@ -93,6 +94,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     if argv is None:
         _restart_python_if_needed()
         _open_closed_streams()
+        _escape_missing_characters()
     if argv is None and words[:1] == ["apply"]:
         os.nice(BACKGROUND_NICENESS)  # Lower the priority before the slow imports.
     try:
@@ -159,6 +161,13 @@ def _open_closed_streams() -> None:
             stream = open(os.devnull, mode)  # noqa: SIM115 - it stays open until the end.
             os.set_inheritable(stream.fileno(), True)
             setattr(sys, name, stream)
+
+
+def _escape_missing_characters() -> None:
+    """Make the output show an escape for a character that its encoding lacks, as stderr does.
+    Otherwise a command would fail when it reports its finished work."""
+    if isinstance(sys.stdout, TextIOWrapper) and sys.stdout.errors == "strict":
+        sys.stdout.reconfigure(errors="backslashreplace")
 
 
 def _dispatch(words: list[str]) -> int:

@@ -38,16 +38,15 @@ from __future__ import annotations
 
 import asyncio
 import secrets
-import sys
 from pathlib import Path
 from typing import Any
 
-import orjson
 from rich.console import Console
 
 from zmqim.bench.plan import Plan, Shape
 from zmqim.bench.report import show
 from zmqim.bench.run import measure
+from zmqim.commands.parts.json_output import print_json
 from zmqim.errors import EXIT_FAILED, EXIT_OK, NotRunning, UsageError
 from zmqim.node.cluster import Running, running_cluster
 
@@ -84,7 +83,7 @@ def run(arguments: dict[str, Any]) -> int:
     )
     report = {"compiled": is_compiled(cluster), **report}
     if arguments["--json"]:
-        sys.stdout.write(orjson.dumps(report).decode() + "\n")
+        print_json(report)
     else:
         show(report, Console())
     bad = report["refused"] or report["unanswered"] or report["corrupt"]

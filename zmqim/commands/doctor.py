@@ -21,14 +21,12 @@ The exit code is 0 only if nothing needs a change.
 
 from __future__ import annotations
 
-import sys
 import time
 from collections.abc import Mapping
 from typing import Any, Final
 
-import orjson
-
 from zmqim.bus.messages import Role
+from zmqim.commands.parts.json_output import print_json
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.folders import DataFolder
@@ -60,8 +58,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     else:
         checks = _check_running(running_cluster(arguments["--data"] or DATA_FOLDER_DEFAULT))
     if arguments["--json"]:
-        sys.stdout.write(orjson.dumps({"checks": [one._asdict() for one in checks]}).decode())
-        sys.stdout.write("\n")
+        print_json({"checks": [one._asdict() for one in checks]})
     else:
         _show(checks)
     return EXIT_FAILED if any(one.change for one in checks) else EXIT_OK

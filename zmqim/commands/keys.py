@@ -46,11 +46,11 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-import orjson
 from rich.table import Table
 
 from zmqim.commands.parts import bus_keys
 from zmqim.commands.parts.browser_link import local_listener, new_link
+from zmqim.commands.parts.json_output import print_json
 from zmqim.commands.parts.key_file import add_key, changing_keys, keys_in
 from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_OK, NotRunning, UsageError
@@ -174,7 +174,7 @@ def _list(data: DataFolder, *, as_json: bool) -> None:
             }
             for key in keys
         ]
-        print(orjson.dumps(rows).decode())
+        print_json(rows)
         return
     table = Table(box=None, pad_edge=False)
     for heading in ("name", "scopes", "created", "valid until"):

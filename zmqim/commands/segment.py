@@ -73,11 +73,11 @@ from time import monotonic, sleep
 from typing import Any, Final
 
 import msgspec
-import orjson
 from rich.table import Table
 from rich.text import Text
 
 from zmqim import limits
+from zmqim.commands.parts.json_output import print_json
 from zmqim.commands.parts.progress import ProgressLine
 from zmqim.commands.parts.tables import print_table
 from zmqim.errors import (
@@ -162,7 +162,7 @@ def _list(places: list[Place], *, for_machines: bool) -> int:
     agreeing = copies_agree(found)
     rows = [_facts(one, agreeing) for one in found]
     if for_machines:
-        print(orjson.dumps(rows).decode())
+        print_json(rows)
     elif not rows:
         print("No segments here. Messages move into segments when a partition has enough of them.")
     else:
@@ -230,7 +230,7 @@ def _verify(places: list[Place], elsewhere: Elsewhere, *, for_machines: bool) ->
             "not_checked": running,
             "damages": [_damage_facts(damage) for damage in damages],
         }
-        print(orjson.dumps(found).decode())
+        print_json(found)
         return EXIT_DATA_DAMAGED if damages else EXIT_OK
     if elsewhere.storages:
         _print_not_checked(elsewhere.storages)
@@ -313,7 +313,7 @@ def _repair(places: list[Place], arguments: Mapping[str, Any]) -> int:
         facts = [
             {**_damage_facts(one.damage), "outcome": one.outcome, "text": one.text} for one in done
         ]
-        print(orjson.dumps(facts).decode())
+        print_json(facts)
     elif others := _elsewhere(places, arguments).storages:
         if not done:
             print(f"No segment is damaged on {', '.join(place.name for place in places)}.")
@@ -367,7 +367,7 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
     if arguments["--json"]:
         facts = {"storages": names, "bytes_before": before, "bytes_after": after}
         not_sealed = [{"partition": number, "leader": name} for number, name in undone.items()]
-        print(orjson.dumps(facts | {"not_sealed": not_sealed, "log_kept_for": readers}).decode())
+        print_json(facts | {"not_sealed": not_sealed, "log_kept_for": readers})
         return EXIT_OK
     sizes = f"{before / 1e6:,.1f} MB before, {after / 1e6:,.1f} MB now"
     if undone:

@@ -40,12 +40,12 @@ import time
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-import orjson
 from rich.console import Console, Group
 from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
+from zmqim.commands.parts.json_output import print_json
 from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.limits import LEADERLESS_MS
@@ -96,7 +96,7 @@ def run(arguments: Mapping[str, Any]) -> int:
         return _check(cluster)
     found = settled(cluster)
     if arguments["--json"]:
-        sys.stdout.write(orjson.dumps(found).decode() + "\n")
+        print_json(found)
         return EXIT_OK
     for part in shown(found, every_partition):
         if isinstance(part, Table):

@@ -31,12 +31,12 @@ from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Final
 
-import orjson
 from rich.console import Console, Group
 from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
+from zmqim.commands.parts.json_output import print_json
 from zmqim.commands.parts.tables import stdout_console
 from zmqim.errors import EXIT_OK, UsageError, ZmqimError
 from zmqim.limits import MB
@@ -58,7 +58,7 @@ def run(arguments: Mapping[str, Any]) -> int:
         time.sleep(PAUSE_S)
         found = meter.read()
         if arguments["--json"]:
-            sys.stdout.write(orjson.dumps(found).decode() + "\n")
+            print_json(found)
         else:
             console = stdout_console()
             console.print(shown(found, console.width))

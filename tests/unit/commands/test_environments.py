@@ -2,10 +2,18 @@
 
 from __future__ import annotations
 
+import json
 import os
 import subprocess
 import sys
+from contextlib import redirect_stdout
+from io import BytesIO, TextIOWrapper
 from pathlib import Path
+
+import pytest
+
+from zmqim.commands.parts.json_output import print_json
+from zmqim.topology import shipped
 
 
 def run(*words: str | Path, **variables: str) -> subprocess.CompletedProcess[bytes]:
@@ -27,3 +35,23 @@ def test_a_command_works_with_pythonoptimize() -> None:
 def test_a_locale_with_only_ascii_does_not_destroy_chinese_words() -> None:
     ended = run("张三", LC_ALL="POSIX", PYTHONUTF8="0")
     assert "There is no command '张三'".encode() in ended.stderr
+
+
+def test_an_output_without_chinese_characters_shows_escapes(tmp_path: Path) -> None:
+    file = tmp_path / "数据.toml"
+    file.write_bytes(shipped("quickstart.toml").read_bytes())
+    ended = run("check", file, PYTHONIOENCODING="latin-1")
+    assert (ended.returncode, ended.stderr) == (0, b"")
+    assert rb"\u6570\u636e.toml: no faults" in ended.stdout
+
+
+@pytest.mark.parametrize(
+    ("encoding", "name"), [("latin-1", "é数据😀"), ("utf-8", "数据"), ("utf-8", "caf\udce9")]
+)
+def test_json_is_valid_in_each_encoding(encoding: str, name: str) -> None:
+    output = TextIOWrapper(BytesIO(), encoding)
+    with redirect_stdout(output):
+        print_json({"folder": name})
+    output.flush()
+    output.buffer.seek(0)
+    assert json.loads(output.buffer.read().decode()) == {"folder": name}
