@@ -94,6 +94,7 @@ from zmqim.backup.restoring.adopt import adopt
 from zmqim.backup.restoring.gaps import Lost, sentence_of_lost
 from zmqim.backup.restoring.restore import Replay, restore
 from zmqim.backup.verify import check_backup, check_log
+from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.first_start import print_first_start
 from zmqim.commands.parts.progress import ProgressLine, StatusLine, after_interruption
 from zmqim.commands.parts.tables import print_table
@@ -329,6 +330,7 @@ def _restore(arguments: Mapping[str, Any]) -> int:
     os.umask(0o077)
     topology = without_layout(load(find(arguments["TOPOLOGY"]), key_needed=False))
     data = DataFolder(arguments["--data"])
+    check_paths(data.path)
     for folder in _folders(arguments):
         if data.path.resolve().is_relative_to(folder.resolve()):
             raise UsageError(

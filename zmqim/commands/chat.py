@@ -37,6 +37,7 @@ from typing import Any, TextIO
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.client import Client, Message, text_payload
 from zmqim.commands.parts.access import Access, access_of
+from zmqim.commands.parts.encodings import check_words
 from zmqim.commands.parts.line_editor import LineEditor
 from zmqim.commands.tail import line_of, replace_missing_characters
 from zmqim.errors import EXIT_OK, RefusedByServer, UsageError, ZmqimError
@@ -57,6 +58,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     if not arguments["--history"].isdigit():
         raise UsageError(f"--history must be a number, not {arguments['--history']!r}.")
+    check_words(arguments["--as"], arguments["--with"], arguments["--group"])
     replace_missing_characters()
     try:
         asyncio.run(_chat(access_of(arguments), arguments))

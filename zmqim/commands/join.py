@@ -35,6 +35,7 @@ from typing import Any, Final
 
 import msgspec
 
+from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.start_checks import check_hook_secrets, check_stored_data, hooks_of
 from zmqim.errors import (
     EXIT_OK,
@@ -75,6 +76,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     host = arguments["--host"] or token.host
     _check_host(topology, host, found)
     data = DataFolder(arguments["--data"] or topology.data_folder)
+    check_paths(data.path)
     _check_machine(topology, host, data)
     write_host(data, found, _key_path(topology, data, found))
     command = ["up", str(data.topology), "--host", host, "--data", str(data.path)]

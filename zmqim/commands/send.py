@@ -33,12 +33,14 @@ from typing import Any
 from zmqim.chat.codes import ChannelType
 from zmqim.client import text_payload
 from zmqim.commands.parts.access import access_of
+from zmqim.commands.parts.encodings import check_words
 from zmqim.errors import EXIT_OK
 
 
 def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     text: str = arguments["TEXT"]
+    check_words(text, *(arguments[name] for name in ("--as", "--to", "--group", "--number")))
     payload = text.encode() if arguments["--raw"] else text_payload(text)
     body = {
         "from_uid": arguments["--as"],

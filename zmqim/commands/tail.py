@@ -35,6 +35,7 @@ from typing import Any
 from zmqim.chat.codes import ChannelType
 from zmqim.client import Message
 from zmqim.commands.parts.access import Access, access_of
+from zmqim.commands.parts.encodings import check_words
 from zmqim.commands.parts.line_editor import CONTROL
 from zmqim.errors import EXIT_OK, UsageError
 
@@ -51,6 +52,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     limit = arguments["--count"]
     if limit is not None and not limit.isdigit():
         raise UsageError(f"--count must be a number, not {limit!r}.")
+    check_words(arguments["--as"])
     show = line_of_json if arguments["--json"] else line_of
     replace_missing_characters()
     with suppress(KeyboardInterrupt):

@@ -28,6 +28,7 @@ import orjson
 from zmqim.bus.keys import NO_KEY
 from zmqim.bus.messages import Role
 from zmqim.commands.parts.browser_link import local_listener, new_link
+from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.printer import Printer
 from zmqim.commands.parts.start_checks import check_hook_secrets, check_stored_data, hooks_of
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
@@ -88,6 +89,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
     wanted = load(path, key_needed=False)
     raise_soft_limits()
     data = DataFolder(arguments["--data"] or wanted.data_folder)
+    check_paths(path, data.path)
     data.check_access()
     if not data.api_key.exists():
         load(path)  # Several hosts need the same API key, so the first start cannot make one.

@@ -12,8 +12,13 @@ from pathlib import Path
 
 import pytest
 
+from zmqim.cli import main
 from zmqim.commands.parts.json_output import print_json
+from zmqim.errors import EXIT_USAGE
 from zmqim.topology import shipped
+
+GBK = "张三".encode("gbk").decode(errors="surrogateescape")
+"""A word of a GBK terminal, as Python reads it in a locale with UTF-8."""
 
 
 def run(*words: str | Path, **variables: str) -> subprocess.CompletedProcess[bytes]:
@@ -55,3 +60,29 @@ def test_json_is_valid_in_each_encoding(encoding: str, name: str) -> None:
     output.flush()
     output.buffer.seek(0)
     assert json.loads(output.buffer.read().decode()) == {"folder": name}
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        ["send", "--as", GBK, "--to", "bob", "hi"],
+        ["send", "--as", "ada", "--to", "bob", "--raw", GBK],
+        ["chat", "--as", "ada", "--group", GBK],
+        ["tail", "--as", GBK],
+        ["up", "--data", GBK],
+        ["up", f"{GBK}.toml"],
+        ["backup", "restore", "backups", "quickstart", "--data", GBK],
+    ],
+)
+def test_bytes_of_another_encoding_are_refused_before_anything_is_stored(
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    words: list[str],
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    file = tmp_path / f"{GBK}.toml"
+    file.write_bytes(shipped("quickstart.toml").read_bytes())
+    assert main(words) == EXIT_USAGE
+    assert "is not valid in the encoding of the locale" in capsys.readouterr().err
+    assert list(tmp_path.iterdir()) == [file]
