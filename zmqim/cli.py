@@ -49,12 +49,13 @@ import sys
 from collections.abc import Sequence
 from contextlib import nullcontext
 from io import TextIOWrapper
+from pathlib import Path
 from typing import Any, TextIO
 
 from docopt import DocoptExit, docopt
 
 from zmqim.commands.parts.unread_output import dropping_unread_output
-from zmqim.errors import EXIT_DISK, EXIT_INTERRUPTED, EXIT_OK, UsageError, ZmqimError
+from zmqim.errors import EXIT_DISK, EXIT_INTERRUPTED, EXIT_OK, EXIT_USAGE, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.limits import BACKGROUND_NICENESS
 from zmqim.version import version_text
@@ -100,6 +101,9 @@ def main(argv: Sequence[str] | None = None) -> int:
     try:
         return _run(words)
     except OSError as error:
+        if fault := _fault_of_path(error):
+            _complain(f"zmqim: {fault}")
+            return EXIT_USAGE
         if error.errno not in (errno.ENOSPC, errno.EDQUOT):
             raise
         _drop_output(sys.stdout)
@@ -124,6 +128,18 @@ def _run(words: list[str]) -> int:
     except BrokenPipeError:
         _drop_output(sys.stdout)
     return code
+
+
+def _fault_of_path(error: OSError) -> str:
+    """Return a sentence for an error that each use of a path can raise, or an empty string."""
+    if error.errno == errno.ENAMETOOLONG:
+        return f"The path {error.filename!r} is too long. Use shorter names."
+    if error.errno == errno.ENOENT and error.filename is None:
+        try:
+            Path.cwd()
+        except FileNotFoundError:
+            return "The working folder was removed. Change to another folder with `cd`."
+    return ""
 
 
 def _complain(line: str) -> None:

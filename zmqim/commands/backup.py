@@ -104,6 +104,7 @@ from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import ranges
 from zmqim.store.segments import SUFFIX
+from zmqim.system.paths import absolute_path
 from zmqim.topology import find, load, without_layout
 
 _MB = 1_000_000
@@ -149,7 +150,7 @@ def run(arguments: Mapping[str, Any]) -> int:
 
 
 def _create(arguments: Mapping[str, Any]) -> int:
-    folder = _path(arguments["DIR"])
+    folder = absolute_path(arguments["DIR"])
     os.umask(0o077)  # A backup has everybody's messages.
     line = ProgressLine("copied")
     with after_interruption(_NOT_MADE):
@@ -197,7 +198,7 @@ def _follow(arguments: Mapping[str, Any]) -> int:
     every = arguments["--every"]
     if not every.isdecimal() or not 1 <= int(every) <= _EVERY_MAX:
         raise UsageError(f"--every {every!r} is no number from 1 to {_EVERY_MAX:,}.")
-    folder = _path(arguments["DIR"])
+    folder = absolute_path(arguments["DIR"])
     os.umask(0o077)
     line = StatusLine()
     is_json = arguments["--json"]
@@ -405,7 +406,7 @@ def _remove(arguments: Mapping[str, Any]) -> int:
         raise UsageError(f"--keep {keep!r} is no number above 0.")
     count = None if keep is None else int(keep)
     removed = remove_backups(
-        _path(arguments["DIR"]), arguments["NAME"], count, _saying_once(_WAITING)
+        absolute_path(arguments["DIR"]), arguments["NAME"], count, _saying_once(_WAITING)
     )
     if arguments["--json"]:
         facts = {"removed": removed.names, "bytes": removed.bytes}
@@ -453,7 +454,7 @@ def _chosen(arguments: Mapping[str, Any]) -> BackupSet:
 
 
 def _folders(arguments: Mapping[str, Any]) -> list[Path]:
-    return [_path(one) for one in (arguments["DIR"], *arguments["--also"])]
+    return [absolute_path(one) for one in (arguments["DIR"], *arguments["--also"])]
 
 
 def _chosen_moment(
@@ -554,7 +555,3 @@ def _sentence_of_gaps(found: BackupSet) -> str:
         f"No backup has partitions {ranges(found.missing)}. Name the folder with the backups of the"
         " other hosts with --also."
     )
-
-
-def _path(name: str) -> Path:
-    return Path(name).expanduser().absolute()

@@ -23,6 +23,7 @@ from zmqim.errors import EXIT_OK, DeadlinePassed, NotRunning, ZmqimError
 
 # Only this small module, because importing `zmqim.node.cluster` costs ten times as much.
 from zmqim.node.control import ask
+from zmqim.system.paths import absolute_path
 
 SUPERVISOR = "supervisor"
 READY = "ready"
@@ -30,7 +31,7 @@ READY = "ready"
 
 def run(arguments: Mapping[str, Any]) -> int:
     """Ask the supervisor, and each process that serves."""
-    folder = Path(arguments["--data"]).expanduser().absolute() / "run"
+    folder = absolute_path(arguments["--data"]) / "run"
     try:
         processes = ask(folder, SUPERVISOR, "status")["processes"]
     except NotRunning:

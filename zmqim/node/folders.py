@@ -27,6 +27,7 @@ import orjson
 from zmqim.errors import AlreadyRunning, DiskError, NotRunning, UsageError, ZmqimError
 from zmqim.formats.saved_text import as_seen, read_saved_text
 from zmqim.store.folder.files import sync_folder
+from zmqim.system.paths import absolute_path
 from zmqim.topology import API_KEY_VARIABLE, Topology, check_api_key, given_api_key
 
 LOCK_WAIT_S = 15.0
@@ -41,7 +42,7 @@ class DataFolder:
     """The paths in one data folder."""
 
     def __init__(self, path: str | Path) -> None:
-        self.path = Path(path).expanduser().absolute()
+        self.path = absolute_path(path)
         self.logs = self.path / "logs"
         self.secrets = self.path / "secrets"
         self.run = self.path / "run"
@@ -305,7 +306,7 @@ def api_key_path(topology: Topology, data: DataFolder) -> Path | None:
     if given_api_key():
         return None
     if topology.api_key_file:
-        return Path(topology.api_key_file).expanduser().absolute()
+        return absolute_path(topology.api_key_file)
     return data.api_key
 
 

@@ -86,3 +86,25 @@ def test_bytes_of_another_encoding_are_refused_before_anything_is_stored(
     assert main(words) == EXIT_USAGE
     assert "is not valid in the encoding of the locale" in capsys.readouterr().err
     assert list(tmp_path.iterdir()) == [file]
+
+
+@pytest.mark.parametrize(
+    ("words", "said"),
+    [
+        (["status"], "The working folder was removed"),
+        (["segment", "verify"], "The working folder was removed"),
+        (["backup", "list", "/" + "x" * 300], "is too long"),
+        (["status", "--data=~no-such-user/data"], "begins with a home folder that is unknown"),
+    ],
+)
+def test_a_path_that_cannot_be_followed_gives_a_sentence(
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    words: list[str],
+    said: str,
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    tmp_path.rmdir()
+    assert main(words) == EXIT_USAGE
+    assert said in capsys.readouterr().err

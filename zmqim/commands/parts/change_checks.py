@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 
 from zmqim.commands.parts.start_checks import check_hook_secrets, hooks_of
 from zmqim.errors import UsageError
@@ -13,6 +12,7 @@ from zmqim.node.folders import read_api_key
 from zmqim.node.supervising.ports import check_ports
 from zmqim.node.supervising.supervisor import VARIABLE
 from zmqim.ring.document import ring_of
+from zmqim.system.paths import absolute_path
 from zmqim.topology import Gateway, Topology
 from zmqim.webhook_settings import HookSettings, WebhookSettings
 
@@ -36,7 +36,7 @@ def _check_api_key(running: Running, present: Topology, wanted: Topology) -> Non
     """Raise UsageError if the gateways would read their API key from a file without a key."""
     file = wanted.api_key_file
     if running.api_key_file and file != present.api_key_file:
-        read_api_key(Path(file).expanduser() if file else running.folder.api_key)
+        read_api_key(absolute_path(file) if file else running.folder.api_key)
 
 
 def _check_secrets(running: Running, hooks: Sequence[WebhookSettings | HookSettings]) -> None:

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import os
-from pathlib import Path
 
 from zmqim.errors import UsageError
 from zmqim.formats.saved_text import as_seen, read_saved_text
 from zmqim.limits import WEBHOOK_SECRET_CHARACTERS_MIN
+from zmqim.system.paths import absolute_path
 from zmqim.webhook_settings import HookSettings, WebhookSettings
 
 
@@ -18,7 +18,7 @@ def secret_of(settings: WebhookSettings | HookSettings) -> bytes:
         source = f"the variable {settings.secret_env}"
         secret = as_seen(os.environ.get(settings.secret_env, ""))
     else:
-        path = Path(settings.secret_file).expanduser().absolute()
+        path = absolute_path(settings.secret_file)
         source = f"the file {str(path)!r}"
         try:
             secret = as_seen(read_saved_text(path, f"The secret file of {settings.title}"))
