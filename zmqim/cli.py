@@ -45,6 +45,7 @@ import errno
 import importlib
 import os
 import re
+import stat
 import sys
 from collections.abc import Sequence
 from contextlib import nullcontext
@@ -96,6 +97,8 @@ def main(argv: Sequence[str] | None = None) -> int:
         _restart_python_if_needed()
         _open_closed_streams()
         _escape_missing_characters()
+        # A user who may write to the data folder could replace the keys and the modules in it.
+        os.umask(os.umask(0o077) | stat.S_IWOTH)
     if argv is None and words[:1] == ["apply"]:
         os.nice(BACKGROUND_NICENESS)  # Lower the priority before the slow imports.
     try:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import stat
 import subprocess
 import sys
 from contextlib import redirect_stdout
@@ -108,3 +109,10 @@ def test_a_path_that_cannot_be_followed_gives_a_sentence(
     tmp_path.rmdir()
     assert main(words) == EXIT_USAGE
     assert said in capsys.readouterr().err
+
+
+def test_umask_000_lets_no_other_user_change_the_data_folder(tmp_path: Path) -> None:
+    data = tmp_path / "data"
+    command = [sys.executable, "-P", "-m", "zmqim.cli", "keys", "bus", "new", "--data", str(data)]
+    subprocess.run(command, umask=0, capture_output=True, check=True, timeout=60)
+    assert stat.S_IMODE(data.stat().st_mode) == 0o775
