@@ -116,7 +116,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
     remove_unfinished(data.secrets)
     key_path = _make_api_key(topology, data)
     has_bus_key = NO_KEY not in _make_bus_key(topology, data)
-    write_json(data.cluster, _description(topology, host, path, key_path))
+    write_json(data.cluster, _description(topology, host, path, data, key_path))
     terminal = Terminal(topology, data, host, key_path, path, has_bus_key=has_bus_key)
     terminal.begin()
     if has_changed(topology, wanted):
@@ -357,7 +357,7 @@ class Terminal:
         """Let the other commands find the changed processes."""
         self._topology = topology
         self._key_path = api_key_path(topology, self._data)
-        description = _description(topology, self._host, self._path, self._key_path)
+        description = _description(topology, self._host, self._path, self._data, self._key_path)
         write_json(self._data.cluster, description)
 
     def _data_option(self) -> str:
@@ -428,7 +428,7 @@ def _make_bus_key(topology: Topology, data: DataFolder) -> tuple[str, ...]:
 
 
 def _description(
-    topology: Topology, host: str, path: Path, key_path: Path | None
+    topology: Topology, host: str, path: Path, data: DataFolder, key_path: Path | None
 ) -> dict[str, object]:
     """Return the content of the file from which other commands learn about the running cluster."""
     return {
@@ -437,6 +437,8 @@ def _description(
         "topology": str(path.absolute()),
         "host": host,
         "api_key_file": str(key_path) if key_path else "",
+        # A command with another locale, as under cron, decodes the same path to another text.
+        "has_own_api_key": key_path == data.api_key,
         "gateways": [
             _addresses(gateway) for gateway in topology.gateways if not host or gateway.host == host
         ],

@@ -221,5 +221,5 @@ def running_cluster(data: str | Path) -> Running:
         found["cluster"],
         found["host"],
         tuple(found["gateways"]),
-        found["api_key_file"],
+        str(folder.api_key) if found.get("has_own_api_key") else found["api_key_file"],
     )

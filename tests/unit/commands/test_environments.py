@@ -15,8 +15,11 @@ import pytest
 
 from zmqim.cli import main
 from zmqim.commands.parts.json_output import print_json
+from zmqim.commands.up import _description
 from zmqim.errors import EXIT_USAGE
-from zmqim.topology import shipped
+from zmqim.node.cluster import running_cluster
+from zmqim.node.folders import DataFolder, new_api_key, write_json
+from zmqim.topology import load, shipped
 
 GBK = "张三".encode("gbk").decode(errors="surrogateescape")
 """A word of a GBK terminal, as Python reads it in a locale with UTF-8."""
@@ -116,3 +119,15 @@ def test_umask_000_lets_no_other_user_change_the_data_folder(tmp_path: Path) -> 
     command = [sys.executable, "-P", "-m", "zmqim.cli", "keys", "bus", "new", "--data", str(data)]
     subprocess.run(command, umask=0, capture_output=True, check=True, timeout=60)
     assert stat.S_IMODE(data.stat().st_mode) == 0o775
+
+
+def test_a_command_finds_the_key_of_a_cluster_with_another_locale(tmp_path: Path) -> None:
+    data = DataFolder(tmp_path / "数据")
+    data.create()
+    key = new_api_key(data)
+    file = shipped("quickstart.toml")
+    in_latin_1 = DataFolder(os.fsencode(data.path).decode("latin-1"))
+    description = _description(load(file), "", file, in_latin_1, in_latin_1.api_key)
+    write_json(data.cluster, description)
+    with open(data.lock()):
+        assert running_cluster(data.path).api_key() == key
