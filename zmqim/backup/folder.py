@@ -22,6 +22,7 @@ from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from hashlib import sha256
 from pathlib import Path
+from shlex import quote
 from typing import Final, NamedTuple
 
 import msgspec
@@ -279,7 +280,7 @@ def backup_set(folders: Sequence[Path], name: str = "") -> BackupSet:
     if not mains:
         raise UsageError(
             f"{folders[0]} has no backup {name!r}.",
-            hint=f"`zmqim backup list {folders[0]}` shows them.",
+            hint=f"`zmqim backup list {quote(str(folders[0]))}` shows them.",
         )
     folder, main = mains[0]
     sources = {one.id: Source(folder, main, one) for one in main.partitions}

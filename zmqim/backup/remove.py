@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 from pathlib import Path
+from shlex import quote
 from shutil import rmtree
 from typing import Final, NamedTuple
 
@@ -103,7 +104,7 @@ def remove_backups(
         if unknown:
             raise UsageError(
                 f"{folder} has no backup {unknown[0]!r}.",
-                hint=f"`zmqim backup list {folder}` shows them.",
+                hint=f"`zmqim backup list {quote(str(folder))}` shows them.",
             )
         left = [error for error in damaged if name_in(error) not in chosen]
         kept = [one for one in found if one.name not in chosen]

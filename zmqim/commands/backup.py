@@ -75,6 +75,7 @@ import sys
 from collections.abc import Callable, Mapping
 from functools import cache
 from pathlib import Path
+from shlex import quote
 from threading import Event
 from time import time
 from types import FrameType
@@ -422,7 +423,7 @@ def _remove(arguments: Mapping[str, Any]) -> int:
         if removed.of_gone_hosts:
             print("--keep never removes the last backups of hosts that have left the cluster.")
             print("The archived log after these backups stays too.")
-            words = " ".join([arguments["DIR"], *removed.of_gone_hosts])
+            words = " ".join([quote(arguments["DIR"]), *removed.of_gone_hosts])
             print(f"When you no longer need them, run `zmqim backup remove {words}`.")
         if removed.in_doubt:
             names = ", ".join(removed.in_doubt)
@@ -433,7 +434,8 @@ def _remove(arguments: Mapping[str, Any]) -> int:
         raise DamagedData(
             f"{error.what} No segment was removed, because this backup may need it.",
             path=error.path,
-            hint=f"`zmqim backup remove {arguments['DIR']} {name_in(error)}` removes this backup.",
+            hint=f"`zmqim backup remove {quote(arguments['DIR'])} {name_in(error)}` removes this"
+            " backup.",
         )
     return EXIT_OK
 

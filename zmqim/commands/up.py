@@ -22,6 +22,7 @@ from collections.abc import Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from contextlib import suppress
 from pathlib import Path
+from shlex import quote
 
 import orjson
 
@@ -123,7 +124,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
         terminal.say(
             f"Warning: {_shown(path)} differs from the topology of the cluster, which starts as it"
             f" was. If the file is old, copy {data.topology} over it. If it is new, `zmqim apply"
-            f" {_shown(path)}` changes the cluster."
+            f" {quote(_shown(path))}` changes the cluster."
         )
     if moved:
         terminal.say(
@@ -327,7 +328,7 @@ class Terminal:
             stored = str(self._data.bus_key)
             rows.append(("bus key", f"from {BUS_KEY_VARIABLE}" if given_bus_key() else stored))
         if serves_clients:
-            words = f"{_own_command()} chat --as alice --with bob"
+            words = f"{quote(_own_command())} chat --as alice --with bob"
             rows.append(("try", words + self._data_option()))
             rows += self._browser()
         width = max(len(name) for name, _ in rows)
@@ -362,7 +363,7 @@ class Terminal:
 
     def _data_option(self) -> str:
         is_default = self._data.path == Path(DATA_FOLDER_DEFAULT).absolute()
-        return "" if is_default else f" --data {self._data.path}"
+        return "" if is_default else f" --data {quote(str(self._data.path))}"
 
 
 def _shown(path: Path) -> str:

@@ -13,6 +13,7 @@ import os
 import time
 from collections.abc import Sequence
 from contextlib import suppress
+from shlex import quote
 from typing import Final
 
 from zmqim.bus.keys import NO_KEY
@@ -82,7 +83,8 @@ def read_bus_keys(topology: Topology, data: DataFolder) -> tuple[str, ...]:
             f"There is no bus key in {str(data.bus_key)!r}. It encrypts the connections between "
             "the processes, and all hosts need the same one.",
             hint="If no other host has a key yet, create it with `zmqim keys bus new --data "
-            f"{data.path}`. If another host runs, join it with `zmqim join` instead.",
+            f"{quote(str(data.path))}`. If another host runs, join it with `zmqim join`"
+            " instead.",
         ) from None
     return _checked(text, str(data.bus_key), topology)
 

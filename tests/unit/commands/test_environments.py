@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from zmqim.cli import main
+from zmqim.commands.parts.first_start import print_first_start
 from zmqim.commands.parts.json_output import print_json
 from zmqim.commands.up import _description
 from zmqim.errors import EXIT_USAGE
@@ -131,3 +132,8 @@ def test_a_command_finds_the_key_of_a_cluster_with_another_locale(tmp_path: Path
     write_json(data.cluster, description)
     with open(data.lock()):
         assert running_cluster(data.path).api_key() == key
+
+
+def test_a_printed_command_can_be_pasted_into_a_shell(capsys: pytest.CaptureFixture[str]) -> None:
+    print_first_start(load(shipped("quickstart.toml")), "my file.toml", Path("/srv/my $data"))
+    assert "`zmqim up 'my file.toml' --data '/srv/my $data'`" in capsys.readouterr().out
