@@ -46,6 +46,7 @@ def test_a_moment_is_read_with_and_without_a_zone(text: str, moment: str) -> Non
         ("10.12.2026", "can mean several dates"),
         ("2026-12-21 10:30 CET", "names its zone in letters"),
         ("2026-13-21 10:30", "is no date with a time"),
+        ("0001-01-01 00:00", "is too far from today"),
         ("yesterday", "is no date with a time"),
         ("2026-10-25 02:30", r"comes twice.*02:30:00\+02:00 or .*02:30:00\+01:00"),
         ("2026-03-29 02:30", "does not exist here"),

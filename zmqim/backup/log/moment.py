@@ -43,7 +43,10 @@ def parse_moment(text: str) -> int:
 def _local(text: str, found: datetime) -> datetime:
     """Return a local time with its zone. Raise `UsageError` if the clocks are put
     forward or back just then."""
-    first, second = (found.replace(fold=fold).astimezone() for fold in (0, 1))
+    try:
+        first, second = (found.replace(fold=fold).astimezone() for fold in (0, 1))
+    except (ValueError, OverflowError):
+        raise _refusal(text, "is too far from today") from None
     if first == second:
         return first
     if first.replace(tzinfo=None) != found:
