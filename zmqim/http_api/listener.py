@@ -79,12 +79,19 @@ def _server_class() -> type[HttpServer]:
     return HttpServer
 
 
+def _family_of(host: str) -> socket.AddressFamily:
+    """Return IPv6 for a host that has only such addresses, and otherwise IPv4."""
+    try:
+        families = {found[0] for found in socket.getaddrinfo(host, 0, type=socket.SOCK_STREAM)}
+    except OSError:
+        return socket.AF_INET  # The bind then fails, and names the reason.
+    return socket.AF_INET6 if families == {socket.AF_INET6} else socket.AF_INET
+
+
 def _bind(url: str) -> socket.socket:
     parts = urlsplit(url)
     host = parts.hostname or "127.0.0.1"
-    listening = socket.socket(
-        socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_STREAM
-    )
+    listening = socket.socket(_family_of(host), socket.SOCK_STREAM)
     listening.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     try:
         listening.bind((host, parts.port or 0))

@@ -21,7 +21,7 @@ from zmqim.gateway.listeners import entrance
 from zmqim.gateway.plugin import Answer
 from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
 from zmqim.http_api import http_server
-from zmqim.http_api.listener import HttpListener
+from zmqim.http_api.listener import HttpListener, _family_of
 
 DEADLINE_SECONDS = 30
 BODY = json.dumps({"uid": "ada", "token": "choose-a-long-one", "device_flag": 0}).encode()
@@ -323,3 +323,15 @@ def test_nothing_is_left_of_a_connection_that_was_reset() -> None:
         return served.timeout_keep_alive_task  # type: ignore[union-attr]
 
     assert asyncio.run(timer()) is None
+
+
+@pytest.mark.parametrize(
+    ("addresses", "family"),
+    [(["::1"], socket.AF_INET6), (["::1", "127.0.0.1"], socket.AF_INET), ([], socket.AF_INET)],
+)
+def test_a_host_name_with_only_ipv6_addresses_is_bound_with_ipv6(
+    monkeypatch: pytest.MonkeyPatch, addresses: list[str], family: socket.AddressFamily
+) -> None:
+    found = [socket.getaddrinfo(one, 0, type=socket.SOCK_STREAM)[0] for one in addresses]
+    monkeypatch.setattr(socket, "getaddrinfo", lambda *_, **__: found)
+    assert _family_of("localhost") == family
