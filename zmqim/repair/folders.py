@@ -26,6 +26,7 @@ from zmqim.store.folder.names import (
 from zmqim.store.leveldb.database import is_created
 from zmqim.store.segments import SUFFIX
 from zmqim.store.stopped.entries import entries_of
+from zmqim.system.paths import absolute_path
 
 _SEGMENT: Final = re.compile(r"(\d{6,}-[0-9a-f]{16})\.segment(\.aside\d+)?")
 _OWN_NAMES: Final = (NODE_NAME, BIRTH_NAME, JOURNAL_NAME, ROWS_NAME, SEGMENTS_NAME, MARK_NAME)
@@ -82,7 +83,7 @@ def segment_name_of(path: Path) -> str:
 def places_of(data: str, storage: str | None) -> list[Place]:
     """Return the storages in a data folder, or only `storage`. Raise `NotRunning` or `UsageError`
     if there are none."""
-    folder = Path(data).expanduser().absolute()
+    folder = absolute_path(data)
     if not folder.is_dir():
         raise NotRunning(
             f"There is no data folder {str(folder)!r}.", hint="Name the data folder with --data."
@@ -111,7 +112,7 @@ def places_of(data: str, storage: str | None) -> list[Place]:
 
 def place_aside(path: str) -> Place:
     """Return the data that was set aside at `path`. Raise `UsageError` if there is none."""
-    folder = Path(path).expanduser().absolute()
+    folder = absolute_path(path)
     if _SEGMENT.fullmatch(folder.name) and folder.is_file():
         return Place(path, folder.parent, segments=[folder])
     if folder.is_dir():

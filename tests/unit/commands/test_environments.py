@@ -100,6 +100,7 @@ def test_bytes_of_another_encoding_are_refused_before_anything_is_stored(
         (["segment", "verify"], "The working folder was removed"),
         (["backup", "list", "/" + "x" * 300], "is too long"),
         (["status", "--data=~no-such-user/data"], "begins with a home folder that is unknown"),
+        (["segment", "list", "--data=~no-such-user"], "begins with a home folder that is unknown"),
     ],
 )
 def test_a_path_that_cannot_be_followed_gives_a_sentence(

@@ -18,6 +18,7 @@ from typing import Final
 
 from zmqim.errors import UsageError
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.system.paths import absolute_path
 from zmqim.topology_values import Gateway, Process
 
 LOOK_SECONDS: Final = 2.0
@@ -66,9 +67,9 @@ class CertificateFiles:
     """The files of one listener's certificate."""
 
     def __init__(self, settings: Mapping[str, str]) -> None:
-        self.cert = Path(settings["tls_cert"]).expanduser().absolute()
+        self.cert = absolute_path(settings["tls_cert"])
         named = settings.get("tls_key", "")
-        self.key = Path(named).expanduser().absolute() if named else self.cert
+        self.key = absolute_path(named) if named else self.cert
 
     def load(self) -> Certificate:
         """Return the certificate. Raise `UsageError` if the files are missing or do not fit
