@@ -561,12 +561,7 @@ class StorageCore:
         for source, items in incoming:
             for item in items:
                 proposals.admit(now, stamp, source, item)
-        touched = proposals.take_touched()
-        self._touched.update(touched)
-        for partition, replica in touched.items():
-            if replica.duties is not None and replica.duties.outbox_asked:
-                self.dispatcher.busy[partition] = replica
-                self.dispatcher.look_soon()
+        self._touched.update(proposals.take_touched())
 
     def _take_touched(self) -> tuple[dict[int, Partition], dict[int, MetaGroup]]:
         """Return the changed partitions, and the meta group if it changed."""
@@ -662,6 +657,9 @@ class StorageCore:
                 self.sealer.look_again()
         if replica.waiting:
             self.proposals.answer(replica, now, wall_ms)
+            if replica.duties is not None and replica.duties.outbox_asked:
+                self.dispatcher.busy[replica.partition] = replica
+                self.dispatcher.look_soon()
         elif not (is_news or replica.is_clock_late):
             return size
         replica.state.heads.trim()

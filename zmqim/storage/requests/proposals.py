@@ -3,7 +3,7 @@
 - A write is answered when its entry is applied.
 - A read is answered when all earlier entries are applied, and a round of heartbeats has confirmed
   that no other storage leads. A `FollowQuery` is answered at once, because it reads only durable
-  entries. An `OutboxQuery` waits until the rows of the outbox are delivered.
+  entries. An `OutboxQuery` is a read that also waits until the outbox rows are delivered.
 - A replica that does not lead answers with the name of the leader, if it knows the leader.
 - When a leader loses its leadership, open writes get UNKNOWN. The next leader may still commit
   them, so a router must not treat them as refused.
@@ -137,7 +137,7 @@ class Proposals:
                 check_route(message, item.partition, self._partition_count)
                 self._queue_read(replica, source, item, message)
             else:
-                self._start_read(replica, now, wall_ms, source, item)
+                self._start_read(replica, wall_ms, source, item)
         except WireError as error:
             self.refuse(source, item, OutcomeCode.BAD_REQUEST, str(error))
         except SegmentDamaged as fault:
@@ -151,7 +151,7 @@ class Proposals:
                 self.refuse(source, item, OutcomeCode.UNAVAILABLE)
 
     def _start_read(
-        self, replica: Partition, now: int, wall_ms: int, source: NodeName, item: RoutedItem
+        self, replica: Partition, wall_ms: int, source: NodeName, item: RoutedItem
     ) -> None:
         query = decode_query(item.body)
         check_query(query)
@@ -159,12 +159,8 @@ class Proposals:
             page = encode(replica.read_followed(self._journal, query))
             self.answer_with(source, item, _DONE, page)
         elif isinstance(query, OutboxQuery):
-            assert replica.duties is not None
-            self._multi_raft.ask_round(item.partition)
-            deadline = now + READ_DEADLINE_MS
-            upto = query.upto or replica.state.applied.outbox_last
-            replica.duties.outbox_asked.append((upto, deadline, source, item))
-            self.touched[item.partition] = replica
+            # Only a confirmed leader knows which row is the last one.
+            self._queue_read(replica, source, item, query)
         elif isinstance(query, Together):
             self._start_bundle(wall_ms, source, item, query)
         elif self._is_current(replica):
@@ -334,6 +330,11 @@ class Proposals:
             elif isinstance(asked, Part):
                 asked.bundle.put(asked.number, self._read(replica, wall_ms, asked.query))
                 self._put_bundle(asked.bundle)
+                continue
+            elif isinstance(asked, OutboxQuery):
+                assert replica.duties is not None
+                upto = asked.upto or replica.state.applied.outbox_last
+                replica.duties.outbox_asked.append((upto, now + READ_DEADLINE_MS, source, item))
                 continue
             else:
                 self._answer_read(source, item, self._read(replica, wall_ms, asked))

@@ -302,6 +302,23 @@ def test_after_a_lost_leadership_open_writes_are_unknown_and_readers_get_the_new
     assert (group.duties, group.uncommitted, len(group.waiting)) == (None, 0, 0)
 
 
+def test_a_replaced_leader_does_not_say_that_all_outbox_rows_are_delivered() -> None:
+    trio = Trio()
+    trio.cut(ONE)
+    trio[ONE].is_stopped = True
+    trio.until(lambda: trio.leads(TWO))
+    assert result_of(trio.answered(trio.put(TWO, deny("bob", "alice")))).outbox_upto == 1
+    trio[ONE].is_stopped = False
+    assert trio.answered(trio.ask(ONE, OutboxQuery(0))).code == OutcomeCode.NOT_LEADER
+
+
+def test_a_query_for_all_outbox_rows_waits_for_the_rows_of_an_open_write() -> None:
+    trio = Trio()
+    assert trio.answered(trio.ask(ONE, OutboxQuery(0))).code == OutcomeCode.DONE
+    trio.put(ONE, deny("bob", "alice"))
+    assert trio.answered(trio.ask(ONE, OutboxQuery(0))).code == OutcomeCode.UNAVAILABLE
+
+
 @pytest.mark.promise("P1")
 def test_a_leader_that_was_paused_finds_its_leadership_lost_before_it_answers() -> None:
     trio = Trio()
