@@ -7,6 +7,7 @@ from collections.abc import Callable
 
 import pytest
 
+from zmqim.chat.codes import Reason
 from zmqim.sim.checks.history import (
     MARKER,
     Absence,
@@ -15,15 +16,20 @@ from zmqim.sim.checks.history import (
     Attempt,
     Command,
     Deletion,
+    DerivedRule,
     Gauge,
     Heard,
     History,
+    ListOwner,
     Place,
     Pull,
     Push,
     Received,
     Refused,
     Reported,
+    RuleChange,
+    RuledSend,
+    Rules,
     Seen,
     Sending,
     Served,
@@ -449,6 +455,54 @@ def report_deleted_content(history: History) -> None:
     report(history, (seen(1), seen(2), seen(3)))
 
 
+def keep_lists(history: History) -> ListOwner:
+    """Let ada put bob on her blacklist from time 10 to 20, and remove him from time 30 to 40."""
+    ada = ListOwner("ada", is_person=True, stored={"before", "during", "after"})
+    ada.changes = [RuleChange(Rules(deny=frozenset({"bob"})), 10, 20), RuleChange(Rules(), 30, 40)]
+    ada.sends = [
+        RuledSend("bob", "before", 1, 2, Reason.SUCCESS),
+        RuledSend("bob", "during", 15, 25, Reason.SUCCESS),
+        RuledSend("bob", "between", 21, 29, Reason.IN_BLACKLIST),
+        RuledSend("bob", "after", 41, 42, Reason.SUCCESS),
+    ]
+    history.list_owners.append(ada)
+    return ada
+
+
+def accept_a_sender_on_the_blacklist(history: History) -> None:
+    keep_lists(history).sends[1].began = 21
+
+
+def refuse_a_sender_who_left_the_blacklist(history: History) -> None:
+    keep_lists(history).sends.append(RuledSend("bob", "late", 41, 42, Reason.IN_BLACKLIST))
+
+
+def refuse_with_another_reason(history: History) -> None:
+    keep_lists(history).sends[2].reason = Reason.NOT_IN_WHITELIST
+
+
+def accept_a_message_to_a_disbanded_group(history: History) -> None:
+    changes = [RuleChange(Rules(disband=True), 10, 20)]
+    sends = [RuledSend("bob", "n", 21, 22, Reason.SUCCESS)]
+    history.list_owners.append(ListOwner("g", False, changes, sends, stored={"n"}))
+
+
+def store_a_message_that_a_list_refused(history: History) -> None:
+    keep_lists(history).stored.add("between")
+
+
+def lose_a_message_that_the_lists_accepted(history: History) -> None:
+    keep_lists(history).stored.remove("after")
+
+
+def keep_a_removed_uid_on_the_list(history: History) -> None:
+    keep_lists(history).deny.add("bob")
+
+
+def keep_an_old_rule_in_a_person_channel(history: History) -> None:
+    keep_lists(history).derived["bob"] = DerivedRule(deny=True)
+
+
 def miss_a_message_that_nobody_deleted(history: History) -> None:
     history.added[2].not_found = history.added[2].answered
 
@@ -535,6 +589,14 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-26", report_out_of_order),
     ("I-26", report_other_content),
     ("I-26", report_deleted_content),
+    ("I-27", accept_a_sender_on_the_blacklist),
+    ("I-27", refuse_a_sender_who_left_the_blacklist),
+    ("I-27", refuse_with_another_reason),
+    ("I-27", accept_a_message_to_a_disbanded_group),
+    ("I-27", store_a_message_that_a_list_refused),
+    ("I-27", lose_a_message_that_the_lists_accepted),
+    ("I-27", keep_a_removed_uid_on_the_list),
+    ("I-27", keep_an_old_rule_in_a_person_channel),
 ]
 
 
@@ -580,6 +642,15 @@ def test_a_webhook_may_repeat_messages_and_report_a_gap_in_place_of_others() -> 
     history = valid()
     history.may_have_gaps = True
     report(history, (seen(1),), (seen(1),), (seen(3),), gap_at=2)
+    assert check(history) == []
+
+
+def test_a_send_during_a_change_may_meet_the_old_list_and_a_late_copy_the_next_one() -> None:
+    history = valid()
+    ada = keep_lists(history)
+    assert check(history) == []
+    ada.sends[2].copies = 2
+    ada.stored.add("between")
     assert check(history) == []
 
 

@@ -18,6 +18,7 @@ from zmqim import limits
 from zmqim.bus.messages import Role
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.machine.reading import answer
+from zmqim.chat.machine.state import ChatState
 from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import MessagesPage
 from zmqim.errors import ZmqimError
@@ -51,6 +52,7 @@ from zmqim.sim.users.channels import Channels, make_channels
 from zmqim.sim.users.clients import Client
 from zmqim.sim.users.connections import seen_in
 from zmqim.sim.users.deleting import Deleter
+from zmqim.sim.users.lists import ListKeeper
 from zmqim.sim.users.phone_changers import PhoneChanger
 from zmqim.sim.users.webhook import Webhook
 from zmqim.sim.world import MS, SECOND, World
@@ -203,6 +205,7 @@ class Simulation:
         self.deleter: Deleter | None = None
         self.sealing: SealingOperator | None = None
         self.webhook: Webhook | None = None
+        self.list_keeper: ListKeeper | None = None
         self.phone_changers: list[PhoneChanger] = []
         self.operator = Operator(
             self.world,
@@ -287,6 +290,7 @@ class Simulation:
         self._elect()
         self._probe()
         self._dump()
+        self._dump_lists()
         self._compare_digests()
         history = self.history
         history.ended = self.world.now
@@ -335,6 +339,9 @@ class Simulation:
             partitions = self.cluster.ring.partitions
             webhook = self.webhook = Webhook(self.world, self.history, self.gateways, partitions)
             self._must("the webhook is registered", SETUP_US_MAX, lambda: not webhook.waiting)
+        if self.plan.lists:
+            keeper = self.list_keeper = ListKeeper(self.cluster, self.history, self.gateways)
+            self._must("the group with lists exists", SETUP_US_MAX, lambda: not keeper.waiting)
         people = [f"u{number}" for number in range(self.plan.people)]
         self.channels = make_channels(self.plan, self.backend, people)
         for uid in people:
@@ -422,6 +429,8 @@ class Simulation:
             self.sealing.live()
         if self.webhook is not None:
             self.webhook.live()
+        if self.list_keeper is not None:
+            self.list_keeper.live()
         for person in self.phone_changers:
             person.live()
         self.nemesis.start()
@@ -441,6 +450,8 @@ class Simulation:
             self.deleter.is_quiet = True
         if self.sealing is not None:
             self.sealing.is_quiet = True
+        if self.list_keeper is not None:
+            self.list_keeper.is_quiet = True
         for client in self.clients:
             client.is_quiet = True
         for person in self.phone_changers:
@@ -546,6 +557,8 @@ class Simulation:
         found = [f"{client.name}" for client in self._present() if not client.is_synced]
         for client in self._present():
             found += [sending.client_msg_no for sending in client.waiting]
+        if self.list_keeper is not None:
+            found += self.list_keeper.waiting
         return found + self.backend.waiting + self._audience_waiting()
 
     def _audience_waiting(self) -> list[str]:
@@ -664,6 +677,21 @@ class Simulation:
                 ]
                 if missing:
                     self.history.missing.append(f"{client.name} has {missing} of {channel}")
+
+    def _dump_lists(self) -> None:
+        """Note the lists, the derived rules and the messages of the `ListKeeper`."""
+        if self.list_keeper is None:
+            return
+        self._must("the lists have leaders", ANSWERS_US_MAX, lambda: None not in self._leaders())
+        if None not in self._leaders():
+            self.list_keeper.note_end(self._state_of)
+
+    def _state_of(self, key: bytes) -> ChatState:
+        """Return the state that the leader has of the partition of a route key."""
+        partition = partition_of(key, self.cluster.ring.partitions)
+        leader = self._leader_of(partition)
+        assert leader is not None
+        return leader.core.partitions[partition].state
 
     def _wait_for_removal(self) -> bool:
         """Return True when all leaders have removed the deleted content."""

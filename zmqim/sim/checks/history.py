@@ -318,6 +318,71 @@ class Reported(NamedTuple):
     """True if the log lacked entries before these messages."""
 
 
+@dataclass(frozen=True)
+class Rules:
+    """The lists and flags of a person or a group, as the backend has set them."""
+
+    deny: frozenset[str] = frozenset()
+    allow: frozenset[str] = frozenset()
+    once_allowed: frozenset[str] = frozenset()
+    """All uids that the allow list has or once had."""
+    ban: bool = False
+    disband: bool = False
+    send_ban: bool = False
+
+
+@dataclass
+class RuleChange:
+    """A call after which `rules` are in force. `answered` is 0 until there is an answer."""
+
+    rules: Rules
+    began: int
+    answered: int = 0
+
+
+@dataclass
+class RuledSend:
+    """A message of `uid` under the rules for clients. `answered` is 0 until there is an answer."""
+
+    uid: str
+    client_msg_no: str
+    began: int
+    answered: int = 0
+    reason: int = 0
+    copies: int = 1
+    """How often the message has reached a storage. Each retry makes a copy."""
+
+
+class DerivedRule(NamedTuple):
+    """The copy that a person channel has of one person's rules for the other person."""
+
+    deny: bool = False
+    allow: bool = False
+    restricts: bool = False
+
+
+@dataclass
+class ListOwner:
+    """A person or a group with lists. The last four fields hold the stored data at the end."""
+
+    name: str
+    is_person: bool
+    changes: list[RuleChange] = field(default_factory=list)
+    sends: list[RuledSend] = field(default_factory=list)
+    """The messages to this person or group."""
+    deny: set[str] = field(default_factory=set)
+    allow: set[str] = field(default_factory=set)
+    derived: dict[str, DerivedRule] = field(default_factory=dict)
+    """By the uid of the other person."""
+    stored: set[str] = field(default_factory=set)
+    """The client_msg_no of each message in the owner's channels."""
+
+    @property
+    def rules(self) -> Rules:
+        """The rules after the last change."""
+        return self.changes[-1].rules if self.changes else Rules()
+
+
 @dataclass
 class History:
     """Everything from one run that the checks need."""
@@ -370,6 +435,7 @@ class History:
     """True if the webhook may lose log entries."""
     partitions: dict[ChannelKey, int] = field(default_factory=dict)
     """The partition of each channel in `stored`."""
+    list_owners: list[ListOwner] = field(default_factory=list)
     firsts: dict[ChannelKey, int] = field(default_factory=dict)
     """The oldest message that exists in each channel at the end."""
     keep_us: int = 0

@@ -28,6 +28,7 @@ from zmqim.sim.checks.history import (
     Sending,
     SessionKey,
 )
+from zmqim.sim.checks.lists import lists_are_in_force
 from zmqim.sim.checks.logins import later_login_wins
 from zmqim.sim.checks.reading import (
     commands_are_shown_until_taken,
@@ -377,6 +378,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-24": deleted_streams_are_gone,
     "I-25": seal_leaves_nothing,
     "I-26": webhook_reports_everything,
+    "I-27": lists_are_in_force,
 }
 
 

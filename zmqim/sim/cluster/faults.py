@@ -88,6 +88,8 @@ class Plan:
     """True if an operator runs `zmqim segment seal` during the faults, and again after them."""
     webhook: bool = False
     """True if a webhook follows the logs."""
+    lists: bool = False
+    """True if a backend changes blacklists and whitelists, and sends under their rules."""
     phone_changers: int = 0
     """Number of people who sign in on one new phone after the other. Some are logged out."""
     cut_ms: tuple[int, ...] = (200, 1_000, 4_000, 9_000)
@@ -250,6 +252,11 @@ def draw_webhook(random: Random) -> Plan:
     return replace(random.choice((draw, draw_changing, draw_sealing))(random), webhook=True)
 
 
+def draw_lists(random: Random) -> Plan:
+    """Return a random plan in which lists change. In half of these plans replicas move."""
+    return replace(random.choice((draw, draw_changing))(random), lists=True)
+
+
 def draw_logins(random: Random) -> Plan:
     """Return a random plan in which logins compete, at several gateways."""
     return replace(
@@ -296,6 +303,7 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "streams": draw_deleting_streams,
     "seals": draw_sealing,
     "webhooks": draw_webhook,
+    "lists": draw_lists,
     "logins": draw_logins,
     "splits": draw_splits,
 }

@@ -12,7 +12,7 @@ from typing import Final, Generic, NamedTuple, Protocol, TypeVar
 
 from zmqim.bus.effects import Peer, Send, View
 from zmqim.bus.endpoint import BusCore, BusEvent, Endpoint, feed, perform_send
-from zmqim.bus.messages import Answers, Message, NoticeBatches, Role, Submit
+from zmqim.bus.messages import Answers, Message, NoticeBatches, Propose, Role, Submit
 from zmqim.bus.peers.link_events import Received
 from zmqim.errors import NotAdmitted
 from zmqim.gateway.core import GatewayCore
@@ -99,6 +99,8 @@ class Cluster(NamedTuple):
     """Functions that get each newer description of the cluster, once a node has learned it."""
     removed: set[NodeName]
     """The storages that the newest description does not name any more."""
+    arrivals: dict[bytes, int]
+    """How often each of these requests has reached a storage. A user adds the requests."""
 
     def has_removed(self, name: NodeName) -> bool:
         """Return True if the cluster may refuse this process, because it was removed."""
@@ -107,7 +109,7 @@ class Cluster(NamedTuple):
 
 def cluster_of(world: World, network: Network, topology: Topology, cores: Cores) -> Cluster:
     """Return a cluster without nodes."""
-    return Cluster(world, network, topology, ring_of(topology), cores, [], [], set())
+    return Cluster(world, network, topology, ring_of(topology), cores, [], [], set(), {})
 
 
 class Node(Generic[CoreT]):
@@ -432,6 +434,14 @@ class StorageNode(Node[StorageCore]):
         if not self.is_alive:
             return False
         return self._must_seal or self.full_seal.step not in (Step.NO_REQUEST, Step.DONE)
+
+    def _watch(self, events: Sequence[BusEvent]) -> None:
+        arrivals = self.cluster.arrivals
+        for event in events:
+            if arrivals and isinstance(event, Received) and isinstance(event.message, Propose):
+                for item in event.message.items:
+                    if item.body in arrivals:
+                        arrivals[item.body] += 1
 
     def _make_core(self) -> StorageCore:
         disk = self.disk

@@ -1,0 +1,75 @@
+"""The simulated cluster, in which a backend changes blacklists and whitelists.
+
+To repeat a failure: ``python -m zmqim.sim --lists --seeds 1 --first SEED``.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from random import Random
+
+import pytest
+
+from zmqim.bus.messages import Item
+from zmqim.sim.cluster.faults import Plan, draw_small
+from zmqim.sim.cluster.network import Weather
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.run import run
+from zmqim.sim.world import SECOND
+from zmqim.storage.core import StorageCore
+from zmqim.storage.effects import Effect
+from zmqim.storage.partition.outbox import Outbox
+from zmqim.storage.sizes import Sizes
+
+SLOW_SEEDS = (0, 3)
+"""In the first seed all processes die. In the second seed replicas move."""
+SOAK_SEEDS = range(4, 100)
+
+
+@pytest.mark.parametrize(
+    "seed",
+    [
+        *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW_SEEDS),
+        *(pytest.param(seed, marks=pytest.mark.soak) for seed in SOAK_SEEDS),
+    ],
+)
+def test_a_list_is_in_force_after_the_answer(seed: int) -> None:
+    report = run(seed, world="lists")
+    again = f"python -m zmqim.sim --lists --seeds 1 --first {seed}"
+    assert not report.violations, f"{report}\nagain: {again}"
+
+
+def _lossy_plan() -> Plan:
+    """Return a short plan in which the network loses frames, and so some outbox rows."""
+    plan = replace(draw_small(Random(0)), faults=(), weather=Weather(drop=0.05), readers=False)
+    return replace(plan, lists=True, sizes=Sizes(), safety_us=10 * SECOND)
+
+
+class _Trusting(Outbox):
+    def take(self, now: int) -> list[Item]:
+        items = super().take(now)
+        for item in items:
+            self.acknowledge(item.request)
+        return items
+
+
+class SendsRowsOnce(StorageCore):
+    """Counts an outbox row as delivered as soon as the row is sent."""
+
+    def turn(self, now: int, wall_ms: int) -> list[Effect]:
+        for replica in self.partitions.values():
+            if replica.duties is not None:
+                replica.duties.outbox.__class__ = _Trusting
+        return super().turn(now, wall_ms)
+
+
+def _broken_promises(seed: int, storage: type[StorageCore]) -> set[str]:
+    return {one.split()[0] for one in run(seed, Cores(storage=storage), _lossy_plan()).violations}
+
+
+def test_a_list_is_in_force_although_frames_are_lost() -> None:
+    assert _broken_promises(0, StorageCore) == set()
+
+
+def test_a_rule_that_the_network_loses_is_noticed() -> None:
+    assert any(_broken_promises(seed, SendsRowsOnce) == {"I-27"} for seed in range(5))
