@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import deque
 
 import pytest
+from helpers.cores.seeds import assert_promises_hold, seeds
 from helpers.mutants.changing_mutants import MUTANTS
 from helpers.mutants.raft_mutants import Directed, Mutant
 from kept_seeds import KEPT_CHANGING
@@ -24,18 +25,9 @@ SOAK_SEEDS = range(7, 210)
 
 
 @pytest.mark.promise("P1")
-@pytest.mark.parametrize(
-    "seed",
-    [
-        *QUICK_SEEDS,
-        *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW_SEEDS),
-        *(pytest.param(seed, marks=pytest.mark.soak) for seed in SOAK_SEEDS),
-    ],
-)
+@seeds(quick=QUICK_SEEDS, slow=SLOW_SEEDS, soak=SOAK_SEEDS)
 def test_the_promises_hold_while_the_cluster_changes(seed: int) -> None:
-    report = run(seed, world="changing")
-    again = f"python -m zmqim.sim --changing --seeds 1 --first {seed}"
-    assert not report.violations, f"{report}\nagain: {again}"
+    assert_promises_hold("changing", seed)
 
 
 class KeepsMarksOfRemovedLogs(StorageCore):

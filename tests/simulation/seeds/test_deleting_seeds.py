@@ -13,6 +13,7 @@ from random import Random
 from typing import Any
 
 import pytest
+from helpers.cores.seeds import assert_promises_hold, seeds
 from helpers.mutants.reading_mutants import streaming_while_deleting
 
 from zmqim.chat.machine.deletions import Deletions
@@ -33,18 +34,9 @@ SOAK_SEEDS = range(8, 100)
 @pytest.mark.promise("P3")
 @pytest.mark.promise("P4")
 @pytest.mark.promise("P11")
-@pytest.mark.parametrize(
-    "seed",
-    [
-        *QUICK_SEEDS,
-        *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW_SEEDS),
-        *(pytest.param(seed, marks=pytest.mark.soak) for seed in SOAK_SEEDS),
-    ],
-)
+@seeds(quick=QUICK_SEEDS, slow=SLOW_SEEDS, soak=SOAK_SEEDS)
 def test_the_promises_hold_while_messages_are_deleted(seed: int) -> None:
-    report = run(seed, world="deletes")
-    again = f"python -m zmqim.sim --deletes --seeds 1 --first {seed}"
-    assert not report.violations, f"{report}\nagain: {again}"
+    assert_promises_hold("deletes", seed)
 
 
 @pytest.mark.promise("P2")
@@ -62,9 +54,7 @@ def test_the_promises_hold_while_streams_are_deleted_without_faults() -> None:
     ],
 )
 def test_the_promises_hold_while_streams_are_deleted(seed: int) -> None:
-    report = run(seed, world="streams")
-    again = f"python -m zmqim.sim --streams --seeds 1 --first {seed}"
-    assert not report.violations, f"{report}\nagain: {again}"
+    assert_promises_hold("streams", seed)
 
 
 class _Forgetful(Deletions):

@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 from random import Random
 
-import pytest
+from helpers.cores.seeds import assert_promises_hold, seeds
 
 from zmqim.bus.messages import Item
 from zmqim.sim.cluster.faults import Plan, draw_small
@@ -26,17 +26,9 @@ SLOW_SEEDS = (0, 3)
 SOAK_SEEDS = range(4, 100)
 
 
-@pytest.mark.parametrize(
-    "seed",
-    [
-        *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW_SEEDS),
-        *(pytest.param(seed, marks=pytest.mark.soak) for seed in SOAK_SEEDS),
-    ],
-)
+@seeds(slow=SLOW_SEEDS, soak=SOAK_SEEDS)
 def test_a_list_is_in_force_after_the_answer(seed: int) -> None:
-    report = run(seed, world="lists")
-    again = f"python -m zmqim.sim --lists --seeds 1 --first {seed}"
-    assert not report.violations, f"{report}\nagain: {again}"
+    assert_promises_hold("lists", seed)
 
 
 def _lossy_plan() -> Plan:

@@ -11,6 +11,7 @@ from typing import Any
 
 import msgspec
 import pytest
+from helpers.cores.seeds import assert_promises_hold
 
 from zmqim.bus.messages import Login, Message
 from zmqim.ids import Milliseconds, NodeName
@@ -44,9 +45,7 @@ def plan_with(fault: str) -> Plan:
     ],
 )
 def test_the_later_login_stays(seed: int) -> None:
-    report = run(seed, world="logins")
-    again = f"python -m zmqim.sim --logins --seeds 1 --first {seed}"
-    assert not report.violations, f"{report}\nagain: {again}"
+    assert_promises_hold("logins", seed)
 
 
 @pytest.mark.slow

@@ -10,6 +10,7 @@ from dataclasses import replace
 from random import Random
 
 import pytest
+from helpers.cores.seeds import seeds
 
 from zmqim.sim.cluster.faults import draw
 from zmqim.sim.cluster.network import Weather
@@ -22,14 +23,7 @@ SOAK_SEEDS = range(40, 100)
 
 
 @pytest.mark.promise("P4")
-@pytest.mark.parametrize(
-    "seed",
-    [
-        *QUICK_SEEDS,
-        *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW_SEEDS),
-        *(pytest.param(seed, marks=pytest.mark.soak) for seed in SOAK_SEEDS),
-    ],
-)
+@seeds(quick=QUICK_SEEDS, slow=SLOW_SEEDS, soak=SOAK_SEEDS)
 def test_nobody_misses_a_message_while_the_bus_refuses_frames(seed: int) -> None:
     plan = replace(
         draw(Random(seed)),

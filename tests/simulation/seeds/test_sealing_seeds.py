@@ -10,6 +10,7 @@ from random import Random
 from typing import Any
 
 import pytest
+from helpers.cores.seeds import assert_promises_hold, seeds
 
 from zmqim.sim.cluster.faults import CALM, Plan, draw_small
 from zmqim.sim.cluster.nodes import Cores
@@ -25,17 +26,9 @@ SOAK_SEEDS = range(2, 100)
 
 
 @pytest.mark.promise("P2")
-@pytest.mark.parametrize(
-    "seed",
-    [
-        *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW_SEEDS),
-        *(pytest.param(seed, marks=pytest.mark.soak) for seed in SOAK_SEEDS),
-    ],
-)
+@seeds(slow=SLOW_SEEDS, soak=SOAK_SEEDS)
 def test_a_seal_leaves_no_deleted_content(seed: int) -> None:
-    report = run(seed, world="seals")
-    again = f"python -m zmqim.sim --seals --seeds 1 --first {seed}"
-    assert not report.violations, f"{report}\nagain: {again}"
+    assert_promises_hold("seals", seed)
 
 
 def _calm_plan(seed: int) -> Plan:

@@ -6,9 +6,8 @@ To repeat a failure: ``python -m zmqim.sim --small --seeds 1 --first SEED``.
 from __future__ import annotations
 
 import pytest
+from helpers.cores.seeds import assert_promises_hold
 from kept_seeds import KEPT_SMALL
-
-from zmqim.sim.run import run
 
 QUICK_SEEDS = range(6)
 SLOW_SEEDS = {*range(6, 40), *KEPT_SMALL}
@@ -31,6 +30,4 @@ SOAK_SEEDS = {*range(40, 200)} - KEPT_SMALL
     ],
 )
 def test_the_promises_hold_in_the_small_world(seed: int) -> None:
-    report = run(seed, world="small")
-    again = f"python -m zmqim.sim --small --seeds 1 --first {seed}"
-    assert not report.violations, f"{report}\nagain: {again}"
+    assert_promises_hold("small", seed)

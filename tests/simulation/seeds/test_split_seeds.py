@@ -11,6 +11,7 @@ from random import Random
 from typing import Any
 
 import pytest
+from helpers.cores.seeds import assert_promises_hold
 
 from zmqim.bus.messages import BlindSpell
 from zmqim.gateway.core import GatewayCore
@@ -85,9 +86,7 @@ WITH_KILLS = replace(
     "seed", [*SLOW_SEEDS, *(pytest.param(seed, marks=pytest.mark.soak) for seed in SOAK_SEEDS)]
 )
 def test_sessions_miss_nothing(seed: int) -> None:
-    report = run(seed, world="splits")
-    again = f"python -m zmqim.sim --splits --seeds 1 --first {seed}"
-    assert not report.violations, f"{report}\nagain: {again}"
+    assert_promises_hold("splits", seed)
 
 
 class ForgetsAGatewayAtOnce(RouterCore):

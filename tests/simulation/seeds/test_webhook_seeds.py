@@ -10,6 +10,7 @@ from random import Random
 from typing import Any
 
 import pytest
+from helpers.cores.seeds import assert_promises_hold, seeds
 from msgspec.structs import replace as changed
 
 from zmqim.chat.queries import FollowQuery
@@ -27,17 +28,9 @@ SLOW_SEEDS = range(3)
 SOAK_SEEDS = range(3, 100)
 
 
-@pytest.mark.parametrize(
-    "seed",
-    [
-        *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW_SEEDS),
-        *(pytest.param(seed, marks=pytest.mark.soak) for seed in SOAK_SEEDS),
-    ],
-)
+@seeds(slow=SLOW_SEEDS, soak=SOAK_SEEDS)
 def test_a_webhook_gets_each_message_or_a_gap(seed: int) -> None:
-    report = run(seed, world="webhooks")
-    again = f"python -m zmqim.sim --webhooks --seeds 1 --first {seed}"
-    assert not report.violations, f"{report}\nagain: {again}"
+    assert_promises_hold("webhooks", seed)
 
 
 def _calm_plan() -> Plan:

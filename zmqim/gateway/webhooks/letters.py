@@ -25,7 +25,7 @@ from zmqim.store.folder.names import TEMPORARY_SUFFIX
 
 FOLDER = "dead-letters"
 TAKEN_BY_ANOTHER = "another call is posting this dead letter"
-"""Why a replay posts nothing if it cannot lock its letter."""
+"""The reason that a replay gives if it cannot lock its letter."""
 _SUFFIX = ".json"
 
 

@@ -350,7 +350,7 @@ class RuledSend:
     answered: int = 0
     reason: int = 0
     copies: int = 1
-    """How often the message has reached a storage. Each retry makes a copy."""
+    """Number of times that the message has reached a storage. Each retry makes a copy."""
 
 
 class DerivedRule(NamedTuple):

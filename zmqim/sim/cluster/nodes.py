@@ -100,7 +100,7 @@ class Cluster(NamedTuple):
     removed: set[NodeName]
     """The storages that the newest description does not name any more."""
     arrivals: dict[bytes, int]
-    """How often each of these requests has reached a storage. A user adds the requests."""
+    """Number of arrivals at a storage, for each request that a simulated user has put here."""
 
     def has_removed(self, name: NodeName) -> bool:
         """Return True if the cluster may refuse this process, because it was removed."""

@@ -1,4 +1,4 @@
-"""What clients of WKProto 1 to 5 get from a channel whose sequence has passed 32 bits."""
+"""Clients of WKProto 1 to 5 keep working when the sequence of a channel passes 32 bits."""
 
 from __future__ import annotations
 

@@ -1,0 +1,30 @@
+"""Seeds of the simulated cluster as tests."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+import pytest
+
+from zmqim.sim.run import run
+
+
+def seeds(
+    quick: Iterable[int] = (), slow: Iterable[int] = (), soak: Iterable[int] = ()
+) -> pytest.MarkDecorator:
+    """Run a test with each `seed`: in `make test`, in `make test-all`, or in `make soak`."""
+    return pytest.mark.parametrize(
+        "seed",
+        [
+            *quick,
+            *(pytest.param(seed, marks=pytest.mark.slow) for seed in slow),
+            *(pytest.param(seed, marks=pytest.mark.soak) for seed in soak),
+        ],
+    )
+
+
+def assert_promises_hold(world: str, seed: int) -> None:
+    """Run a seed of one kind of run. If it fails, name the command that repeats it."""
+    report = run(seed, world=world)
+    again = f"python -m zmqim.sim --{world} --seeds 1 --first {seed}"
+    assert not report.violations, f"{report}\nagain: {again}"
