@@ -15,6 +15,7 @@ from pathlib import Path
 from time import time
 from typing import Final
 
+from zmqim.store.leveldb.info_log import trim_info_log
 from zmqim.store.leveldb.removed_files import RemovedFiles, by_age
 
 PIECE_BYTES: Final = 256 * 1024
@@ -29,7 +30,8 @@ COARSE_SETTLED_SECONDS: Final = 2.0
 
 
 class WriteBack:
-    """Follows the newest table of one LevelDB folder, and the files that the table replaces."""
+    """Follows the newest table of one LevelDB folder, the files that the table replaces, and the
+    info log that grows with each table."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = str(folder)
@@ -64,6 +66,7 @@ class WriteBack:
         table = os.path.join(self._folder, tables[-1]) if tables else ""
         if table != self._table:
             self._table, self._sent = table, 0
+            trim_info_log(self._folder)
 
     def _send_pieces(self) -> int:
         status = os.stat(self._table)
