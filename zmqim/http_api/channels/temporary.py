@@ -6,6 +6,7 @@ computed from the list (`uid_list_id`), so later messages to the list use the ch
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Sequence
 from typing import Final
 
@@ -18,10 +19,11 @@ from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.channels.shapes import TemporaryRequest
+from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.messages.shapes import SendRequest
-from zmqim.http_api.partitions.batches import add_members
+from zmqim.http_api.partitions.batches import add_members, remove_members
 from zmqim.http_api.partitions.requests import PartitionCalls, check_members, check_uids
-from zmqim.limits import SEND_UIDS_MAX
+from zmqim.limits import CONVERSATIONS_PAGE_MAX, HTTP_ASKS_AT_ONCE_MAX, SEND_UIDS_MAX
 
 TEMPORARY: Final = int(ChannelType.TEMPORARY)
 
@@ -79,6 +81,27 @@ async def make_list(partitions: PartitionCalls, uids: Sequence[str]) -> str:
         key = route_key_of_channel(TEMPORARY, channel_id)
         await add_members(partitions, key, TEMPORARY, channel_id, missing, False)
     return channel_id
+
+
+async def leave_temporary_channels(
+    partitions: PartitionCalls, directory: Directory, uid: str
+) -> None:
+    """Remove `uid` from the temporary channels that the user's conversation rows name."""
+
+    async def leave(channel_id: str) -> None:
+        key = route_key_of_channel(TEMPORARY, channel_id)
+        await remove_members(partitions, key, TEMPORARY, channel_id, [uid])
+
+    after = b""
+    while True:
+        page = await directory.page(uid, after, CONVERSATIONS_PAGE_MAX)
+        rows = [one.row for one in page.rows]
+        ids = [row.channel_id for row in rows if row.channel_type == TEMPORARY and row.present]
+        for first in range(0, len(ids), HTTP_ASKS_AT_ONCE_MAX):
+            await asyncio.gather(*map(leave, ids[first : first + HTTP_ASKS_AT_ONCE_MAX]))
+        after = page.next
+        if not after:
+            return
 
 
 async def _members_of(partitions: PartitionCalls, channel_id: str) -> MembersPage:

@@ -6,6 +6,7 @@ A marker takes the place of each message, so the sequences of a channel have no 
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterable
 
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel, route_key_of_user
 from zmqim.chat.machine.rows.users import EVERY_FLAG
@@ -13,13 +14,14 @@ from zmqim.chat.operations import ClearToken, DeleteMessages, EraseUser
 from zmqim.chat.queries import ErasureQuery, MessagesBy, OutboxQuery
 from zmqim.chat.results import Done, Erasure, MessagesFound
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.dependencies import GivenDirectory, GivenPartitions, GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
+from zmqim.http_api.channels.temporary import leave_temporary_channels
 from zmqim.http_api.messages.shapes import ChannelClearRequest, MessageDeleteRequest
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import channel_read_by, check_uid
+from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by, check_uid
 from zmqim.http_api.users.shapes import ErasureAnswer, Uid, UserRequest
 from zmqim.ring.partitions import partition_of
 
@@ -64,12 +66,15 @@ async def clear_channel(data: ChannelClearRequest, partitions: GivenPartitions) 
 
 
 @post("/user/erase", status_code=200, tags=["users"])
-async def erase_user(data: UserRequest, partitions: GivenPartitions, port: GivenPort) -> Ok:
+async def erase_user(
+    data: UserRequest, partitions: GivenPartitions, directory: GivenDirectory, port: GivenPort
+) -> Ok:
     """Delete all messages that a user has sent, in all channels, as /message/delete does. Also
     delete the user's tokens, bans and conversations, and end the user's sessions.
 
-    First remove the user from all channels and lists, because this call does not. If the call
-    fails, repeat it. GET /user/erase says when the content has also left the disks.
+    First remove the user from all channels and lists, because this call removes the user only from
+    temporary channels. If the call fails, repeat it. GET /user/erase says when the content has also
+    left the disks.
     """
     check_uid(data.uid)
     if data.uid == SYSTEM_UID:
@@ -78,15 +83,16 @@ async def erase_user(data: UserRequest, partitions: GivenPartitions, port: Given
     # An open session could go on sending to partitions that have already erased the user.
     await partitions.write(own_key, ClearToken(data.uid, EVERY_FLAG, request_id()))
     keys = keys_of_partitions(count)
+    is_settled = await _wait_for_outboxes(partitions, keys.values())
+    # The backend cannot know the channels of its sends to lists of users.
+    await leave_temporary_channels(partitions, directory, data.uid)
     own = partition_of(own_key, count)
     operation = EraseUser(data.uid, request_id())
     await asyncio.gather(*[partitions.write(keys[one], operation) for one in keys if one != own])
-    # An earlier change of members or a first message may be on its way to the user's partition,
-    # and would create a conversation there.
-    waits = await partitions.read_each([(key, OutboxQuery(0)) for key in keys.values()], Done)
+    is_settled = is_settled and await _wait_for_outboxes(partitions, keys.values())
     # The user's partition comes last, because GET /user/erase reads `is_erased` there.
     await partitions.write(own_key, EraseUser(data.uid, request_id()))
-    if any(isinstance(wait, Problem) for wait in waits):
+    if not is_settled:
         raise Problem(
             503,
             "not_yet_everywhere",
@@ -94,6 +100,13 @@ async def erase_user(data: UserRequest, partitions: GivenPartitions, port: Given
             hint="send the same call again",
         )
     return Ok()
+
+
+async def _wait_for_outboxes(partitions: PartitionCalls, keys: Iterable[bytes]) -> bool:
+    """Wait until earlier changes of members and first messages have reached the users'
+    conversations. Return False if a partition does not confirm that in time."""
+    waits = await partitions.read_each([(key, OutboxQuery(0)) for key in keys], Done)
+    return not any(isinstance(wait, Problem) for wait in waits)
 
 
 @get("/user/erase", tags=["users"])

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from base64 import b64decode
+from base64 import b64decode, b64encode
 from collections.abc import Iterator
 
 import pytest
@@ -11,7 +11,9 @@ from helpers.cores.http_rig import HttpRig
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.encoding import encode
 from zmqim.chat.operations import ClearToken, EraseUser, decode_operation
+from zmqim.chat.queries import OutboxQuery
 from zmqim.gateway.plugin import Answer
 from zmqim.ring.partitions import partition_of
 
@@ -83,18 +85,38 @@ def test_a_late_change_of_members_leaves_no_conversation_of_an_erased_user(rig: 
     assert not state.view.scan(*state.keys.conversations(ADA, b""))
 
 
+@pytest.mark.parametrize("is_outbox_late", [False, True])
+def test_a_reused_uid_gets_only_the_new_commands_to_a_list(
+    rig: HttpRig, is_outbox_late: bool
+) -> None:
+    def command(text: bytes) -> None:
+        fields = {"payload": b64encode(text).decode(), "header": {"sync_once": 1}}
+        rig.done("/message/send", from_uid="bob", subscribers=[ADA, "bob"], **fields)
+
+    rig.port.is_outbox_late = is_outbox_late
+    command(b"for the erased user")
+    rig.done("/user/erase", uid=ADA)
+    rig.port.settle()
+    state = rig.port.partition.state
+    assert not state.view.scan(*state.keys.conversations(ADA, b""))
+    command(b"for the new user")
+    rig.port.settle()
+    shown = rig.done("/message/sync", uid=ADA)
+    assert [b64decode(one["payload"]) for one in shown] == [b"for the new user"]
+
+
 def test_an_erasure_asks_for_a_repeat_if_earlier_changes_take_too_long(
     rig: HttpRig, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     ask = rig.port.ask
 
-    async def without_reads(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
-        if kind == ItemKind.READ:
+    async def without_outboxes(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        if kind == ItemKind.READ and body == encode(OutboxQuery(0)):
             return Answer(OutcomeCode.UNAVAILABLE, b"")
         return await ask(kind, key, body, deadline_ms)
 
     with monkeypatch.context() as patch:
-        patch.setattr(rig.port, "ask", without_reads)
+        patch.setattr(rig.port, "ask", without_outboxes)
         status, answer = rig.post("/user/erase", uid=ADA)
     assert (status, answer["code"]) == (503, "not_yet_everywhere")
     assert texts(rig, **GROUP) == ["-", "-", "-"]
