@@ -17,6 +17,7 @@ from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import QUESTION
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder, is_paused, read_api_key
+from zmqim.node.status.reach_problems import with_reach_problems
 from zmqim.node.status.summary import merged, seen_alive
 from zmqim.node.supervising.supervision import Condition
 from zmqim.node.supervising.supervisor import SUPERVISOR
@@ -199,7 +200,8 @@ def ask_all(cluster: Running, *, is_whole: bool = True) -> dict[str, Any]:
     answers, silent = cluster.answers(supervisor)
     elsewhere = cluster.storages_elsewhere(seen_alive(answers)) if is_whole else {}
     found = merged(cluster.topology(), cluster.host, supervisor, answers, silent, elsewhere)
-    return {**found, "details": answers}
+    details = {name: with_reach_problems(name, answer) for name, answer in answers.items()}
+    return {**found, "details": details}
 
 
 def running_cluster(data: str | Path) -> Running:

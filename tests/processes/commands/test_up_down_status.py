@@ -394,6 +394,14 @@ def test_two_hosts_start_their_parts_of_one_cluster_and_see_each_other(
         20,
         lambda: str(left.status()["problems"]),
     )
+    wait_for(
+        lambda: all(
+            any("storage-1" in problem for problem in report["problems"])
+            for report in left.status()["details"].values()
+        ),
+        20,
+        lambda: str(left.status()["details"]),
+    )
 
 
 @pytest.mark.promise("P10")

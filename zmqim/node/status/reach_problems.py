@@ -79,6 +79,19 @@ def reach_problems(
     ]
 
 
+def with_reach_problems(name: str, answer: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the answer of the process `name` for `details`. Add a sentence to its `problems` for
+    each process that it does not reach or hear, because monitoring scripts read this field."""
+    reasons = {**answer.get("unreached", {}), **answer.get("refused", {})}
+    found = [f"{name} has no link to {other}: {why}" for other, why in sorted(reasons.items())]
+    found += [
+        f"{member['name']} is {member['state'].upper()}: {name} gets no heartbeats"
+        for member in answer.get("members", ())
+        if member["state"] in ("suspect", "down")
+    ]
+    return {**answer, "problems": [*answer.get("problems", ()), *found]}
+
+
 def listed(words: Sequence[str]) -> str:
     """Return ``a, b and c``."""
     return f"{', '.join(words[:-1])} and {words[-1]}" if len(words) > 1 else words[0]

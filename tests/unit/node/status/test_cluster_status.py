@@ -16,6 +16,7 @@ from zmqim.errors import NotRunning
 from zmqim.node import cluster
 from zmqim.node.cluster import Running
 from zmqim.node.folders import DataFolder
+from zmqim.node.status.reach_problems import with_reach_problems
 from zmqim.node.status.summary import HOST_HAS_LEFT, merged, seen_alive
 from zmqim.topology import parse
 
@@ -77,6 +78,21 @@ def test_status_waits_only_for_storages_that_most_processes_see_alive() -> None:
         "router-2": answer(storage_1="suspect", storage_2="down", storage_3="suspect"),
     }
     assert seen_alive(answers) == {"storage-1"}
+
+
+def test_the_details_of_a_process_name_each_process_that_it_does_not_reach() -> None:
+    told = answer(gateway_1="alive", storage_1="down", storage_2="suspect", storage_3="left") | {
+        "problems": ["its own problem"],
+        "unreached": {"storage-3": "no answer"},
+        "refused": {"router-2": "their topologies differ"},
+    }
+    assert with_reach_problems("router-1", told)["problems"] == [
+        "its own problem",
+        "router-1 has no link to router-2: their topologies differ",
+        "router-1 has no link to storage-3: no answer",
+        "storage-1 is DOWN: router-1 gets no heartbeats",
+        "storage-2 is SUSPECT: router-1 gets no heartbeats",
+    ]
 
 
 def test_a_host_that_was_removed_does_not_call_the_others_down() -> None:
