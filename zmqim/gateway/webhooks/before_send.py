@@ -49,6 +49,8 @@ _TEXT_CHARACTERS_MAX = 512
 _EMPTY_PAYLOAD = re.compile(rb'"payload"\s*:\s*""')
 _STRING_OR_BRACKET = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|[\[\]{}]', re.DOTALL)
 _REFUSE_MEMBER = re.compile(rb'"refuse"\s*+:[^,\[\]{}]++(?=[,}])', re.IGNORECASE)
+_NOT_SET = (b"null", b"false", b"0", b'"0"', b"[]")
+_UNREADABLE = (msgspec.MsgspecError, UnicodeDecodeError, RecursionError)
 
 
 class Question(msgspec.Struct):
@@ -81,6 +83,10 @@ class Reply(Decision):
 
 _DECISION = JsonReader[Decision](Decision, "the answer")
 _REPLY = JsonReader[Reply](Reply, "the answer")
+_NAMES = Reply.__struct_fields__
+_PLAIN_REPLY = msgspec.json.Decoder(Reply, strict=False)
+_MEMBERS = msgspec.json.Decoder(dict[str, msgspec.Raw])
+_TEXT = msgspec.json.Decoder(str)
 
 
 class Exchange(Protocol):
@@ -207,7 +213,7 @@ def verdict_of(answer: bytes) -> HookVerdict:
         raise WireError("refuse must be true, or a reason code from 2 to 255")
     if reason:
         return HookVerdict(reason, text=(reply.text or "")[:_TEXT_CHARACTERS_MAX])
-    if reply.payload is None or not (reply.payload or _empties_payload(answer, reply)):
+    if reply.payload is None or not (reply.payload or _empties_payload(reply)):
         return ALLOWED
     try:
         payload = base64_bytes(reply.payload)
@@ -222,12 +228,52 @@ def _reply_in(answer: bytes) -> Reply:
     """Read an answer. Keep a refusal even if its other fields are wrong, because `fail = "open"`
     would let the refused message pass."""
     try:
-        return _REPLY.read(answer)
+        return _PLAIN_REPLY.decode(answer)
+    except _UNREADABLE:
+        known = _only_known(answer)
+    try:
+        reply = _REPLY.read(known)
     except WireError:
-        refuse = _DECISION.read(_only_refuse(plain_text(answer))).refuse
+        refuse = _DECISION.read(_only_refuse(known)).refuse
         if not refuse:
             raise
         return Reply(refuse)
+    if reply.payload == "" and not _EMPTY_PAYLOAD.search(known):
+        reply.payload = None  # The answer has `[]` or `Payload`, for a field that is not set.
+    return reply
+
+
+def _only_known(answer: bytes) -> bytes:
+    """Return an answer with only the members of `Reply`, named in lower case and without escapes.
+    Keep all members if the answer is no valid JSON object.
+
+    If the answer sets a member in two spellings, the name in lower case counts.
+    """
+    text = plain_text(answer)
+    try:
+        members = _MEMBERS.decode(text)
+    except _UNREADABLE:
+        return text
+    known = {name: members[name] for name in _NAMES if name in members}
+    for written, value in members.items():
+        name = written.lower()
+        if name == written or name not in _NAMES:
+            continue
+        is_free = name not in members or bytes(members[name]) in _NOT_SET
+        if is_free and _is_meant(name, value):
+            known[name] = value
+    return msgspec.json.encode(known)
+
+
+def _is_meant(name: str, value: msgspec.Raw) -> bool:
+    """Return True if a member with capitals in its name counts. Go and C# write "" for a field
+    that is not set, and an application may use `Text` for other data."""
+    if name != "text":
+        return bytes(value) not in (b'""', b"null")
+    try:
+        return bool(_TEXT.decode(value))
+    except _UNREADABLE:
+        return False
 
 
 def _only_refuse(text: bytes) -> bytes:
@@ -251,10 +297,10 @@ def _only_refuse(text: bytes) -> bytes:
     return b"{%b}" % b",".join(members) if members and depth == 0 else text
 
 
-def _empties_payload(answer: bytes, reply: Reply) -> bool:
+def _empties_payload(reply: Reply) -> bool:
     """Return True if the application asks for an empty payload.
 
     Go, Java and C# write "" for a field that is not set. Such an answer usually has 0 or "" in
-    another field too, or spells the name as `Payload`.
+    another field too.
     """
-    return reply.refuse != 0 and reply.text != "" and _EMPTY_PAYLOAD.search(answer) is not None
+    return reply.refuse != 0 and reply.text != ""

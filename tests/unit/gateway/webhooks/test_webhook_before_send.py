@@ -146,6 +146,28 @@ def test_each_answer_has_its_verdict(answer: bytes, verdict: HookVerdict | None)
 
 
 @pytest.mark.parametrize(
+    ("answer", "verdict"),
+    [
+        (rb'{"\u0070ayload": ""}', HookVerdict(1, b"")),
+        (rb'{"\u0072efuse": 11, "score": LONG}', HookVerdict(11)),
+        (b'{"refuse": 11, "text": "no", "score": LONG}', HookVerdict(11, text="no")),
+        (b'{"payload": "aGk=", "score": LONG}', HookVerdict(1, b"hi")),
+        (b'{"score": LONG}', ALLOWED),
+        (b'{"Payload": "", "more": {"payload": ""}}', ALLOWED),
+        (b'{"payload": "aGk=", "Payload": ""}', HookVerdict(1, b"hi")),
+        (b'{"refuse": 11, "Refuse": false}', HookVerdict(11)),
+        (b'{"refuse": 11, "Refuse": "spam"}', HookVerdict(11)),
+        (b'{"Refuse": 11, "refuse": 0}', HookVerdict(11)),
+        (b'{"Text": {"words": 3}}', ALLOWED),
+        (b'{"payload": "", "Text": ""}', HookVerdict(1, b"")),
+        (b'{"Refuse": 11, "Text": "no"}', HookVerdict(11, text="no")),
+    ],
+)
+def test_escapes_and_other_members_change_no_verdict(answer: bytes, verdict: HookVerdict) -> None:
+    assert verdict_of(answer.replace(b"LONG", 5_000 * b"9")) == verdict
+
+
+@pytest.mark.parametrize(
     ("answer", "text"),
     [
         (b'{"refuse": 11, "text": "' + 600 * b"x" + b'"}', 512 * "x"),
