@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -29,6 +29,7 @@ from zmqim.store.stopped.entries import entries_of
 from zmqim.system.paths import absolute_path
 
 _SEGMENT: Final = re.compile(r"(\d{6,}-[0-9a-f]{16})\.segment(\.aside\d+)?")
+_NUMBER: Final = re.compile(r"([0-9]+)")
 _OWN_NAMES: Final = (NODE_NAME, BIRTH_NAME, JOURNAL_NAME, ROWS_NAME, SEGMENTS_NAME, MARK_NAME)
 
 
@@ -91,7 +92,7 @@ def places_of(data: str, storage: str | None) -> list[Place]:
     running = _running(folder)
     found = [
         _place(entry, entry.name, _segments_in(entry), entry.name in running)
-        for entry in entries_of(folder)
+        for entry in by_number(entries_of(folder))
         if entry.is_dir() and any((entry / name).exists() for name in _OWN_NAMES)
     ]
     if not found:
@@ -135,6 +136,16 @@ def partition_of_file(path: Path) -> int | None:
     return int(path.parent.name) if path.parent.name.isdecimal() else None
 
 
+def by_number(paths: Iterable[Path]) -> list[Path]:
+    """Sort paths, and compare their numbers by value: `.aside9` comes before `.aside10`."""
+    return sorted(paths, key=lambda path: (_pieces_of(path), path))
+
+
+def _pieces_of(path: Path) -> list[str | int]:
+    pieces = _NUMBER.split(str(path))
+    return [int(piece) if index % 2 else piece for index, piece in enumerate(pieces)]
+
+
 def _segments_in(folder: Path) -> list[Path]:
     # `glob` would leave out a folder that this user may not open.
     partitions = _entries(folder / SEGMENTS_NAME)
@@ -153,7 +164,7 @@ def _place(folder: Path, name: str, segments: list[Path], runs: bool = False) ->
     return Place(
         name,
         folder,
-        sorted(segments),
+        by_number(segments),
         rows if rows.is_dir() else None,
         journal if journal.is_dir() else None,
         runs,

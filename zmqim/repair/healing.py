@@ -25,7 +25,7 @@ from zmqim.node.status.summary import merged
 from zmqim.repair.checks.damage import Damage, Progress
 from zmqim.repair.checks.journal import check_journal
 from zmqim.repair.checks.segment_checks import check_segments
-from zmqim.repair.folders import Place, partition_of_file, segment_name_of
+from zmqim.repair.folders import Place, by_number, partition_of_file, segment_name_of
 from zmqim.repair.losses import Run
 from zmqim.repair.messages import Messages
 from zmqim.repair.records import Gap
@@ -161,8 +161,8 @@ class Repairer:
             text += f" {count:,} messages can be read."
             return Repair(damage, Outcome.CAN_SALVAGE, text)
         text += f" The {count:,} readable messages are in {target}. The damaged file is as it was."
-        if earlier := sorted(map(str, target.parent.glob(f"{target.name}.aside*"))):
-            text += f" Earlier repairs saved other messages in {', '.join(earlier)}."
+        if earlier := by_number(target.parent.glob(f"{target.name}.aside*")):
+            text += f" Earlier repairs saved other messages in {', '.join(map(str, earlier))}."
         return Repair(damage, Outcome.SALVAGED, text)
 
     def _tell_storage(self, damage: Damage) -> None:
@@ -213,7 +213,7 @@ class Repairer:
             sleep(_PAUSE_SECONDS)
 
     def _healed(self, damage: Damage) -> Repair:
-        aside = sorted(map(str, damage.path.parent.glob(f"{damage.path.name}.aside*")))
+        aside = by_number(damage.path.parent.glob(f"{damage.path.name}.aside*"))
         text = f"{damage.place} has a good copy again."
         if aside:
             text += f" You may delete the damaged file {aside[-1]}."

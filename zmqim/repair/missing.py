@@ -8,7 +8,7 @@ from zmqim.chat.machine.rows.keys import install_of
 from zmqim.errors import ZmqimError
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
-from zmqim.repair.folders import Place
+from zmqim.repair.folders import Place, by_number
 from zmqim.repair.rows import StoredRows
 from zmqim.segments.layout import segment_name
 from zmqim.storage.segments.requested_check import HELD_QUESTION
@@ -32,7 +32,7 @@ def missing_at(place: Place) -> list[Path]:
     if not missing:
         return []
     # The storage may have merged and removed some of them meanwhile.
-    return sorted(set(held_at(place)).intersection(missing))
+    return by_number(set(held_at(place)).intersection(missing))
 
 
 def missing_in(place: Place, rows: StoredRows) -> list[Path]:

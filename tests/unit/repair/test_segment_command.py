@@ -158,6 +158,20 @@ def test_each_command_reads_a_stopped_storage_and_changes_nothing(
     assert content(data) == before
 
 
+def test_list_sorts_storages_and_segments_by_their_numbers(data: Path, segment: Command) -> None:
+    source = with_blocks(data)
+    wanted = [
+        data / storage / "segments" / source.parent.name / f"{number}-{16 * '0'}.segment"
+        for storage in ("storage-2", "storage-10")
+        for number in (999_999, 1_000_000)
+    ]
+    for path in wanted:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(source, path)
+    listed = segment("list", "--json").json
+    assert [Path(one["path"]) for one in listed if one["storage"] != "storage-1"] == wanted
+
+
 def test_show_prints_the_last_messages_as_a_table(segment: Command) -> None:
     lines = segment("show", "h").out.splitlines()
     assert sum("ann" in line for line in lines) == 50

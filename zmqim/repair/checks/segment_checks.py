@@ -7,7 +7,7 @@ from pathlib import Path
 
 from zmqim.errors import DamagedData
 from zmqim.repair.checks.damage import Damage, Progress
-from zmqim.repair.folders import Place, partition_of_file, segment_name_of
+from zmqim.repair.folders import Place, by_number, partition_of_file, segment_name_of
 from zmqim.repair.losses import Run
 from zmqim.repair.messages import Messages
 from zmqim.repair.missing import held_at, missing_at
@@ -22,7 +22,7 @@ def check_segments(place: Place, messages: Messages, progress: Progress) -> Iter
     if not place.runs:
         return
     # The storage may have written new files meanwhile, and removed those that it has merged.
-    for path in sorted(set(held_at(place)).difference(place.segments)):
+    for path in by_number(set(held_at(place)).difference(place.segments)):
         yield from _check_file(place, path, messages, progress)
     for path in missing_at(place):
         yield missing_segment(place, path, messages)
