@@ -747,8 +747,8 @@ HTTP_ASKS_AT_ONCE_MAX = 16
 """Maximum number of channels whose messages one call reads at the same time. When reached: the
 other channels wait for their turn."""
 HTTP_SENDS_AT_ONCE_MAX = 256
-"""Maximum number of open messages per /message/sendbatch, and of open writes per call of /bench/v1.
-When reached: the others wait for their turn."""
+"""Maximum number of open messages per /message/sendbatch, and of open writes per call of /bench/v1
+or /user/erase. When reached: the others wait for their turn."""
 SEND_BATCH_MS_MAX = 60_000
 """Maximum time for one /message/sendbatch. When reached: the answer lists the other uids as not
 sent."""

@@ -23,7 +23,7 @@ from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.messages.shapes import SendRequest
 from zmqim.http_api.partitions.batches import add_members, remove_members
 from zmqim.http_api.partitions.requests import PartitionCalls, check_members, check_uids
-from zmqim.limits import CONVERSATIONS_PAGE_MAX, HTTP_ASKS_AT_ONCE_MAX, SEND_UIDS_MAX
+from zmqim.limits import CONVERSATIONS_PAGE_MAX, HTTP_SENDS_AT_ONCE_MAX, SEND_UIDS_MAX
 
 TEMPORARY: Final = int(ChannelType.TEMPORARY)
 
@@ -85,23 +85,24 @@ async def make_list(partitions: PartitionCalls, uids: Sequence[str]) -> str:
 
 async def leave_temporary_channels(
     partitions: PartitionCalls, directory: Directory, uid: str
-) -> None:
-    """Remove `uid` from the temporary channels that the user's conversation rows name."""
+) -> bool:
+    """Remove `uid` from the temporary channels that the user's conversation rows name. Return False
+    if the rows name no such channel."""
 
     async def leave(channel_id: str) -> None:
         key = route_key_of_channel(TEMPORARY, channel_id)
         await remove_members(partitions, key, TEMPORARY, channel_id, [uid])
 
-    after = b""
+    after, has_left = b"", False
     while True:
         page = await directory.page(uid, after, CONVERSATIONS_PAGE_MAX)
         rows = [one.row for one in page.rows]
         ids = [row.channel_id for row in rows if row.channel_type == TEMPORARY and row.present]
-        for first in range(0, len(ids), HTTP_ASKS_AT_ONCE_MAX):
-            await asyncio.gather(*map(leave, ids[first : first + HTTP_ASKS_AT_ONCE_MAX]))
-        after = page.next
+        for first in range(0, len(ids), HTTP_SENDS_AT_ONCE_MAX):
+            await asyncio.gather(*map(leave, ids[first : first + HTTP_SENDS_AT_ONCE_MAX]))
+        after, has_left = page.next, has_left or bool(ids)
         if not after:
-            return
+            return has_left
 
 
 async def _members_of(partitions: PartitionCalls, channel_id: str) -> MembersPage:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable
+from typing import Final
 
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel, route_key_of_user
 from zmqim.chat.machine.rows.users import EVERY_FLAG
@@ -24,6 +25,10 @@ from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by, check_uid
 from zmqim.http_api.users.shapes import ErasureAnswer, Uid, UserRequest
 from zmqim.ring.partitions import partition_of
+
+LEAVING_ROUNDS_MAX: Final = 3
+"""Maximum number of times that /user/erase removes the user from temporary channels. A send to a
+list during the call adds the user again. When reached: the user stays a member."""
 
 
 @post("/message/delete", status_code=200, tags=["messages"])
@@ -83,13 +88,16 @@ async def erase_user(
     # An open session could go on sending to partitions that have already erased the user.
     await partitions.write(own_key, ClearToken(data.uid, EVERY_FLAG, request_id()))
     keys = keys_of_partitions(count)
-    is_settled = await _wait_for_outboxes(partitions, keys.values())
-    # The backend cannot know the channels of its sends to lists of users.
-    await leave_temporary_channels(partitions, directory, data.uid)
     own = partition_of(own_key, count)
     operation = EraseUser(data.uid, request_id())
     await asyncio.gather(*[partitions.write(keys[one], operation) for one in keys if one != own])
-    is_settled = is_settled and await _wait_for_outboxes(partitions, keys.values())
+    is_settled = await _wait_for_outboxes(partitions, keys.values())
+    # The backend cannot know the channels of its sends to lists of users. A repeat cannot find
+    # these channels either, because the last step deletes the conversations.
+    for _ in range(LEAVING_ROUNDS_MAX):
+        if not await leave_temporary_channels(partitions, directory, data.uid) or not is_settled:
+            break
+        is_settled = await _wait_for_outboxes(partitions, keys.values())
     # The user's partition comes last, because GET /user/erase reads `is_erased` there.
     await partitions.write(own_key, EraseUser(data.uid, request_id()))
     if not is_settled:

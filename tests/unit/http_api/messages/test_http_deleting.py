@@ -10,10 +10,11 @@ from helpers.cores.chat_partition import PARTITION, PARTITIONS
 from helpers.cores.http_rig import HttpRig
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
-from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.channels import route_key_of_channel, route_key_of_user, uid_list_id
 from zmqim.chat.encoding import encode
-from zmqim.chat.operations import ClearToken, EraseUser, decode_operation
+from zmqim.chat.operations import AddMembers, ClearToken, EraseUser, RemoveMembers, decode_operation
 from zmqim.chat.queries import OutboxQuery
+from zmqim.chat.results import Done
 from zmqim.gateway.plugin import Answer
 from zmqim.ring.partitions import partition_of
 
@@ -85,24 +86,88 @@ def test_a_late_change_of_members_leaves_no_conversation_of_an_erased_user(rig: 
     assert not state.view.scan(*state.keys.conversations(ADA, b""))
 
 
+@pytest.fixture
+def erased_elsewhere(rig: HttpRig, monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
+    """Return the route keys of the other partitions that get an EraseUser. The rig's partition must
+    not apply these operations, because it would delete ADA's conversations too early."""
+    ask, own_key = rig.port.ask, route_key_of_user(ADA)
+    keys: list[bytes] = []
+
+    async def routed(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        if kind == ItemKind.WRITE and key != own_key and type(decode_operation(body)) is EraseUser:
+            keys.append(key)
+            return Answer(OutcomeCode.DONE, encode(Done(1)))
+        return await ask(kind, key, body, deadline_ms)
+
+    monkeypatch.setattr(rig.port, "ask", routed)
+    return keys
+
+
+def command(rig: HttpRig, text: bytes) -> None:
+    """Send a command to the list of ADA and bob."""
+    fields = {"payload": b64encode(text).decode(), "header": {"sync_once": 1}}
+    rig.done("/message/send", from_uid="bob", subscribers=[ADA, "bob"], **fields)
+
+
+def commands_of_new_user(rig: HttpRig) -> list[bytes]:
+    """Send another command to the list, and return the commands that ADA gets."""
+    command(rig, b"for the new user")
+    rig.port.settle()
+    return [b64decode(one["payload"]) for one in rig.done("/message/sync", uid=ADA)]
+
+
+@pytest.mark.usefixtures("erased_elsewhere")
 @pytest.mark.parametrize("is_outbox_late", [False, True])
 def test_a_reused_uid_gets_only_the_new_commands_to_a_list(
     rig: HttpRig, is_outbox_late: bool
 ) -> None:
-    def command(text: bytes) -> None:
-        fields = {"payload": b64encode(text).decode(), "header": {"sync_once": 1}}
-        rig.done("/message/send", from_uid="bob", subscribers=[ADA, "bob"], **fields)
-
     rig.port.is_outbox_late = is_outbox_late
-    command(b"for the erased user")
+    command(rig, b"for the erased user")
     rig.done("/user/erase", uid=ADA)
     rig.port.settle()
     state = rig.port.partition.state
     assert not state.view.scan(*state.keys.conversations(ADA, b""))
-    command(b"for the new user")
-    rig.port.settle()
-    shown = rig.done("/message/sync", uid=ADA)
-    assert [b64decode(one["payload"]) for one in shown] == [b"for the new user"]
+    assert commands_of_new_user(rig) == [b"for the new user"]
+
+
+@pytest.mark.usefixtures("erased_elsewhere")
+def test_an_erasure_also_leaves_a_list_that_a_send_joins_during_the_call(
+    rig: HttpRig, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    command(rig, b"for the erased user")
+    ask = rig.port.ask
+    joins = [AddMembers(8, uid_list_id([ADA, "bob"]), [ADA], False, b"a late send")]
+
+    async def with_a_send(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        answer = await ask(kind, key, body, deadline_ms)
+        if joins and kind == ItemKind.WRITE and isinstance(decode_operation(body), RemoveMembers):
+            await ask(kind, key, encode(joins.pop()), deadline_ms)
+        return answer
+
+    monkeypatch.setattr(rig.port, "ask", with_a_send)
+    rig.done("/user/erase", uid=ADA)
+    assert not joins
+    assert commands_of_new_user(rig) == [b"for the new user"]
+
+
+def test_an_erasure_deletes_messages_although_the_partition_of_a_list_has_no_leader(
+    rig: HttpRig, erased_elsewhere: list[bytes], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    command(rig, b"for the erased user")
+    ask, count = rig.port.ask, rig.port.context.topology.partitions
+    silent = partition_of(route_key_of_channel(8, uid_list_id([ADA, "bob"])), count)
+
+    async def without_leader(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        if partition_of(key, count) == silent:
+            return Answer(OutcomeCode.UNAVAILABLE, b"")
+        return await ask(kind, key, body, deadline_ms)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(rig.port, "ask", without_leader)
+        assert rig.post("/user/erase", uid=ADA)[0] == 503
+    assert len(erased_elsewhere) == count - 2
+    rig.done("/user/erase", uid=ADA)
+    assert commands_of_new_user(rig) == [b"for the new user"]
 
 
 def test_an_erasure_asks_for_a_repeat_if_earlier_changes_take_too_long(
