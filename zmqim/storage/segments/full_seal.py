@@ -18,7 +18,7 @@ class Step(Enum):
     """The steps. The value is shown to the operator."""
 
     NO_REQUEST = "this process got no request"
-    MESSAGES = "messages move into segments"
+    MESSAGES = "messages move into segments, and old rows are deleted"
     SPACE = "the space of old rows and log entries is given back"
     DONE = "done"
 
