@@ -457,7 +457,7 @@ def _show(places: list[Place], arguments: Mapping[str, Any]) -> int:
             hint = _CHECK_RANGE if has_range else _CHECK_NAME
             return _tell_nothing(name, messages, _elsewhere(places, arguments), hint)
         if arguments["--json"]:
-            print(_encode([messages.shown(*one) for one in found]).decode())
+            print_json(msgspec.json.decode(_encode([messages.shown(*one) for one in found])))
         else:
             _print_messages([record for _, record in found])
         is_complete = len(found) == last - max(first, 1) + 1

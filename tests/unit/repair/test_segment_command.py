@@ -6,6 +6,8 @@ import json
 import re
 import shutil
 from collections.abc import Callable
+from contextlib import redirect_stdout
+from io import BytesIO, TextIOWrapper
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -216,6 +218,18 @@ def test_a_deleted_message_is_marked_in_the_table(data: Path, segment: Command) 
     world.close()
     lines = [line for line in segment("show", "short").out.splitlines() if "ann" in line]
     assert ["(deleted)" in line for line in lines] == [True, False]
+
+
+def test_show_prints_valid_json_to_an_output_without_utf_8(data: Path) -> None:
+    world = DiskWorld(data / "storage-2")
+    world.add("short", "ann")
+    world.send(message("ann", "short", "😀"))
+    world.close()
+    output = TextIOWrapper(BytesIO(), "latin-1")
+    with redirect_stdout(output):
+        assert main(["segment", "show", "short", "--json", "--data", str(data)]) == EXIT_OK
+    output.seek(0)
+    assert [one["client_msg_no"] for one in json.load(output)] == ["😀"]
 
 
 def test_changes_that_only_the_journal_has_are_named(data: Path, segment: Command) -> None:
