@@ -46,6 +46,7 @@ from zmqim.node.control import ask
 from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import ranges
 from zmqim.storage.segments.requested_check import HELD_QUESTION
+from zmqim.storage.snapshots.backup_choice import Held, choose_snapshots
 from zmqim.store.folder.files import create_folder
 from zmqim.store.folder.identity import read_birth
 from zmqim.store.folder.names import SEGMENTS_NAME
@@ -74,13 +75,6 @@ _decode_rows: Final = msgspec.msgpack.Decoder(list[Row]).decode
 
 Progress = Callable[[int], None]
 """A function that gets the number of bytes that were written."""
-
-
-class _Held(NamedTuple):
-    """A partition in the snapshot of one storage."""
-
-    storage: str
-    facts: Mapping[str, Any]
 
 
 class Created(NamedTuple):
@@ -234,7 +228,7 @@ class _Backup:
 
     # ---- snapshots -------------------------------------------------------------------------------
 
-    def _open(self) -> dict[int, _Held]:
+    def _open(self) -> dict[int, Held]:
         """Open a snapshot on each storage, and choose the storage for each partition."""
         deadline = time.monotonic() + OPENING_SECONDS_MAX
         wanted: dict[int, int] = {}
@@ -242,7 +236,7 @@ class _Backup:
             if not self._expected <= wanted.keys():
                 wanted = ask_ends(self._running) | wanted
             opened = self._open_once(deadline)
-            chosen = _chosen(opened, wanted)
+            chosen = choose_snapshots(opened, wanted)
             if self._expected <= chosen.keys() or time.monotonic() > deadline:
                 break
             time.sleep(10 * _LOOK_SECONDS)
@@ -288,7 +282,7 @@ class _Backup:
         for name in unfinished_backups(self._folder, self._running.host):
             rmtree(self._folder / ROWS / name)
 
-    def _write_rows(self, held: _Held, number: int, name: str) -> StoredFile:
+    def _write_rows(self, held: Held, number: int, name: str) -> StoredFile:
         for left in reversed(range(TRIES_MAX)):
             writer = RowsWriter(self._folder, name)
             try:
@@ -305,7 +299,7 @@ class _Backup:
                 writer.close()
         raise AssertionError("the last try returns or raises")
 
-    def _rows(self, held: _Held, number: int) -> Iterable[list[Row]]:
+    def _rows(self, held: Held, number: int) -> Iterable[list[Row]]:
         storage = held.storage
         for page in count(1):
             answer = self._ask(storage, f"{'first' if page == 1 else 'next'} {number}")
@@ -333,7 +327,7 @@ class _Backup:
             if ahead > 0:
                 time.sleep(ahead)
 
-    def _copy(self, held: _Held, number: int, segment: Mapping[str, Any]) -> StoredFile:
+    def _copy(self, held: Held, number: int, segment: Mapping[str, Any]) -> StoredFile:
         """Copy a segment, unless the folder has it."""
         place = f"{number:04d}/{segment['name']}"
         target = self._folder / SEGMENTS / place
@@ -396,21 +390,6 @@ class _Backup:
 def name_of(moment: datetime, host: str) -> str:
     """Return the name of a backup, for example ``20260131-040000-host-1``."""
     return f"{moment:%Y%m%d-%H%M%S}" + (f"-{host}" if host else "")
-
-
-def _chosen(
-    opened: Mapping[str, Mapping[int, Mapping[str, Any]]], wanted: Mapping[int, int]
-) -> dict[int, _Held]:
-    """Return the storage for each partition: one whose snapshot has the log index in `wanted`.
-
-    Storages with many partitions come first, so that few snapshots are used.
-    """
-    chosen: dict[int, _Held] = {}
-    for storage in sorted(opened, key=lambda one: (-len(opened[one]), one)):
-        for number, facts in opened[storage].items():
-            if number not in chosen and number in wanted and facts["applied"] >= wanted[number]:
-                chosen[number] = _Held(storage, facts)
-    return dict(sorted(chosen.items()))
 
 
 def sentence_of_missing(manifest: Manifest, failed: list[int]) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from zmqim.backup.acknowledged import acknowledged_ends
+from zmqim.storage.snapshots.backup_choice import acknowledged_ends
 
 
 def follower(term: int, applied: int) -> dict[str, Any]:

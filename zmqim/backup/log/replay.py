@@ -24,25 +24,19 @@ from zmqim.backup.log.moment import moment_of
 from zmqim.backup.restoring.restore import Replay
 from zmqim.backup.rows_file import RowsWriter, read_rows
 from zmqim.backup.segment_file import open_segment
-from zmqim.chat.machine.rows.keys import CHAN_BYTES, PREFIX_BYTES, Keys
+from zmqim.chat.machine.rows.keys import PREFIX_BYTES
 from zmqim.chat.machine.rows.row_structs import FollowerRow
-from zmqim.chat.machine.sealed import name_of
 from zmqim.chat.machine.state import ChatState
 from zmqim.ids import HLC_COUNTER_BITS
-from zmqim.limits import HEADS_CACHED_MAX
-from zmqim.raft.entry import OPERATION
 from zmqim.raft.peers import NEVER
 from zmqim.replicated.view import RowView
-from zmqim.segments.layout import segment_name
-from zmqim.segments.segment import BlockCache, Segment
+from zmqim.segments.segment import BlockCache
 from zmqim.storage.snapshots.backup import SETTLED_MS, TAGS
+from zmqim.storage.snapshots.backup_state import BackupLoader, apply_archived
 from zmqim.store.folder.names import ROWS_NAME
 from zmqim.store.interface import RowStore
 from zmqim.store.rows import open_rows
 
-_INSTALL: Final = 1
-_IS_CLEAN: Final = b"\x01"
-"""Body of a row `G h`: no message of the segment has a row."""
 _ENTRIES_TOGETHER: Final = 1_000
 """Number of entries after which the changed rows may be written."""
 _ROWS_TOGETHER: Final = 10_000
@@ -50,7 +44,6 @@ _PAGE_ROWS: Final = 1_000
 _REQUESTS: Final = b"RQ"
 """Rows that a restore does not need."""
 _encode: Final = msgspec.msgpack.Encoder().encode
-_decode_number: Final = msgspec.msgpack.Decoder(int).decode
 _decode_follower: Final = msgspec.msgpack.Decoder(FollowerRow).decode
 
 Progress = Callable[[int], None]
@@ -119,12 +112,6 @@ class _Replay:
         self._at_ms = at_ms
         self._last_ms = last_ms
         self._place = place
-        self._keys = Keys(self._old.id, _INSTALL)
-        self._settled = 0
-        """The row `A` of the backup (`zmqim.storage.snapshots.backup`)."""
-        self._unconfirmed: dict[str, int] = {}
-        """By webhook: the stamp of the first entry that was not confirmed when the
-        backup was made."""
         self._stamps = array("Q")
         """The stamps of the entries that were applied to the backup."""
         self.next_ms = 0
@@ -137,52 +124,18 @@ class _Replay:
             store = open_rows(folder / ROWS_NAME, create=True)
             opened.callback(store.close)
             view = RowView(store)
-            segments = self._open_segments(opened, view)
-            self._put_rows(store, view)
+            loader = BackupLoader(self._old.id, view)
+            backups, cache = self._base.source.folder, BlockCache()
+            for stored in self._old.segments:
+                segment = open_segment(backups / stored.file, cache=cache)
+                loader.add_segment(opened.enter_context(segment))
+            for rows in read_rows(backups, self._old.rows):
+                loader.add_rows(rows)
+                _write(store, view)
             progress(self._old.rows.bytes)
-            state = ChatState(
-                self._old.id,
-                self._partitions,
-                _INSTALL,
-                view,
-                HEADS_CACHED_MAX // self._partitions,
-                segments=segments,
-            )
+            state = loader.finish(bytes.fromhex(self._old.state), self._partitions)
             self._apply(state, store, progress)
-            return self._written(state)
-
-    def _open_segments(self, opened: ExitStack, view: RowView) -> _OpenSegments:
-        """Open the segments of the backup, and write the rows that name them."""
-        cache = BlockCache()
-        found: dict[str, Segment] = {}
-        for stored in self._old.segments:
-            path = self._base.source.folder / stored.file
-            segment = opened.enter_context(open_segment(path, cache=cache))
-            info = segment.info
-            found[segment_name(info)] = segment
-            view.put(self._keys.segment(info.number), _encode(info))
-            view.put(self._keys.held_segment(info.number), _IS_CLEAN)
-        return _OpenSegments(found)
-
-    def _put_rows(self, store: RowStore, view: RowView) -> None:
-        """Write the rows of the backup, and the rows that the backup left out."""
-        keys = self._keys
-        for rows in read_rows(self._base.source.folder, self._old.rows):
-            for key, body in rows:
-                match key[:1]:
-                    case b"A":
-                        self._settled = _decode_number(body)
-                        continue
-                    case b"Z":
-                        self._unconfirmed[key[1:].decode()] = _decode_number(body)
-                        body = _encode(FollowerRow(0))
-                    case b"M":
-                        name = name_of(key[1 : CHAN_BYTES + 1], body)
-                        view.put(keys.duplicate_tag + name, key[CHAN_BYTES + 1 :])
-                view.put(keys.prefix + key, body)
-            _write(store, view)
-        view.put(keys.applied, bytes.fromhex(self._old.state))
-        _write(store, view)
+            return self._written(state, loader)
 
     def _apply(self, state: ChatState, store: RowStore, progress: Progress) -> None:
         size = 0
@@ -190,10 +143,7 @@ class _Replay:
             if entry.hlc >> HLC_COUNTER_BITS > self._last_ms:
                 self.next_ms = entry.hlc >> HLC_COUNTER_BITS
                 break
-            if entry.kind == OPERATION:
-                state.apply(entry.index, entry.term, entry.hlc, entry.payload, None, quiet=True)
-            else:
-                state.skip(entry.index, entry.term, entry.hlc)
+            apply_archived(state, entry)
             self._stamps.append(entry.hlc)
             size += len(entry.payload)
             if not len(self._stamps) % _ENTRIES_TOGETHER:
@@ -207,18 +157,18 @@ class _Replay:
         _write(store, state.view)
         progress(size)
 
-    def _written(self, state: ChatState) -> StoredPartition:
+    def _written(self, state: ChatState, loader: BackupLoader) -> StoredPartition:
         name = str(self._place / f"{self._old.id:04d}.rows")
         writer = RowsWriter(self._place, name)
         try:
-            writer.add([(b"A", _encode(self._settled_at()))])
+            writer.add([(b"A", _encode(self._settled_at(loader)))])
             for tag in TAGS:
                 if tag in _REQUESTS:
                     continue
-                start = self._keys.prefix + bytes((tag,))
-                stop = self._keys.prefix + bytes((tag + 1,))
+                start = state.keys.prefix + bytes((tag,))
+                stop = state.keys.prefix + bytes((tag + 1,))
                 while rows := state.view.scan(start, stop, limit=_PAGE_ROWS):
-                    writer.add([self._row(key[PREFIX_BYTES:], body) for key, body in rows])
+                    writer.add([self._row(key[PREFIX_BYTES:], body, loader) for key, body in rows])
                     start = rows[-1][0] + b"\0"
             stored = writer.finish()
         finally:
@@ -233,35 +183,27 @@ class _Replay:
             state="",
         )
 
-    def _row(self, key: bytes, body: bytes) -> tuple[bytes, bytes]:
+    def _row(self, key: bytes, body: bytes, loader: BackupLoader) -> tuple[bytes, bytes]:
         """Return a row as a backup has it."""
         if key[:1] != b"Z":
             return key, body
         behind = _decode_follower(body).position - self._old.applied
         if behind < 0:
-            stamp = self._unconfirmed.get(key[1:].decode(), 0)
+            stamp = loader.unconfirmed.get(key[1:].decode(), 0)
         elif behind < len(self._stamps):
             stamp = self._stamps[behind]
         else:
             stamp = (self._stamps[-1] if self._stamps else self._old.clock) + 1
         return key, _encode(stamp)
 
-    def _settled_at(self) -> int:
+    def _settled_at(self, loader: BackupLoader) -> int:
         """Return the last log index that is at least SETTLED_MS older than the moment."""
         stamp = (self._at_ms - SETTLED_MS) << HLC_COUNTER_BITS
         if self._old.clock >> HLC_COUNTER_BITS > self._at_ms:
             return 0  # The row `A` of this backup may be too late for the other partitions.
         if self._old.clock > stamp:
-            return self._settled
+            return loader.settled
         return self._old.applied + bisect_right(self._stamps, stamp)
-
-
-class _OpenSegments:
-    def __init__(self, found: dict[str, Segment]) -> None:
-        self._found = found
-
-    def open(self, partition: int, name: str) -> Segment:
-        return self._found[name]
 
 
 def _write(store: RowStore, view: RowView) -> None:

@@ -1,0 +1,59 @@
+"""Chooses the snapshots from which a backup takes its partitions, from the answers of the storages.
+
+`zmqim backup create` and the simulator both use these rules.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+from zmqim.storage.cluster.status import GroupStatus
+
+
+class Held(NamedTuple):
+    """A partition in the snapshot of one storage."""
+
+    storage: str
+    facts: Mapping[str, Any]
+
+
+def acknowledged_ends(answers: Mapping[str, Mapping[str, Any]]) -> dict[int, int]:
+    """Return a log index for each partition. No later entry was acknowledged before the storages
+    were asked. `answers` has the status of each storage that answered, by name.
+
+    A partition is missing unless a majority of its voters confirms its leader.
+    """
+    replicas: dict[int, dict[str, GroupStatus]] = defaultdict(dict)
+    for storage, answer in answers.items():
+        for group in answer.get("partitions", ()):
+            if isinstance(group["id"], int):
+                replicas[group["id"]][storage] = group
+    return {
+        partition: leader["applied"]
+        for partition, groups in replicas.items()
+        for leader in groups.values()
+        if leader.get("serving") and _is_confirmed(leader, groups)
+    }
+
+
+def _is_confirmed(leader: GroupStatus, groups: Mapping[str, GroupStatus]) -> bool:
+    """Return True if a majority of the leader's voters is in the leader's term."""
+    terms = [groups[one["name"]]["term"] for one in leader["voters"] if one["name"] in groups]
+    return 2 * terms.count(leader["term"]) > len(leader["voters"])
+
+
+def choose_snapshots(
+    opened: Mapping[str, Mapping[int, Mapping[str, Any]]], wanted: Mapping[int, int]
+) -> dict[int, Held]:
+    """Return the storage for each partition: one whose snapshot has the log index in `wanted`.
+
+    Storages with many partitions come first, so that few snapshots are used.
+    """
+    chosen: dict[int, Held] = {}
+    for storage in sorted(opened, key=lambda one: (-len(opened[one]), one)):
+        for number, facts in opened[storage].items():
+            if number not in chosen and number in wanted and facts["applied"] >= wanted[number]:
+                chosen[number] = Held(storage, facts)
+    return dict(sorted(chosen.items()))

@@ -1,0 +1,87 @@
+"""Turns the rows and segments of a backup into a state to which the archived log can be applied.
+
+A backup leaves some rows out, and changes others (`zmqim.storage.snapshots.backup`). This module
+makes these rows again. `zmqim backup restore --at` and the simulator both use it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys
+from zmqim.chat.machine.rows.row_structs import FollowerRow
+from zmqim.chat.machine.sealed import name_of
+from zmqim.chat.machine.state import ChatState
+from zmqim.limits import HEADS_CACHED_MAX
+from zmqim.raft.entry import OPERATION, Entry
+from zmqim.replicated.view import RowView
+from zmqim.segments.layout import segment_name
+from zmqim.segments.segment import Segment
+
+_INSTALL: Final = 1
+_IS_CLEAN: Final = b"\x01"
+"""Body of a row `G h`: no message of the segment has a row."""
+_encode: Final = msgspec.msgpack.Encoder().encode
+_decode_number: Final = msgspec.msgpack.Decoder(int).decode
+
+
+class BackupLoader:
+    """Puts one partition of a backup into an empty `RowView`."""
+
+    def __init__(self, partition: int, view: RowView) -> None:
+        self.settled = 0
+        """The row `A` of the backup."""
+        self.unconfirmed: dict[str, int] = {}
+        """By webhook: the stamp of the first entry that was not confirmed when the
+        backup was made."""
+        self._partition = partition
+        self._view = view
+        self._keys = Keys(partition, _INSTALL)
+        self._segments: dict[str, Segment] = {}
+
+    def add_segment(self, segment: Segment) -> None:
+        """Put the rows that name a segment of the backup."""
+        info = segment.info
+        self._segments[segment_name(info)] = segment
+        self._view.put(self._keys.segment(info.number), _encode(info))
+        self._view.put(self._keys.held_segment(info.number), _IS_CLEAN)
+
+    def add_rows(self, rows: Iterable[tuple[bytes, bytes]]) -> None:
+        """Put rows of the backup, and the rows that follow from them."""
+        keys, view = self._keys, self._view
+        for key, body in rows:
+            tag = key[:1]
+            if tag == b"A":
+                self.settled = _decode_number(body)
+                continue
+            if tag == b"Z":
+                self.unconfirmed[key[1:].decode()] = _decode_number(body)
+                body = _encode(FollowerRow(0))
+            elif tag == b"M":
+                name = name_of(key[1 : CHAN_BYTES + 1], body)
+                view.put(keys.duplicate_tag + name, key[CHAN_BYTES + 1 :])
+            view.put(keys.prefix + key, body)
+
+    def finish(self, applied: bytes, partitions: int) -> ChatState:
+        """Return the state. `applied` is the encoded `Applied` of the backup, and `partitions` is
+        the number of partitions in the cluster."""
+        self._view.put(self._keys.applied, applied)
+        heads_max = HEADS_CACHED_MAX // partitions
+        return ChatState(
+            self._partition, partitions, _INSTALL, self._view, heads_max, segments=self
+        )
+
+    def open(self, partition: int, name: str) -> Segment:
+        """Return a segment of the backup, as a `SegmentSource` does."""
+        return self._segments[name]
+
+
+def apply_archived(state: ChatState, entry: Entry) -> None:
+    """Apply the next entry of an archived log."""
+    if entry.kind == OPERATION:
+        state.apply(entry.index, entry.term, entry.hlc, entry.payload, None, quiet=True)
+    else:
+        state.skip(entry.index, entry.term, entry.hlc)
