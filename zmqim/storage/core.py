@@ -188,9 +188,11 @@ class StorageCore:
         self.snapshot_receiver = SnapshotReceiver(
             self.held_replicas, self.multi_raft, self.garbage, segments
         )
-        self.backup = BackupSource(self.partitions, self.multi_raft, rows, journal)
         self.log_source = LogSource(self.partitions, self.multi_raft, journal)
         self.sealer = Sealer(ring.partitions, self.partitions, self.multi_raft, rows, sizes, now)
+        self.backup = BackupSource(
+            self.partitions, self.multi_raft, rows, journal, self.sealer.look_again
+        )
         self.old_entries = OldEntries(self.partitions, journal)
         self.mender = SegmentMender(self.partitions, self.multi_raft)
         self.comparison = ReplicaComparison(self.held_replicas, self.multi_raft)
@@ -485,7 +487,7 @@ class StorageCore:
     def _copied(self) -> Collection[int]:
         """Return the partitions whose segment files are being copied."""
         if self.backup.is_open:
-            return self.partitions.keys()
+            return range(self._ring.partitions)  # A replica can move away during the backup.
         return {*self.snapshot_receiver.partitions, *self.snapshot_sender.partitions}
 
     def _reply(self, turn: _Turn) -> None:

@@ -170,7 +170,7 @@ class StoppedStorage:
         rows = self._rows.snapshot()
         writer = RowsWriter(place, str(place / f"{number:04d}.rows"))
         try:
-            reader = PartitionReader(partition, moment)
+            reader = PartitionReader(partition, moment, rows, self._journal)
             try:
                 first_row = reader.first_row(self._journal)
             except DamagedData:
@@ -178,7 +178,7 @@ class StoppedStorage:
             writer.add([first_row])
             is_last = False
             while not is_last:
-                page, is_last = reader.read(rows, self._journal)
+                page, is_last = reader.read(rows)
                 writer.add(page)
             stored = writer.finish()
         except DamagedData as fault:

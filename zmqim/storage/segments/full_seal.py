@@ -68,8 +68,10 @@ class FullSeal:
         """Do the next short step, if it is time. Return True if the core needs a turn."""
         if self.step is Step.MESSAGES:
             # The rows of a replica that was replaced or has moved away can have deleted content.
+            # An open backup keeps such rows in its snapshot, and keeps old segment files.
             core = self._core
-            if core.sealer.left() or core.old_entries.has_steps or core.garbage.is_left:
+            has_old_data = core.garbage.is_left or core.backup.is_open
+            if core.sealer.left() or core.old_entries.has_steps or has_old_data:
                 self._next_at = now + SETTLED_MS
             elif now >= self._next_at:
                 leader_of = core.multi_raft.leader_of

@@ -24,7 +24,7 @@ Two rows have other bodies than in the store:
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Final
 
 import msgspec
@@ -77,9 +77,12 @@ class PartitionReader:
         "replica",
         "sealing",
         "tag",
+        "unconfirmed",
     )
 
-    def __init__(self, replica: Partition, newest: int) -> None:
+    def __init__(
+        self, replica: Partition, newest: int, rows: RowSnapshot, journal: JournalReader
+    ) -> None:
         """`newest` is the latest stamp of all partitions."""
         sealed = replica.state.sealed
         self.old = newest - (SETTLED_MS << HLC_COUNTER_BITS)
@@ -89,6 +92,12 @@ class PartitionReader:
         self.prefix = replica.state.keys.prefix
         self.sealing = sealed.sealing
         self.is_all_held = sealed.has_all
+        # Read the log now, because it can leave this storage while the backup is open.
+        self.unconfirmed = {
+            key[PREFIX_BYTES:]: encode_rows(self._stamp_after(body, journal))
+            for key, body in rows.scan(*replica.state.keys.followers())
+        }
+        """The rows `Z` in the form that a backup has."""
         self.begin()
 
     def begin(self) -> None:
@@ -97,7 +106,7 @@ class PartitionReader:
         """Number of pages that were read since `begin`."""
         self.next_key = self._first_key()
 
-    def read(self, rows: RowSnapshot, journal: JournalReader) -> Page:
+    def read(self, rows: RowSnapshot) -> Page:
         """Return the next page. It may be empty although further pages follow."""
         self.pages += 1
         if self.tag == len(TAGS):
@@ -116,13 +125,15 @@ class PartitionReader:
         if self.is_all_held and page and page[0][0][:1] == _MESSAGE:
             page = [(key, body) for key, body in page if not is_sealed(self.sealing, key, body)]
         elif page and page[0][0][:1] == _FOLLOWER:
-            page = [(key, encode_rows(self._stamp_after(body, journal))) for key, body in page]
+            page = [(key, self.unconfirmed[key]) for key, _ in page]
         return page, self.tag == len(TAGS)
 
     def first_row(self, journal: JournalReader) -> tuple[bytes, bytes]:
         """Return row `A` in the form that a backup has."""
         if self.clock <= self.old:
             return _SETTLED, encode_rows(self.applied)
+        if self.replica.is_removed:
+            return NOTHING_SETTLED  # The journal no longer has this log.
         first = self.replica.raft.log.extent.first
         low, high = first - 1, self.applied
         while low < high:
@@ -164,7 +175,9 @@ class BackupSource:
         multi_raft: MultiRaft,
         rows: RowStore,
         journal: JournalReader,
+        release_files: Callable[[], None],
     ) -> None:
+        """`release_files` is called when a backup ends, so that unused segment files go."""
         self.is_wanted = False
         """True from the request until the snapshot is open. Meanwhile, applied rows should
         be written at once."""
@@ -172,6 +185,7 @@ class BackupSource:
         self._multi_raft = multi_raft
         self._store = rows
         self._journal = journal
+        self._release_files = release_files
         self._rows: RowSnapshot | None = None
         self._readings: dict[int, PartitionReader] = {}
         self._facts: list[dict[str, object]] = []
@@ -213,7 +227,7 @@ class BackupSource:
         newest = max([one.state.applied.hlc for one in self._partitions.values()], default=0)
         for number, replica in sorted(self._partitions.items()):
             if replica.raft.has_rows and self._multi_raft.leader_of(number):
-                self._readings[number] = PartitionReader(replica, newest)
+                self._readings[number] = PartitionReader(replica, newest, self._rows, self._journal)
                 self._facts.append(_facts_of(replica))
 
     def describe(self) -> dict[str, object]:
@@ -228,9 +242,9 @@ class BackupSource:
             return None
         self._asked_at = now
         if not is_first:
-            return reading.read(self._rows, self._journal)
+            return reading.read(self._rows)
         reading.begin()
-        rows, is_last = reading.read(self._rows, self._journal)
+        rows, is_last = reading.read(self._rows)
         return [reading.first_row(self._journal), *rows], is_last
 
     def place_of_page(self, partition: int) -> tuple[int, int]:
@@ -258,6 +272,8 @@ class BackupSource:
 
     def end(self) -> dict[str, object]:
         """Close the snapshot, if there is one, and give up the segment files."""
+        if self.is_open:
+            self._release_files()
         self.is_wanted = self._is_copying = False
         if self._rows is not None:
             self._rows.close()

@@ -14,6 +14,7 @@ from zmqim.chat.results import EventAppended, FollowedPage
 from zmqim.limits import FOLLOWED_ENTRIES_MAX, GARBAGE_ROWS_MAX
 from zmqim.raft.entry import decode_entry
 from zmqim.storage.segments.full_seal import FullSeal, Step
+from zmqim.storage.sizes import Sizes
 from zmqim.storage.snapshots.log_source import ArchivedLog
 
 KEY = user_key("alice")
@@ -160,3 +161,28 @@ def test_a_second_request_does_not_rely_on_the_space_that_the_first_gives_back()
             seal.begin(world.now)
             stores.calls += 1
     assert (seal.state()["is_done"], stores.calls) == (True, 6)
+
+
+def test_a_seal_waits_for_a_backup_that_keeps_the_files_of_a_removed_replica() -> None:
+    trio = Trio(sizes=Sizes(segment_bytes=300, seal_look_ms=60_000))
+    trio.add("g", "alice")
+    trio.write(message("alice", "g", "1", SECRET))
+    trio[ONE].core.sealer.seal_all(trio.now)
+    core = trio[TWO].core
+    trio.until(lambda: bool(core.segments))
+    core.backup.begin()
+    trio.until(lambda: core.backup.is_open)
+    core.held_replicas.give_up(0, trio.group(TWO).raft.replica)
+    seal = FullSeal(core, trio[TWO].journal.shrink)
+    seal.begin(trio.now)
+
+    def is_done_soon() -> bool:
+        for _ in range(40):
+            trio.run(100)
+            seal.go_on(trio.now)
+        return seal.step is Step.DONE
+
+    assert not is_done_soon()
+    core.backup.end()
+    assert is_done_soon()
+    assert not trio[TWO].segments.files

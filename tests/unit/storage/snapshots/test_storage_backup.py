@@ -143,6 +143,39 @@ def test_segment_files_stay_until_the_backup_has_copied_them() -> None:
     assert backup.keep_files(trio.now) == {"is_open": False}
 
 
+def remove_replica(trio: Trio) -> None:
+    """Take the partition away from the storage that gives the backup, as a move does."""
+    core = trio[TWO].core
+    core.held_replicas.give_up(0, trio.group(TWO).raft.replica)
+    trio.run(1_000)
+    assert 0 not in core.partitions
+
+
+def test_a_backup_keeps_its_rows_when_the_replica_moves_away() -> None:
+    trio = written(3)
+    trio.write(Follow("behind"))
+    write(trio, 3, 5)
+    trio.until(trio.applied_alike)
+    begun(trio)
+    before = all_pages(trio)
+    remove_replica(trio)
+    assert all_pages(trio) == before
+
+
+def test_a_backup_keeps_its_segment_files_when_the_replica_moves_away() -> None:
+    trio = written(20, Sizes(rows_wait_ms=0, segment_bytes=3_000, seal_look_ms=100))
+    trio.run(2_000)
+    begun(trio)
+    files = dict(trio[TWO].segments.files)
+    assert files
+    trio[TWO].core.backup.keep_files(trio.now)
+    remove_replica(trio)
+    assert trio[TWO].segments.files == files
+    trio[TWO].core.backup.end()
+    trio.run(1_000)
+    assert not trio[TWO].segments.files
+
+
 def test_a_backup_says_which_changes_are_older_than_a_minute() -> None:
     trio = written(5)
     old = trio.group(ONE).state.applied.index
