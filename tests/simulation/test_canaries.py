@@ -27,6 +27,7 @@ from zmqim.sim.checks.history import (
     Received,
     Refused,
     Reported,
+    Restored,
     RuleChange,
     RuledSend,
     Rules,
@@ -503,6 +504,38 @@ def keep_an_old_rule_in_a_person_channel(history: History) -> None:
     keep_lists(history).derived["bob"] = DerivedRule(deny=True)
 
 
+def restore(history: History, *messages: Seen, differences: tuple[str, ...] = ()) -> None:
+    """Add a backup from the end of the run that has these messages."""
+    history.partitions[GROUP] = 0
+    history.restored.append(Restored("a backup", 0, history.ended, messages, {}, differences))
+
+
+def lose_a_message_in_a_backup(history: History) -> None:
+    restore(history, seen(1), seen(2))
+
+
+def change_a_message_in_a_backup(history: History) -> None:
+    restore(history, seen(1), seen(2)._replace(payload=b"other"), seen(3))
+
+
+def restore_deleted_content(history: History) -> None:
+    history.deletions.append(Deletion(9 * SECOND, GROUP, frozenset({2}), answered=10 * SECOND))
+    restore(history, seen(1), seen(2), seen(3))
+
+
+def restore_rows_of_another_moment(history: History) -> None:
+    restore(history, seen(1), seen(2), seen(3), differences=("a row",))
+
+
+def restore_a_webhook_too_far_ahead(history: History) -> None:
+    restore(history, seen(1), seen(2), seen(3))
+    history.restored[0] = history.restored[0]._replace(skipping=("im",))
+
+
+def fail_a_backup_without_a_reason(history: History) -> None:
+    history.backup_failures.append("storage-1 removed a segment while a command read the backup")
+
+
 def miss_a_message_that_nobody_deleted(history: History) -> None:
     history.added[2].not_found = history.added[2].answered
 
@@ -597,6 +630,12 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-27", lose_a_message_that_the_lists_accepted),
     ("I-27", keep_a_removed_uid_on_the_list),
     ("I-27", keep_an_old_rule_in_a_person_channel),
+    ("I-28", lose_a_message_in_a_backup),
+    ("I-28", change_a_message_in_a_backup),
+    ("I-28", restore_deleted_content),
+    ("I-28", restore_rows_of_another_moment),
+    ("I-28", restore_a_webhook_too_far_ahead),
+    ("I-28", fail_a_backup_without_a_reason),
 ]
 
 
@@ -609,6 +648,12 @@ def test_a_violation_is_named(number: str, harm: Callable[[History], None]) -> N
     history = valid()
     harm(history)
     assert number in {complaint.split()[0] for complaint in check(history)}
+
+
+def test_a_whole_backup_passes() -> None:
+    history = valid()
+    restore(history, seen(1), seen(2), seen(3))
+    assert check(history) == []
 
 
 def test_every_check_has_a_canary() -> None:

@@ -24,6 +24,7 @@ from zmqim.chat.results import MessagesPage
 from zmqim.errors import ZmqimError
 from zmqim.ids import HLC_COUNTER_BITS, NodeName, PartitionId
 from zmqim.ring.partitions import partition_of
+from zmqim.sim.backups.operator import BackupOperator
 from zmqim.sim.checks.deletions import is_same
 from zmqim.sim.checks.disks import contents_on, words_on
 from zmqim.sim.checks.history import Gauge, History
@@ -91,6 +92,8 @@ SEALS_MAX = 2
 partition may get another leader."""
 WEBHOOK_US = 10 * SECOND
 """Time in which a webhook catches up and stores its position, after the faults."""
+BACKUP_US_MAX = 120 * SECOND
+"""Maximum time for one backup after the faults."""
 DUMP_ROWS = 10_000
 
 
@@ -206,6 +209,9 @@ class Simulation:
         self.sealing: SealingOperator | None = None
         self.webhook: Webhook | None = None
         self.list_keeper: ListKeeper | None = None
+        self.backups: BackupOperator | None = None
+        if self.plan.backups:
+            self.backups = BackupOperator(self.cluster, self.history, self.storages)
         self.phone_changers: list[PhoneChanger] = []
         self.operator = Operator(
             self.world,
@@ -291,6 +297,7 @@ class Simulation:
         self._probe()
         self._dump()
         self._dump_lists()
+        self._restore()
         self._compare_digests()
         history = self.history
         history.ended = self.world.now
@@ -431,6 +438,8 @@ class Simulation:
             self.webhook.live()
         if self.list_keeper is not None:
             self.list_keeper.live()
+        if self.backups is not None:
+            self.backups.live()
         for person in self.phone_changers:
             person.live()
         self.nemesis.start()
@@ -452,6 +461,8 @@ class Simulation:
             self.sealing.is_quiet = True
         if self.list_keeper is not None:
             self.list_keeper.is_quiet = True
+        if self.backups is not None:
+            self.backups.is_quiet = True
         for client in self.clients:
             client.is_quiet = True
         for person in self.phone_changers:
@@ -487,6 +498,8 @@ class Simulation:
         sealing = self.sealing
         if sealing is None:
             return
+        if self.backups is not None:
+            self.backups.make_one()
         for _ in range(SEALS_MAX):
             if self.webhook is not None:
                 self.world.run_until(self.world.now + WEBHOOK_US)
@@ -685,6 +698,17 @@ class Simulation:
         self._must("the lists have leaders", ANSWERS_US_MAX, lambda: None not in self._leaders())
         if None not in self._leaders():
             self.list_keeper.note_end(self._state_of)
+
+    def _restore(self) -> None:
+        """Make a last backup, which must have all partitions. Then restore each backup."""
+        backups = self.backups
+        if backups is None:
+            return
+        self._must("the backup ends", BACKUP_US_MAX, lambda: not backups.is_busy)
+        backups.make_one()
+        self._must("a backup has all partitions", BACKUP_US_MAX, backups.has_everything)
+        self._must("the archive catches up", BACKUP_US_MAX, backups.is_archived)
+        backups.restore_all(None if "clock" in self.plan.faults else self.plan.skew_ms * MS)
 
     def _state_of(self, key: bytes) -> ChatState:
         """Return the state that the leader has of the partition of a route key."""

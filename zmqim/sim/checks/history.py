@@ -383,6 +383,22 @@ class ListOwner:
         return self.changes[-1].rules if self.changes else Rules()
 
 
+class Restored(NamedTuple):
+    """A partition that was restored from a backup, or from a backup and the archived log. It must
+    have each change that was acknowledged before the time `until`."""
+
+    name: str
+    partition: int
+    until: int
+    messages: tuple[Seen, ...]
+    firsts: dict[ChannelKey, int]
+    """The oldest message that exists in each channel."""
+    differences: tuple[str, ...] = ()
+    """The parts that differ from the state that the log alone gives at the same index."""
+    skipping: tuple[str, ...] = ()
+    """The webhooks that would continue behind an entry that they have not confirmed."""
+
+
 @dataclass
 class History:
     """Everything from one run that the checks need."""
@@ -436,6 +452,10 @@ class History:
     partitions: dict[ChannelKey, int] = field(default_factory=dict)
     """The partition of each channel in `stored`."""
     list_owners: list[ListOwner] = field(default_factory=list)
+    restored: list[Restored] = field(default_factory=list)
+    backup_failures: list[str] = field(default_factory=list)
+    """Sentences about backups that failed although their storage ran and answered, and about
+    archived entries that the cluster has not committed."""
     firsts: dict[ChannelKey, int] = field(default_factory=dict)
     """The oldest message that exists in each channel at the end."""
     keep_us: int = 0

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from operator import attrgetter
 
 from zmqim.limits import REDELIVERY_PAUSES_MS
+from zmqim.sim.checks.backups import backups_are_whole
 from zmqim.sim.checks.deletions import (
     deleted_is_gone,
     deleted_streams_are_gone,
@@ -379,6 +380,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-25": seal_leaves_nothing,
     "I-26": webhook_reports_everything,
     "I-27": lists_are_in_force,
+    "I-28": backups_are_whole,
 }
 
 

@@ -90,6 +90,8 @@ class Plan:
     """True if a webhook follows the logs."""
     lists: bool = False
     """True if a backend changes blacklists and whitelists, and sends under their rules."""
+    backups: bool = False
+    """True if an operator makes backups and archives the log."""
     phone_changers: int = 0
     """Number of people who sign in on one new phone after the other. Some are logged out."""
     cut_ms: tuple[int, ...] = (200, 1_000, 4_000, 9_000)
@@ -257,6 +259,24 @@ def draw_lists(random: Random) -> Plan:
     return replace(random.choice((draw, draw_changing))(random), lists=True)
 
 
+def draw_backups(random: Random) -> Plan:
+    """Return a random plan with backups. In most of these plans replicas move, or an operator seals
+    while messages are deleted. Half of the plans have a webhook, whose position a backup keeps."""
+    plan = draw_webhook(random)
+    return replace(
+        plan,
+        backups=True,
+        webhook=random.randrange(2) == 0,
+        # A small load keeps a run short, although each backup is restored.
+        gateways=1,
+        routers=min(plan.routers, 2),
+        partitions=min(plan.partitions, 4),
+        people=min(plan.people, 3),
+        big_group=False,
+        manners=replace(plan.manners, think_ms=(200, 1_500)),
+    )
+
+
 def draw_logins(random: Random) -> Plan:
     """Return a random plan in which logins compete, at several gateways."""
     return replace(
@@ -304,6 +324,7 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "seals": draw_sealing,
     "webhooks": draw_webhook,
     "lists": draw_lists,
+    "backups": draw_backups,
     "logins": draw_logins,
     "splits": draw_splits,
 }

@@ -50,6 +50,7 @@ from zmqim.storage.effects import (
 )
 from zmqim.storage.segments.full_seal import FullSeal, Step
 from zmqim.storage.sizes import Sizes
+from zmqim.store.interface import JournalBatch
 from zmqim.topology_values import Topology
 from zmqim.wkproto.packets import FromClient, FromServer
 
@@ -101,6 +102,8 @@ class Cluster(NamedTuple):
     """The storages that the newest description does not name any more."""
     arrivals: dict[bytes, int]
     """Number of arrivals at a storage, for each request that a simulated user has put here."""
+    journal_watchers: list[Callable[[JournalBatch], None]]
+    """Functions that get each batch that a storage writes to its journal."""
 
     def has_removed(self, name: NodeName) -> bool:
         """Return True if the cluster may refuse this process, because it was removed."""
@@ -109,7 +112,7 @@ class Cluster(NamedTuple):
 
 def cluster_of(world: World, network: Network, topology: Topology, cores: Cores) -> Cluster:
     """Return a cluster without nodes."""
-    return Cluster(world, network, topology, ring_of(topology), cores, [], [], set(), {})
+    return Cluster(world, network, topology, ring_of(topology), cores, [], [], set(), {}, [])
 
 
 class Node(Generic[CoreT]):
@@ -257,6 +260,11 @@ class Node(Generic[CoreT]):
     def wall(self) -> WallMilliseconds:
         """Return the process's wall clock."""
         return WallMilliseconds(WALL_EPOCH_MS + self.world.now // MS + self.wall_skew_ms)
+
+    @property
+    def is_between_turns(self) -> bool:
+        """True if the process can answer on its control socket now."""
+        return self.is_alive and not self.sockets.is_stopped and self.world.now > self._busy_until
 
     # ---- turns -------------------------------------------------------------------------------
 
@@ -575,6 +583,8 @@ class StorageNode(Node[StorageCore]):
         match effect:
             case WriteJournal(batch):
                 self.disk.write_journal(batch)
+                for watch in self.cluster.journal_watchers:
+                    watch(batch)
             case WriteState(rows):
                 self.disk.write_rows(rows)
             case WriteSegment() | FinishSegment() | MendSegment():

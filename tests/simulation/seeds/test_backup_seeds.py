@@ -1,0 +1,76 @@
+"""The simulated cluster, in which an operator makes backups and archives the log.
+
+To repeat a failure: ``python -m zmqim.sim --backups --seeds 1 --first SEED``.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from random import Random
+from typing import Any
+
+import pytest
+from helpers.cores.seeds import assert_promises_hold, seeds
+
+from zmqim.sim.cluster.faults import CALM, Plan, draw_small
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.run import run
+from zmqim.sim.users.clients import Manners
+from zmqim.sim.world import SECOND
+from zmqim.storage.core import StorageCore
+from zmqim.storage.sizes import Sizes
+from zmqim.storage.snapshots.backup import BackupSource
+from zmqim.storage.snapshots.log_source import LogSource, LogState
+
+SLOW_SEEDS = range(2)
+SOAK_SEEDS = range(2, 100)
+
+
+@seeds(slow=SLOW_SEEDS, soak=SOAK_SEEDS)
+def test_each_backup_restores_one_moment(seed: int) -> None:
+    assert_promises_hold("backups", seed)
+
+
+def _calm_plan() -> Plan:
+    """Return a short plan without faults, in which applied rows wait long for their write."""
+    plan = replace(draw_small(Random(0)), faults=(), weather=CALM, safety_us=3 * SECOND)
+    sizes, manners = Sizes(rows_wait_ms=400), Manners(think_ms=(100, 300))
+    return replace(plan, backups=True, readers=False, skew_ms=0, sizes=sizes, manners=manners)
+
+
+class _Hasty(BackupSource):
+    """Opens its snapshot before the applied rows are written."""
+
+    def look(self, now: int, *, is_stored: bool) -> None:
+        super().look(now, is_stored=True)
+
+
+class _Boastful(LogSource):
+    """Calls its logs complete up to a time in the future."""
+
+    def states(self, wall_ms: int) -> list[LogState]:
+        return super().states(wall_ms + 10_000)
+
+
+def _violations(backup: type[BackupSource], log: type[LogSource]) -> tuple[str, ...]:
+    class Storage(StorageCore):
+        def __init__(self, *arguments: Any, **more: Any) -> None:
+            super().__init__(*arguments, **more)
+            self.backup.__class__, self.log_source.__class__ = backup, log
+
+    return run(0, Cores(storage=Storage), _calm_plan()).violations
+
+
+def test_backups_without_faults_are_whole() -> None:
+    assert _violations(BackupSource, LogSource) == ()
+
+
+@pytest.mark.plain_source
+@pytest.mark.parametrize(
+    ("backup", "log", "words"),
+    [(_Hasty, LogSource, "differs from the log"), (BackupSource, _Boastful, "which lacks it")],
+)
+def test_a_wrong_backup_is_noticed(
+    backup: type[BackupSource], log: type[LogSource], words: str
+) -> None:
+    assert any(one.startswith("I-28") and words in one for one in _violations(backup, log))

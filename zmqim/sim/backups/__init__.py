@@ -1,0 +1,1 @@
+"""The simulated commands of `zmqim backup`: create, follow and restore."""
