@@ -53,8 +53,9 @@ class FullSeal:
     def state(self) -> dict[str, object]:
         core = self._core
         left = core.sealer.left()
+        waits_for_backup = self.step is Step.MESSAGES and core.backup.is_open
         return {
-            "step": self.step.value,
+            "step": "the seal waits for a backup" if waits_for_backup else self.step.value,
             "partitions_left": left,
             # A leader begins a segment with a log entry, and logs nothing on a full disk.
             "needs_room": core.proposals.is_disk_full and core.led > 0 and left > 0,

@@ -183,6 +183,7 @@ def test_a_seal_waits_for_a_backup_that_keeps_the_files_of_a_removed_replica() -
         return seal.step is Step.DONE
 
     assert not is_done_soon()
+    assert seal.state()["step"] == "the seal waits for a backup"
     core.backup.end()
     assert is_done_soon()
     assert not trio[TWO].segments.files
