@@ -69,7 +69,13 @@ lint: $(TESTS)  ## style, types and layers
 	$(BIN)/mypy
 	$(BIN)/lint-imports
 
-test: $(TESTS)  ## each kind of behaviour once, JOBS (two a core) tests at a time
+# The first collection compiles the tests and all that they import. Otherwise each worker of the
+# first run does that work. The run itself reports the errors.
+.venv/.collected: $(TESTS)
+	@PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest --collect-only >/dev/null || true
+	@touch $@
+
+test: .venv/.collected  ## each kind of behaviour once, JOBS (two a core) tests at a time
 ifneq ($(COVERAGE),1)
 	$(BIN)/python $(PYTEST) -m "not slow and not soak"
 else
