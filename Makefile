@@ -106,7 +106,7 @@ processes: $(ALL)  ## real processes and real clients only
 check: lint  ## lint, and whether every promise has its test
 	$(BIN)/python tools/promises.py --check
 
-coverage:  ## make test, and the branch coverage of the pure packages by its unit and property tests
+coverage:  ## make test, and the branch coverage of the pure packages by their own tests
 	@$(MAKE) --no-print-directory test COVERAGE=1
 
 bench: $(SERVER) $(NEEDED)  ## load on a fresh quickstart; BENCH="idle --connections 10000" for another shape

@@ -1,4 +1,5 @@
-"""`make coverage` measures a unit test, but no client test and no process that a test starts."""
+"""`make coverage` measures imports and a unit test, but no client test, no process that a test
+starts, and not the collection of the tests."""
 
 from __future__ import annotations
 
@@ -10,11 +11,20 @@ from pathlib import Path
 from coverage import CoverageData
 from helpers.repository import TESTS
 
+USED = """\
+def by_client():
+    return 2
+def by_unit():
+    return 4
+def by_child():
+    return 6
+def by_collection():
+    return 8
+"""
+"""The measured module. Each function returns the number of its line."""
 FILES = {
-    ".coveragerc": "[run]\npatch = subprocess\ninclude = used_by_*.py\n",
-    "used_by_client.py": "VALUE = 1\n",
-    "used_by_unit.py": "VALUE = 1\n",
-    "used_by_child.py": "VALUE = 1\n",
+    ".coveragerc": "[run]\npatch = subprocess\ninclude = used.py\n",
+    "used.py": USED,
     "conftest.py": """
 from coverage import Coverage
 from helpers.hooks.measuring import Measuring
@@ -23,28 +33,32 @@ def pytest_configure(config):
     config.pluginmanager.register(Measuring(Coverage.current()))
 """,
     "tests/clients/test_client.py": """
+import used
+
+used.by_collection()
+
 def test_client():
-    import used_by_client
+    used.by_client()
 """,
-    "tests/unit/test_unit.py": """
-import subprocess, sys
+    "tests/unit/raft/test_unit.py": """
+import subprocess, sys, used
 
 def test_unit():
-    import used_by_unit
-    subprocess.run([sys.executable, "used_by_child.py"], check=True)
+    used.by_unit()
+    subprocess.run([sys.executable, "-c", "import used; used.by_child()"], check=True)
 """,
 }
 
 
-def test_after_a_pause_only_the_unit_test_itself_is_measured(tmp_path: Path) -> None:
+def test_only_the_import_and_the_unit_test_itself_are_measured(tmp_path: Path) -> None:
     for name, text in FILES.items():
         path = tmp_path / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
     environment = {**os.environ, "PYTHONPATH": str(TESTS), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-    for words in (["run", "-m", "pytest"], ["combine"]):
+    for words in (["run", "-m", "pytest", "-W", "error"], ["combine"]):
         command = [sys.executable, "-m", "coverage", *words]
         subprocess.run(command, cwd=tmp_path, env=environment, check=True, timeout=60)
     data = CoverageData(tmp_path / ".coverage")
     data.read()
-    assert {Path(name).name for name in data.measured_files()} == {"used_by_unit.py"}
+    assert set(data.lines(str(tmp_path / "used.py")) or ()) == {1, 3, 4, 5, 7}

@@ -1,4 +1,4 @@
-"""Measures coverage only while unit and property tests run (`make test COVERAGE=1`).
+"""Measures coverage only while the tests of pure modules run (`make test COVERAGE=1`).
 
 A pure package needs these tests of its own. The other tests run most of its lines as well, and
 would hide a missing one. The processes that a test starts are not measured either.
@@ -8,17 +8,32 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
+from glob import glob
+from importlib import import_module
 
 import pytest
 from coverage import Coverage
 
-MEASURED = ("tests/unit/", "tests/property/")
-WHOLE_CLUSTERS = (
-    "tests/unit/sim/",
-    "tests/unit/storage/segments/test_sealing_pace.py",
-    "tests/unit/storage/segments/test_upkeep_under_load.py",
+MEASURED = (
+    "tests/property/chat/test_chat_member_pages.py",
+    "tests/property/chat/test_conversation_model.py",
+    "tests/unit/bus/",
+    "tests/unit/chat/",
+    "tests/unit/client/",
+    "tests/unit/gateway/",
+    "tests/unit/gossip/",
+    "tests/unit/jsonrpc/",
+    "tests/unit/node/supervising/test_supervision.py",
+    "tests/unit/raft/",
+    "tests/unit/ring/",
+    "tests/unit/router/",
+    "tests/unit/storage/test_storage_core.py",
+    "tests/unit/storage/test_storage_truncating.py",
+    "tests/unit/storage/test_storage_voters.py",
+    "tests/unit/wkproto/",
 )
-"""Unit tests that are not measured, because they put several storages under load."""
+"""The tests of the modules that setup.cfg names in [coverage:run]. Measuring makes a test two
+or three times as slow, even if the test runs none of these modules."""
 CHILD_SETTINGS = "COVERAGE_PROCESS_CONFIG"
 """A new process measures itself if it finds this variable. Each `Coverage.start` sets it."""
 
@@ -29,13 +44,27 @@ class Measuring:
     def __init__(self, coverage: Coverage) -> None:
         self._coverage = coverage
         self._is_on = True
+        # Otherwise each start after a pause warns of the modules that were measured before.
+        coverage.set_option("run:disable_warnings", ["already-imported"])
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_collection(self) -> Iterator[None]:
+        """Import the measured modules, and then pause while pytest imports all others."""
+        for pattern in self._coverage.config.run_include:
+            for file in glob(pattern, recursive=True):
+                if file.endswith(".py"):
+                    import_module(file[:-3].removesuffix("/__init__").replace("/", "."))
+        self._switch(is_on=False)
+        return (yield)
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_protocol(self, item: pytest.Item) -> Iterator[None]:
         """Switch the measuring on or off before a test."""
-        is_wanted = item.nodeid.startswith(MEASURED) and not item.nodeid.startswith(WHOLE_CLUSTERS)
-        if is_wanted != self._is_on:
-            self._is_on = is_wanted
-            (self._coverage.start if is_wanted else self._coverage.stop)()
-        os.environ.pop(CHILD_SETTINGS, None)
+        self._switch(is_on=item.nodeid.startswith(MEASURED))
         return (yield)
+
+    def _switch(self, *, is_on: bool) -> None:
+        if is_on != self._is_on:
+            self._is_on = is_on
+            (self._coverage.start if is_on else self._coverage.stop)()
+        os.environ.pop(CHILD_SETTINGS, None)
