@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+from functools import cache
 
 import pytest
 from hypothesis import example, given
@@ -73,6 +74,7 @@ def sequence_of(version: int) -> st.SearchStrategy[int]:
     return u(64 if version >= 6 else 32)
 
 
+@cache  # A new strategy for each example costs more than the example.
 def packets_to_server(version: int) -> st.SearchStrategy[Packet]:
     settings = u(8).filter(lambda setting: not setting & Setting.TOPIC)
     return st.one_of(
@@ -91,7 +93,7 @@ def packets_to_server(version: int) -> st.SearchStrategy[Packet]:
     )  # fmt: skip
 
 
-def packets_to_client(version: int) -> st.SearchStrategy[Packet]:
+def recvs(version: int) -> st.SearchStrategy[Recv]:
     lost = 0x14 if version >= 5 else 0x16
     kept = u(8).map(lambda setting: setting & ~lost & 0xFF)
     recv = st.builds(
@@ -103,10 +105,14 @@ def packets_to_client(version: int) -> st.SearchStrategy[Packet]:
         Recv, I64, sequence_of(version), u(32), TEXTS, TEXTS, u(8), TEXTS, st.binary(max_size=300),
         kept.map(lambda setting: setting | Setting.TOPIC), FLAGS, topic=TEXTS,
     )  # fmt: skip
+    return recv | recv_with_topic
+
+
+@cache
+def packets_to_client(version: int) -> st.SearchStrategy[Packet]:
     number = TEXTS if version >= 6 else st.just("")
     return st.one_of(
-        recv,
-        recv_with_topic,
+        recvs(version),
         st.builds(Sendack, I64, u(32), sequence_of(version), u(8), number, FLAGS),
         st.builds(Pong),
         st.builds(Disconnect, u(8), TEXTS, FLAGS),
@@ -299,12 +305,10 @@ def test_every_message_is_encrypted_as_if_it_were_the_first(messages: list[bytes
         assert used.encode_one(recv) == fresh.encode_one(recv)
 
 
-@given(st.data(), VERSION, VERSION)
+@given(recvs(1), VERSION, VERSION)
 def test_a_shared_recv_has_the_same_bytes_as_one_for_a_single_session(
-    data: st.DataObject, one: int, other: int
+    recv: Recv, one: int, other: int
 ) -> None:
-    recv = data.draw(packets_to_client(1).filter(lambda packet: isinstance(packet, Recv)))
-    assert isinstance(recv, Recv)
     shared = SharedRecv(recv)
     for version in (one, other, one):
         _, server = pair(version)
