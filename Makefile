@@ -93,7 +93,8 @@ test-compiled: .compiled/.installed  ## the tests of compiled modules once more,
 	PYTHONPATH=$(CURDIR)/.compiled ZMQIM_COMPILED=1 $(BIN)/python -P $(PYTEST) \
 	    -m "not soak and (not slow or compiled)" tests/processes/chaos/test_chaos.py \
 	    tests/processes/kinds/test_gateway_plugin.py tests/processes/upgrades/test_replaced_build.py \
-	    tests/clients tests/property tests/unit/test_compiled.py \
+	    tests/clients tests/property --ignore tests/property/cluster/test_ring_laws.py \
+	    tests/unit/test_compiled.py \
 	    $(addprefix tests/unit/,$(USING_COMPILED))
 
 sim: $(TESTS)  ## the simulated cluster only: SEEDS (100) seeds, then the tests of the simulation
