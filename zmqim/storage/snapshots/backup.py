@@ -33,6 +33,7 @@ from zmqim.chat.machine.rows.keys import PREFIX_BYTES
 from zmqim.chat.machine.rows.message_body import stamp_in
 from zmqim.chat.machine.rows.row_structs import FollowerRow
 from zmqim.chat.machine.sealed import Sealing
+from zmqim.errors import DamagedData, DiskError
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import (
     BACKUP_SILENCE_MS,
@@ -69,6 +70,7 @@ class PartitionReader:
     __slots__ = (
         "applied",
         "clock",
+        "fault",
         "is_all_held",
         "next_key",
         "old",
@@ -92,12 +94,17 @@ class PartitionReader:
         self.prefix = replica.state.keys.prefix
         self.sealing = sealed.sealing
         self.is_all_held = sealed.has_all
-        # Read the log now, because it can leave this storage while the backup is open.
-        self.unconfirmed = {
-            key[PREFIX_BYTES:]: encode_rows(self._stamp_after(body, journal))
-            for key, body in rows.scan(*replica.state.keys.followers())
-        }
+        self.unconfirmed: dict[bytes, bytes] = {}
         """The rows `Z` in the form that a backup has."""
+        self.fault: DamagedData | DiskError | None = None
+        """The error from reading `unconfirmed`. Only `read` raises it, because it ends the storage,
+        and the backup may take this partition from another storage."""
+        # Read the log now, because it can leave this storage while the backup is open.
+        try:
+            for key, body in rows.scan(*replica.state.keys.followers()):
+                self.unconfirmed[key[PREFIX_BYTES:]] = encode_rows(self._stamp_after(body, journal))
+        except (DamagedData, DiskError) as fault:
+            self.fault = fault
         self.begin()
 
     def begin(self) -> None:
@@ -108,6 +115,8 @@ class PartitionReader:
 
     def read(self, rows: RowSnapshot) -> Page:
         """Return the next page. It may be empty although further pages follow."""
+        if self.fault is not None:
+            raise self.fault
         self.pages += 1
         if self.tag == len(TAGS):
             return [], True
@@ -227,8 +236,9 @@ class BackupSource:
         newest = max([one.state.applied.hlc for one in self._partitions.values()], default=0)
         for number, replica in sorted(self._partitions.items()):
             if replica.raft.has_rows and self._multi_raft.leader_of(number):
-                self._readings[number] = PartitionReader(replica, newest, self._rows, self._journal)
-                self._facts.append(_facts_of(replica))
+                reading = PartitionReader(replica, newest, self._rows, self._journal)
+                self._readings[number] = reading
+                self._facts.append(_facts_of(replica) | {"is_damaged": reading.fault is not None})
 
     def describe(self) -> dict[str, object]:
         """Return whether the snapshot is open, and a description of each partition in

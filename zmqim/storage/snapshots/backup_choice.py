@@ -49,11 +49,14 @@ def choose_snapshots(
 ) -> dict[int, Held]:
     """Return the storage for each partition: one whose snapshot has the log index in `wanted`.
 
-    Storages with many partitions come first, so that few snapshots are used.
+    Storages with many partitions come first, so that few snapshots are used. A damaged replica
+    comes last.
     """
     chosen: dict[int, Held] = {}
     for storage in sorted(opened, key=lambda one: (-len(opened[one]), one)):
         for number, facts in opened[storage].items():
-            if number not in chosen and number in wanted and facts["applied"] >= wanted[number]:
+            # A storage of an earlier version does not report `is_damaged`.
+            is_needed = number not in chosen or chosen[number].facts.get("is_damaged", False)
+            if is_needed and number in wanted and facts["applied"] >= wanted[number]:
                 chosen[number] = Held(storage, facts)
     return dict(sorted(chosen.items()))

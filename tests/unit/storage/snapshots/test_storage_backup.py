@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
-from helpers.cores.storage_trio import ONE, TWO, Trio
+import pytest
+from helpers.cores.storage_trio import ONE, THREE, TWO, Trio
 from helpers.cores.storage_world import ROUTER, ack_of, message
 from msgspec.msgpack import decode, encode
 
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES
 from zmqim.chat.operations import Follow, FollowerMoved
+from zmqim.errors import DamagedData
+from zmqim.ids import NodeName
 from zmqim.limits import BACKUP_SILENCE_MS
 from zmqim.raft.entry import Entry, decode_entry
 from zmqim.storage.outbound.dispatcher import RECORD_MS
 from zmqim.storage.sizes import Sizes
 from zmqim.storage.snapshots.backup import SETTLED_MS, TAGS, Page
+from zmqim.storage.snapshots.backup_choice import choose_snapshots
+from zmqim.store.keys import entry_key
 
 LEFT_OUT = b"AKGDV"
 
@@ -30,9 +35,9 @@ def write(trio: Trio, first: int, behind: int) -> None:
         trio.write(message("alice", "g", f"m{number}", b"text" * 100))
 
 
-def begun(trio: Trio) -> dict[str, object]:
+def begun(trio: Trio, name: NodeName = TWO) -> dict[str, object]:
     """Begin a backup on a follower, and return the facts about its partition."""
-    backup = trio[TWO].core.backup
+    backup = trio[name].core.backup
     backup.begin()
     trio.until(lambda: bool(backup.describe()["is_open"]))
     (facts,) = backup.describe()["partitions"]  # type: ignore[misc]
@@ -174,6 +179,22 @@ def test_a_backup_keeps_its_segment_files_when_the_replica_moves_away() -> None:
     trio[TWO].core.backup.end()
     trio.run(1_000)
     assert not trio[TWO].segments.files
+
+
+def test_a_backup_avoids_a_replica_with_a_damaged_log_and_its_storage_goes_on() -> None:
+    trio = written(3)
+    trio.write(Follow("behind"))
+    unconfirmed = trio[ONE].last() + 1
+    write(trio, 3, 5)
+    trio.until(trio.applied_alike)
+    trio[TWO].journal._store.write([(entry_key(0, unconfirmed), None)])
+    damaged, whole = {0: begun(trio, TWO)}, {0: begun(trio, THREE)}
+    wanted = {0: trio[ONE].last()}
+    assert choose_snapshots({TWO: damaged, THREE: whole}, wanted)[0].storage == THREE
+    assert choose_snapshots({TWO: whole, THREE: damaged}, wanted)[0].storage == TWO
+    assert choose_snapshots({TWO: damaged}, wanted)[0].storage == TWO
+    with pytest.raises(DamagedData, match=f"Entry {unconfirmed} "):
+        all_pages(trio)
 
 
 def test_a_backup_says_which_changes_are_older_than_a_minute() -> None:
