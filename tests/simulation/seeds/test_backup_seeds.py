@@ -62,7 +62,7 @@ def _violations(backup: type[BackupSource], log: type[LogSource]) -> tuple[str, 
 
 
 def test_backups_without_faults_are_whole() -> None:
-    assert _violations(BackupSource, LogSource) == ()
+    assert run(0, Cores(), _calm_plan()).violations == ()
 
 
 @pytest.mark.plain_source
