@@ -15,6 +15,7 @@ from zmqim.sim.checks.history import (
     Added,
     Attempt,
     Command,
+    Completed,
     Deletion,
     DerivedRule,
     Gauge,
@@ -544,6 +545,15 @@ def remove_a_voter_too_early(history: History) -> None:
     history.thinned.append("group 3 has 2 voters, and never needed less than 3")
 
 
+def replace_a_storage_too_early(history: History) -> None:
+    history.replaced_early.append("version 2 replaces storage-1 too early")
+
+
+def keep_content_after_a_complete_erasure(history: History) -> None:
+    history.deletions.append(Deletion(9 * SECOND, sender=seen(1).from_uid, answered=10 * SECOND))
+    history.completed.append(Completed(11 * SECOND, "storage-1", frozenset({seen(1).message_id})))
+
+
 def end_the_later_login(history: History) -> None:
     history.sign_ins.append(SignIn("ada", "old phone", 1 * SECOND, answered=2 * SECOND))
     history.sign_ins.append(SignIn("ada", "new phone", 3 * SECOND, 4 * SECOND, kicked=5 * SECOND))
@@ -636,6 +646,8 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-28", restore_rows_of_another_moment),
     ("I-28", restore_a_webhook_too_far_ahead),
     ("I-28", fail_a_backup_without_a_reason),
+    ("I-29", replace_a_storage_too_early),
+    ("I-30", keep_content_after_a_complete_erasure),
 ]
 
 

@@ -17,6 +17,8 @@ Options:
   --webhooks   Let a webhook follow the logs, also while replicas move or an operator seals.
   --lists      Let a backend change blacklists and whitelists, also while replicas move.
   --backups    Let an operator make backups and archive the log, also while replicas move.
+  --replacing  Let storages stay away until the cluster replaces them (`replace_after`).
+  --forgetting  As --seals, ask whether an erasure is complete, and remove a webhook.
   --logins     Let people sign in on one new phone after the other.
   --splits     Split the network of three hosts, for up to 40 s at a time.
   --jobs N     Number of seeds that run at the same time, in a process each [default: 1].

@@ -30,8 +30,10 @@ from zmqim.sim.checks.disks import contents_on, words_on
 from zmqim.sim.checks.history import Gauge, History
 from zmqim.sim.checks.moves import MoveWatcher
 from zmqim.sim.checks.promises import check
+from zmqim.sim.checks.replacements import ReplacementWatcher
+from zmqim.sim.cluster.absences import Absences
 from zmqim.sim.cluster.disk import Disk
-from zmqim.sim.cluster.faults import CALM, WORLDS, Nemesis, Plan, draw, is_whole
+from zmqim.sim.cluster.faults import CALM, WORLDS, Nemesis, Plan, draw, has_majorities, is_whole
 from zmqim.sim.cluster.network import Network
 from zmqim.sim.cluster.nodes import (
     WALL_EPOCH_MS,
@@ -53,6 +55,7 @@ from zmqim.sim.users.channels import Channels, make_channels
 from zmqim.sim.users.clients import Client
 from zmqim.sim.users.connections import seen_in
 from zmqim.sim.users.deleting import Deleter
+from zmqim.sim.users.erasure_asker import ErasureAsker
 from zmqim.sim.users.lists import ListKeeper
 from zmqim.sim.users.phone_changers import PhoneChanger
 from zmqim.sim.users.webhook import Webhook
@@ -79,6 +82,10 @@ WHOLE_US_MAX = 60 * SECOND
 """Maximum time for replacing lost disks and rows."""
 CHANGES_US_MAX = 120 * SECOND
 """Maximum time until a storage that leaves has given everything away."""
+REPLACED_US_MAX = 40 * SECOND
+"""Maximum time for the replacement of a storage, in addition to `replace_after`."""
+CHANGES_BEFORE_US = 4 * SECOND
+"""Time from the start of the operator until `replace_after` has passed."""
 LEFT_US = 5 * SECOND
 """Time after which all views lack a storage that left, even if its farewell was lost."""
 ANSWERS_US_MAX = 40 * SECOND
@@ -206,6 +213,7 @@ class Simulation:
         self.channels: Channels = {}
         self.audience: Audience | None = None
         self.deleter: Deleter | None = None
+        self.erasure_asker: ErasureAsker | None = None
         self.sealing: SealingOperator | None = None
         self.webhook: Webhook | None = None
         self.list_keeper: ListKeeper | None = None
@@ -234,7 +242,7 @@ class Simulation:
             },
         )
         self.watcher: MoveWatcher | None = None
-        if self.plan.changes:
+        if self.plan.moves_replicas:
             self.watcher = MoveWatcher(
                 self.world,
                 self.storages,
@@ -242,6 +250,15 @@ class Simulation:
                 self.cluster.record[0],
                 self.nemesis.strike,
                 lambda: self.nemesis.has_lost_disk,
+            )
+        self.absences: Absences | None = None
+        self.replacements: ReplacementWatcher | None = None
+        if patience := self.plan.patience_us:
+            self.absences = Absences(
+                self.cluster, self.storages, lambda: [one.name for one in self.everyone], patience
+            )
+            self.replacements = ReplacementWatcher(
+                self.world, self.storages, self.history, patience
             )
 
     def _make_nodes(self, cluster: Cluster) -> None:
@@ -263,7 +280,11 @@ class Simulation:
             return
         self._version = topology.version
         for node in self.everyone:  # A cluster that changes has one host.
-            node.host_topology = topology
+            if not node.is_away:
+                node.host_topology = topology
+        if self.absences is not None and self.replacements is not None:
+            self.absences.follow(topology)
+            self.replacements.follow(topology)
         if self.watcher is not None and topology.layout is not None:
             self.watcher.follow(topology.layout)
         known = {node.name for node in self.storages}
@@ -362,6 +383,10 @@ class Simulation:
                 list(self.channels),
                 self.cluster.ring.partitions,
             )
+        if self.plan.asks_erasure:
+            self.erasure_asker = ErasureAsker(
+                self.cluster, self.history, self.gateways, self._leader_of
+            )
         if self.plan.seals:
             self.sealing = SealingOperator(self.world, self.history, self.storages)
         self.phone_changers = [
@@ -436,6 +461,11 @@ class Simulation:
             self.sealing.live()
         if self.webhook is not None:
             self.webhook.live()
+            if self.plan.removes_webhook:
+                delay = self.world.random.randrange(self.plan.safety_us)
+                self.world.after(delay, self.webhook.remove)
+        if self.erasure_asker is not None:
+            self.erasure_asker.live()
         if self.list_keeper is not None:
             self.list_keeper.live()
         if self.backups is not None:
@@ -443,7 +473,12 @@ class Simulation:
         for person in self.phone_changers:
             person.live()
         self.nemesis.start()
-        self.operator.start()
+        if self.absences is not None and self.replacements is not None:
+            self.absences.start()
+            self.replacements.start()
+            self.world.after(self.plan.patience_us - CHANGES_BEFORE_US, self.operator.start)
+        else:
+            self.operator.start()
         if self.watcher is not None:
             self.watcher.start()
         self.world.run_until(self.world.now + self.plan.safety_us)
@@ -453,6 +488,8 @@ class Simulation:
         self.nemesis.stop()
         self.operator.stop()
         self.backend.is_quiet = True
+        if self.absences is not None:
+            self.absences.is_quiet = True
         if self.audience is not None:
             self.audience.quiet()
         if self.deleter is not None:
@@ -468,8 +505,9 @@ class Simulation:
         for person in self.phone_changers:
             person.is_quiet = True
         self.world.run_until(self.world.now + BOOTED_US)
+        self._end_absences()
         self._must("everyone lives", SETUP_US_MAX, self._all_run)
-        if self.operator.done:
+        if self.operator.done or self.absences is not None:
             self._must("all changes are made", CHANGES_US_MAX, self._is_settled)
             self.world.run_until(self.world.now + LEFT_US)
         self._must(
@@ -492,6 +530,30 @@ class Simulation:
             self.history.missing.append(f"the stale sessions of {self._stale_sessions()} end")
         self._must("every group is whole", WHOLE_US_MAX, lambda: is_whole(self.storages))
         self.history.healed = self.world.now
+
+    def _end_absences(self) -> None:
+        """Wait until the cluster has replaced the storages that are still away, if it can. Then
+        start them."""
+        if self.absences is None:
+            return
+        limit_us = self.plan.patience_us + REPLACED_US_MAX
+        if not self._wait(limit_us, self._is_replaced) and self._can_replace():
+            self.history.missing.append("the other storages replace those that are away")
+        self.absences.end()
+
+    def _is_replaced(self) -> bool:
+        """Return True if no storage is away, or if the other ones have all replicas."""
+        present = [node for node in self.storages if not node.is_away]
+        return len(present) == len(self.storages) or (bool(present) and is_whole(present))
+
+    def _can_replace(self) -> bool:
+        """Return True if enough storages run for all replicas, and for a majority in each group."""
+        present = [node for node in self.storages if not node.is_away]
+        if not present:
+            return False
+        topology = max((node.topology for node in present), key=lambda one: one.version)
+        holders = {node.name for node in present} & {one.name for one in topology.staying}
+        return len(holders) >= topology.replicas and has_majorities(present)
 
     def _seal(self) -> None:
         """Run `zmqim segment seal` until it reports no open work, and note what the disks keep."""
@@ -554,6 +616,7 @@ class Simulation:
         newest = max(topologies, key=lambda one: one.version)
         return (
             len(topologies) == len(self.everyone)
+            and not (newest.layout and newest.layout.replaced)
             and not any(node.core.registry.is_proposing for node in self.storages)
             and all(one.version == newest.version for one in topologies)
             and not any(storage.is_leaving for storage in newest.storages)
@@ -617,6 +680,9 @@ class Simulation:
         if self.audience is not None:
             self.audience.end()
             self._must("everything is read", ANSWERS_US_MAX, lambda: not self._audience_waiting())
+        if (asker := self.erasure_asker) is not None:
+            asker.end()
+            self._must("the erasure is complete", REMOVAL_US_MAX, lambda: not asker.waiting)
         if (webhook := self.webhook) is not None:
             # A webhook gets a message only after the leader has written its rows.
             self.world.run_until(self.world.now + SECOND)
@@ -813,6 +879,8 @@ def text_of(plan: Plan, storages: Sequence[int], replicas: int) -> str:
     """Return the topology file of a plan, with the storages of these numbers."""
     lines = ['cluster = "simulation"', f"replicas = {replicas}"]
     lines.append(f"partitions = {plan.partitions}")
+    if plan.replace_after:
+        lines.append(f"replace_after = {plan.replace_after}")
     names: Sequence[tuple[str, Sequence[int], str]] = (
         ("storage", storages, ""),
         ("router", range(1, plan.routers + 1), ""),

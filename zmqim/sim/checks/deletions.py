@@ -102,6 +102,26 @@ def seal_leaves_nothing(history: History) -> Complaints:
                         yield f"{seen} is deleted, but after a seal in {name} of {storage}"
 
 
+def complete_means_gone(history: History) -> Complaints:
+    """P2: if a partition says that an erasure is complete, no row or segment of its leader has the
+    content of a message that was acknowledged before the erasure."""
+    sent = [
+        (one, answer)
+        for one in history.sendings
+        if (answer := one.first_acknowledged) is not None and not one.transient
+    ]
+    for erasure in [one for one in history.deletions if one.sender and one.answered]:
+        erased = {
+            answer.message_id
+            for sending, answer in sent
+            if sending.uid == erasure.sender and answer.at < erasure.began
+        }
+        for one in history.completed:
+            if one.began > erasure.answered and (kept := sorted(erased & one.contents)):
+                yield f"{one.leader} says that the erasure is complete, and has the messages {kept}"
+                return
+
+
 def _words_pushed(history: History, gone: dict[tuple[ChannelKey, int], int]) -> Complaints:
     """Yield a sentence for each word that a session got long after the deletion, or after the
     marker of the message."""

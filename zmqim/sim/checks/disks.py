@@ -24,12 +24,16 @@ def contents_on(storages: Sequence[StorageNode]) -> dict[int, str]:
     Leave out each replica that knows that it must still remove some content.
     """
     return {
-        id_in(body): storage.name
+        message_id: storage.name
         for storage, state in _states(storages)
         if not state.deletions.count
-        for body in _bodies(state)
-        if not is_marker(body)
+        for message_id in contents_in(state)
     }
+
+
+def contents_in(state: ChatState) -> list[int]:
+    """Return the ids of the messages whose content a replica has in a row or in a segment."""
+    return [id_in(body) for body in _bodies(state) if not is_marker(body)]
 
 
 def words_on(storages: Sequence[StorageNode]) -> dict[str, str]:

@@ -170,6 +170,15 @@ class Deletion:
         return seen.channel == self.channel and is_named
 
 
+class Completed(NamedTuple):
+    """The answer of a partition that the erasure of a user is complete."""
+
+    began: int
+    leader: str
+    contents: frozenset[int]
+    """The ids of all messages whose content the leader had after the answer."""
+
+
 class Absence(NamedTuple):
     """A time in which a person is certainly no member of a channel."""
 
@@ -431,6 +440,8 @@ class History:
     thinned: list[str] = field(default_factory=list)
     """Sentences about groups that had too few voters while replicas moved, and about storages that
     left while they voted."""
+    replaced_early: list[str] = field(default_factory=list)
+    """Sentences about storages that the cluster replaced before `replace_after` had passed."""
     added: list[Added] = field(default_factory=list)
     told: list[Told] = field(default_factory=list)
     served: list[Served] = field(default_factory=list)
@@ -439,6 +450,7 @@ class History:
     shown: list[Shown] = field(default_factory=list)
     taken: list[Taken] = field(default_factory=list)
     deletions: list[Deletion] = field(default_factory=list)
+    completed: list[Completed] = field(default_factory=list)
     contents: dict[int, str] = field(default_factory=dict)
     """By message id: a storage that has the content at the end, and plans to remove nothing."""
     words: dict[str, str] = field(default_factory=dict)
@@ -446,7 +458,7 @@ class History:
     sealed: dict[str, dict[str, bytes]] = field(default_factory=dict)
     """By storage and place: the bytes on the disk after the last `zmqim segment seal`."""
     reported: list[Reported] | None = None
-    """The pages of the webhook, or None if the run has no webhook."""
+    """The pages of the webhook, or None if the run has no webhook at its end."""
     may_have_gaps: bool = False
     """True if the webhook may lose log entries."""
     partitions: dict[ChannelKey, int] = field(default_factory=dict)

@@ -12,6 +12,7 @@ from operator import attrgetter
 from zmqim.limits import REDELIVERY_PAUSES_MS
 from zmqim.sim.checks.backups import backups_are_whole
 from zmqim.sim.checks.deletions import (
+    complete_means_gone,
     deleted_is_gone,
     deleted_streams_are_gone,
     is_excused,
@@ -354,6 +355,11 @@ def moves_keep_the_copies(history: History) -> Complaints:
     yield from history.thinned
 
 
+def replaced_only_in_time(history: History) -> Complaints:
+    """The cluster replaces a storage only after `replace_after` has passed."""
+    yield from history.replaced_early
+
+
 CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-1": acknowledged_is_stored,
     "I-2": stored_was_sent,
@@ -381,6 +387,8 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-26": webhook_reports_everything,
     "I-27": lists_are_in_force,
     "I-28": backups_are_whole,
+    "I-29": replaced_only_in_time,
+    "I-30": complete_means_gone,
 }
 
 

@@ -9,7 +9,7 @@ from functools import partial
 from random import Random
 
 from zmqim.ids import NodeName
-from zmqim.limits import FAR_BEHIND_ENTRIES, PROCESSES_MAX
+from zmqim.limits import FAR_BEHIND_ENTRIES, MINUTE_MS, PROCESSES_MAX
 from zmqim.sim.cluster.network import Network, Weather
 from zmqim.sim.cluster.nodes import Node, StorageNode
 from zmqim.sim.users.clients import Manners
@@ -92,6 +92,12 @@ class Plan:
     """True if a backend changes blacklists and whitelists, and sends under their rules."""
     backups: bool = False
     """True if an operator makes backups and archives the log."""
+    replace_after: int = 0
+    """The key of the topology, in minutes. If it is not 0, storages stay away for about so long."""
+    asks_erasure: bool = False
+    """True if an application asks whether the erasure of a user is complete."""
+    removes_webhook: bool = False
+    """True if the webhook stops during the faults, and an operator makes the cluster forget it."""
     phone_changers: int = 0
     """Number of people who sign in on one new phone after the other. Some are logged out."""
     cut_ms: tuple[int, ...] = (200, 1_000, 4_000, 9_000)
@@ -109,11 +115,21 @@ class Plan:
         return self.gateways + self.idle_gateways + self.routers + self.storages
 
     @property
+    def moves_replicas(self) -> bool:
+        """True if the cluster may get a new placement."""
+        return self.changes > 0 or self.replace_after > 0
+
+    @property
+    def patience_us(self) -> int:
+        """Time after which the cluster replaces a storage that is away."""
+        return self.replace_after * MINUTE_MS * MS
+
+    @property
     def may_miss_pushes(self) -> bool:
         """True if an open session may miss a message: frames get lost, a split meets another fault,
         or both sides of a split have leaders."""
         weather = self.weather
-        if weather.drop or weather.reorder or weather.duplicate:
+        if weather.drop or weather.reorder or weather.duplicate or self.replace_after:
             return True
         is_harmless = self.one_split and self.replicas > 1
         return not is_harmless and not set(SPLITS).isdisjoint(self.faults)
@@ -121,18 +137,19 @@ class Plan:
     @property
     def is_calm(self) -> bool:
         """True if the run has no faults, loses no frames, and moves no replicas."""
-        return not self.faults and not self.may_miss_pushes and not self.changes
+        return not self.faults and not self.may_miss_pushes and not self.moves_replicas
 
     @property
     def may_have_gaps(self) -> bool:
         """True if a webhook may lose log entries, because a storage gets a snapshot or its logs get
         too large."""
-        return self.short_logs or self.changes > 0 or not set(DISK_FAULTS).isdisjoint(self.faults)
+        has_disk_faults = not set(DISK_FAULTS).isdisjoint(self.faults)
+        return self.short_logs or self.moves_replicas or has_disk_faults
 
     @property
     def knows_clocks(self) -> bool:
         """True if each leader always hears the clock of another storage."""
-        is_steady = set(self.faults) <= {"clock"} and not self.changes and not self.elections
+        is_steady = set(self.faults) <= {"clock"} and not self.moves_replicas and not self.elections
         return is_steady and self.replicas > 1 and self.weather == CALM
 
 
@@ -263,17 +280,47 @@ def draw_backups(random: Random) -> Plan:
     """Return a random plan with backups. In most of these plans replicas move, or an operator seals
     while messages are deleted. Half of the plans have a webhook, whose position a backup keeps."""
     plan = draw_webhook(random)
+    return replace(_with_small_load(plan), backups=True, webhook=random.randrange(2) == 0)
+
+
+def _with_small_load(plan: Plan) -> Plan:
+    """Return the plan with few processes and messages, so that a run takes little time."""
     return replace(
         plan,
-        backups=True,
-        webhook=random.randrange(2) == 0,
-        # A small load keeps a run short, although each backup is restored.
         gateways=1,
         routers=min(plan.routers, 2),
         partitions=min(plan.partitions, 4),
         people=min(plan.people, 3),
         big_group=False,
         manners=replace(plan.manners, think_ms=(200, 1_500)),
+    )
+
+
+def draw_replacing(random: Random) -> Plan:
+    """Return a random plan in which storages stay away until the cluster replaces them. In a third
+    of these plans an operator changes the cluster at the same time."""
+    storages, replicas = random.choice(((4, 3), (4, 3), (4, 3), (5, 3), (5, 3), (3, 3), (3, 2)))
+    plan = replace(_drawn(random), storages=storages, replicas=replicas)
+    plan = replace(
+        _with_small_load(_with_sizes(plan, random)),
+        replace_after=1,
+        changes=random.choice((0, 0, 4)),
+        short_logs=random.randrange(3) == 0,
+        # A new leader of the meta group begins to wait again, so the faults are rare.
+        fault_pause_ms=(MINUTE_MS // 12, MINUTE_MS * 2 // 3),
+        routers=1,
+        people=2,
+        manners=replace(plan.manners, think_ms=(500, 4_000)),
+    )
+    return replace(plan, safety_us=plan.patience_us + random.randint(5, 20) * SECOND)
+
+
+def draw_forgetting(random: Random) -> Plan:
+    """Return a random plan in which an operator seals, and an application asks whether an erasure
+    is complete. In half of these plans a webhook is removed."""
+    plan, has_webhook = draw_sealing(random), random.randrange(2) == 0
+    return replace(
+        _with_small_load(plan), asks_erasure=True, webhook=has_webhook, removes_webhook=has_webhook
     )
 
 
@@ -325,6 +372,8 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "webhooks": draw_webhook,
     "lists": draw_lists,
     "backups": draw_backups,
+    "replacing": draw_replacing,
+    "forgetting": draw_forgetting,
     "logins": draw_logins,
     "splits": draw_splits,
 }
@@ -460,7 +509,7 @@ class Nemesis:
     def _expendable(self) -> list[StorageNode]:
         """Return the storages of which one may lose its disk: each partition has a complete
         majority without it."""
-        if self._plan.changes:
+        if self._plan.moves_replicas:
             return [node for node in self._storages if can_lose(node, self._storages)]
         may_lose = is_whole(self._storages) and copies_of(self._storages) > 2
         return self._storages if may_lose else []
@@ -709,6 +758,21 @@ def copies_of(storages: Sequence[StorageNode]) -> int:
         ),
         default=0,
     )
+
+
+def has_majorities(storages: Sequence[StorageNode]) -> bool:
+    """Return True if these storages have a majority of the voters of each group, by the newest
+    configuration that they know."""
+    living = [node for node in storages if node.is_alive]
+    disks = {node.uuid for node in living}
+    for number in range(storages[0].core.registry.number + 1):
+        cores = [node.core.multi_raft.cores.get(number) for node in living]
+        known = [core for core in cores if core is not None]
+        newest = max(known, key=lambda core: core.conf_id, default=None)
+        voters = () if newest is None else newest.config.voters
+        if 2 * sum(place.node_uuid in disks for place in voters) <= len(voters):
+            return False
+    return True
 
 
 def is_whole(storages: Sequence[StorageNode]) -> bool:

@@ -150,6 +150,9 @@ class Node(Generic[CoreT]):
         this description, because the supervisor starts the process with it."""
         self.has_left = False
         """True if the cluster has removed this node, so that it never starts again."""
+        self.is_away = False
+        """True while the node's host is down: the node does not start, and its supervisor learns no
+        description."""
 
     def _keep(self, topology: Topology) -> None:
         self.topology = topology
@@ -218,7 +221,7 @@ class Node(Generic[CoreT]):
         self.world.after(delay, lambda: self._boot_if(life))
 
     def _boot_if(self, life: int) -> None:
-        if not self.is_alive and self.life == life and not self.has_left:
+        if not self.is_alive and self.life == life and not self.has_left and not self.is_away:
             self.start()
 
     def pause(self, duration_us: int) -> None:

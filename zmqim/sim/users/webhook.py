@@ -12,7 +12,7 @@ from functools import partial
 from typing import Final
 
 from zmqim.chat.codes import MessageFlag
-from zmqim.chat.operations import Follow, FollowerMoved, decode_send
+from zmqim.chat.operations import Follow, FollowerMoved, Unfollow, decode_send
 from zmqim.chat.queries import FollowQuery
 from zmqim.chat.results import FollowedPage, MessageRow
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
@@ -40,6 +40,7 @@ class Webhook:
         self._random = world.fork()
         self._keys = sorted(keys_of_partitions(partitions).items())
         self._is_ending = False
+        self._is_removed = False
         history.reported = []
         for _, key in self._keys:
             self._calls.run(self._register(key))
@@ -58,6 +59,18 @@ class Webhook:
         """Report the messages that are stored by now, and then stop."""
         self._is_ending = True
 
+    def remove(self) -> None:
+        """Stop at once. Later, make the cluster forget the webhook, as `POST /webhook/forget` does.
+        Requests of the webhook may still be on their way then."""
+        self._is_removed = True
+        self._history.reported = None
+        self._calls.run(self._forget())
+
+    def _forget(self) -> Steps:
+        yield self._random.choice((0, self._random.randint(*AWAY_US)))
+        for _, key in self._keys:
+            yield from writing(key, partial(Unfollow, NAME))
+
     def _register(self, key: bytes) -> Steps:
         yield from writing(key, partial(Follow, NAME))
 
@@ -69,6 +82,8 @@ class Webhook:
             began, is_last = self._world.now, self._is_ending
             query = FollowQuery(NAME, upto, random.choice((3, FOLLOWED_MESSAGES_MAX)))
             page = yield from reading(key, query, FollowedPage)
+            if self._is_removed:
+                return
             assert page.position >= 0, f"partition {partition} has forgotten the webhook"
             messages = tuple(map(_seen_of, page.messages))
             reported.append(Reported(partition, began, messages, bool(page.lost_upto)))

@@ -1,0 +1,73 @@
+"""The simulated cluster, in which an application asks whether an erasure is complete, and an
+operator removes a webhook.
+
+To repeat a failure: ``python -m zmqim.sim --forgetting --seeds 1 --first SEED``.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from random import Random
+from typing import Any
+
+import pytest
+from helpers.cores.seeds import assert_promises_hold, seeds
+
+from zmqim.chat.machine.deletions import Deletions
+from zmqim.chat.machine.rows.followers import Followers
+from zmqim.sim.cluster.faults import CALM, draw_small
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.run import run
+from zmqim.sim.world import SECOND
+from zmqim.storage.core import StorageCore
+from zmqim.storage.sizes import Sizes
+
+SOAK_SEEDS = range(100)
+
+
+@pytest.mark.promise("P2")
+@seeds(soak=SOAK_SEEDS)
+def test_the_cluster_forgets_an_erased_user_and_a_removed_webhook(seed: int) -> None:
+    assert_promises_hold("forgetting", seed)
+
+
+class _Hasty(Deletions):
+    """Says that an erasure is complete as soon as it has begun."""
+
+    def is_erasing(self, uid: str) -> bool:
+        return False
+
+
+class _Loyal(Followers):
+    """Keeps the log for the last follower after its removal."""
+
+    def _find_lowest(self) -> None:
+        self.lowest = min(self.positions.values(), default=self.lowest)
+
+
+def _violations(deletions: type[Deletions], followers: type[Followers]) -> tuple[str, ...]:
+    class Storage(StorageCore):
+        def __init__(self, *arguments: Any, **more: Any) -> None:
+            super().__init__(*arguments, **more)
+            for replica in self.partitions.values():
+                replica.state.deletions.__class__ = deletions
+                replica.state.followers.__class__ = followers
+
+    plan = replace(draw_small(Random(0)), faults=(), weather=CALM, safety_us=5 * SECOND)
+    plan = replace(plan, deletes=True, seals=True, readers=False, sizes=Sizes())
+    plan = replace(plan, gateways=1, routers=1, storages=1, replicas=1)
+    plan = replace(plan, asks_erasure=True, webhook=True, removes_webhook=True)
+    return run(0, Cores(storage=Storage), plan).violations
+
+
+def test_an_erasure_becomes_complete_after_the_removal_of_a_webhook() -> None:
+    assert _violations(Deletions, Followers) == ()
+
+
+def test_an_early_answer_complete_is_noticed() -> None:
+    assert {one.split()[0] for one in _violations(_Hasty, Followers)} == {"I-30"}
+
+
+def test_a_log_that_is_kept_for_a_removed_webhook_is_noticed() -> None:
+    found = _violations(Deletions, _Loyal)
+    assert any(one.startswith(("I-17 the seal leaves", "I-25")) for one in found), found

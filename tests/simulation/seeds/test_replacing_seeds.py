@@ -1,0 +1,55 @@
+"""The simulated cluster, in which storages stay away until the cluster replaces them.
+
+To repeat a failure: ``python -m zmqim.sim --replacing --seeds 1 --first SEED``.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from random import Random
+
+import pytest
+from helpers.cores.seeds import assert_promises_hold, seeds
+
+from zmqim.sim import run as sim_run
+from zmqim.sim.cluster import faults
+from zmqim.sim.cluster.faults import CALM, draw_replacing
+from zmqim.sim.run import Report, run
+from zmqim.sim.world import SECOND
+from zmqim.storage.cluster import meta_group
+
+SOAK_SEEDS = range(50)
+MINUTE_MS = 5_000
+"""A short minute, so that a run takes little time."""
+
+
+@pytest.mark.promise("P1")
+@seeds(soak=SOAK_SEEDS)
+def test_the_promises_hold_while_storages_are_replaced(seed: int) -> None:
+    assert_promises_hold("replacing", seed)
+
+
+def _run(monkeypatch: pytest.MonkeyPatch, product_minute_ms: int) -> Report:
+    """Run a short plan in which one of four storages stays away until the end."""
+    monkeypatch.setattr(faults, "MINUTE_MS", MINUTE_MS)
+    monkeypatch.setattr(meta_group, "MINUTE_MS", product_minute_ms)
+    monkeypatch.setattr(sim_run, "REPLACED_US_MAX", 5 * SECOND)
+    plan = replace(draw_replacing(Random(0)), storages=4, replicas=3, partitions=2, changes=0)
+    return run(0, plan=replace(plan, faults=(), weather=CALM, safety_us=2 * SECOND))
+
+
+@pytest.mark.plain_source
+def test_a_storage_is_replaced_and_gets_its_share_again(monkeypatch: pytest.MonkeyPatch) -> None:
+    report = _run(monkeypatch, MINUTE_MS)
+    assert (report.violations, report.changes) == ((), 2)
+
+
+@pytest.mark.plain_source
+@pytest.mark.parametrize(
+    ("minute_ms", "words"),
+    [(MINUTE_MS - 1_500, "I-29 version 2 replaces"), (100 * MINUTE_MS, "I-17 the other storages")],
+)
+def test_a_replacement_at_a_wrong_time_is_noticed(
+    monkeypatch: pytest.MonkeyPatch, minute_ms: int, words: str
+) -> None:
+    assert any(one.startswith(words) for one in _run(monkeypatch, minute_ms).violations)
