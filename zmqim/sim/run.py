@@ -304,6 +304,8 @@ class Simulation:
             self.cluster.removed.discard(name)
             self.storages.append(new)
             self.everyone.append(new)
+            if self.absences is not None:
+                self.absences.joins(new)
             new.boot()
 
     # ---- phases ------------------------------------------------------------------------------

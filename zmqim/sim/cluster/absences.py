@@ -1,7 +1,8 @@
 """Storages that stay away for about as long as `replace_after` allows, or longer.
 
 A storage is dead or cut off. It comes back just before its replacement, during the moves, after
-them, or only at the end of the run. In some runs a second storage goes away too.
+them, or only at the end of the run. In some runs a second storage goes away too, or a new
+storage does not start.
 """
 
 from __future__ import annotations
@@ -61,6 +62,13 @@ class Absences:
             self._soon(partial(self._bring_back, node))
         if self._random.randrange(2):
             self._soon(self._random.choice((self._kill_meta_leader, self._take_one)))
+
+    def joins(self, node: StorageNode) -> None:
+        """Keep some new storages from their first start."""
+        if not self.is_quiet and self._random.randrange(2):
+            node.is_away = True
+            if self._random.randrange(2):
+                self._until_replaced.append(node)
 
     def end(self) -> None:
         """Start all storages that are still away."""

@@ -459,9 +459,9 @@ class Registry:
         """Let other storages hold the partitions of a storage that has been away for too long, and
         give partitions back to it when it returns (`replace_after` in the topology)."""
         topology, present = self._topology, self._present_disks()
-        lead.away = {
-            name: lead.away.get(name, now) for name in group.state.names if name not in present
-        }
+        # The meta state has no disk of a new storage that has never started.
+        names = group.state.names if topology is None else [one.name for one in topology.storages]
+        lead.away = {name: lead.away.get(name, now) for name in names if name not in present}
         assert group.state.ring is not None
         if topology is None or topology.version != group.state.ring.version or lead.layouts:
             return
