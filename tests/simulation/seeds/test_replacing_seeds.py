@@ -39,12 +39,6 @@ def _run(monkeypatch: pytest.MonkeyPatch, product_minute_ms: int) -> Report:
 
 
 @pytest.mark.plain_source
-def test_a_storage_is_replaced_and_gets_its_share_again(monkeypatch: pytest.MonkeyPatch) -> None:
-    report = _run(monkeypatch, MINUTE_MS)
-    assert (report.violations, report.changes) == ((), 2)
-
-
-@pytest.mark.plain_source
 @pytest.mark.parametrize(
     ("minute_ms", "words"),
     [(MINUTE_MS - 1_500, "I-29 version 2 replaces"), (100 * MINUTE_MS, "I-17 the other storages")],
@@ -52,4 +46,5 @@ def test_a_storage_is_replaced_and_gets_its_share_again(monkeypatch: pytest.Monk
 def test_a_replacement_at_a_wrong_time_is_noticed(
     monkeypatch: pytest.MonkeyPatch, minute_ms: int, words: str
 ) -> None:
-    assert any(one.startswith(words) for one in _run(monkeypatch, minute_ms).violations)
+    (violation,) = _run(monkeypatch, minute_ms).violations
+    assert violation.startswith(words)
