@@ -106,6 +106,11 @@ def warnings(topology: Topology) -> tuple[str, ...]:
             f"{counted(copies.count, 'replica')} survive no more losses than "
             f"{_NUMBERS.get(copies.count - 1, copies.count - 1)}: an odd number is better"
         )
+    if topology.replace_after and topology.replicas < 3:
+        found.append(
+            f"with replicas = {topology.replicas}, replace_after cannot move the partitions of a "
+            "dead storage: a partition moves only while a majority of its replicas runs"
+        )
     for host in topology.hosts if copies.count > 1 else ():
         zones = {storage.zone for storage in topology.staying if storage.host == host.name}
         if len(zones) > 1:

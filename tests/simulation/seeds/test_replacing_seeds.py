@@ -18,7 +18,8 @@ from zmqim.sim.run import Report, run
 from zmqim.sim.world import SECOND
 from zmqim.storage.cluster import meta_group
 
-SOAK_SEEDS = range(50)
+SOAK_SEEDS = (*range(50), 102019, 102029)
+"""In the last two seeds, an operator goes to two replicas while a storage is away."""
 MINUTE_MS = 5_000
 """A short minute, so that a run takes little time."""
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from zmqim.ring.guarantee import guarantee, warnings
@@ -96,6 +98,12 @@ def test_more_replicas_than_storages_bring_a_warning() -> None:
     assert "replicas = 3, but there is only one storage" in one
     (two,) = warnings(topology(3, "a", "b"))
     assert "there are only two storages" in two
+
+
+def test_replace_after_needs_a_majority_without_the_dead_storage() -> None:
+    (warning,) = warnings(replace(topology(2, "a", "b", "c"), replace_after=30))
+    assert "with replicas = 2, replace_after cannot move" in warning
+    assert not warnings(replace(topology(3, "a", "b", "c"), replace_after=30))
 
 
 @pytest.mark.parametrize(

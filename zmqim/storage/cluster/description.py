@@ -57,8 +57,8 @@ def notes(core: StorageCore) -> list[str]:
     if group is None or group.raft.lead is None or group.state.layout is None:
         return []
     replaced = [
-        f"{name} has been away for too long, so other storages hold its partitions until it is back"
-        " (replace_after); `zmqim apply --pause` stops the copies"
+        f"{name} has been away for too long, so other storages take over those of its partitions"
+        " that have a majority (replace_after); `zmqim apply --pause` stops the copies"
         for name in group.state.layout.layout.replaced
     ]
     return replaced + _moves(core, group)
