@@ -53,7 +53,8 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RunningCluster
 @pytest.fixture(scope="module")
 def operations(cluster: Any) -> Operations:
     """Every call of the document that the cluster serves."""
-    schema = schemathesis.openapi.from_url(f"{cluster.http}/docs/openapi.json")
+    # The gateway builds the document at the first request. A busy machine needs more than 10 s.
+    schema = schemathesis.openapi.from_url(f"{cluster.http}/docs/openapi.json", timeout=120)
     found = [operation.ok() for operation in schema.get_all_operations()]
     return {f"{one.method.upper()} {one.path}": one for one in found}
 
