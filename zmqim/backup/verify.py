@@ -6,20 +6,17 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Final, NamedTuple
 
-import msgspec
-
 from zmqim.backup.folder import BackupSet, Source, StoredFile
 from zmqim.backup.log.archive import Run, Stretch, log_paths
 from zmqim.backup.log.log_file import LogFile
 from zmqim.backup.rows_file import damaged_file, read_rows
 from zmqim.backup.segment_file import open_segment
-from zmqim.chat.machine.rows.row_structs import HeadRow
+from zmqim.chat.machine.rows.row_structs import decode_head_row
 from zmqim.errors import DamagedData
 
 _HEAD: Final = b"C"
 _MESSAGE: Final = b"M"
 _RETENTION: Final = b"P"
-_decode_head: Final = msgspec.msgpack.Decoder(HeadRow).decode
 
 
 class Damage(NamedTuple):
@@ -108,7 +105,7 @@ def _check_rows(source: Source, counts: _PartitionCounts) -> None:
     for rows in read_rows(source.folder, source.partition.rows):
         for key, body in rows:
             if key[:1] == _HEAD:
-                head = _decode_head(body)
+                head = decode_head_row(body)
                 counts.channels += not head.command
                 counts.sequences += head.last_sequence
             elif key[:1] == _MESSAGE:

@@ -13,6 +13,7 @@ from zmqim.errors import AlreadyRunning, NotRunning, UsageError, ZmqimError
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder
 from zmqim.node.supervising.supervision import Condition
+from zmqim.ring.placement import number_order
 from zmqim.store.folder.files import FileLock
 from zmqim.store.folder.names import (
     BIRTH_NAME,
@@ -29,7 +30,6 @@ from zmqim.store.stopped.entries import entries_of
 from zmqim.system.paths import absolute_path
 
 _SEGMENT: Final = re.compile(r"(\d{6,}-[0-9a-f]{16})\.segment(\.aside\d+)?")
-_NUMBER: Final = re.compile(r"([0-9]+)")
 _OWN_NAMES: Final = (NODE_NAME, BIRTH_NAME, JOURNAL_NAME, ROWS_NAME, SEGMENTS_NAME, MARK_NAME)
 
 
@@ -138,12 +138,7 @@ def partition_of_file(path: Path) -> int | None:
 
 def by_number(paths: Iterable[Path]) -> list[Path]:
     """Sort paths, and compare their numbers by value: `.aside9` comes before `.aside10`."""
-    return sorted(paths, key=lambda path: (_pieces_of(path), path))
-
-
-def _pieces_of(path: Path) -> list[str | int]:
-    pieces = _NUMBER.split(str(path))
-    return [int(piece) if index % 2 else piece for index, piece in enumerate(pieces)]
+    return sorted(paths, key=lambda path: number_order(str(path)))
 
 
 def _segments_in(folder: Path) -> list[Path]:

@@ -14,7 +14,7 @@ import msgspec
 
 from zmqim.chat.machine.deletions import Deletions
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES, Keys, install_of
-from zmqim.chat.machine.rows.row_structs import HeadRow
+from zmqim.chat.machine.rows.row_structs import decode_head_row
 from zmqim.chat.machine.streams.rows import StreamRows
 from zmqim.chat.machine.streams.views import view_of
 from zmqim.chat.results import StreamView
@@ -31,7 +31,6 @@ from zmqim.store.stopped.read_only import Twin, twin_of
 _Found = TypeVar("_Found")
 _READ_BYTES: Final = 1 * MB
 _RECORD_AT: Final = PREFIX_BYTES + 1
-_decode_head: Final = msgspec.msgpack.Decoder(HeadRow).decode
 _decode_info: Final = msgspec.msgpack.Decoder(SegmentInfo).decode
 
 
@@ -143,7 +142,7 @@ class StoredRows:
         for keys in self._keys.get(partition, ()):
             for row in self.read(keys.head_tag + first, keys.head_tag + last + b"\0"):
                 if isinstance(row, Row):
-                    head = _decode_head(row.body)
+                    head = decode_head_row(row.body)
                     name = ChannelName(head.channel_type, head.channel_id, head.command)
                     found[name] = max(found.get(name, 0), head.last_sequence)
         return found

@@ -41,7 +41,7 @@ def placed(partitions: int, replicas: int, shares: Iterable[Share]) -> Placement
     Each process computes this placement from the topology until the cluster has a layout. So all
     versions of zmqim must return the same placement.
     """
-    ordered = sorted(shares, key=lambda share: _natural(share.name))
+    ordered = sorted(shares, key=lambda share: number_order(share.name))
     placement: Placement = ((),) * partitions
     for count in range(1, len(ordered) + 1):
         placement = rebalanced(placement, replicas, ordered[:count], spares_old_owners=False)
@@ -50,7 +50,9 @@ def placed(partitions: int, replicas: int, shares: Iterable[Share]) -> Placement
 
 def changed(previous: Placement, replicas: int, shares: Iterable[Share]) -> Placement:
     """Return the placement for a running cluster after a change of its storages or `replicas`."""
-    return rebalanced(previous, replicas, sorted(shares, key=lambda share: _natural(share.name)))
+    return rebalanced(
+        previous, replicas, sorted(shares, key=lambda share: number_order(share.name))
+    )
 
 
 def rebalanced(
@@ -84,8 +86,9 @@ def score(partition: int, storage: NodeName) -> tuple[int, NodeName]:
     return xxh3_64_intdigest(storage.encode(), seed=partition), storage
 
 
-def _natural(name: str) -> list[tuple[int, str]]:
-    return [(int(part) if part.isdigit() else -1, part) for part in re.split(r"(\d+)", name)]
+def number_order(name: str) -> list[tuple[int, str]]:
+    """Return a sort key that compares the numbers in a name by value: 9 comes before 10."""
+    return [(int(part) if part.isdecimal() else -1, part) for part in re.split(r"(\d+)", name)]
 
 
 class _Shape:

@@ -46,16 +46,15 @@ from zmqim.chat.machine.rows.keys import (
 from zmqim.chat.machine.rows.message_body import stamp_in
 from zmqim.chat.machine.rows.row_structs import (
     ConversationRow,
-    HeadRow,
     PendingRow,
     decode_conversation,
+    decode_head_row,
 )
 from zmqim.chat.operations import DeriveConversations, DerivePersonRule
 from zmqim.ring.partitions import partition_of
 
 _PAGE_ROWS: Final = 1_000
 _encode: Final = msgspec.msgpack.Encoder().encode
-_decode_head: Final = msgspec.msgpack.Decoder(HeadRow).decode
 _decode_pending: Final = msgspec.msgpack.Decoder(PendingRow).decode
 
 
@@ -216,7 +215,7 @@ class Agreement:
     def _look_at_head(self, partition: NewPartition, key: bytes, body: bytes) -> None:
         """Give a conversation to the people whom the channel's id names, if the report to
         them may be lost."""
-        head = _decode_head(body)
+        head = decode_head_row(body)
         named = named_in(head.channel_type, head.channel_id) if head.last_sequence else ()
         if not named:
             return
@@ -232,7 +231,7 @@ class Agreement:
         chan16 = key[1 : CHAN_BYTES + 1]
         body = partition.view.get(partition.keys.head_tag + chan16)
         assert body is not None, "the head was restored before"
-        head = Head(_decode_head(body))
+        head = Head(decode_head_row(body))
         return partition.heads.find(head.channel_type, head.channel_id, head.command)
 
 

@@ -25,7 +25,13 @@ from zmqim.chat.machine.deletions import Deletions
 from zmqim.chat.machine.retention import Expiry, Retention, decode_bounds
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys, channel_digest, probes
 from zmqim.chat.machine.rows.message_body import is_marker, row_of
-from zmqim.chat.machine.rows.row_structs import FollowerRow, HeadRow, OutboxRow, StreamRow
+from zmqim.chat.machine.rows.row_structs import (
+    FollowerRow,
+    HeadRow,
+    OutboxRow,
+    StreamRow,
+    decode_head_row,
+)
 from zmqim.chat.machine.sealed import name_of
 from zmqim.chat.operations import DeriveConversations, decode_operation
 from zmqim.errors import DamagedData
@@ -38,7 +44,6 @@ from zmqim.storage.partition.opening import NoRows
 _OLD_KEYS: Final = Keys(0, 0)
 """Keys of the deletions in the partition that is being read."""
 _encode: Final = msgspec.msgpack.Encoder().encode
-_decode_head: Final = msgspec.msgpack.Decoder(HeadRow).decode
 _decode_outbox: Final = msgspec.msgpack.Decoder(OutboxRow).decode
 _decode_stream: Final = msgspec.msgpack.Decoder(StreamRow).decode
 _STREAM_ROWS: Final = (b"s", b"e", b"i", b"t", b"o")
@@ -156,7 +161,7 @@ class Distribution:
         tag, rest = key[:1], key[1:]
         match tag:
             case b"C":
-                self._put_head(rest, _decode_head(body))
+                self._put_head(rest, decode_head_row(body))
             case b"U" | b"B" | b"W" | b"Y":
                 partition, chan16 = self._place(source, rest[:CHAN_BYTES])
                 self._put(partition, tag + chan16 + rest[CHAN_BYTES:], body)

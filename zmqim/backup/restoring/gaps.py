@@ -8,8 +8,6 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-import msgspec
-
 from zmqim.backup.restoring.new_storages import NewPartition
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.retention import Retention
@@ -20,12 +18,11 @@ from zmqim.chat.machine.rows.message_body import (
     red_count_in,
     stamp_in,
 )
-from zmqim.chat.machine.rows.row_structs import HeadRow
+from zmqim.chat.machine.rows.row_structs import decode_head_row
 from zmqim.chat.machine.sealed import name_of
 from zmqim.chat.operations import SendMessage
 
 _PAGE_ROWS: Final = 1_000
-_decode_head: Final = msgspec.msgpack.Decoder(HeadRow).decode
 
 
 class Lost(NamedTuple):
@@ -65,7 +62,7 @@ def fill_gaps(partition: NewPartition, chan16: bytes, last_message_id: int) -> l
     keys, view = partition.keys, partition.view
     body = view.get(keys.head_tag + chan16)
     assert body is not None, "the head was restored before"
-    head = _decode_head(body)
+    head = decode_head_row(body)
     found: list[Lost] = []
     before = _Known(0, 0, 0, 0)
     is_shortened = Retention(keys, view).expiry.bound(head.channel_type) > 0

@@ -24,7 +24,7 @@ from zmqim.chat.machine.rows.heads import Heads
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys
 from zmqim.chat.machine.rows.members import MemberSets
 from zmqim.chat.machine.rows.messages import MessageRows
-from zmqim.chat.machine.rows.row_structs import HeadRow
+from zmqim.chat.machine.rows.row_structs import decode_head_row
 from zmqim.chat.machine.rows.users import Users
 from zmqim.chat.machine.sealed import NO_SEGMENTS, SealedMessages
 from zmqim.ids import NodeUuid, PartitionId
@@ -48,7 +48,6 @@ _FLUSH_ROWS: Final = 10_000
 """Number of waiting rows at which `flush` writes them to the storages."""
 _BATCH_BYTES: Final = 4 * MB
 _PAGE_ROWS: Final = 1_000
-_decode_head: Final = msgspec.msgpack.Decoder(HeadRow).decode
 
 Logged = tuple[int, bytes]
 """(stamp, operation) of an entry that webhooks still need."""
@@ -78,7 +77,7 @@ class NewPartition:
         start, stop = keys.head_tag, keys.head_tag + b"\xff" * (CHAN_BYTES + 1)
         while rows := view.scan(start, stop, limit=_PAGE_ROWS):
             for _, body in rows:
-                head = _decode_head(body)
+                head = decode_head_row(body)
                 channel = self.heads.find(head.channel_type, head.channel_id, head.command)
                 count += head.last_sequence + 1 - messages.first_kept(channel)
             self.heads.trim()

@@ -6,11 +6,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
-import msgspec
-
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, PREFIX_BYTES
-from zmqim.chat.machine.rows.row_structs import HeadRow
+from zmqim.chat.machine.rows.row_structs import HeadRow, decode_head_row
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import MessagesPage
@@ -30,7 +28,6 @@ from zmqim.store.memory import MemoryRowStore
 _NOT_COMPARED: Final = b"AKGDVMLZ"
 """The tags of rows that a backup lacks or changes, or that each replica removes at its own time."""
 _PAGE_ROWS: Final = 1_000
-_decode_head: Final = msgspec.msgpack.Decoder(HeadRow).decode
 
 
 class _Content(NamedTuple):
@@ -121,7 +118,7 @@ def _content_of(state: ChatState) -> _Content:
         if key[0] not in _NOT_COMPARED and not _is_of_ended_stream(state, key, body):
             content.rows[key] = body
         if key[:1] == b"C":
-            head = _decode_head(body)
+            head = decode_head_row(body)
             if pages := list(_pages_of(state, head)):
                 content.pages[head.channel_type, head.channel_id, head.command] = pages
     return content

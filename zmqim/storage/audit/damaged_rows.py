@@ -4,10 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-import msgspec
-
 from zmqim.chat.machine.rows.keys import CHAN_BYTES
-from zmqim.chat.machine.rows.row_structs import HeadRow
+from zmqim.chat.machine.rows.row_structs import decode_head_row
 from zmqim.errors import DamagedData
 from zmqim.ring.partitions import ranges
 from zmqim.storage.audit.record import JOURNAL, SEGMENTS, SMALL_FILES, Place
@@ -16,7 +14,6 @@ from zmqim.storage.partition.partition import Partition
 from zmqim.store.keys import ENTRY_TAG
 
 _PARTITION_BYTES: Final = 2
-_decode_head: Final = msgspec.msgpack.Decoder(HeadRow).decode
 
 
 def rows_in_words(core: StorageCore, place: Place, low: bytes, high: bytes) -> str:
@@ -56,5 +53,5 @@ def _channel(partition: Partition, chan16: bytes) -> str:
         body = None
     if body is None:
         return f"channel {chan16.hex()}"
-    head = _decode_head(body)
+    head = decode_head_row(body)
     return f"channel {head.channel_id} (type {head.channel_type})"

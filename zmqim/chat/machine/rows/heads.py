@@ -11,12 +11,11 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.machine.rows.keys import Keys, channel_digest, probes
-from zmqim.chat.machine.rows.row_structs import HeadRow, PersonRule
+from zmqim.chat.machine.rows.row_structs import HeadRow, PersonRule, decode_head_row
 from zmqim.chat.results import MessageRow
 from zmqim.replicated.view import RowView
 
 _encode: Final = msgspec.msgpack.Encoder().encode
-_decode: Final = msgspec.msgpack.Decoder(HeadRow).decode
 
 
 class Head:
@@ -192,7 +191,7 @@ class Heads:
             body = self._view.get(self._keys.head_tag + chan16)
             if body is None:
                 break
-            row = _decode(body)
+            row = decode_head_row(body)
             if (row.channel_type, row.channel_id, row.command) == name:
                 channel = Channel(Head(row))
                 channel.place(self._keys, chan16)

@@ -98,6 +98,7 @@ class ConversationRow(msgspec.Struct, array_like=True, frozen=True, gc=False):
     """Runs (first, last) of received commands above `read_commands`, ascending."""
 
 
+decode_head_row: Final = msgspec.msgpack.Decoder(HeadRow).decode
 decode_conversation: Final = msgspec.msgpack.Decoder(ConversationRow).decode
 
 
