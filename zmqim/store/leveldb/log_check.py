@@ -24,7 +24,7 @@ from zmqim.store.leveldb.logs import BATCH
 from zmqim.store.leveldb.tables import crc32c, is_checksum
 
 STEP_BYTES: Final = 8_192
-"""Number of bytes after whose checksum a step ends. This takes 1 to 2 ms."""
+"""Number of bytes after whose checksum a step ends."""
 _CHECKSUM_BYTES: Final = 4
 
 

@@ -34,7 +34,7 @@ from zmqim.store.leveldb.tables import (
 
 STEP_BYTES: Final = 8_192
 """Maximum number of bytes whose checksum one step computes. Most blocks have about 4,000
-bytes, and take 0.3 to 1 ms."""
+bytes."""
 SKIPPED_MAX: Final = 32
 """Maximum number of blocks that one step skips."""
 _VALUE: Final = 1

@@ -15,6 +15,8 @@ from pathlib import Path
 from struct import Struct
 from typing import BinaryIO, Final, NamedTuple
 
+import google_crc32c
+
 from zmqim.store.folder.files import disk_errors
 from zmqim.store.interface import END_OF_KEYS
 
@@ -25,7 +27,6 @@ TRAILER_BYTES: Final = 5
 SEQUENCE_BYTES: Final = 8
 """Size of the end of each key: the number and the kind of the write."""
 _U32: Final = Struct("<I")
-_CASTAGNOLI: Final = 0x82F63B78
 _MASK_DELTA: Final = 0xA282EAD8
 
 
@@ -168,16 +169,4 @@ def crc32c(data: bytes, before: int = 0) -> int:
 
     `before` is the checksum of the bytes in front of `data`.
     """
-    table, crc = _TABLE, before ^ 0xFFFFFFFF
-    for byte in data:
-        crc = table[(crc ^ byte) & 0xFF] ^ (crc >> 8)
-    return crc ^ 0xFFFFFFFF
-
-
-def _crc_of_byte(value: int) -> int:
-    for _ in range(8):
-        value = (value >> 1) ^ (_CASTAGNOLI if value & 1 else 0)
-    return value
-
-
-_TABLE: Final = [_crc_of_byte(value) for value in range(256)]
+    return int(google_crc32c.extend(before, data))

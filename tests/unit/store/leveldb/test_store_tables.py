@@ -56,6 +56,7 @@ def database(tmp_path: Path) -> Path:
 def test_the_checksum_is_the_one_of_the_rfc() -> None:
     assert crc32c(b"123456789") == 0xE3069283
     assert crc32c(bytes(32)) == 0x8A9136AA
+    assert crc32c(b"6789", crc32c(b"12345")) == 0xE3069283
 
 
 @pytest.mark.promise("P8")
