@@ -12,8 +12,14 @@ COMPILED ?=
 JOBS ?= $(shell expr 2 \* $$(nproc))
 PYTEST := -m pytest -n $(JOBS) --dist loadfile --no-loadscope-reorder
 COVERAGE ?=
+# With EXCEPT_COMPILED=1, `make test-all` leaves out the tests that `make test-compiled` runs.
+EXCEPT_COMPILED ?=
+SLOW := slow and not soak$(if $(EXCEPT_COMPILED), and (not compiled or plain_source))
 # Folders of tests/unit whose modules are compiled (setup.py) or call compiled modules.
 USING_COMPILED := backup bus chat gateway gossip http_api jsonrpc raft repair router segments storage store wkproto
+COMPILED_FOLDERS := tests/clients tests/property $(addprefix tests/unit/,$(USING_COMPILED))
+# The other files that have tests with the marker `compiled`.
+COMPILED_FILES = $(filter-out $(addsuffix /%,$(COMPILED_FOLDERS)),$(shell grep -rlF --include='test_*.py' mark.compiled tests))
 ifeq ($(COMPILED),1)
 # What these targets start finds the compiled packages before the source.
 up bench chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTHONPATH),:$(PYTHONPATH))
@@ -87,15 +93,12 @@ endif
 	@echo "make test-all runs the other tests: slow ones, and those that need root, Node.js, Chromium, iptables, FUSE or libfaketime."
 
 test-all: $(ALL)  ## the tests that `make test` leaves out; as root, or some are skipped
-	$(BIN)/python $(PYTEST) -m "slow and not soak"
+	$(BIN)/python $(PYTEST) -m "$(SLOW)"
 
 test-compiled: .compiled/.installed  ## the tests of compiled modules once more, on the compiled packages
 	PYTHONPATH=$(CURDIR)/.compiled ZMQIM_COMPILED=1 $(BIN)/python -P $(PYTEST) \
-	    -m "not soak and (not slow or compiled)" tests/processes/chaos/test_chaos.py \
-	    tests/processes/kinds/test_gateway_plugin.py tests/processes/upgrades/test_replaced_build.py \
-	    tests/clients tests/property --ignore tests/property/cluster/test_ring_laws.py \
-	    tests/unit/test_compiled.py \
-	    $(addprefix tests/unit/,$(USING_COMPILED))
+	    -m "not soak and (not slow or compiled)" $(COMPILED_FILES) $(COMPILED_FOLDERS) \
+	    tests/unit/test_compiled.py --ignore tests/property/cluster/test_ring_laws.py
 
 sim: $(TESTS)  ## the simulated cluster only: SEEDS (100) seeds, then the tests of the simulation
 	$(BIN)/python -m zmqim.sim --seeds $(or $(SEEDS),100) --jobs $$(nproc)
@@ -121,6 +124,7 @@ side-by-side: .compiled/.installed  ## this build and another one, under load at
 
 soak: $(ALL) $(NEEDED)  ## hours: the tests marked soak, EXAMPLES (20) times as many examples, SEEDS (10000) seeds (resumed), DELETES (2000) seeds with deletions, STREAMS (1000) with deleted streams, SEALS (1000) with `segment seal`, WEBHOOKS (1000) with a webhook, LISTS (1000) with blacklists and whitelists, BACKUPS (1000) with backups, REPLACING (500) with `replace_after`, FORGETTING (1000) with complete erasures and SPLITS (1000) with splits (resumed), STATES (100000000) of the log core (resumed), DAMAGES (1000), CUTS (50), KILLS (100), HTTP (10000) requests, FUZZ (50000) random frames, chaos
 	$(BIN)/python $(PYTEST) -m soak
+	ZMQIM_EXPLORER_STATES=2000000 $(BIN)/python $(PYTEST) tests/simulation/raft/test_raft_explorer.py
 	ZMQIM_EXAMPLES=$(or $(EXAMPLES),20) $(BIN)/python $(PYTEST) --timeout 2400 tests/property
 	$(BIN)/python -m zmqim.sim --seeds $(or $(SEEDS),10000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
 	$(BIN)/python -m zmqim.sim --changing --seeds $(or $(SEEDS),10000) --first 20000 --jobs $$(nproc) --held $(or $(HELD),.held)

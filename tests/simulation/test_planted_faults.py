@@ -14,6 +14,7 @@ from typing import Any
 
 import msgspec
 import pytest
+from helpers.cores.seeds import seeds
 from helpers.mutants import reading_mutants, storage_mutants
 from helpers.mutants.reading_mutants import READING_MUTANTS
 from helpers.mutants.storage_mutants import MUTANTS, Directed, Mutant, Seeds, with_faults
@@ -156,9 +157,8 @@ def test_the_product_comes_through_the_schedules_of_the_mutants() -> None:
     assert {schedule(StorageCore) for schedule in schedules} == {""}
 
 
-@pytest.mark.slow
 @pytest.mark.promise("P5")
-@pytest.mark.parametrize("seed", range(6))
+@seeds(slow=range(3), soak=range(3, 20))
 def test_the_product_comes_through_the_plans_with_a_member_who_leaves(seed: int) -> None:
     report = run(seed, plan=_removing(draw(Random(seed))))
     assert not report.violations, report

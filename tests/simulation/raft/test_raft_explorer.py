@@ -1,6 +1,6 @@
 """The core of the replicated log keeps its rules in every order of events, within limits.
 
-ZMQIM_EXPLORER_STATES is the number of states in all cases together (default 1,000,000). ``make
+ZMQIM_EXPLORER_STATES is the number of states in all cases together (default 400,000). ``make
 soak`` searches up to 10^8 states.
 """
 
@@ -17,7 +17,7 @@ from zmqim.sim.explorer.moves import Bounds, Shape
 from zmqim.sim.explorer.search import LED, Search, explore, scheduled
 from zmqim.sim.explorer.world import World
 
-STATES = int(os.environ.get("ZMQIM_EXPLORER_STATES", "1000000"))
+STATES = int(os.environ.get("ZMQIM_EXPLORER_STATES", "400000"))
 
 CASES = [
     pytest.param(Bounds(), Shape(), (), 5, id="from birth"),

@@ -20,8 +20,8 @@ from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import Effect, WriteJournal
 
 QUICK_SEEDS = range(2)
-SLOW_SEEDS = (*range(2, 7), *KEPT_CHANGING)
-SOAK_SEEDS = range(7, 210)
+SLOW_SEEDS = (*range(2, 4), *KEPT_CHANGING)
+SOAK_SEEDS = range(4, 210)
 
 
 @pytest.mark.promise("P1")

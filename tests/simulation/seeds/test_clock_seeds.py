@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
+from helpers.cores.seeds import seeds
 from helpers.mutants.storage_mutants import Seeds, with_faults
 
 from zmqim.ids import NodeName
@@ -36,7 +37,7 @@ class TrustsItsClock(StorageCore):
         self.multi_raft.peers.__class__ = _TrustingPeers
 
 
-@pytest.mark.parametrize("seed", range(5))
+@seeds(slow=range(2), soak=range(2, 20))
 def test_the_promises_hold_while_clocks_jump(seed: int) -> None:
     report = Simulation(seed, Cores(), drawn=lambda random: jumping(draw(random))).run()
     assert report.violations == ()

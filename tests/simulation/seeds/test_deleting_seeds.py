@@ -25,9 +25,9 @@ from zmqim.sim.run import run
 from zmqim.storage.core import StorageCore
 from zmqim.storage.sizes import Sizes
 
-QUICK_SEEDS = range(3)
-SLOW_SEEDS = range(3, 8)
-SOAK_SEEDS = range(8, 100)
+QUICK_SEEDS = range(1)
+SLOW_SEEDS = range(1, 4)
+SOAK_SEEDS = range(4, 100)
 
 
 @pytest.mark.promise("P2")

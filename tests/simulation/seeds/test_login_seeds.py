@@ -25,8 +25,8 @@ from zmqim.storage.requests.login_numbers import LoginNumbers
 
 pytestmark = pytest.mark.promise("P13")
 
-SLOW_SEEDS = range(1, 4)
-SOAK_SEEDS = range(4, 100)
+SLOW_SEEDS = range(1, 2)
+SOAK_SEEDS = range(2, 100)
 HUNTED_SEEDS = 30
 
 

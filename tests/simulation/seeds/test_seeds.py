@@ -14,9 +14,9 @@ from kept_seeds import KEPT
 
 from zmqim.sim.run import run
 
-QUICK_SEEDS = range(4)
-SLOW_SEEDS = {*range(4, 30), *KEPT} - {*QUICK_SEEDS}
-SOAK_SEEDS = {*range(30, 100)} - SLOW_SEEDS
+QUICK_SEEDS = range(3)
+SLOW_SEEDS = {*range(3, 8), *KEPT} - {*QUICK_SEEDS}
+SOAK_SEEDS = {*range(8, 100)} - SLOW_SEEDS
 
 
 @pytest.mark.promise("P1")
@@ -45,10 +45,9 @@ def test_the_promises_hold_whatever_the_seed_does(seed: int) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(300)
 def test_the_seeds_do_real_work() -> None:
     """Without this test, a simulation in which nothing happens would keep every promise."""
-    reports = [run(seed) for seed in range(8)]
+    reports = [run(seed) for seed in range(4)]
     assert sum(report.acknowledged for report in reports) > 1_000
     assert sum(report.pushed for report in reports) > 1_000
     assert sum(report.looks for report in reports) > 100

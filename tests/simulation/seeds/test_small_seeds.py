@@ -9,9 +9,9 @@ import pytest
 from helpers.cores.seeds import assert_promises_hold
 from kept_seeds import KEPT_SMALL
 
-QUICK_SEEDS = range(6)
-SLOW_SEEDS = {*range(6, 40), *KEPT_SMALL}
-SOAK_SEEDS = {*range(40, 200)} - KEPT_SMALL
+QUICK_SEEDS = range(3)
+SLOW_SEEDS = {*range(3, 12), *KEPT_SMALL}
+SOAK_SEEDS = {*range(12, 200)} - KEPT_SMALL
 
 
 @pytest.mark.promise("P1")

@@ -36,8 +36,8 @@ pytestmark = [
     pytest.mark.timeout(600),
 ]
 
-SLOW_SEEDS = range(3)
-SOAK_SEEDS = range(3, 100)
+SLOW_SEEDS = range(2)
+SOAK_SEEDS = range(2, 100)
 HUNTED_SEEDS = 30
 
 
@@ -155,14 +155,18 @@ class KeepsUnknownSessions(GatewayCore):
     ("cores", "plan", "rule"),
     [
         pytest.param(Cores(router=ForgetsAGatewayAtOnce), SHORT, "I-9 ", id="forgets at once"),
-        pytest.param(Cores(storage=IgnoresTheReach), PARTIAL, "I-9 ", id="ignores the reach"),
-        pytest.param(Cores(gateway=KeepsItsSessions), LONG, "I-9 ", id="keeps its sessions"),
-        pytest.param(Cores(gateway=DropsLateMarks), SLOW_HEALING, "I-9 ", id="drops late marks"),
-        pytest.param(
-            Cores(gateway=KeepsUnknownSessions), LOGINS_WHILE_HEALING, "I-9 ", id="keeps unknown"
-        ),
         pytest.param(
             Cores(gateway=TrustsTheRouters), WITH_KILLS, "stale sessions", id="no recheck"
+        ),
+        # The same check finds the next mistakes, but only in longer runs.
+        *(
+            pytest.param(cores, plan, "I-9 ", id=name, marks=pytest.mark.soak)
+            for name, cores, plan in (
+                ("ignores the reach", Cores(storage=IgnoresTheReach), PARTIAL),
+                ("keeps its sessions", Cores(gateway=KeepsItsSessions), LONG),
+                ("drops late marks", Cores(gateway=DropsLateMarks), SLOW_HEALING),
+                ("keeps unknown", Cores(gateway=KeepsUnknownSessions), LOGINS_WHILE_HEALING),
+            )
         ),
     ],
 )

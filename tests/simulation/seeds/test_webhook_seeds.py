@@ -24,8 +24,8 @@ from zmqim.storage.partition.partition import Partition
 from zmqim.storage.sizes import Sizes
 from zmqim.store.interface import JournalReader
 
-SLOW_SEEDS = range(3)
-SOAK_SEEDS = range(3, 100)
+SLOW_SEEDS = range(2)
+SOAK_SEEDS = range(2, 100)
 
 
 @seeds(slow=SLOW_SEEDS, soak=SOAK_SEEDS)
