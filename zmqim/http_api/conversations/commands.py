@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from zmqim import limits
 from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, named_in
 from zmqim.chat.codes import Reason
+from zmqim.chat.machine.rows.row_structs import ConversationRow
 from zmqim.chat.operations import (
     AcknowledgeCommands,
     BindCommands,
@@ -131,26 +132,26 @@ async def _gets_commands(
     """Return True if `uid` gets the channel's commands up to `last` without a subscription."""
     if uid in named_in(channel_type, channel_id):
         return True
-    if not await _has_conversation(directory, uid, channel_type, channel_id):
-        if channel_type in TYPES_WITHOUT_CONVERSATION:
-            return False
-        if not await directory.may_have_joined(uid, channel_type, channel_id):
-            return False
-        # `uid` may have just joined. Only this case waits, because an outbox is stuck while any
-        # partition that it writes to has no leader.
-        await directory.wait_for_outbox(channel_type, channel_id)
-        if not await _has_conversation(directory, uid, channel_type, channel_id):
-            return False  # The user was removed or erased.
-    # The conversation with a topic or a live channel stays after the person's removal.
     wanted = CommandsWanted(channel_type, channel_id, last - 1, uid=uid)
-    return bool(await directory.commands([wanted], 1))
+    if not await directory.commands([wanted], 1):
+        return False  # The user was removed, or the commands no longer exist.
+    row = await _conversation(directory, uid, channel_type, channel_id)
+    if channel_type not in TYPES_WITHOUT_CONVERSATION and await directory.is_behind(uid, row):
+        # `uid` has just joined or returned. Only this case waits, because an outbox is stuck while
+        # any partition that it writes to has no leader.
+        await directory.wait_for_outbox(channel_type, channel_id)
+        row = await _conversation(directory, uid, channel_type, channel_id)
+    return row.present
 
 
-async def _has_conversation(
+async def _conversation(
     directory: Directory, uid: str, channel_type: int, channel_id: str
-) -> bool:
-    rows = [one.row for one in (await directory.rows(uid)).rows if one.row.present]
-    return any((row.channel_type, row.channel_id) == (channel_type, channel_id) for row in rows)
+) -> ConversationRow:
+    """Return the row that `uid` has for this channel, or an empty row."""
+    for one in (await directory.rows(uid)).rows:
+        if (one.row.channel_type, one.row.channel_id) == (channel_type, channel_id):
+            return one.row
+    return ConversationRow(channel_type, channel_id)
 
 
 async def _bind(

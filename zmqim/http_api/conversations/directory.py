@@ -225,16 +225,16 @@ class Directory:
         page = await self._partitions.read(key, query, CommandsPage)
         return page.channels[0].last_sequence
 
-    async def may_have_joined(self, uid: str, channel_type: int, channel_id: str) -> bool:
-        """Return False if `uid` has never been a member of the channel."""
-        key = route_key_of_channel(channel_type, channel_id)
-        query = MembershipQuery(channel_type, channel_id, uid)
+    async def is_behind(self, uid: str, row: ConversationRow) -> bool:
+        """Return True if `uid` has joined or left the channel later than `row` says."""
+        key = route_key_of_channel(row.channel_type, row.channel_id)
+        query = MembershipQuery(row.channel_type, row.channel_id, uid)
         try:
-            return (await self._partitions.read(key, query, Done)).log_index > 0
+            return (await self._partitions.read(key, query, Done)).log_index > row.version
         except Problem as problem:
             if problem.code != "bad_request":
                 raise
-            return True  # A storage of an earlier version does not know this query.
+            return not row.present  # A storage of an earlier version does not know this query.
 
     async def wait_for_outbox(self, channel_type: int, channel_id: str) -> None:
         """Wait until earlier changes of a channel's members have reached their conversations."""
