@@ -15,7 +15,7 @@ Options:
   --streams    As --deletes, and delete messages while their streams are written.
   --seals      As --deletes or --streams, and let an operator run `zmqim segment seal`.
   --webhooks   Let a webhook follow the logs, also while replicas move or an operator seals.
-  --lists      Let a backend change blacklists and whitelists, also while replicas move.
+  --lists      Let a backend change lists and bind people to commands, also while replicas move.
   --backups    Let an operator make backups and archive the log, also while replicas move.
   --replacing  Let storages stay away until the cluster replaces them (`replace_after`).
   --forgetting  As --seals, ask whether an erasure is complete, and remove a webhook.

@@ -22,6 +22,7 @@ from zmqim.chat.machine.state import ChatState
 from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import MessagesPage
 from zmqim.errors import ZmqimError
+from zmqim.http_api.calls.problems import Problem
 from zmqim.ids import HLC_COUNTER_BITS, NodeName, PartitionId
 from zmqim.ring.partitions import partition_of
 from zmqim.sim.backups.operator import BackupOperator
@@ -58,6 +59,7 @@ from zmqim.sim.users.deleting import Deleter
 from zmqim.sim.users.erasure_asker import ErasureAsker
 from zmqim.sim.users.lists import ListKeeper
 from zmqim.sim.users.phone_changers import PhoneChanger
+from zmqim.sim.users.subscriber import UIDS, Subscriber
 from zmqim.sim.users.webhook import Webhook
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.topology import parse
@@ -106,6 +108,7 @@ DUMP_ROWS = 10_000
 
 FAULTS: Final = (
     ZmqimError,
+    Problem,
     ArithmeticError,
     AssertionError,
     AttributeError,
@@ -217,6 +220,7 @@ class Simulation:
         self.sealing: SealingOperator | None = None
         self.webhook: Webhook | None = None
         self.list_keeper: ListKeeper | None = None
+        self.subscribers: list[Subscriber] = []
         self.backups: BackupOperator | None = None
         if self.plan.backups:
             self.backups = BackupOperator(self.cluster, self.history, self.storages)
@@ -370,7 +374,9 @@ class Simulation:
             webhook = self.webhook = Webhook(self.world, self.history, self.gateways, partitions)
             self._must("the webhook is registered", SETUP_US_MAX, lambda: not webhook.waiting)
         if self.plan.lists:
-            keeper = self.list_keeper = ListKeeper(self.cluster, self.history, self.gateways)
+            keeper = self.list_keeper = ListKeeper(
+                self.cluster, self.history, self.gateways, is_long=self.plan.long_lists
+            )
             self._must("the group with lists exists", SETUP_US_MAX, lambda: not keeper.waiting)
         people = [f"u{number}" for number in range(self.plan.people)]
         self.channels = make_channels(self.plan, self.backend, people)
@@ -470,6 +476,9 @@ class Simulation:
             self.erasure_asker.live()
         if self.list_keeper is not None:
             self.list_keeper.live()
+        for uid in UIDS if self.plan.binds else ():
+            self.subscribers.append(Subscriber(self.cluster, self.history, self.gateways, uid))
+            self.subscribers[-1].live()
         if self.backups is not None:
             self.backups.live()
         for person in self.phone_changers:
@@ -500,6 +509,8 @@ class Simulation:
             self.sealing.is_quiet = True
         if self.list_keeper is not None:
             self.list_keeper.is_quiet = True
+        for subscriber in self.subscribers:
+            subscriber.is_quiet = True
         if self.backups is not None:
             self.backups.is_quiet = True
         for client in self.clients:
@@ -637,6 +648,8 @@ class Simulation:
             found += [sending.client_msg_no for sending in client.waiting]
         if self.list_keeper is not None:
             found += self.list_keeper.waiting
+        for subscriber in self.subscribers:
+            found += subscriber.waiting
         return found + self.backend.waiting + self._audience_waiting()
 
     def _audience_waiting(self) -> list[str]:

@@ -8,7 +8,7 @@ are in microseconds of the simulated world.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from zmqim.chat.channels import canonical_channel_id
 
@@ -317,6 +317,20 @@ class Taken:
     answered: int = 0
 
 
+SubscriberCall = Literal["bind", "unbind", "join", "leave", "send", "sync", "syncack"]
+
+
+class SubscriberStep(NamedTuple):
+    """A call for a person who binds to commands. Each call begins after the answer to the call
+    before for this person. `commands` has the client_msg_no of each command that was sent, shown or
+    acknowledged in `group`."""
+
+    what: SubscriberCall
+    group: str
+    ended: int
+    commands: frozenset[str] = frozenset()
+
+
 class Reported(NamedTuple):
     """A page of messages that a webhook asked for at the time `began`."""
 
@@ -335,9 +349,12 @@ class Rules:
     allow: frozenset[str] = frozenset()
     once_allowed: frozenset[str] = frozenset()
     """All uids that the allow list has or once had."""
+    once_denied: frozenset[str] = frozenset()
+    members: frozenset[str] = frozenset()
     ban: bool = False
     disband: bool = False
     send_ban: bool = False
+    allow_stranger: bool = True
 
 
 @dataclass
@@ -360,6 +377,8 @@ class RuledSend:
     reason: int = 0
     copies: int = 1
     """Number of times that the message has reached a storage. Each retry makes a copy."""
+    is_stranger: bool = False
+    """True if the sender and the receiver have exchanged no message before."""
 
 
 class DerivedRule(NamedTuple):
@@ -372,7 +391,7 @@ class DerivedRule(NamedTuple):
 
 @dataclass
 class ListOwner:
-    """A person or a group with lists. The last four fields hold the stored data at the end."""
+    """A person or a group with lists. The last five fields hold the stored data at the end."""
 
     name: str
     is_person: bool
@@ -381,6 +400,7 @@ class ListOwner:
     """The messages to this person or group."""
     deny: set[str] = field(default_factory=set)
     allow: set[str] = field(default_factory=set)
+    members: set[str] = field(default_factory=set)
     derived: dict[str, DerivedRule] = field(default_factory=dict)
     """By the uid of the other person."""
     stored: set[str] = field(default_factory=set)
@@ -449,6 +469,7 @@ class History:
     viewed: list[Viewed] = field(default_factory=list)
     shown: list[Shown] = field(default_factory=list)
     taken: list[Taken] = field(default_factory=list)
+    subscriber_steps: list[SubscriberStep] = field(default_factory=list)
     deletions: list[Deletion] = field(default_factory=list)
     completed: list[Completed] = field(default_factory=list)
     contents: dict[int, str] = field(default_factory=dict)

@@ -1,8 +1,9 @@
-"""Checks the rules of docs/CHANNELS.md for blacklists, whitelists and a group's flags (I-27)."""
+"""Checks the rules of docs/CHANNELS.md for lists, strangers and a group's flags (I-27)."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from zmqim.chat.codes import Reason
 from zmqim.sim.checks.history import DerivedRule, History, ListOwner, RuledSend, Rules
@@ -43,17 +44,25 @@ def _reasons(owner: ListOwner, send: RuledSend, until: int | None) -> set[int]:
             possible = [change.rules]
         elif until is None or change.began <= until:
             possible.append(change.rules)
-    return {int(_reason(rules, send.uid, is_person=owner.is_person)) for rules in possible}
+    # The gateway reads the setting for strangers before the partition applies the lists.
+    return {
+        int(_reason(replace(rules, allow_stranger=welcomes), send, is_person=owner.is_person))
+        for welcomes in {rules.allow_stranger for rules in possible}
+        for rules in possible
+    }
 
 
-def _reason(rules: Rules, sender: str, *, is_person: bool) -> Reason:
+def _reason(rules: Rules, send: RuledSend, *, is_person: bool) -> Reason:
     """Return the reason from the table "What a client may send"."""
+    sender = send.uid
     is_restricted = bool(rules.allow) and (not is_person or sender in rules.once_allowed)
+    is_unwelcome = send.is_stranger and not rules.allow_stranger
     table = (
         (rules.ban, Reason.BANNED),
         (rules.disband, Reason.DISBANDED),
         (sender in rules.deny, Reason.IN_BLACKLIST),
         (is_restricted and sender not in rules.allow, Reason.NOT_IN_WHITELIST),
+        (is_unwelcome and sender not in rules.allow, Reason.NOT_ALLOWED),
         (rules.send_ban, Reason.SEND_BANNED),
     )
     return next((reason for applies, reason in table if applies), Reason.SUCCESS)
@@ -64,9 +73,10 @@ def _wrong_rows(owner: ListOwner) -> Iterator[str]:
     for name, stored, wanted in (
         ("blacklist", owner.deny, rules.deny),
         ("whitelist", owner.allow, rules.allow),
+        ("list of members", owner.members, rules.members),
     ):
         if stored != wanted:
-            yield f"the {name} of {owner.name} is {sorted(stored)}, not {sorted(wanted)}"
+            yield f"the {name} of {owner.name} is wrong about {sorted(stored ^ wanted)[:10]}"
     if not owner.is_person:
         return
     for uid in sorted({*owner.derived, *rules.deny, *rules.once_allowed}):

@@ -20,6 +20,7 @@ from zmqim.sim.checks.history import (
     Sending,
     SessionKey,
     Shown,
+    SubscriberStep,
     Told,
     Viewed,
 )
@@ -183,6 +184,36 @@ def commands_are_shown_until_taken(history: History) -> Complaints:
         yield from _shown_too_long(history, shown, received)
         if len(shown.commands) < shown.limit:
             yield from _skipped(history, shown, held, received)
+    steps = history.subscriber_steps
+    for group in dict.fromkeys(step.group for step in steps):
+        yield from _subscriber_faults([step for step in steps if step.group == group])
+
+
+def _subscriber_faults(steps: list[SubscriberStep]) -> Complaints:
+    """Judge the steps in one group: a person is shown exactly the unacknowledged commands since the
+    person last began to be a member or bound. Commands from before a join may be missing."""
+    is_member = is_bound = False
+    owed: set[str] = set()
+    allowed: set[str] = set()
+    for step in steps:
+        if step.what == "join" and not is_member:
+            owed.clear()
+        if step.what in ("join", "leave"):
+            is_member = step.what == "join"
+        elif step.what in ("bind", "unbind"):
+            is_bound = step.what == "bind"
+        elif step.what == "send":
+            owed |= step.commands
+            allowed |= step.commands
+        elif step.what == "syncack":
+            owed -= step.commands
+            allowed -= step.commands
+        elif not owed <= step.commands <= allowed:
+            lacking, wrong = sorted(owed - step.commands), sorted(step.commands - allowed)
+            yield f"sync of {step.group} at {step.ended} lacks {lacking}, and wrongly has {wrong}"
+        if not (is_member or is_bound):
+            owed.clear()
+            allowed.clear()
 
 
 def _shown_too_long(

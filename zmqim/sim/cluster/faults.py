@@ -90,6 +90,10 @@ class Plan:
     """True if a webhook follows the logs."""
     lists: bool = False
     """True if a backend changes blacklists and whitelists, and sends under their rules."""
+    long_lists: bool = False
+    """True if some of these changes have more uids than fit into one log entry."""
+    binds: bool = False
+    """True if people bind to the commands of groups, and join and leave these groups."""
     backups: bool = False
     """True if an operator makes backups and archives the log."""
     replace_after: int = 0
@@ -272,8 +276,14 @@ def draw_webhook(random: Random) -> Plan:
 
 
 def draw_lists(random: Random) -> Plan:
-    """Return a random plan in which lists change. In half of these plans replicas move."""
-    return replace(random.choice((draw, draw_changing))(random), lists=True)
+    """Return a random plan in which lists change and people bind to commands. In half of these
+    plans replicas move. A quarter of the plans has long lists."""
+    plan = replace(random.choice((draw, draw_changing))(random), lists=True, binds=True)
+    if random.randrange(4):
+        return plan
+    # With chunks of a few rows, a snapshot of these lists would take minutes.
+    sizes = plan.sizes._replace(chunk_bytes=20_000, chunk_rows=500)
+    return replace(plan, long_lists=True, sizes=sizes)
 
 
 def draw_backups(random: Random) -> Plan:

@@ -2,20 +2,27 @@
 another.
 
 A program is a generator: it yields a `Call` and gets the result, or it yields a pause in
-microseconds. `Calls.run` starts a program.
+microseconds. `Calls.run` starts a program. With `handling`, a program runs a real handler of the
+HTTP API.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Awaitable, Callable, Generator, Sequence
+from contextlib import closing, suppress
 from functools import partial
-from typing import NamedTuple, TypeVar
+from random import Random
+from typing import NamedTuple, TypeVar, cast
+
+from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.encoding import encode
-from zmqim.chat.operations import Operation
-from zmqim.chat.queries import Query
+from zmqim.chat.operations import Operation, decode_operation
+from zmqim.chat.queries import Query, decode_query
 from zmqim.chat.results import Result, decode_result
+from zmqim.gateway.plugin import Answer, GatewayPort
+from zmqim.http_api.partitions.requests import PartitionCalls
 from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.world import MS, World
 
@@ -35,9 +42,13 @@ class Call(NamedTuple):
     key: bytes
     make: Callable[[], Operation | Query]
 
+    def __await__(self) -> Generator[Call, Result, Result]:
+        return (yield self)
+
 
 Steps = Generator["Call | int", "Result | None", None]
 ResultT = TypeVar("ResultT", bound=Result)
+AnswerT = TypeVar("AnswerT")
 
 
 def reading(
@@ -58,6 +69,44 @@ def writing(
     result = yield Call(type(make()).__name__, ItemKind.WRITE, key, make)
     assert result is not None
     return result
+
+
+def partition_calls(random: Random) -> PartitionCalls:
+    """Return the `partitions` for the handlers that `handling` runs."""
+    # These handlers use no other part of a gateway.
+    return PartitionCalls(cast(GatewayPort, _Port(random)))
+
+
+def handling(handler: Awaitable[AnswerT]) -> Generator[Call | int, Result | None, AnswerT]:
+    """Run a handler of the HTTP API, and return its answer. Each request of the handler becomes a
+    `Call`. A program calls this with `yield from`."""
+    return (yield from handler.__await__())
+
+
+def cut_short(steps: Steps, count: int) -> Steps:
+    """Make only the first `count` calls of `steps`, as a handler does whose gateway dies."""
+    result = None
+    with closing(steps), suppress(StopIteration):
+        for _ in range(count):
+            result = yield steps.send(result)
+
+
+class _Port:
+    """The gateway of a handler. It sends one request after the other, each until it is done."""
+
+    def __init__(self, random: Random) -> None:
+        self._random = random
+
+    async def ask(self, kind: ItemKind, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        asked = decode_query(body) if kind == ItemKind.READ else decode_operation(body)
+        if hasattr(asked, "request_id"):
+            # The handler's id does not follow from the seed.
+            asked = replace(asked, request_id=self._random.randbytes(16))
+        result = await Call(type(asked).__name__, kind, key, lambda: asked)
+        return Answer(OutcomeCode.DONE, encode(result))
+
+    def count(self, name: str) -> None:
+        """Count nothing, because no check reads the counters of handlers."""
 
 
 class _OpenCall:

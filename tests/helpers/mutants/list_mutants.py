@@ -1,0 +1,105 @@
+"""Faults in the rules for strangers, in long lists, in binds and in bundles of reads.
+
+As in storage_mutants.py, the faults exist only here, as subclasses.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from zmqim.bus.messages import RoutedItem
+from zmqim.chat.codes import Stranger
+from zmqim.chat.machine.conversations import Conversations
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.row_structs import Derived
+from zmqim.chat.machine.state import ChatState, Outcome, _Request
+from zmqim.chat.operations import BindCommands, RemoveMembers, SendMessage
+from zmqim.chat.queries import Together
+from zmqim.ids import NodeName
+from zmqim.storage.core import StorageCore
+from zmqim.storage.effects import Effect
+from zmqim.storage.partition.bundles import Bundle
+from zmqim.storage.partition.outbox import OUTBOX_WINDOW
+from zmqim.storage.requests.proposals import Proposals
+
+
+class _Welcoming(ChatState):
+    def _refusal(self, base: Channel, send: SendMessage) -> bytes | None:
+        if send.stranger == Stranger.UNWELCOME:
+            send = replace(send, stranger=Stranger.WELCOME)
+        return super()._refusal(base, send)
+
+
+class _OneWindow(ChatState):
+    def _put_outbox(self, derived: Sequence[Derived]) -> int:
+        return super()._put_outbox(derived[:OUTBOX_WINDOW])
+
+
+class _KeepingOneMember(ChatState):
+    def _apply_request(self, index: int, hlc: int, operation: _Request) -> Outcome:
+        if isinstance(operation, RemoveMembers):
+            operation = replace(operation, uids=operation.uids[1:])
+        return super()._apply_request(index, hlc, operation)
+
+
+class _BindingFromTheStart(Conversations):
+    def bind(self, operation: BindCommands) -> None:
+        super().bind(replace(operation, sequence=0))
+
+
+class _AnsweringAtOnce(Proposals):
+    def _start_bundle(
+        self, wall_ms: int, source: NodeName, item: RoutedItem, query: Together
+    ) -> None:
+        bundle = Bundle(source, item, len(query.parts))
+        for number, part in enumerate(query.parts):
+            replica = self._partitions[part.partition]
+            bundle.put(number, self._read_at_once(replica, wall_ms, part.query))
+        self._put_bundle(bundle)
+
+
+class _ChangedCore(StorageCore):
+    """A storage core whose parts can have other classes."""
+
+    state_class: type[ChatState] = ChatState
+    conversations_class: type[Conversations] = Conversations
+    proposals_class: type[Proposals] = Proposals
+
+    def turn(self, now: int, wall_ms: int) -> list[Effect]:
+        self.proposals.__class__ = self.proposals_class
+        for replica in self.partitions.values():
+            replica.state.__class__ = self.state_class
+            replica.state.conversations.__class__ = self.conversations_class
+        return super().turn(now, wall_ms)
+
+
+class WelcomesStrangers(_ChangedCore):
+    """Stores the message of a stranger whom the receiver refuses."""
+
+    state_class = _Welcoming
+
+
+class DerivesOneWindow(_ChangedCore):
+    """Puts only the first rules of a long list into the outbox."""
+
+    state_class = _OneWindow
+
+
+class KeepsOneMember(_ChangedCore):
+    """Keeps the first member of each part that a long reset removes."""
+
+    state_class = _KeepingOneMember
+
+
+class BindsFromTheStart(_ChangedCore):
+    """Shows a person the commands from before the bind."""
+
+    conversations_class = _BindingFromTheStart
+
+
+class AnswersBundlesAsFollower(_ChangedCore):
+    """Answers a part of a bundle from a replica that does not lead."""
+
+    proposals_class = _AnsweringAtOnce
