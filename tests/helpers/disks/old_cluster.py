@@ -48,7 +48,7 @@ from zmqim.segments.layout import segment_name
 from zmqim.segments.numbers import number_hash
 from zmqim.segments.writer import SegmentWriter
 from zmqim.storage.cluster.genesis import FIRST_INSTALL
-from zmqim.storage.snapshots.backup import TAGS, encode_rows
+from zmqim.storage.snapshots.backup import TAGS, encode_rows, gap_row
 from zmqim.storage.stores import open_stores
 from zmqim.store.interface import END_OF_KEYS, Rows
 from zmqim.store.memory import MemoryRowStore
@@ -77,6 +77,8 @@ class OldCluster:
         """For each partition, the last log index whose reports have surely arrived."""
         self.logs: list[list[bytes]] = [[] for _ in self.states]
         """The encoded entries of each partition."""
+        self.cut = [0] * OLD_PARTITIONS
+        """For each partition, the last log index that the backed-up replica no longer has."""
         self._archived = [0] * OLD_PARTITIONS
 
     def do(self, route_key: bytes, operation: Operation) -> None:
@@ -155,6 +157,9 @@ class OldCluster:
         for number in partitions:
             state = self.states[number]
             writer = RowsWriter(folder, f"rows/{name}/{number:04d}.rows")
+            for webhook, position in state.followers.positions.items():
+                if position < self.cut[number]:
+                    writer.add([gap_row(webhook, self.cut[number])])
             writer.add([(b"A", encode_rows(self.settled[number]))])
             for tag in TAGS[:-1] if where == SEGMENTS else TAGS:
                 start = state.keys.prefix + bytes((tag,))
@@ -182,7 +187,7 @@ class OldCluster:
         entry that the webhook has not confirmed."""
         if key[PREFIX_BYTES : PREFIX_BYTES + 1] != b"Z":
             return body
-        later = self.logs[number][decode(body, type=FollowerRow).position :]
+        later = self.logs[number][max(decode(body, type=FollowerRow).position, self.cut[number]) :]
         return encode_rows(decode_entry(later[0]).hlc if later else self.clock + 1)
 
 

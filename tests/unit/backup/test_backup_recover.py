@@ -9,6 +9,7 @@ import re
 import shutil
 import subprocess
 from collections.abc import Iterator
+from contextlib import closing
 from dataclasses import replace
 from itertools import pairwise
 from pathlib import Path
@@ -266,6 +267,36 @@ def unconfirmed_in(folder: Path) -> int:
         stores.close()
 
 
+def has_gap(folder: Path) -> bool:
+    """Return True if the new log of the partition of "g" lacks the next entry of the webhook."""
+    with closing(open_stores(folder / NAME, topology_of(folder))) as stores:
+        extent = stores.journal.load()[1].extent
+    assert extent is not None
+    return unconfirmed_in(folder) > extent.last - extent.first + 1
+
+
+def cut_log(folder: Path, upto: int) -> None:
+    """Drop the entries up to `upto` from the log of the partition of "g"."""
+    with closing(open_stores(folder / NAME, topology_of(folder))) as stores:
+        extent = stores.journal.load()[1].extent
+        assert extent is not None
+        (body,) = stores.journal.read(1, upto, upto, 1)
+        base = decode_entry(body)
+        shorter = LogExtent(upto + 1, extent.last, base.term, base.chain)
+        stores.journal.write(JournalBatch(extents={1: shorter}))
+
+
+def test_a_webhook_whose_next_entry_is_gone_has_a_gap(tmp_path: Path) -> None:
+    world = DiskWorld(tmp_path / NAME)
+    world.add("g", "ann")
+    world.write(route_key_of_channel(GROUP, "g"), Follow("hook"))
+    world.write_messages(("g",), range(30))
+    world.close()
+    cut_log(tmp_path, 20)
+    assert recovered(tmp_path).content.messages == 30
+    assert has_gap(tmp_path)
+
+
 def test_a_webhook_whose_next_entry_is_damaged_misses_no_message(tmp_path: Path) -> None:
     world = DiskWorld(tmp_path / NAME)
     world.add("g", "ann")
@@ -277,6 +308,7 @@ def test_a_webhook_whose_next_entry_is_damaged_misses_no_message(tmp_path: Path)
     damage_journal(tmp_path / NAME, rb"text 1\d\d ")
     assert recovered(tmp_path).content.messages == 300
     assert 150 < unconfirmed_in(tmp_path) < 300
+    assert not has_gap(tmp_path)
 
 
 def test_a_webhook_that_can_miss_messages_is_named(tmp_path: Path) -> None:
@@ -288,19 +320,13 @@ def test_a_webhook_that_can_miss_messages_is_named(tmp_path: Path) -> None:
     for first in range(150, 300, 10):
         world.write_messages(("g",), range(first, first + 10))
     world.close()
-    stores = open_stores(tmp_path / NAME, topology_of(tmp_path))
-    extent = stores.journal.load()[1].extent
-    assert extent is not None
-    (body,) = stores.journal.read(1, 20, 20, 1)
-    base = decode_entry(body)
-    shorter = LogExtent(21, extent.last, base.term, base.chain)
-    stores.journal.write(JournalBatch(extents={1: shorter}))
-    stores.close()
+    cut_log(tmp_path, 20)
     damage_journal(tmp_path / NAME, rb"text 1\d\d ")
     with remains_of(DataFolder(tmp_path)) as remains:
         assert "Webhook hook can miss messages of partition 1" in remains.faults[-1]
     assert recovered(tmp_path).content.messages == 200
     assert unconfirmed_in(tmp_path) >= 100
+    assert has_gap(tmp_path)
 
 
 @pytest.mark.parametrize("text", [rb"\A", rb"text 0 ", rb"text 304 "])

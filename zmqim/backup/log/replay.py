@@ -31,7 +31,7 @@ from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.raft.peers import NEVER
 from zmqim.replicated.view import RowView
 from zmqim.segments.segment import BlockCache
-from zmqim.storage.snapshots.backup import SETTLED_MS, TAGS
+from zmqim.storage.snapshots.backup import SETTLED_MS, TAGS, gap_row
 from zmqim.storage.snapshots.backup_state import BackupLoader, apply_archived
 from zmqim.store.folder.names import ROWS_NAME
 from zmqim.store.interface import RowStore
@@ -161,6 +161,10 @@ class _Replay:
         name = str(self._place / f"{self._old.id:04d}.rows")
         writer = RowsWriter(self._place, name)
         try:
+            for webhook, position in state.followers.positions.items():
+                # The webhook may have passed its gap since the backup.
+                if position < loader.gaps.get(webhook, 0):
+                    writer.add([gap_row(webhook, loader.gaps[webhook])])
             writer.add([(b"A", _encode(self._settled_at(loader)))])
             for tag in TAGS:
                 if tag in _REQUESTS:

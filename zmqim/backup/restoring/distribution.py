@@ -75,12 +75,16 @@ class Distribution:
         these messages in their logs, so they fit into memory."""
         self.followers: list[dict[str, int]] = [{} for _ in new.partitions]
         """By new partition and webhook: the stamp of the first entry that may not be confirmed."""
+        self._gaps: list[set[str]] = [set() for _ in new.partitions]
+        """By new partition: the webhooks that must report a gap."""
         self._new = new
         self._places: dict[bytes, Place] = {}
         """The channels of the partition that is being read, by their hash there."""
         self._stamps: dict[str, int] = {}
         """By webhook: the stamp of the first unconfirmed entry in the partition that is
         being read."""
+        self._skipping: set[str] = set()
+        """The webhooks with a gap in the partition that is being read."""
         self._first_needed = 0
         """The lowest stamp in `_stamps`. 0 if there are no webhooks."""
         self._deleted = RowView(NoRows())
@@ -96,6 +100,7 @@ class Distribution:
         """
         self._places = {}
         self._stamps = {}
+        self._skipping = set()
         self._first_needed = 0
         self._deleted = RowView(NoRows())
         self._deletions = None
@@ -117,6 +122,7 @@ class Distribution:
                 self._lost += fill_gaps(partition, chan16, source.partition.last_message_id)
                 self._new.flush()
         for partition in {id(place[0]): place[0] for place in self._places.values()}.values():
+            self._gaps[partition.number] |= self._skipping
             followers = self.followers[partition.number]
             for name, stamp in self._stamps.items():
                 followers[name] = min(stamp, followers.get(name, stamp))
@@ -141,7 +147,7 @@ class Distribution:
     def put_followers(self, last: int, logs: list[list[Logged]]) -> None:
         """Give each webhook its position in the new logs, which end at index `last`.
 
-        A webhook may get a message twice, but misses none.
+        A webhook may get a message twice, but misses none without a gap.
         """
         names = {name for followers in self.followers for name in followers}
         for partition, log, followers in zip(
@@ -154,6 +160,9 @@ class Distribution:
                     unconfirmed = len(log) - bisect_left(log, (stamp, b""))
                 # The last entry has no payload. If nothing is unconfirmed, it counts as confirmed.
                 position = last - unconfirmed - 1 if unconfirmed else last
+                if name in self._gaps[partition.number]:
+                    # The next entry is the one before the log, so the leader reports a gap.
+                    position = last - len(log) - 2
                 key = partition.keys.follower(name)
                 partition.view.put(key, _encode(FollowerRow(position)))
 
@@ -178,6 +187,8 @@ class Distribution:
                 # channels.
                 for partition in self._new.partitions:
                     Retention(partition.keys, partition.view).expire(self._expiry.bounds)
+            case b"A" if rest:
+                self._skipping.add(rest.decode())
             case b"A":
                 self.settled[source.partition.id] = _decode_number(body)
             case b"R" | b"Q":

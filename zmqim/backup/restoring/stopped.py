@@ -18,7 +18,7 @@ import msgspec
 from zmqim.backup.folder import StoredFile, StoredPartition
 from zmqim.backup.restoring.damaged_logs import open_remains, readable_near
 from zmqim.backup.restoring.segment_copies import SegmentCopies
-from zmqim.backup.rows_file import RowsWriter
+from zmqim.backup.rows_file import Row, RowsWriter
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.machine.rows.row_structs import FollowerRow
 from zmqim.chat.machine.state import ChatState
@@ -37,6 +37,7 @@ from zmqim.storage.snapshots.backup import (
     PartitionReader,
     decode_follower,
     encode_rows,
+    gap_row,
 )
 from zmqim.store.folder.damage import damaged
 from zmqim.store.folder.files import FileLock
@@ -119,6 +120,8 @@ class StoppedStorage:
         self._rows = rows
         self._segments = SegmentCopies([folder, *others], twin.path)
         self._partitions: dict[int, Partition] = {}
+        self._gaps: dict[int, list[Row]] = {}
+        """By partition: a row for each webhook that was moved past damaged entries."""
         rowless = {group for block in lost for group in block.groups}
         self.faults += [block.what for block in lost]
         if isinstance(journal, JournalRemains):
@@ -175,7 +178,7 @@ class StoppedStorage:
                 first_row = reader.first_row(self._journal)
             except DamagedData:
                 first_row = NOTHING_SETTLED  # The damaged entries are applied, so nothing is lost.
-            writer.add([first_row])
+            writer.add([*reader.gaps, *self._gaps.get(number, ()), first_row])
             is_last = False
             while not is_last:
                 page, is_last = reader.read(rows)
@@ -283,9 +286,11 @@ class StoppedStorage:
             if found != wanted:
                 self._rows.write([(key, encode_rows(FollowerRow(found - 1)))])
             if found > wanted:
+                name = keys.follower_of(key)
+                self._gaps.setdefault(number, []).append(gap_row(name, found - 1))
                 self.damaged.add(number)
                 self.faults.append(
-                    f"Webhook {keys.follower_of(key)} can miss messages of partition {number},"
+                    f"Webhook {name} can miss messages of partition {number},"
                     f" because log entries between {wanted} and {found} are damaged."
                 )
 

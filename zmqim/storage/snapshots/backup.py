@@ -20,6 +20,12 @@ Two rows have other bodies than in the store:
     A           the last log index that is at least SETTLED_MS old. The reports to other partitions
                 about changes up to there have arrived, or wait in the outbox. It is 0 if the log no
                 longer has this entry. Then a restore looks at the reports of all changes
+
+Only a backup has this row:
+
+    A + name    a gap: the last log index that the log no longer has, if the reader of this name
+                has not confirmed it. These rows stand before row A, because earlier versions take
+                the last row with the tag A for row A
 """
 
 from __future__ import annotations
@@ -71,6 +77,7 @@ class PartitionReader:
         "applied",
         "clock",
         "fault",
+        "gaps",
         "is_all_held",
         "next_key",
         "old",
@@ -96,13 +103,20 @@ class PartitionReader:
         self.is_all_held = sealed.has_all
         self.unconfirmed: dict[bytes, bytes] = {}
         """The rows `Z` in the form that a backup has."""
+        self.gaps: list[tuple[bytes, bytes]] = []
+        """A row for each reader outside of the cluster whose next entry the log no longer has."""
         self.fault: DamagedData | DiskError | None = None
         """The error from reading `unconfirmed`. Only `read` raises it, because it ends the storage,
         and the backup may take this partition from another storage."""
         # Read the log now, because it can leave this storage while the backup is open.
+        keys, first = replica.state.keys, replica.raft.log.first
         try:
-            for key, body in rows.scan(*replica.state.keys.followers()):
-                self.unconfirmed[key[PREFIX_BYTES:]] = encode_rows(self._stamp_after(body, journal))
+            for key, body in rows.scan(*keys.followers()):
+                index = decode_follower(body).position + 1
+                if index < first:
+                    self.gaps.append(gap_row(keys.follower_of(key), first - 1))
+                stamp = self._stamp_from(max(index, first), journal)
+                self.unconfirmed[key[PREFIX_BYTES:]] = encode_rows(stamp)
         except (DamagedData, DiskError) as fault:
             self.fault = fault
         self.begin()
@@ -157,16 +171,19 @@ class PartitionReader:
         (entry,) = journal.read(self.replica.partition, index, index, 1)
         return decode_entry(entry).hlc
 
-    def _stamp_after(self, body: bytes, journal: JournalReader) -> int:
-        """Return the stamp of the first entry that a reader outside of the cluster has not
-        confirmed. `body` is the follower row of this reader."""
-        index = max(decode_follower(body).position + 1, self.replica.raft.log.extent.first)
+    def _stamp_from(self, index: int, journal: JournalReader) -> int:
+        """Return the lowest stamp that the entries from `index` on can have."""
         if index > self.applied:
             return self.clock + 1
         return self._stamp_of(index, journal)
 
     def _first_key(self) -> bytes:
         return self.prefix + TAGS[self.tag : self.tag + 1]
+
+
+def gap_row(name: str, upto: int) -> tuple[bytes, bytes]:
+    """Return the row that says that the webhook `name` lacks entries up to the index `upto`."""
+    return _SETTLED + name.encode(), encode_rows(upto)
 
 
 def is_sealed(sealing: Sealing, key: bytes, body: bytes) -> bool:
@@ -255,7 +272,7 @@ class BackupSource:
             return reading.read(self._rows)
         reading.begin()
         rows, is_last = reading.read(self._rows)
-        return [reading.first_row(self._journal), *rows], is_last
+        return [*reading.gaps, reading.first_row(self._journal), *rows], is_last
 
     def place_of_page(self, partition: int) -> tuple[int, int]:
         """Return the applied index of the partition in the snapshot, and the number of its last

@@ -37,6 +37,8 @@ class BackupLoader:
         self.unconfirmed: dict[str, int] = {}
         """By webhook: the stamp of the first entry that was not confirmed when the
         backup was made."""
+        self.gaps: dict[str, int] = {}
+        """By webhook with a gap: the last unconfirmed log index that the replica no longer had."""
         self._partition = partition
         self._view = view
         self._keys = Keys(partition, _INSTALL)
@@ -54,8 +56,11 @@ class BackupLoader:
         keys, view = self._keys, self._view
         for key, body in rows:
             tag = key[:1]
-            if tag == b"A":
+            if key == b"A":
                 self.settled = _decode_number(body)
+                continue
+            if tag == b"A":
+                self.gaps[key[1:].decode()] = _decode_number(body)
                 continue
             if tag == b"Z":
                 self.unconfirmed[key[1:].decode()] = _decode_number(body)

@@ -109,6 +109,28 @@ def test_a_backup_has_the_stamp_of_the_first_message_that_a_webhook_lacks() -> N
     assert stamps[b"Znew"] == entries_of(trio)[last + 1].hlc
 
 
+def after_a_snapshot() -> Trio:
+    """Return storages of which TWO lacks entries of the webhook "behind", and none of "ahead"."""
+    trio = written(3)
+    trio.write(Follow("behind"))
+    trio.write(Follow("ahead"))
+    write(trio, 3, 5)
+    trio.run(1_000)
+    trio[TWO].core.held_replicas.lose_rows(trio.group(TWO))
+    trio.until(lambda: trio[TWO].core.counters["snapshots_installed"] == 1)
+    trio.write(FollowerMoved("ahead", trio.group(TWO).raft.log.first - 1))
+    trio.until(trio.applied_alike)
+    return trio
+
+
+def test_a_backup_names_the_webhooks_whose_next_entry_is_gone() -> None:
+    trio = after_a_snapshot()
+    begun(trio)
+    gone = trio.group(TWO).raft.log.first - 1
+    found = [row for row in all_pages(trio) if row[0][:1] == b"A"]
+    assert found == [(b"Abehind", encode(gone)), (b"A", encode(0))]
+
+
 def test_a_backup_that_nobody_reads_is_closed() -> None:
     trio = written(3)
     begun(trio)
