@@ -255,7 +255,8 @@ class BackupSource:
             if replica.raft.has_rows and self._multi_raft.leader_of(number):
                 reading = PartitionReader(replica, newest, self._rows, self._journal)
                 self._readings[number] = reading
-                self._facts.append(_facts_of(replica) | {"is_damaged": reading.fault is not None})
+                flaws = {"is_damaged": reading.fault is not None, "has_gaps": bool(reading.gaps)}
+                self._facts.append(_facts_of(replica) | flaws)
 
     def describe(self) -> dict[str, object]:
         """Return whether the snapshot is open, and a description of each partition in

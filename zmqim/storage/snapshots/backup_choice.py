@@ -49,14 +49,18 @@ def choose_snapshots(
 ) -> dict[int, Held]:
     """Return the storage for each partition: one whose snapshot has the log index in `wanted`.
 
-    Storages with many partitions come first, so that few snapshots are used. A damaged replica
-    comes last.
+    Storages with many partitions come first, so that few snapshots are used. A replica that
+    lacks entries of a webhook comes later, and a damaged replica comes last.
     """
     chosen: dict[int, Held] = {}
     for storage in sorted(opened, key=lambda one: (-len(opened[one]), one)):
         for number, facts in opened[storage].items():
-            # A storage of an earlier version does not report `is_damaged`.
-            is_needed = number not in chosen or chosen[number].facts.get("is_damaged", False)
+            is_needed = number not in chosen or _flaws(facts) < _flaws(chosen[number].facts)
             if is_needed and number in wanted and facts["applied"] >= wanted[number]:
                 chosen[number] = Held(storage, facts)
     return dict(sorted(chosen.items()))
+
+
+def _flaws(facts: Mapping[str, Any]) -> tuple[bool, bool]:
+    """Return the flaws of a replica, the worst first. Earlier versions do not report them."""
+    return facts.get("is_damaged", False), facts.get("has_gaps", False)

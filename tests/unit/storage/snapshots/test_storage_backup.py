@@ -131,6 +131,16 @@ def test_a_backup_names_the_webhooks_whose_next_entry_is_gone() -> None:
     assert found == [(b"Abehind", encode(gone)), (b"A", encode(0))]
 
 
+def test_a_backup_prefers_a_replica_with_all_entries_of_the_webhooks() -> None:
+    trio = after_a_snapshot()
+    lacking, whole = {0: begun(trio, TWO)}, {0: begun(trio, THREE)}
+    damaged = {0: whole[0] | {"is_damaged": True}}
+    wanted = {0: trio[ONE].last()}
+    assert choose_snapshots({TWO: lacking, THREE: whole}, wanted)[0].storage == THREE
+    assert choose_snapshots({TWO: whole, THREE: lacking}, wanted)[0].storage == TWO
+    assert choose_snapshots({TWO: lacking, THREE: damaged}, wanted)[0].storage == TWO
+
+
 def test_a_backup_that_nobody_reads_is_closed() -> None:
     trio = written(3)
     begun(trio)
