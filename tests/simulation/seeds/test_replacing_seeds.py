@@ -11,10 +11,12 @@ from random import Random
 import pytest
 from helpers.cores.seeds import assert_promises_hold, seeds
 
+from zmqim.meta.next_layout import with_replaced
 from zmqim.sim import run as sim_run
 from zmqim.sim.cluster import faults
 from zmqim.sim.cluster.faults import CALM, draw_replacing
-from zmqim.sim.run import Report, run
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.run import Report, Simulation, run
 from zmqim.sim.world import SECOND
 from zmqim.storage.cluster import meta_group
 
@@ -49,3 +51,25 @@ def test_a_replacement_at_a_wrong_time_is_noticed(
 ) -> None:
     (violation,) = _run(monkeypatch, minute_ms).violations
     assert violation.startswith(words)
+
+
+@pytest.mark.plain_source
+def test_the_replacement_of_a_healthy_storage_is_noticed_during_a_cut(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(faults, "MINUTE_MS", 1_000)
+    plan = replace(draw_replacing(Random(0)), storages=4, replicas=3, partitions=2, weather=CALM)
+    simulation = Simulation(0, Cores(), plan)
+    simulation._set_up()
+    *_, healthy, cut_off = simulation.storages
+    absences, watcher = simulation.absences, simulation.replacements
+    assert absences is not None
+    assert watcher is not None
+    absences._set_links(cut_off, simulation.cluster.network.cut)
+    watcher.start()
+    simulation.world.run_until(simulation.world.now + 8 * SECOND)
+    after = with_replaced(healthy.topology, [healthy.name])
+    assert after is not None
+    watcher.follow(after)
+    (complaint,) = simulation.history.replaced_early
+    assert complaint.startswith(f"version 2 replaces {healthy.name}")

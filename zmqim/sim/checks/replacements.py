@@ -17,8 +17,8 @@ UNNOTICED_US: Final = 2 * DRIVER_LOOK_MS * MS
 
 
 class ReplacementWatcher:
-    """Notes in the history each storage that is replaced although no other storage has missed it
-    for long enough. The watcher measures with the true time."""
+    """Notes in the history each storage that is replaced although no leader of the meta group has
+    missed it for long enough. The watcher measures with the true time."""
 
     def __init__(
         self, world: World, storages: Sequence[StorageNode], history: History, patience_us: int
@@ -34,9 +34,10 @@ class ReplacementWatcher:
         self._replaced: tuple[str, ...] = ()
 
     def start(self) -> None:
-        """Look at the links of all storages, now and regularly."""
+        """Look at the links of the meta group's leader, now and regularly."""
         now = self._world.now
-        for node in [node for node in self._storages if node.is_alive]:
+        # Other storages do not count: a storage that is cut off misses all healthy storages.
+        for node in filter(_leads_meta_group, self._storages):
             linked = {node.name, *node.core.multi_raft.peers.disks()}
             for name in [other.name for other in self._storages if other.name not in linked]:
                 since, last = self._missed.get((node.name, node.life, name), (now, now))
@@ -62,3 +63,8 @@ class ReplacementWatcher:
         ]
         self._overdue.clear()
         self._note_overdue()
+
+
+def _leads_meta_group(node: StorageNode) -> bool:
+    group = node.core.registry.group if node.is_alive else None
+    return group is not None and group.raft.lead is not None
