@@ -8,13 +8,14 @@ from random import Random
 import pytest
 
 from zmqim.ids import NodeName
-from zmqim.meta.next_layout import next_topology
+from zmqim.meta.next_layout import next_topology, paused
 from zmqim.sim import run as sim_run
 from zmqim.sim.cluster.faults import draw, is_whole
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import Simulation, text_of
 from zmqim.sim.world import MS, SECOND
 from zmqim.storage.cluster import meta_group
+from zmqim.storage.cluster.description import notes
 from zmqim.topology import parse
 
 FOUR = NodeName("storage-4")
@@ -41,10 +42,25 @@ def test_a_storage_that_stays_away_is_replaced_until_it_is_back(
         cores = [core for node in others for core in node.core.multi_raft.cores.values()]
         return {place.name for core in cores for place in core.config.voters if core.serving}
 
+    def status_says(words: str) -> bool:
+        return any(words in note for node in others for note in notes(node.core))
+
+    def pause(*, is_paused: bool) -> None:
+        simulation.operator._propose(others[0], paused(others[0].topology, is_paused=is_paused))
+
     assert FOUR in holders()
     four.kill()
     assert not simulation._wait((MINUTE_MS - 1_000) * MS, lambda: FOUR not in holders())
+    world = simulation.world
+    assert world.run_until(world.now + 10 * SECOND, lambda: others[0].topology.version == 2)
+    assert status_says("`zmqim apply --pause` stops the copies")
+    pause(is_paused=True)
+    assert simulation._wait(5 * SECOND, lambda: status_says("after `zmqim apply --resume`"))
+    assert not status_says("--pause")
+    pause(is_paused=False)
     assert simulation._wait(30 * SECOND, lambda: FOUR not in holders() and is_whole(others))
+    assert simulation._wait(5 * SECOND, lambda: status_says("hold its share until it runs"))
+    assert not status_says("--pause")
     assert others[0].topology.layout is not None
     assert others[0].topology.layout.replaced == (FOUR,)
     four.start()

@@ -56,12 +56,20 @@ def notes(core: StorageCore) -> list[str]:
     group = core.registry.group
     if group is None or group.raft.lead is None or group.state.layout is None:
         return []
-    replaced = [
-        f"{name} has been away for too long, so other storages take over those of its partitions"
-        " that have a majority (replace_after); `zmqim apply --pause` stops the copies"
-        for name in group.state.layout.layout.replaced
-    ]
+    replaced = [_replacement(group, name) for name in group.state.layout.layout.replaced]
     return replaced + _moves(core, group)
+
+
+def _replacement(group: MetaGroup, name: str) -> str:
+    """Return a sentence that says how far the replacement of the storage `name` is."""
+    assert group.state.layout is not None
+    cause = f"{name} has been away for too long (replace_after), so other storages"
+    if not group.state.holds(name):
+        return f"{cause} hold its share until it runs"
+    work = "take over those of its partitions that have a majority"
+    if group.state.layout.layout.is_paused:
+        return f"{cause} {work} after `zmqim apply --resume`"
+    return f"{cause} {work}; `zmqim apply --pause` stops the copies"
 
 
 def _moves(core: StorageCore, group: MetaGroup) -> list[str]:
