@@ -531,6 +531,12 @@ def restore_rows_of_another_moment(history: History) -> None:
 def restore_a_webhook_too_far_ahead(history: History) -> None:
     restore(history, seen(1), seen(2), seen(3))
     history.restored[0] = history.restored[0]._replace(skipping=("im",))
+    history.may_have_gaps = True
+
+
+def restore_a_gap_without_a_reason(history: History) -> None:
+    restore(history, seen(1), seen(2), seen(3))
+    history.restored[0] = history.restored[0]._replace(gaps=("im",))
 
 
 def fail_a_backup_without_a_reason(history: History) -> None:
@@ -645,6 +651,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-28", restore_deleted_content),
     ("I-28", restore_rows_of_another_moment),
     ("I-28", restore_a_webhook_too_far_ahead),
+    ("I-28", restore_a_gap_without_a_reason),
     ("I-28", fail_a_backup_without_a_reason),
     ("I-29", replace_a_storage_too_early),
     ("I-30", keep_content_after_a_complete_erasure),

@@ -46,6 +46,8 @@ class _Moment(NamedTuple):
     content: _Content
     unconfirmed: Mapping[str, int]
     """By webhook: the stamp at which it continues. Empty for a moment in the archive."""
+    gaps: Mapping[str, int]
+    """By webhook: the last entry of the gap that it reports first."""
 
 
 def restore_partition(
@@ -68,7 +70,8 @@ def restore_partition(
         name = f"the backup of partition {number} at entry {index} from {backup.storage}"
         loader = _load(folder, backup)
         state = loader.finish(bytes.fromhex(backup.facts["state"]), partitions)
-        moments.append(_Moment(name, index, backup.began, _content_of(state), loader.unconfirmed))
+        content = _content_of(state)
+        moments.append(_Moment(name, index, backup.began, content, loader.unconfirmed, loader.gaps))
         for stretch in [one for one in stretches if one.after <= index < one.last]:
             claims = [claim for claim in stretch.claims if claim[0] > index]
             for last, until_ms in [*claims[:1], *claims[1:][-1:]]:
@@ -76,7 +79,7 @@ def restore_partition(
                 _apply(state, map(decode_entry, bodies))
                 until = 0 if slack_us is None else (until_ms - WALL_EPOCH_MS) * MS - slack_us
                 later = f"{name} with the archive up to entry {last}"
-                moments.append(_Moment(later, last, until, _content_of(state), {}))
+                moments.append(_Moment(later, last, until, _content_of(state), {}, {}))
     model = ChatState(number, partitions, 1, RowView(MemoryRowStore()), HEADS_CACHED_MAX)
     for moment in sorted(moments, key=lambda one: one.applied):
         _apply(model, log[model.applied.index : moment.applied])
@@ -89,6 +92,7 @@ def restore_partition(
             {key: found[0].first_sequence for key, found in pages.items()},
             tuple(_differences(moment.content, _content_of(model))),
             tuple(_skipping(moment, model, log)),
+            tuple(moment.gaps),
         )
 
 
@@ -147,7 +151,7 @@ def _pages_of(state: ChatState, head: HeadRow) -> Iterator[MessagesPage]:
 
 def _skipping(moment: _Moment, model: ChatState, log: Sequence[Entry]) -> Iterator[str]:
     for name, stamp in moment.unconfirmed.items():
-        position = model.followers.positions[name]
+        position = max(model.followers.positions[name], moment.gaps.get(name, 0))
         if position < moment.applied and stamp > log[position].hlc:
             yield name
 

@@ -16,8 +16,10 @@ def backups_are_whole(history: History) -> Iterator[str]:
     for restored in history.restored:
         for part in restored.differences:
             yield f"{restored.name} differs from the log in {part}"
-        for webhook in () if history.may_have_gaps else restored.skipping:
+        for webhook in restored.skipping:
             yield f"webhook {webhook} would skip entries after {restored.name}"
+        for webhook in () if history.may_have_gaps else restored.gaps:
+            yield f"webhook {webhook} would report a gap without a reason after {restored.name}"
         yield from _lacking(history, restored)
         for seen in restored.messages:
             since = gone.get((seen.channel, seen.sequence), restored.until)

@@ -425,7 +425,9 @@ class Restored(NamedTuple):
     differences: tuple[str, ...] = ()
     """The parts that differ from the state that the log alone gives at the same index."""
     skipping: tuple[str, ...] = ()
-    """The webhooks that would continue behind an entry that they have not confirmed."""
+    """The webhooks that would pass an unconfirmed entry, and report no gap in its place."""
+    gaps: tuple[str, ...] = ()
+    """The webhooks that would report a gap."""
 
 
 @dataclass
