@@ -174,7 +174,7 @@ class Proposals:
         bundle = Bundle(source, item, len(query.parts))
         for number, part in enumerate(query.parts):
             replica = self._partitions.get(part.partition)
-            if replica is None or not replica.raft.accepts:
+            if replica is None or not replica.raft.accepts or replica.is_stuck:
                 bundle.put(number, b"")
             elif self._is_current(replica):
                 bundle.put(number, self._read_at_once(replica, wall_ms, part.query))

@@ -15,7 +15,8 @@ from zmqim.chat.codes import ChannelType, EventType, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import AppendEvent, Expire, SendMessage
-from zmqim.chat.results import Rejected, Sent
+from zmqim.chat.queries import HeadsQuery, HeadWanted, PartQuery, Together
+from zmqim.chat.results import Answers, Rejected, Sent
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import NodeName
 from zmqim.segments.layout import segment_name
@@ -171,6 +172,19 @@ def partition_of_group(world: StorageWorld, channel: str) -> int:
     return world.partition(route_key_of_channel(GROUP, channel))
 
 
+def answered_parts(world: StorageWorld, *channels: str) -> list[bool]:
+    """Read the heads of these groups in one bundle, and return which parts have an answer."""
+    parts = [
+        PartQuery(partition_of_group(world, one), HeadsQuery("ann", [HeadWanted(GROUP, one, 0)]))
+        for one in channels
+    ]
+    key = route_key_of_channel(GROUP, channels[0])
+    (outcome,) = world.outcomes(world.item(key, ItemKind.READ, encode(Together(parts))))
+    answers = result_of(outcome)
+    assert isinstance(answers, Answers)
+    return [bool(body) for body in answers.results]
+
+
 @pytest.mark.promise("P3")
 def test_without_another_replica_only_messages_that_need_the_damaged_part_are_refused(
     lone: StorageWorld,
@@ -212,6 +226,7 @@ def test_a_logged_message_that_needs_a_damaged_part_stops_only_its_partition(
     again = lone.item(key, ItemKind.WRITE, repeat)
     assert lone.outcomes(again)[0].code == OutcomeCode.UNAVAILABLE
     assert isinstance(lone.send(message("ann", OTHER, "other"))[0], Sent)
+    assert answered_parts(lone, OTHER, "g") == [True, False]
     lone.restart()
     assert isinstance(lone.send(message("ann", OTHER, "another"))[0], Sent)
     assert lone.core.partitions[number].fault is not None
