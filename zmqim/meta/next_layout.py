@@ -111,12 +111,12 @@ def _meta_storages(present: Topology, storages: Sequence[Storage]) -> tuple[Node
     count = next(count for count in META_VOTERS if count <= len(storages))
     zones = {storage.name: storage.zone for storage in storages}
     before = meta_voters(present.storages) if present.layout is None else present.layout.meta
-    # Storages that have the group keep it, and new ones are in other zones if there are enough.
-    chosen = [name for name in before if name in zones][:count]
+    # The voters spread over the zones. Storages that have the group keep it, if the zones allow.
+    chosen: list[NodeName] = []
     while len(chosen) < count:
         used = [zones[name] for name in chosen]
         free = sorted(name for name in zones if name not in chosen)
-        chosen.append(min(free, key=lambda name: used.count(zones[name])))
+        chosen.append(min(free, key=lambda name: (used.count(zones[name]), name not in before)))
     return tuple(sorted(chosen))
 
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from zmqim.errors import UsageError
 from zmqim.ids import NodeName
 from zmqim.layout import LAYOUT_LEVEL, joined, parted
-from zmqim.meta.next_layout import next_topology, paused
+from zmqim.meta.next_layout import next_topology, paused, with_replaced
 from zmqim.meta.operations import (
     Accepted,
     BootGrant,
@@ -200,3 +200,31 @@ def test_a_pause_changes_nothing_but_the_version() -> None:
     assert held.layout is not None
     assert after.layout is not None
     assert held.layout == replace(after.layout, version=3, is_paused=True)
+
+
+def zoned(zones: str) -> str:
+    """Return a topology file with a storage in each of these zones. A `-` leaves a number out."""
+    return text() + "".join(
+        f'[[storage]]\nname = "storage-{number}"\nzone = "{zone}"\n'
+        for number, zone in enumerate(zones, 1)
+        if zone != "-"
+    )
+
+
+def meta_of(after: Topology | None) -> str:
+    """Return the numbers of the storages that have the meta group."""
+    assert after is not None
+    assert after.layout is not None
+    return "".join(name[-1] for name in after.layout.meta)
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "meta"),
+    [("aabbc", "aab-c", "135"), ("aab", "aabc", "134"), ("aabc", "aabd", "134")],
+)
+def test_the_meta_group_spreads_over_the_zones(before: str, after: str, meta: str) -> None:
+    assert meta_of(next_topology(parse(zoned(before), "t"), zoned(after))) == meta
+
+
+def test_a_replacement_leaves_no_majority_of_the_meta_group_in_one_zone() -> None:
+    assert meta_of(with_replaced(parse(zoned("aabbc"), "t"), [FOUR])) == "135"

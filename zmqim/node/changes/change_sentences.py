@@ -73,7 +73,8 @@ def _storage_changes(before: Topology, after: Topology, replica_bytes: int) -> I
             explained += count
             # A storage with the only copies must send all of them itself.
             work = _work(count, replica_bytes, receivers if len(old[0]) > 1 else 1)
-            yield f"{name} leaves: first it gives its {count} replicas away{work}"
+            first = f": first it gives its {count} replicas away{work}" if count else ""
+            yield f"{name} leaves{first}"
     copies, next_copies = len(old[0]), len(new[0])
     rest = sum(gained.values())
     if next_copies > copies:
