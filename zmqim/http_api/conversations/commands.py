@@ -7,11 +7,13 @@ among all commands of the person (`zmqim.chat.machine.shown_commands`).
 
 from __future__ import annotations
 
+from typing import Final
+
 from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, named_in
-from zmqim.chat.codes import Reason
+from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.machine.rows.row_structs import ConversationRow
 from zmqim.chat.operations import (
     AcknowledgeCommands,
@@ -41,6 +43,9 @@ from zmqim.http_api.partitions.requests import channel_of, check_group, check_ui
 NOTED_TRIES = 5
 """Maximum number of tries of /message/sync to give numbers to new commands. A try fails if another
 call for the person was faster. When reached: the call is refused with 503."""
+
+_WITHOUT_REPORTS: Final = TYPES_WITHOUT_CONVERSATION | {ChannelType.COMMUNITY_TOPIC}
+"""Types of channels whose conversations get no report when a member joins or leaves."""
 
 
 @post("/message/sync", status_code=200, tags=["messages"])
@@ -136,7 +141,7 @@ async def _gets_commands(
     if not await directory.commands([wanted], 1):
         return False  # The user was removed, or the commands no longer exist.
     row = await _conversation(directory, uid, channel_type, channel_id)
-    if channel_type not in TYPES_WITHOUT_CONVERSATION and await directory.is_behind(uid, row):
+    if channel_type not in _WITHOUT_REPORTS and await directory.is_behind(uid, row):
         # `uid` has just joined or returned. Only this case waits, because an outbox is stuck while
         # any partition that it writes to has no leader.
         await directory.wait_for_outbox(channel_type, channel_id)

@@ -81,6 +81,16 @@ def test_only_the_bind_of_a_new_member_needs_the_outbox(
     assert rig.post("/message/cmd/bind", **GROUP, uid=uid)[0] == status
 
 
+def test_a_bind_to_a_topic_needs_no_outbox(rig: HttpRig, monkeypatch: pytest.MonkeyPatch) -> None:
+    topic = {"channel_id": "c@t", "channel_type": 5}
+    rig.done("/channel", channel_id="c", channel_type=4, subscribers=["ada"])
+    rig.done("/conversations/activate", uid="ada", channels=[topic])
+    command(rig, "before", (5, "c@t"))
+    refuse(rig, monkeypatch, OutboxQuery, OutcomeCode.UNAVAILABLE)
+    rig.done("/message/cmd/bind", **topic, uid="ada")
+    assert shown(rig) == ["before"]
+
+
 def test_a_bind_works_with_a_storage_that_does_not_know_the_query_for_a_membership(
     rig: HttpRig, monkeypatch: pytest.MonkeyPatch
 ) -> None:
