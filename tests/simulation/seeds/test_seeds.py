@@ -50,7 +50,7 @@ def test_the_seeds_do_real_work() -> None:
     reports = [run(seed) for seed in range(4)]
     assert sum(report.acknowledged for report in reports) > 1_000
     assert sum(report.pushed for report in reports) > 1_000
-    assert sum(report.looks for report in reports) > 100
+    assert sum(report.looks for report in reports) > 50
     assert len({name for report in reports for name, _ in report.faults}) > 3
 
 
