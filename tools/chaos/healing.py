@@ -262,7 +262,7 @@ def rot_rows_and_lose_disk(played: Round) -> str:
     with cluster.stopped("storage-2"):
         done = rot_partition(cluster.folder_of(name), partition, random.random())
         empty(cluster, "storage-2")
-    return done
+    return str(done)
 
 
 def rot_until_compaction(played: Round) -> str:

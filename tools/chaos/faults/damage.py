@@ -20,6 +20,8 @@ KEPT = "chaos-kept"
 """End of the name of a hard link to the storage's file NODE. The link is beside the storage's
 folder. With it, a deleted NODE can be restored with the same inode."""
 TORN_BYTES_MAX = 4_096
+SEARCHES_MAX = 10
+"""Maximum number of searches for a table. A compaction can remove the table that a search found."""
 
 _PATTERNS = {
     "journal log": "raft/g*[0-9]/*.log",
@@ -76,6 +78,18 @@ class Damage:
         _kept(self.path).unlink(missing_ok=True)
 
 
+@dataclass(frozen=True)
+class Rot:
+    """A changed byte in a file of a storage."""
+
+    folder: Path
+    path: Path
+    place: int
+
+    def __str__(self) -> str:
+        return f"byte {self.place:,} of {self.path.relative_to(self.folder)}"
+
+
 def damage(folder: Path, random: Random, file: str = "", way: str = "") -> Damage | None:
     """Damage one file in a storage's folder. Choose the file and the kind of damage at random
     unless they are given. Return None if there is no such file."""
@@ -89,28 +103,32 @@ def damage(folder: Path, random: Random, file: str = "", way: str = "") -> Damag
     return None
 
 
-def rot(folder: Path, file: str, share: float = 0.5) -> str:
+def rot(folder: Path, file: str, share: float = 0.5) -> Rot | None:
     """Change one byte in the largest file of a kind. The storage may be running.
 
-    With `share` 0.5 the byte is in the middle of the file. Return a description, or an empty string
-    if there is no such file yet.
+    With `share` 0.5 the byte is in the middle of the file. Return None if there is no such file
+    yet.
     """
-    found = [path for path in folder.glob(_PATTERNS[file]) if path.stat().st_size]
-    if not found:
-        return ""
-    path = max(found, key=lambda one: one.stat().st_size)
-    return _flip(folder, path, int(path.stat().st_size * share))
+    for _ in range(SEARCHES_MAX):
+        with suppress(FileNotFoundError):
+            sizes = [(path.stat().st_size, path) for path in folder.glob(_PATTERNS[file])]
+            size, path = max(sizes, default=(0, folder))
+            if size:
+                return _flip(folder, path, int(size * share))
+    return None
 
 
-def rot_partition(folder: Path, partition: int, share: float = 0.0) -> str:
+def rot_partition(folder: Path, partition: int, share: float = 0.0) -> Rot:
     """Change one byte in a stored message of a partition, so that a copy of the partition reads
     this byte.
 
-    With `share` 0.5, half of the messages in the file are before the byte. Return a description.
+    With `share` 0.5, half of the messages in the file are before the byte.
     """
-    found = message_in_table(folder, partition, share)
-    assert found is not None, f"{folder} has no table with messages of partition {partition}"
-    return _flip(folder, *found)
+    for _ in range(SEARCHES_MAX):
+        if found := message_in_table(folder, partition, share):
+            with suppress(FileNotFoundError):
+                return _flip(folder, *found)
+    raise AssertionError(f"{folder} has no table with messages of partition {partition}")
 
 
 def message_in_table(folder: Path, partition: int, share: float = 0.0) -> tuple[Path, int] | None:
@@ -133,13 +151,13 @@ def message_in_table(folder: Path, partition: int, share: float = 0.0) -> tuple[
     return best and best[1:]
 
 
-def _flip(folder: Path, path: Path, place: int) -> str:
+def _flip(folder: Path, path: Path, place: int) -> Rot:
     with path.open("r+b") as content:
         content.seek(place)
         (byte,) = content.read(1)
         content.seek(place)
         content.write(bytes([byte ^ 1]))
-    return f"byte {place:,} of {path.relative_to(folder)}"
+    return Rot(folder, path, place)
 
 
 def _damaged(path: Path, kind: str, way: str, random: Random) -> Damage:

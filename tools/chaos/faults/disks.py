@@ -12,7 +12,7 @@ import shutil
 import signal
 
 from tools.chaos.cluster import Cluster, NotInTime
-from tools.chaos.faults.damage import Damage, damage, message_in_table, rot, rot_partition
+from tools.chaos.faults.damage import Damage, Rot, damage, message_in_table, rot, rot_partition
 from tools.chaos.faults.rig import RECOVERY_SECONDS_MAX, REPLICATION_SECONDS_MAX, Rig
 
 MAJORITY_NEEDS = 3
@@ -21,6 +21,8 @@ MAJORITY_NEEDS = 3
 
 ROTTEN_SECONDS_MAX = 120.0
 """Maximum time until every partition is fully replicated again after a byte was changed."""
+ROTS_MAX = 5
+"""Maximum number of attempts to change a byte that the storage reads afterwards."""
 INTERRUPTED = 0.5
 """Share of the rebuilds during which another process is killed."""
 
@@ -110,22 +112,16 @@ def rot_rows_and_lose_disk(rig: Rig) -> str:
     partition = rig.random.randrange(cluster.ring.partitions)
     name = str(cluster.ring.placement[partition][0])
     lost = rig.random.choice([one for one in cluster.named("storage") if one != name])
-    before = times_set_aside(cluster, name)
-    folder = cluster.folder_of(name)
     try:
-        cluster.wait(
-            lambda: cluster.leaders()[partition] == name and message_in_table(folder, partition),
-            RECOVERY_SECONDS_MAX,
-            f"{name} leads partition {partition} and has a table with messages of it",
-        )
-        with cluster.stopped(lost):
-            done = rot_partition(folder, partition)
-            empty(cluster, lost)
-        cluster.wait(
-            lambda: times_set_aside(cluster, name) > before,
-            ROTTEN_SECONDS_MAX,
-            f"{name} meets {done}",
-        )
+        for _ in range(ROTS_MAX):
+            if done := _rot_and_lose(cluster, partition, name, lost):
+                break
+            rig.count("rotten row: a compaction was faster")
+            cluster.wait(
+                cluster.is_whole, REPLICATION_SECONDS_MAX, f"{lost} is fully replicated again"
+            )
+        else:
+            raise NotInTime(f"{name} met none of {ROTS_MAX} changed bytes")
         seconds = cluster.wait(
             cluster.is_whole, ROTTEN_SECONDS_MAX, f"fully replicated again ({name}: {done})"
         )
@@ -133,6 +129,34 @@ def rot_rows_and_lose_disk(rig: Rig) -> str:
         rig.findings.append(str(error))
         return f"{name}, partition {partition}, {lost} lost its disk: not in time"
     return f"{name}, {done}, {lost} lost its disk: replicated {seconds:.1f} s after it was met"
+
+
+def _rot_and_lose(cluster: Cluster, partition: int, leader: str, lost: str) -> Rot | None:
+    """Change a byte in the rows of `leader`, empty the folder of `lost`, and wait until `leader`
+    finds the byte.
+
+    A running compaction may have read the byte just before the change. The compaction then replaces
+    the table with a good one, and nothing is damaged. Return None in this case.
+    """
+    folder = cluster.folder_of(leader)
+    before = times_set_aside(cluster, leader)
+
+    def is_met() -> bool:
+        return times_set_aside(cluster, leader) > before
+
+    cluster.wait(
+        lambda: cluster.leaders()[partition] == leader and message_in_table(folder, partition),
+        RECOVERY_SECONDS_MAX,
+        f"{leader} leads partition {partition} and has a table with messages of it",
+    )
+    with cluster.stopped(lost):
+        done = rot_partition(folder, partition)
+        empty(cluster, lost)
+    # A storage creates its folder in quarantine/ before it moves the table there.
+    cluster.wait(
+        lambda: is_met() or not done.path.exists(), ROTTEN_SECONDS_MAX, f"{leader} meets {done}"
+    )
+    return done if is_met() else None
 
 
 def times_set_aside(cluster: Cluster, name: str) -> int:
