@@ -78,7 +78,10 @@ def test_a_report_that_would_mislead_is_refused() -> None:
 @pytest.mark.slow
 def test_both_topologies_are_measured() -> None:
     done = subprocess.run(
-        [*COMMAND, "--seconds=1", "--encrypted-bus"], capture_output=True, text=True, check=False
+        [*COMMAND, "--seconds=1", "--encrypted-bus", "--single"],
+        capture_output=True,
+        text=True,
+        check=False,
     )
     assert done.returncode == 0, done.stderr
     results = json.loads(done.stdout)["results"]

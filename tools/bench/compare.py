@@ -13,6 +13,8 @@ Options:
   --half             Measure three-storages also at half of its highest rate.
   --groups           Measure three-storages also with 1,000 groups of 10 members, 4,096 people
                      online, and 1,000 messages per second.
+  --single           Spread the full load over 400 connections with 1 message in flight each. Each
+                     message then travels without others of its channel, as in most chats.
   --only WORD        Measure only the servers whose name contains WORD, for example `three`.
   --rounds N         Number of times that every server is measured [default: 5].
   --seconds S        Measured time of each load [default: 10].
@@ -86,6 +88,8 @@ def main() -> int:
     os.environ["PYTHONPATH"] = f"{Path(zmqim.__file__).parents[1]}:{ROOT}"
     treat_signals_as_ctrl_c()
     full = full_load_of(arguments)
+    if arguments["--single"]:
+        full = replace(full, connections=full.connections * full.in_flight, in_flight=1)
     servers = servers_of(arguments)
     if not servers:
         say(f"--only: no server's name contains {arguments['--only']!r}.")
