@@ -55,7 +55,7 @@ from typing import Any, TextIO
 
 from docopt import DocoptExit, docopt
 
-from zmqim.commands.parts.unread_output import dropping_unread_output
+from zmqim.commands.output.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_DISK, EXIT_INTERRUPTED, EXIT_OK, EXIT_USAGE, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.limits import BACKGROUND_NICENESS

@@ -95,10 +95,10 @@ from zmqim.backup.restoring.adopt import adopt
 from zmqim.backup.restoring.gaps import Lost, sentence_of_lost
 from zmqim.backup.restoring.restore import Replay, restore
 from zmqim.backup.verify import check_backup, check_log
+from zmqim.commands.output.progress import ProgressLine, StatusLine, after_interruption
+from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.first_start import print_first_start
-from zmqim.commands.parts.progress import ProgressLine, StatusLine, after_interruption
-from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_FAILED, EXIT_OK, DamagedData, UsageError
 from zmqim.limits import CLOCK_JUMP_MS
 from zmqim.node.cluster import running_cluster

@@ -46,7 +46,7 @@ from rich.console import Console
 from zmqim.bench.plan import Plan, Shape
 from zmqim.bench.report import show
 from zmqim.bench.run import measure
-from zmqim.commands.parts.json_output import print_json
+from zmqim.commands.output.json_output import print_json
 from zmqim.errors import EXIT_FAILED, EXIT_OK, NotRunning, UsageError
 from zmqim.node.cluster import Running, running_cluster
 

@@ -36,9 +36,9 @@ from typing import Any, TextIO
 
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.client import Client, Message, text_payload
+from zmqim.commands.output.line_editor import LineEditor
 from zmqim.commands.parts.access import Access, access_of
 from zmqim.commands.parts.encodings import check_words
-from zmqim.commands.parts.line_editor import LineEditor
 from zmqim.commands.tail import line_of, replace_missing_characters
 from zmqim.errors import EXIT_OK, RefusedByServer, UsageError, ZmqimError
 

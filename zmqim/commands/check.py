@@ -19,7 +19,7 @@ from urllib.parse import urlsplit
 
 from rich.table import Table
 
-from zmqim.commands.parts.tables import print_table
+from zmqim.commands.output.tables import print_table
 from zmqim.errors import EXIT_OK, UsageError
 from zmqim.gateway.listeners.certificate import CertificateFiles
 from zmqim.ring.guarantee import guarantee, warnings

@@ -26,7 +26,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from zmqim.bus.messages import Role
-from zmqim.commands.parts.json_output import print_json
+from zmqim.commands.output.json_output import print_json
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.folders import DataFolder

@@ -48,11 +48,11 @@ from typing import Any
 
 from rich.table import Table
 
+from zmqim.commands.output.json_output import print_json
+from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts import bus_keys
 from zmqim.commands.parts.browser_link import local_listener, new_link
-from zmqim.commands.parts.json_output import print_json
 from zmqim.commands.parts.key_file import add_key, changing_keys, keys_in
-from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_OK, NotRunning, UsageError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.http_api.named_keys import file_in, text_of

@@ -39,9 +39,9 @@ from rich.table import Table
 from zmqim.backup.restoring.adopt import answering
 from zmqim.backup.restoring.gaps import sentence_of_lost
 from zmqim.backup.restoring.recover import Recovered, Remains, damaged_blocks, recover, remains_of
+from zmqim.commands.output.progress import ProgressLine, after_interruption
+from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts.first_start import print_first_start
-from zmqim.commands.parts.progress import ProgressLine, after_interruption
-from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_OK, UsageError
 from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import ranges

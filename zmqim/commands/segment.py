@@ -77,9 +77,9 @@ from rich.table import Table
 from rich.text import Text
 
 from zmqim import limits
-from zmqim.commands.parts.json_output import print_json
-from zmqim.commands.parts.progress import ProgressLine
-from zmqim.commands.parts.tables import print_table
+from zmqim.commands.output.json_output import print_json
+from zmqim.commands.output.progress import ProgressLine
+from zmqim.commands.output.tables import print_table
 from zmqim.errors import (
     EXIT_DATA_DAMAGED,
     EXIT_OK,

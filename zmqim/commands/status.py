@@ -45,8 +45,8 @@ from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
-from zmqim.commands.parts.json_output import print_json
-from zmqim.commands.parts.tables import print_table
+from zmqim.commands.output.json_output import print_json
+from zmqim.commands.output.tables import print_table
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.limits import LEADERLESS_MS
 from zmqim.node.cluster import Running, ask_all, running_cluster

@@ -34,9 +34,9 @@ from typing import Any
 
 from zmqim.chat.codes import ChannelType
 from zmqim.client import Message
+from zmqim.commands.output.line_editor import CONTROL
 from zmqim.commands.parts.access import Access, access_of
 from zmqim.commands.parts.encodings import check_words
-from zmqim.commands.parts.line_editor import CONTROL
 from zmqim.errors import EXIT_OK, UsageError
 
 LOOK_SECONDS = 0.25

@@ -36,8 +36,8 @@ from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
-from zmqim.commands.parts.json_output import print_json
-from zmqim.commands.parts.tables import stdout_console
+from zmqim.commands.output.json_output import print_json
+from zmqim.commands.output.tables import stdout_console
 from zmqim.errors import EXIT_OK, UsageError, ZmqimError
 from zmqim.limits import MB
 from zmqim.node.cluster import Running, ask_all, running_cluster

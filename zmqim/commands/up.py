@@ -28,9 +28,9 @@ import orjson
 
 from zmqim.bus.keys import NO_KEY
 from zmqim.bus.messages import Role
+from zmqim.commands.output.printer import Printer
 from zmqim.commands.parts.browser_link import local_listener, new_link
 from zmqim.commands.parts.encodings import check_paths
-from zmqim.commands.parts.printer import Printer
 from zmqim.commands.parts.start_checks import check_hook_secrets, check_stored_data, hooks_of
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean

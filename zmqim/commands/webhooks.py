@@ -42,8 +42,8 @@ from typing import Any, NamedTuple
 
 from rich.table import Table
 
+from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts.access import access_of
-from zmqim.commands.parts.tables import print_table
 from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError
 from zmqim.gateway.webhooks.http_post import Poster, Taken
 from zmqim.gateway.webhooks.letters import TAKEN_BY_ANOTHER, DeadLetters, Letter, all_letters

@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 
 from zmqim.cli import main
+from zmqim.commands.output.json_output import print_json
 from zmqim.commands.parts.first_start import print_first_start
-from zmqim.commands.parts.json_output import print_json
 from zmqim.commands.up import _description
 from zmqim.errors import EXIT_USAGE
 from zmqim.node.cluster import running_cluster

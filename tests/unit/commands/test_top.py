@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from rich.console import Console
 
-from zmqim.commands.parts.tables import stdout_console
+from zmqim.commands.output.tables import stdout_console
 from zmqim.commands.top import _row, shown
 
 LOAD = {"messages": 500, "pushes": 900, "uptime_ms": 60_000, "latency_p99_us": 2_500}

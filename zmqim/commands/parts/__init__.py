@@ -1,1 +1,1 @@
-"""Parts of the commands: checks, access to a cluster, and output for people."""
+"""Parts of the commands: checks, keys, and access to a cluster."""

@@ -9,7 +9,7 @@ from threading import Thread
 
 import pytest
 
-from zmqim.commands.parts import printer
+from zmqim.commands.output import printer
 from zmqim.commands.up import Terminal
 from zmqim.limits import MB
 from zmqim.node.folders import DataFolder

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from zmqim.commands.parts.progress import after_interruption
+from zmqim.commands.output.progress import after_interruption
 
 
 def test_an_interrupted_command_says_what_has_changed(capsys: pytest.CaptureFixture[str]) -> None:

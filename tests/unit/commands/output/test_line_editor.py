@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from zmqim.commands.parts.line_editor import CHARACTERS_MAX, LineEditor
+from zmqim.commands.output.line_editor import CHARACTERS_MAX, LineEditor
 
 ERASE = "\r\x1b[J"
 
