@@ -13,9 +13,10 @@ import pytest
 
 from zmqim.cli import main
 from zmqim.commands import apply, join
-from zmqim.commands.parts.change_checks import check_hosts
+from zmqim.commands.parts.change_checks import about_silent_storages, check_hosts
 from zmqim.errors import DeadlinePassed, NotAdmitted, PortInUse, UsageError
-from zmqim.meta.next_layout import next_topology, paused
+from zmqim.ids import NodeName
+from zmqim.meta.next_layout import next_topology, paused, with_replaced
 from zmqim.node.bus_client import BusClient
 from zmqim.node.cluster import Running
 from zmqim.node.folders import DataFolder, write_json
@@ -212,3 +213,24 @@ def test_an_undo_says_what_to_run_in_place_of_a_second_undo(
         assert "Nothing to change" in capsys.readouterr().out
     finally:
         os.close(lock)
+
+
+def test_the_plan_promises_no_copies_for_a_storage_that_was_replaced(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    three = f'replicas = 3\n{TEXT}[[storage]]\nname = "storage-2"\n[[storage]]\nname = "storage-3"\n'
+    four, silent = read_learned(three + '[[storage]]\nname = "storage-4"\n'), NodeName("storage-4")
+    monkeypatch.setattr(Running, "bus", lambda _: BusClient(four.cluster_id, {}, ["none"]))
+    monkeypatch.setattr(BusClient, "silent", lambda *_: [silent])
+
+    def plan(present: Topology | None) -> list[str]:
+        assert present is not None
+        wanted = next_topology(present, three)
+        return list(about_silent_storages(running(tmp_path), present, wanted))
+
+    assert plan(four) == [
+        "storage-4 does not answer: its replicas are copied from the other storages instead"
+    ]
+    assert plan(with_replaced(four, [silent])) == [
+        "storage-4 does not answer, but it has no share of the partitions"
+    ]

@@ -102,7 +102,9 @@ def about_silent_storages(running: Running, present: Topology, wanted: Topology)
                 f"{name} does not answer, and {count} of its partitions have no majority without"
                 " it: it can leave only when it is back"
             )
-        else:
+        elif any(name in owners for owners in placement):
             yield (
                 f"{name} does not answer: its replicas are copied from the other storages instead"
             )
+        else:
+            yield f"{name} does not answer, but it has no share of the partitions"
