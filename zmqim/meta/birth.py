@@ -23,6 +23,8 @@ from collections.abc import Iterable
 from enum import Enum
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import Message
 from zmqim.bus.replication import BirthOffer, BirthStatus
@@ -325,13 +327,21 @@ class BirthCore:
         elif self.record is not None:
             return
         elif record.names(self._name, self._node_uuid):
-            expected = born(self._cluster_id, self._ring, self._storages, record.node_uuids)
-            if expected.digest == record.digest:
+            if self._fits_topology(record):
                 self._write(record)
             else:
                 self._foreign.add(source)
         elif record.complete:
             self._write(record)
+
+    def _fits_topology(self, record: BirthRecord) -> bool:
+        """Return True if this storage would write the same record, apart from the meta group.
+
+        A founder of another version may choose other voters for the meta group. The digest covers
+        these voters, so a birth is complete only if all storages have the founder's choice.
+        """
+        own = born(self._cluster_id, self._ring, self._storages, record.node_uuids)
+        return replace(own, genesis=(*own.genesis[:-1], record.genesis[-1])).digest == record.digest
 
     def _look_for_all(self, record: BirthRecord) -> None:
         """Complete the birth if all storages that kept their disks have the record, or if another

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from zmqim.errors import UsageError
 from zmqim.ids import NodeName
 from zmqim.layout import Layout, LeavingStorage, joined, parted
-from zmqim.meta.record import META_VOTERS, meta_voters
+from zmqim.meta.record import meta_voters
 from zmqim.ring.document import birth_hash_of, ring_of
 from zmqim.ring.placement import Share, changed
 from zmqim.topology import read_learned
@@ -108,16 +108,9 @@ def _addresses(processes: Iterable[Process]) -> tuple[tuple[NodeName, str], ...]
 
 
 def _meta_storages(present: Topology, storages: Sequence[Storage]) -> tuple[NodeName, ...]:
-    count = next(count for count in META_VOTERS if count <= len(storages))
-    zones = {storage.name: storage.zone for storage in storages}
+    # An earlier version may have chosen other first voters. Then one more replica may move.
     before = meta_voters(present.storages) if present.layout is None else present.layout.meta
-    # The voters spread over the zones. Storages that have the group keep it, if the zones allow.
-    chosen: list[NodeName] = []
-    while len(chosen) < count:
-        used = [zones[name] for name in chosen]
-        free = sorted(name for name in zones if name not in chosen)
-        chosen.append(min(free, key=lambda name: (used.count(zones[name]), name not in before)))
-    return tuple(sorted(chosen))
+    return meta_voters(storages, before)
 
 
 def _check(present: Topology, wanted: Topology) -> None:

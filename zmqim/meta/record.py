@@ -4,11 +4,14 @@ The record follows from the topology and from the node uuids of the storages, so
 check a record that it is offered. The uuid of each group is made from those node uuids. So if there
 ever were two births, they would have no group in common, and no replica of one would accept a
 message from the other.
+
+The first voters of the meta group are an exception, because versions of zmqim choose them
+differently. The founder chooses them, and the other storages read them from the record.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 
 import msgspec
 
@@ -114,20 +117,21 @@ def born(
     return BirthRecord(cluster_id, uuids, ring.version, ring.hash, ring.partitions, tuple(genesis))
 
 
-def meta_voters(storages: Iterable[StorageLike]) -> tuple[NodeName, ...]:
-    """Return the storages that hold the meta group.
+def meta_voters(
+    storages: Iterable[StorageLike], before: Collection[NodeName] = ()
+) -> tuple[NodeName, ...]:
+    """Return the storages that hold the meta group, spread evenly over the zones.
 
-    These are the first storages by name, in distinct zones if there are enough zones.
+    As far as the zones allow, the voters `before` come first, and then the first storages by name.
     """
-    ordered = sorted(storages, key=lambda one: one.name)
-    count = next(count for count in META_VOTERS if count <= len(ordered))
-    zones: set[str] = set()
-    first_of_zone: list[NodeName] = []
-    others: list[NodeName] = []
-    for storage in ordered:
-        (others if storage.zone in zones else first_of_zone).append(storage.name)
-        zones.add(storage.zone)
-    return tuple(sorted([*first_of_zone, *others][:count]))
+    zones = {storage.name: storage.zone for storage in storages}
+    count = next(count for count in META_VOTERS if count <= len(zones))
+    chosen: list[NodeName] = []
+    while len(chosen) < count:
+        used = [zones[name] for name in chosen]
+        free = sorted(name for name in zones if name not in chosen)
+        chosen.append(min(free, key=lambda name: (used.count(zones[name]), name not in before)))
+    return tuple(sorted(chosen))
 
 
 def _group_uuid(seed: bytes, number: int) -> bytes:

@@ -184,6 +184,22 @@ def test_the_record_of_another_topology_is_not_written(cluster: bytes) -> None:
     assert two.sentence.startswith("storage-1 holds the birth record of another topology")
 
 
+def test_only_the_founder_chooses_the_first_voters_of_the_meta_group() -> None:
+    """storage-1 runs a version that chooses other voters."""
+    other = born(CLUSTER, ring_for(3), shares_of(2), UUIDS)
+    assert other.genesis[-1] != RECORD.genesis[-1]
+    two = linked(core(TWO), ONE, THREE)
+    two.receive(ONE, BirthOffer(other.encode()))
+    assert two.turn(1)[0] == WriteBirth(other)
+    # A storage with other voters in its record does not count for this birth.
+    two.receive(THREE, RUNNING)
+    two.turn(2)
+    assert two.phase is Phase.WAITING
+    two.linked(THREE, UUIDS[THREE])
+    two.receive(THREE, BirthStatus(other.digest, False, False))
+    assert CompleteBirth(other.with_complete(True)) in two.turn(3)
+
+
 def test_invalid_records_and_foreign_messages_are_counted() -> None:
     two = linked(core(TWO), ONE)
     two.receive(ONE, BirthOffer(b"?"))
@@ -216,7 +232,8 @@ def test_the_meta_group_lives_on_one_three_or_five_in_distinct_zones() -> None:
     assert names("a", "b", "c") == "s0 s1 s2"
     assert names("a", "a", "b", "c") == "s0 s2 s3"
     assert names("a", "a", "b", "b") == "s0 s1 s2"
-    assert names("a", "a", "a", "b", "c", "c") == "s0 s1 s2 s3 s4"
+    assert names("a", "a", "a", "b", "c", "c") == "s0 s1 s3 s4 s5"
+    assert names(*"aaabbbccc") == "s0 s1 s3 s4 s6"
     assert names("a", "a", "b", "c", "d", "e") == "s0 s2 s3 s4 s5"
 
 
