@@ -555,6 +555,10 @@ def replace_a_storage_too_early(history: History) -> None:
     history.replaced_early.append("version 2 replaces storage-1 too early")
 
 
+def put_most_voters_into_one_zone(history: History) -> None:
+    history.zone_failures.append("version 2 puts 2 of the 3 voters of group 1 into zone a")
+
+
 def keep_content_after_a_complete_erasure(history: History) -> None:
     history.deletions.append(Deletion(9 * SECOND, sender=seen(1).from_uid, answered=10 * SECOND))
     history.completed.append(Completed(11 * SECOND, "storage-1", frozenset({seen(1).message_id})))
@@ -655,6 +659,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-28", fail_a_backup_without_a_reason),
     ("I-29", replace_a_storage_too_early),
     ("I-30", keep_content_after_a_complete_erasure),
+    ("I-31", put_most_voters_into_one_zone),
 ]
 
 

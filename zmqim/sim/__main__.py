@@ -21,6 +21,7 @@ Options:
   --forgetting  As --seals, ask whether an erasure is complete, and remove a webhook.
   --logins     Let people sign in on one new phone after the other.
   --splits     Split the network of three hosts, for up to 40 s at a time.
+  --zones      Put the storages into zones, and let whole zones fail, also while replicas move.
   --jobs N     Number of seeds that run at the same time, in a process each [default: 1].
   --held FILE  Skip the seeds that FILE lists as passed, and add those that pass now. Remove FILE
                when the code changes.

@@ -32,6 +32,7 @@ from zmqim.sim.checks.history import Gauge, History
 from zmqim.sim.checks.moves import MoveWatcher
 from zmqim.sim.checks.promises import check
 from zmqim.sim.checks.replacements import ReplacementWatcher
+from zmqim.sim.checks.zones import NOTICED_US, ZoneWatcher, can_spread
 from zmqim.sim.cluster.absences import Absences
 from zmqim.sim.cluster.disk import Disk
 from zmqim.sim.cluster.faults import CALM, WORLDS, Nemesis, Plan, draw, has_majorities, is_whole
@@ -88,6 +89,8 @@ REPLACED_US_MAX = 40 * SECOND
 """Maximum time for the replacement of a storage, in addition to `replace_after`."""
 CHANGES_BEFORE_US = 4 * SECOND
 """Time from the start of the operator until `replace_after` has passed."""
+CHANGE_US = 3 * SECOND
+"""Time that a small change takes without faults."""
 LEFT_US = 5 * SECOND
 """Time after which all views lack a storage that left, even if its farewell was lost."""
 ANSWERS_US_MAX = 40 * SECOND
@@ -230,6 +233,7 @@ class Simulation:
             self.storages,
             self.plan.changes,
             lambda numbers, replicas: text_of(self.plan, numbers, replicas),
+            self.plan.zones,
         )
         self._version = 1
         self._elections_us: list[int] = []
@@ -264,6 +268,11 @@ class Simulation:
             self.replacements = ReplacementWatcher(
                 self.world, self.storages, self.history, patience
             )
+        self.zone_watcher: ZoneWatcher | None = None
+        if self.plan.zones:
+            self.zone_watcher = ZoneWatcher(
+                self.cluster, self.storages, self.history, self.nemesis.outages
+            )
 
     def _make_nodes(self, cluster: Cluster) -> None:
         for process in cluster.topology.processes():
@@ -291,6 +300,8 @@ class Simulation:
             self.replacements.follow(topology)
         if self.watcher is not None and topology.layout is not None:
             self.watcher.follow(topology.layout)
+        if self.zone_watcher is not None:
+            self.zone_watcher.follow(topology)
         known = {node.name for node in self.storages}
         named = {storage.name for storage in topology.storages}
         for node in [node for node in self.storages if node.name not in named]:
@@ -310,6 +321,7 @@ class Simulation:
             self.everyone.append(new)
             if self.absences is not None:
                 self.absences.joins(new)
+            self.nemesis.outages.joins(new)
             new.boot()
 
     # ---- phases ------------------------------------------------------------------------------
@@ -321,6 +333,10 @@ class Simulation:
         self._heal()
         self._seal()
         self._elect()
+        if self.plan.zones and self.plan.changes and self.world.chance(0.5):
+            self._lose_zone_in_change()
+        else:
+            self._lose_zone()
         self._probe()
         self._dump()
         self._dump_lists()
@@ -492,6 +508,8 @@ class Simulation:
             self.operator.start()
         if self.watcher is not None:
             self.watcher.start()
+        if self.zone_watcher is not None and self.plan.has_only_zone_faults:
+            self.zone_watcher.start()
         self.world.run_until(self.world.now + self.plan.safety_us)
 
     def _heal(self) -> None:
@@ -597,6 +615,52 @@ class Simulation:
             self._elections_us.append(self.world.now - killed)
             victim.boot()
             self._must("the group is whole", WHOLE_US_MAX, lambda: is_whole(self.storages))
+
+    def _lose_zone(self) -> None:
+        """Lose the zone with most voters of the meta group for good, if the zones allow that. The
+        other zones must store messages, and the cluster must get all its replicas again."""
+        if self.zone_watcher is None:
+            return
+        outages, topology = self.nemesis.outages, self.storages[0].topology
+        voters = self.zone_watcher.meta_voters
+        if not all(can_spread(topology.staying, one) for one in (topology.replicas, len(voters))):
+            return
+        zones = [outages.zone_of(node) for node in self.storages if node.name in voters]
+        self.world.random.shuffle(zones)
+        self.nemesis.lose_zone(max(zones, key=zones.count))
+        if not self.plan.has_only_zone_faults:
+            self.zone_watcher.start()
+        for channel, members in self.channels.items():
+            self.backend.post(members[0], channel, "without a zone")
+        self._must("the other zones serve", PROBES_US_MAX, lambda: not self.backend.waiting)
+        self._repair_zone(may_move=self.world.chance(0.7))
+
+    def _lose_zone_in_change(self) -> None:
+        """Kill a zone in the middle of a change. If each group still has a majority, the cluster
+        must get all its replicas again without this zone."""
+        world, outages = self.world, self.nemesis.outages
+        self.operator.change_now()
+        world.run_until(world.now + world.random.randrange(CHANGE_US))
+        outages.kill(outages.zone_of(world.random.choice(self.storages)))
+        world.run_until(world.now + NOTICED_US)
+        self._repair_zone(may_move=has_majorities(self.storages))
+
+    def _repair_zone(self, *, may_move: bool) -> None:
+        """Move the replicas of the lost zone to other storages, if these are enough. Then start the
+        storages of the zone that the topology still has."""
+        outages = self.nemesis.outages
+        topology = max((node.topology for node in self.storages), key=lambda one: one.version)
+        staying = {storage.name for storage in topology.staying}
+        others = [node for node in self.storages if node.is_alive and node.name in staying]
+        may_move = may_move and len(others) >= topology.replicas
+        if may_move and self.plan.replace_after:
+            limit_us = self.plan.patience_us + REPLACED_US_MAX
+            self._must("the other zones replace the lost one", limit_us, self._is_replaced)
+        elif may_move:
+            self.operator.keep_only(others)
+            self._must("the lost zone leaves", CHANGES_US_MAX, lambda: not outages.failed)
+        outages.end()
+        self._must("the loss of the zone is repaired", CHANGES_US_MAX, self._is_settled)
 
     def _wait_for_home_leaders(self) -> list[NodeName]:
         """Wait until each partition has the leader that the ring names. Return these leaders."""
@@ -904,6 +968,8 @@ def text_of(plan: Plan, storages: Sequence[int], replicas: int) -> str:
     for role, numbers, listeners in names:
         for number in numbers:
             lines += [f"[[{role}]]", f'name = "{NodeName(f"{role}-{number}")}"']
+            if role == "storage" and plan.zones:
+                lines.append(f'zone = "{plan.zones[number - 1]}"')
             if listeners:
                 lines.append(f'listeners = ["wkproto://127.0.0.1:{20_000 + number}"]')
     return "\n".join(lines) + "\n"

@@ -218,7 +218,9 @@ def test_an_undo_says_what_to_run_in_place_of_a_second_undo(
 def test_the_plan_promises_no_copies_for_a_storage_that_was_replaced(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    three = f'replicas = 3\n{TEXT}[[storage]]\nname = "storage-2"\n[[storage]]\nname = "storage-3"\n'
+    three = (
+        f'replicas = 3\n{TEXT}[[storage]]\nname = "storage-2"\n[[storage]]\nname = "storage-3"\n'
+    )
     four, silent = read_learned(three + '[[storage]]\nname = "storage-4"\n'), NodeName("storage-4")
     monkeypatch.setattr(Running, "bus", lambda _: BusClient(four.cluster_id, {}, ["none"]))
     monkeypatch.setattr(BusClient, "silent", lambda *_: [silent])

@@ -464,6 +464,8 @@ class History:
     left while they voted."""
     replaced_early: list[str] = field(default_factory=list)
     """Sentences about storages that the cluster replaced before `replace_after` had passed."""
+    zone_failures: list[str] = field(default_factory=list)
+    """Sentences about groups that do not survive the loss of a zone, although they could."""
     added: list[Added] = field(default_factory=list)
     told: list[Told] = field(default_factory=list)
     served: list[Served] = field(default_factory=list)

@@ -360,6 +360,11 @@ def replaced_only_in_time(history: History) -> Complaints:
     yield from history.replaced_early
 
 
+def one_zone_may_fail(history: History) -> Complaints:
+    """If the zones allow it, each group keeps a majority and a leader without any one zone."""
+    yield from history.zone_failures
+
+
 CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-1": acknowledged_is_stored,
     "I-2": stored_was_sent,
@@ -389,6 +394,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-28": backups_are_whole,
     "I-29": replaced_only_in_time,
     "I-30": complete_means_gone,
+    "I-31": one_zone_may_fail,
 }
 
 

@@ -12,6 +12,7 @@ from zmqim.ids import NodeName
 from zmqim.limits import FAR_BEHIND_ENTRIES, MINUTE_MS, PROCESSES_MAX
 from zmqim.sim.cluster.network import Network, Weather
 from zmqim.sim.cluster.nodes import Node, StorageNode
+from zmqim.sim.cluster.outages import Outages
 from zmqim.sim.users.clients import Manners
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.storage.sizes import Sizes
@@ -37,7 +38,9 @@ DISK_FAULTS = ("bury_storage", "damage_rows", "lose_disk", "lose_disk_and_rows")
 """Additional faults of some runs."""
 HOST_FAULTS = ("kill_host", "cut_host", "cut_two_hosts")
 """Faults of clusters in which several processes share a host."""
-LOST_DISKS = ("lose_disk", "lose_disk_and_rows")
+ZONE_FAULTS = ("kill_zone", "cut_zone")
+"""Faults of clusters with zones."""
+LOST_DISKS = ("lose_disk", "lose_disk_and_rows", "lose_zone")
 SPLITS = ("cut_one_way", "cut_both_ways", "isolate", "cut_host", "cut_two_hosts", "reset", "pause")
 """Faults that take links down while the processes live on."""
 
@@ -112,6 +115,9 @@ class Plan:
     """True if a cut begins only after the cluster has recovered from the cut before."""
     listeners: int = 0
     """Number of clients that only receive. No unanswered message closes their sessions."""
+    zones: str = ""
+    """A letter for the zone of each storage, also of those that the operator may add. With "aab",
+    storage-3 is in zone b. Empty if the topology names no zones."""
 
     @property
     def processes(self) -> int:
@@ -136,12 +142,18 @@ class Plan:
         if weather.drop or weather.reorder or weather.duplicate or self.replace_after:
             return True
         is_harmless = self.one_split and self.replicas > 1
-        return not is_harmless and not set(SPLITS).isdisjoint(self.faults)
+        return not is_harmless and not {*SPLITS, "cut_zone"}.isdisjoint(self.faults)
 
     @property
     def is_calm(self) -> bool:
         """True if the run has no faults, loses no frames, and moves no replicas."""
         return not self.faults and not self.may_miss_pushes and not self.moves_replicas
+
+    @property
+    def has_only_zone_faults(self) -> bool:
+        """True if nothing but the failure of a zone disturbs the storages."""
+        is_steady = self.weather == CALM and not self.replace_after
+        return is_steady and set(self.faults) <= set(ZONE_FAULTS)
 
     @property
     def may_have_gaps(self) -> bool:
@@ -371,6 +383,42 @@ def draw_splits(random: Random) -> Plan:
 RECOVERY_MS = 12_000
 """Time from the end of a split to the next one. It also covers the longest pause of a process."""
 
+ZONES = (
+    "aaabbbccc+ad",
+    "aaabbbccc+ad",
+    "abcabc+abc",
+    "aabbc+ccd",
+    "aaaabbc+cb",
+    "aaabc+bc",
+    "aabc+bcd",
+    "abc+abc",
+    "aab+cbc",
+    "abbcd+aee",
+)
+"""The zones of the first storages, and after the `+` the zones of those that may join."""
+
+
+def draw_zones(random: Random) -> Plan:
+    """Return a random plan in which whole zones fail. In most of these plans an operator changes
+    the cluster. Half of the plans have other faults too, and a few have `replace_after`."""
+    first, spare = random.choice(ZONES).split("+")
+    plan = draw_replacing(random) if random.randrange(8) == 0 else _draw_for_zones(random)
+    return replace(
+        plan,
+        zones=first + spare,
+        storages=len(first),
+        replicas=random.choice((3, 3, 3, 5)) if len(first) >= 5 else 3,
+        faults=(*plan.faults, *ZONE_FAULTS),
+        cut_ms=(1_000, 4_000, 9_000, 9_000),
+    )
+
+
+def _draw_for_zones(random: Random) -> Plan:
+    plan = _with_small_load(_with_sizes(replace(_drawn(random), replicas=3), random))
+    plan = replace(plan, changes=random.choice((0, 4, 8)), safety_us=20 * SECOND, routers=1)
+    return plan if random.randrange(2) else replace(plan, faults=(), weather=CALM)
+
+
 WORLDS: dict[str, Callable[[Random], Plan]] = {
     "": draw,
     "small": draw_small,
@@ -386,6 +434,7 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "forgetting": draw_forgetting,
     "logins": draw_logins,
     "splits": draw_splits,
+    "zones": draw_zones,
 }
 """The kinds of runs, each with the function that draws its plans. The usual kind has no name."""
 
@@ -485,6 +534,7 @@ class Nemesis:
         self._network = network
         self._nodes = nodes
         self._random = world.fork()
+        self.outages = Outages(network, plan.zones, lambda: self._everyone)
         self._do: dict[str, Callable[[], None]] = {
             "kill_gateway": lambda: self._kill("gateway"),
             "kill_router": lambda: self._kill("router"),
@@ -505,8 +555,10 @@ class Nemesis:
             "kill_host": self._kill_host,
             "cut_host": self._cut_host,
             "cut_two_hosts": self._cut_two_hosts,
+            "kill_zone": lambda: self._fail_zone(self.outages.kill),
+            "cut_zone": lambda: self._fail_zone(self.outages.cut),
         }
-        assert self._do.keys() == {*FAULTS, *DISK_FAULTS, *HOST_FAULTS}
+        assert self._do.keys() == {*FAULTS, *DISK_FAULTS, *HOST_FAULTS, *ZONE_FAULTS}
 
     @property
     def _everyone(self) -> list[Node]:  # type: ignore[type-arg]
@@ -559,6 +611,7 @@ class Nemesis:
     def stop(self) -> None:
         """Stop the faults, heal the network and start all dead nodes."""
         self.is_stopped = True
+        self.outages.end()
         self._network.heal_all()
         for node in self._nodes["storage"]:
             assert isinstance(node, StorageNode)
@@ -567,6 +620,13 @@ class Nemesis:
         for node in self._everyone:
             if not node.is_alive:
                 node.boot()
+
+    def lose_zone(self, zone: str) -> None:
+        """Kill the storages of a zone, and empty their disks."""
+        self.done["lose_zone"] = 1
+        self.outages.kill(zone)
+        for node in self.outages.failed:
+            node.lose_disk()
 
     def _any(self) -> Node:  # type: ignore[type-arg]
         return self._random.choice(self._everyone)
@@ -656,6 +716,14 @@ class Nemesis:
         hosts = len(self._nodes["storage"])
         left, right = (self._everyone[n::hosts] for n in self._random.sample(range(hosts), 2))
         self._cut_for_a_while([(one, other) for one in left for other in right], True)
+
+    def _fail_zone(self, fail: Callable[[str], None]) -> None:
+        """Let one zone fail for a while, unless another zone has not recovered yet."""
+        outages = self.outages
+        if outages.is_over:
+            fail(self._random.choice(sorted({outages.zone_of(one) for one in self._storages})))
+            duration = self._random.choice(self._plan.cut_ms) * MS
+            self.world.after(duration, lambda: None if self.is_stopped else outages.end())
 
     def _crash_in_turn(self) -> None:
         node = self._random.choice(self._nodes["storage"])

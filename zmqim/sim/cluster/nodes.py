@@ -336,6 +336,11 @@ class Node(Generic[CoreT]):
         return perform_send(self.endpoint, self.core, now, effect)
 
 
+def number_of(name: str) -> int:
+    """Return the number in the name of a process: 4 for storage-4."""
+    return int(name.rpartition("-")[2])
+
+
 def give_birth(cluster: Cluster, storages: Sequence[StorageNode]) -> None:
     """Give every storage its first replicas."""
     uuids: dict[str, bytes] = {storage.name: storage.uuid for storage in storages}

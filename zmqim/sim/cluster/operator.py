@@ -11,7 +11,7 @@ cluster finishes a change after the death of the command.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from random import Random
 
@@ -19,13 +19,15 @@ from zmqim.errors import UsageError
 from zmqim.layout import parted
 from zmqim.meta.next_layout import next_topology, paused
 from zmqim.meta.operations import PublishLayout
-from zmqim.sim.cluster.nodes import StorageNode
+from zmqim.sim.cluster.nodes import StorageNode, number_of
 from zmqim.sim.world import SECOND, World
 from zmqim.topology_values import Topology
 
 STORAGES_MAX = 6
-"""Maximum number of storages that the operator starts."""
+"""Maximum number of storages that the operator starts, unless the cluster has zones."""
 REPLICAS = (1, 2, 3, 3)
+REPLICAS_IN_ZONES = (3, 3, 5)
+"""With fewer replicas, no partition would survive the loss of a zone."""
 PAUSE_US = (SECOND, 4 * SECOND)
 
 
@@ -38,9 +40,12 @@ class Operator:
         storages: list[StorageNode],
         changes: int,
         text_of: Callable[[list[int], int], str],
+        zones: str = "",
     ) -> None:
         """`text_of` returns the topology file for a list of storage numbers and a number of
-        replicas."""
+        replicas. `zones` is `Plan.zones`."""
+        self._storages_max = len(zones) or STORAGES_MAX
+        self._replicas = REPLICAS_IN_ZONES if zones else REPLICAS
         self._world = world
         self._storages = storages
         self._text_of = text_of
@@ -58,6 +63,17 @@ class Operator:
     def stop(self) -> None:
         """Make no more changes."""
         self._left = 0
+
+    def change_now(self) -> None:
+        """Make one more change. All storages must run."""
+        node = self._random.choice(self._storages)
+        self._propose(node, next_topology(node.topology, self._next_text(node.topology)))
+
+    def keep_only(self, staying: Sequence[StorageNode]) -> None:
+        """Remove all other storages from the topology."""
+        present = staying[0].endpoint.topology
+        text = self._text_of(sorted(number_of(node.name) for node in staying), present.replicas)
+        self._propose(staying[0], next_topology(present, text))
 
     def _change(self) -> None:
         if not self._left:
@@ -106,15 +122,15 @@ class Operator:
         self._world.after(SECOND, lambda: self._resume(version))
 
     def _next_text(self, present: Topology) -> str:
-        numbers = [int(one.name.rpartition("-")[2]) for one in present.staying]
+        numbers = [number_of(one.name) for one in present.staying]
         replicas = present.replicas
         match self._random.randrange(3):
-            case 0 if len(numbers) < STORAGES_MAX:
-                free = [one for one in range(1, STORAGES_MAX + 1) if one not in numbers]
+            case 0 if len(numbers) < self._storages_max:
+                free = [one for one in range(1, self._storages_max + 1) if one not in numbers]
                 numbers.append(self._random.choice(free))
             case 1 if len(numbers) > 1:
                 numbers.remove(self._random.choice(numbers))
                 replicas = min(replicas, len(numbers))
             case _:
-                replicas = min(self._random.choice(REPLICAS), len(numbers))
+                replicas = min(self._random.choice(self._replicas), len(numbers))
         return self._text_of(sorted(numbers), replicas)

@@ -1,0 +1,153 @@
+"""The simulated cluster, in which whole zones fail.
+
+To repeat a failure: ``python -m zmqim.sim --zones --seeds 1 --first SEED``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from random import Random
+
+import pytest
+from helpers.cores.seeds import assert_promises_hold, seeds
+
+from zmqim.ids import NodeName
+from zmqim.meta import next_layout, record
+from zmqim.raft.peers import Peers
+from zmqim.ring.document import StorageLike
+from zmqim.ring.placement import Placement, Share, changed
+from zmqim.sim import run as sim_run
+from zmqim.sim.checks.promises import check
+from zmqim.sim.cluster.faults import CALM, draw_small
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.run import Simulation, text_of
+from zmqim.sim.world import SECOND
+from zmqim.storage.core import StorageCore
+from zmqim.storage.effects import Effect
+
+
+@pytest.mark.promise("P1")
+@seeds(soak=range(60))
+def test_the_promises_hold_while_zones_fail(seed: int) -> None:
+    assert_promises_hold("zones", seed)
+
+
+def _simulation(zones: str, cores: Cores = Cores()) -> Simulation:
+    """Return a short run whose only fault is the loss of a zone at its end."""
+    plan = replace(draw_small(Random(0)), gateways=1, routers=1, readers=False, safety_us=SECOND)
+    plan = replace(plan, zones=zones, storages=len(zones), faults=(), weather=CALM)
+    return Simulation(0, cores, plan)
+
+
+def _first_by_name(storages: Iterable[StorageLike], *_: object) -> tuple[NodeName, ...]:
+    """Choose five voters for the meta group, without a look at the zones."""
+    return tuple(sorted(storage.name for storage in storages))[:5]
+
+
+def _changed_without_zones(previous: Placement, copies: int, shares: Sequence[Share]) -> Placement:
+    return changed(previous, copies, [share._replace(zone=share.name) for share in shares])
+
+
+class WaitsForAllStorages(StorageCore):
+    """Lets its partitions vote only while at most one storage is missing."""
+
+    def turn(self, now: int, wall_ms: int) -> list[Effect]:
+        missing = len(self.registry._storages) - 1 - len(self.multi_raft.peers.disks())
+        self.registry._boot.partitions_vote = lambda _: missing < 2  # type: ignore[method-assign]
+        return super().turn(now, wall_ms)
+
+
+@pytest.mark.promise("P1")
+def test_a_new_cluster_survives_the_loss_of_a_zone() -> None:
+    report = _simulation("aaabbc").run()
+    assert (report.violations, report.faults) == ((), (("lose_zone", 1),))
+
+
+@pytest.mark.plain_source
+def test_a_cluster_with_other_first_voters_spreads_them_at_its_first_change(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    with monkeypatch.context() as earlier_version:
+        earlier_version.setattr(record, "meta_voters", _first_by_name)
+        simulation = _simulation("aaabbc")
+    simulation.history.zone_failures.clear()
+    simulation._set_up()
+    simulation.operator.keep_only(simulation.storages)
+    assert simulation._wait(10 * SECOND, lambda: simulation._version == 2)
+    assert simulation._wait(10 * SECOND, simulation._is_settled)
+    group = simulation.storages[0].core.registry.group
+    assert group is not None
+    assert sorted(place.name[-1] for place in group.raft.config.voters) == list("12456")
+
+
+@pytest.mark.plain_source
+def test_a_birth_that_ignores_the_zones_is_noticed(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(record, "meta_voters", _first_by_name)
+    monkeypatch.setattr(sim_run, "CHANGES_US_MAX", 2 * SECOND)
+    simulation = _simulation("aaabbc")
+    simulation._set_up()
+    simulation._lose_zone()
+    assert check(simulation.history)[-2:] == [
+        "I-17 the loss of the zone is repaired within 2 s",
+        "I-31 version 1 puts 3 of the 5 voters of the meta group into zone a",
+    ]
+
+
+@pytest.mark.plain_source
+@pytest.mark.parametrize(
+    ("name", "mistake", "words"),
+    [
+        ("meta_voters", _first_by_name, "of the meta group into zone a"),
+        ("changed", _changed_without_zones, "voters of partition"),
+    ],
+)
+def test_a_change_that_ignores_the_zones_is_noticed(
+    monkeypatch: pytest.MonkeyPatch, name: str, mistake: object, words: str
+) -> None:
+    monkeypatch.setattr(next_layout, name, mistake)
+    simulation = _simulation("aaabbbccc")
+    text = text_of(simulation.plan, (1, 2, 3, 4, 5, 7), 3)
+    simulation._follow(next_layout.next_topology(simulation.cluster.topology, text))
+    complaint, *_ = check(simulation.history)
+    assert complaint.startswith("I-31 version 2 puts")
+    assert words in complaint
+
+
+@pytest.mark.soak
+@pytest.mark.plain_source
+def test_a_majority_that_elects_no_leader_is_noticed() -> None:
+    simulation = _simulation("aabbcc", Cores(storage=WaitsForAllStorages))
+    simulation._set_up()
+    leader = simulation._wait_for_home_leaders()[0]
+    outages, watcher = simulation.nemesis.outages, simulation.zone_watcher
+    assert watcher is not None
+    outages.kill(simulation.cluster.topology.process(leader).zone)
+    watcher.start()
+    assert simulation._wait(5 * SECOND, lambda: bool(simulation.history.zone_failures))
+    assert "partition 0 has a majority, but no leader" in check(simulation.history)[0]
+
+
+@pytest.mark.soak
+@pytest.mark.plain_source
+@pytest.mark.parametrize("has_mistake", [False, True])
+def test_a_move_that_counts_dead_voters_is_noticed(
+    monkeypatch: pytest.MonkeyPatch, has_mistake: bool
+) -> None:
+    """Zone b is dead. The meta group must not remove storage-2 before a voter of zone b."""
+    simulation = _simulation("aabbc")
+    simulation._set_up()
+    world, watcher = simulation.world, simulation.zone_watcher
+    assert watcher is not None
+    simulation.nemesis.outages.kill("b")
+    watcher.start()
+    world.run_until(world.now + 5 * SECOND)
+    if has_mistake:
+        monkeypatch.setattr(Peers, "is_at", lambda *_: True)
+    simulation.operator.keep_only(simulation.storages[::2])
+    world.run_until(world.now + 5 * SECOND)
+    assert simulation._version > 1
+    complaints = [one.partition(" (at")[0] for one in check(simulation.history)]
+    assert complaints == has_mistake * [
+        "I-31 without zone b, the meta group gives its majority away"
+    ]
