@@ -33,10 +33,10 @@ def test_the_promises_hold_while_zones_fail(seed: int) -> None:
     assert_promises_hold("zones", seed)
 
 
-def _simulation(zones: str, cores: Cores = Cores()) -> Simulation:
+def _simulation(zones: str, cores: Cores = Cores(), storages: int = 0) -> Simulation:
     """Return a short run whose only fault is the loss of a zone at its end."""
     plan = replace(draw_small(Random(0)), gateways=1, routers=1, readers=False, safety_us=SECOND)
-    plan = replace(plan, zones=zones, storages=len(zones), faults=(), weather=CALM)
+    plan = replace(plan, zones=zones, storages=storages or len(zones), faults=(), weather=CALM)
     return Simulation(0, cores, plan)
 
 
@@ -62,6 +62,26 @@ class WaitsForAllStorages(StorageCore):
 def test_a_new_cluster_survives_the_loss_of_a_zone() -> None:
     report = _simulation("aaabbc").run()
     assert (report.violations, report.faults) == ((), (("lose_zone", 1),))
+
+
+@pytest.mark.parametrize(("zones", "voters"), [("abca", 3), ("abcd", 4)])
+def test_a_pause_keeps_an_old_voter_unless_its_zone_has_half_of_the_voters(
+    zones: str, voters: int
+) -> None:
+    simulation = _simulation(zones, storages=3)
+    simulation._set_up()
+    world, operator, node = simulation.world, simulation.operator, simulation.storages[1]
+
+    def voters_max() -> int:
+        cores = [core for one in simulation.storages[:3] for core in one.core.multi_raft.led()]
+        return max(len(core.config.voters) for core in cores)
+
+    text = text_of(simulation.plan, (1, 2, 3, 4), 3)
+    operator._propose(node, next_layout.next_topology(node.topology, text))
+    assert world.run_until(world.now + 5 * SECOND, lambda: voters_max() == 4)
+    operator._propose(node, next_layout.paused(node.topology, is_paused=True))
+    world.run_until(world.now + 3 * SECOND)
+    assert (simulation._version, voters_max()) == (3, voters)
 
 
 @pytest.mark.plain_source
