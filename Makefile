@@ -122,7 +122,7 @@ compare: .compiled/.installed  ## zmqim, compiled, beside WuKongIM and a bare sk
 side-by-side: .compiled/.installed  ## this build and another one, under load at the same time: SIDE="FOLDER --rounds 8"
 	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.side_by_side $(SIDE)
 
-soak: $(ALL) $(NEEDED)  ## hours: the tests marked soak, EXAMPLES (20) times as many examples, SEEDS (10000) seeds (resumed), DELETES (2000) seeds with deletions, STREAMS (1000) with deleted streams, SEALS (1000) with `segment seal`, WEBHOOKS (1000) with a webhook, LISTS (1000) with blacklists and whitelists, BACKUPS (1000) with backups, REPLACING (500) with `replace_after`, FORGETTING (1000) with complete erasures and SPLITS (1000) with splits (resumed), STATES (100000000) of the log core (resumed), DAMAGES (1000), CUTS (50), KILLS (100), HTTP (10000) requests, FUZZ (50000) random frames, chaos
+soak: $(ALL) $(NEEDED)  ## hours: the tests marked soak, EXAMPLES (20) times as many examples, SEEDS (10000) seeds (resumed), DELETES (2000) seeds with deletions, STREAMS (1000) with deleted streams, SEALS (1000) with `segment seal`, WEBHOOKS (1000) with a webhook, LISTS (1000) with blacklists and whitelists, BACKUPS (1000) with backups, REPLACING (500) with `replace_after`, FORGETTING (1000) with complete erasures, SPLITS (1000) with splits and ZONES (500) with failing zones (resumed), STATES (100000000) of the log core (resumed), DAMAGES (1000), CUTS (50), KILLS (100), HTTP (10000) requests, FUZZ (50000) random frames, chaos
 	$(BIN)/python $(PYTEST) -m soak
 	ZMQIM_EXPLORER_STATES=2000000 $(BIN)/python $(PYTEST) tests/simulation/raft/test_raft_explorer.py
 	ZMQIM_EXAMPLES=$(or $(EXAMPLES),20) $(BIN)/python $(PYTEST) --timeout 2400 tests/property
@@ -137,6 +137,7 @@ soak: $(ALL) $(NEEDED)  ## hours: the tests marked soak, EXAMPLES (20) times as 
 	$(BIN)/python -m zmqim.sim --replacing --seeds $(or $(REPLACING),500) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
 	$(BIN)/python -m zmqim.sim --forgetting --seeds $(or $(FORGETTING),1000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
 	$(BIN)/python -m zmqim.sim --splits --seeds $(or $(SPLITS),1000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
+	$(BIN)/python -m zmqim.sim --zones --seeds $(or $(ZONES),500) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
 	$(BIN)/python -m zmqim.sim.explorer --states $(or $(STATES),100000000) --checkpoint $(or $(EXPLORED),.explored)
 	ZMQIM_HTTP_REQUESTS=$(or $(HTTP),10000) $(BIN)/python -m pytest tests/clients/http_api/test_http_document.py
 	ZMQIM_FUZZ_FRAMES=$(or $(FUZZ),50000) $(BIN)/python -m pytest tests/clients/wkproto/test_fuzz.py

@@ -6,26 +6,26 @@ Usage:
   zmqim.sim [options]
 
 Options:
-  --seeds N    Number of seeds [default: 100].
-  --first N    The first seed [default: 0].
-  --small      Simulate three storages and two partitions for 20 s.
-  --changing   Let storages join and leave, and change the number of replicas.
-  --large      Simulate 1,000 processes on 100 hosts, which takes long.
-  --deletes    Let an application delete messages, clear channels and erase a user.
-  --streams    As --deletes, and delete messages while their streams are written.
-  --seals      As --deletes or --streams, and let an operator run `zmqim segment seal`.
-  --webhooks   Let a webhook follow the logs, also while replicas move or an operator seals.
-  --lists      Let a backend change lists and bind people to commands, also while replicas move.
-  --backups    Let an operator make backups and archive the log, also while replicas move.
-  --replacing  Let storages stay away until the cluster replaces them (`replace_after`).
+  --seeds N     Number of seeds [default: 100].
+  --first N     The first seed [default: 0].
+  --small       Simulate three storages and two partitions for 20 s.
+  --changing    Let storages join and leave, and change the number of replicas.
+  --large       Simulate 1,000 processes on 100 hosts, which takes long.
+  --deletes     Let an application delete messages, clear channels and erase a user.
+  --streams     As --deletes, and delete messages while their streams are written.
+  --seals       As --deletes or --streams, and let an operator run `zmqim segment seal`.
+  --webhooks    Let a webhook follow the logs, also while replicas move or an operator seals.
+  --lists       Let a backend change lists and bind people to commands, also while replicas move.
+  --backups     Let an operator make backups and archive the log, also while replicas move.
+  --replacing   Let storages stay away until the cluster replaces them (`replace_after`).
   --forgetting  As --seals, ask whether an erasure is complete, and remove a webhook.
-  --logins     Let people sign in on one new phone after the other.
-  --splits     Split the network of three hosts, for up to 40 s at a time.
-  --zones      Put the storages into zones, and let whole zones fail, also while replicas move.
-  --jobs N     Number of seeds that run at the same time, in a process each [default: 1].
-  --held FILE  Skip the seeds that FILE lists as passed, and add those that pass now. Remove FILE
-               when the code changes.
-  -h --help    Show this text.
+  --logins      Let people sign in on one new phone after the other.
+  --splits      Split the network of three hosts, for up to 40 s at a time.
+  --zones       Put the storages into zones, and let whole zones fail, also while replicas move.
+  --jobs N      Number of seeds that run at the same time, in a process each [default: 1].
+  --held FILE   Skip the seeds that FILE lists as passed, and add those that pass now. Remove FILE
+                when the code changes.
+  -h --help     Show this text.
 
 For a failing seed the output shows the broken promises and the command that repeats the seed. The
 exit code is 1 if a seed failed.
