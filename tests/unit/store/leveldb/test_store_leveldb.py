@@ -450,9 +450,9 @@ def test_removing_a_folder_step_by_step_leaves_nothing(
     monkeypatch.setattr("zmqim.store.leveldb.database.REMOVED_BYTES", 30 * KB)
     folder = open_folder(tmp_path / "db")
     fill(folder, 1_000)
+    folder.close()  # Until then, LevelDB's thread can add and remove files.
     size = folder.bytes_used()
     assert size > 100 * KB
-    folder.close()
     dead = set_dead(tmp_path / "db")
     assert list(tmp_path.iterdir()) == [dead]
     while not remove_some(dead):
