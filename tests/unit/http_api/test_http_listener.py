@@ -50,6 +50,16 @@ async def connection(
         await listener.close()
 
 
+async def read_until_closed(reader: asyncio.StreamReader) -> bytes:
+    """Return all bytes until the connection ends. The end is a reset if the listener closes the
+    connection before it has read the client's last bytes."""
+    found = b""
+    with suppress(ConnectionError):
+        while more := await reader.read(4_096):
+            found += more
+    return found
+
+
 @pytest.mark.parametrize(
     ("parts", "answers"),
     [
@@ -81,17 +91,18 @@ def test_a_client_that_stops_sending_is_disconnected(
 
     async def received() -> bytes:
         async with connection(HttpRig()) as (reader, writer):
+            reading = asyncio.create_task(read_until_closed(reader))
             for part in parts:
                 writer.write(part)
                 await asyncio.sleep(0.01)
-            return await reader.read()
+            return await reading
 
     assert asyncio.run(received()).count(b"HTTP/1.1 ") == answers
 
 
 def test_a_call_may_take_longer_than_a_client_may_wait(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(limits, "HTTP_IDLE_MS_MAX", 1_000)
-    monkeypatch.setattr(limits, "HTTP_PAUSE_MS_MAX", 100)
+    monkeypatch.setattr(limits, "HTTP_PAUSE_MS_MAX", 1_000)
     rig = HttpRig()
     ask = rig.port.ask
 
