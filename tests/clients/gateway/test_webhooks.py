@@ -172,7 +172,11 @@ def test_what_is_refused_becomes_a_dead_letter_that_can_be_shown_replayed_and_dr
     for count, text in enumerate(("nobody wants it", "this one neither"), 1):
         api.sent("ada", "bob", text)
         wait_for(lambda: len(_letters(cluster)) == count, SECONDS, "a dead letter")  # noqa: B023
-    assert any("2 events are dead letters" in one for one in cluster.status()["problems"])
+    wait_for(
+        lambda: any("2 events are dead letters" in one for one in cluster.status()["problems"]),
+        SECONDS,
+        "status counts the dead letters",
+    )
     folder = cluster.data / "gateway-1" / "dead-letters" / "im"
     assert folder.stat().st_mode & 0o777 == 0o700
     application.status_of = {}
