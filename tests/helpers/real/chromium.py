@@ -33,6 +33,8 @@ from websockets.sync.client import connect
 PROGRAM = "chromium"
 START_SECONDS_MAX = 60.0
 WAIT_SECONDS = 30.0
+# The kernel kills the browser when the thread that started it ends, for example by `kill -9`.
+_COMMAND = ("setpriv", "--pdeathsig", "KILL", PROGRAM)
 # Chromium refuses a command with one of these messages while a tab changes its page.
 _NAVIGATED = (
     "Inspected target navigated or closed",
@@ -71,7 +73,7 @@ class Chromium:
         )  # fmt: skip
         self._log = (folder / "chromium.log").open("wb")
         self._process = subprocess.Popen(
-            [PROGRAM, *options, f"--user-data-dir={folder / 'profile'}", "about:blank"],
+            [*_COMMAND, *options, f"--user-data-dir={folder / 'profile'}", "about:blank"],
             stdin=subprocess.DEVNULL,
             stdout=self._log,
             stderr=self._log,
