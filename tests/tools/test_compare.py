@@ -76,6 +76,7 @@ def test_a_report_that_would_mislead_is_refused() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.timeout(300)
 def test_both_topologies_are_measured() -> None:
     done = subprocess.run(
         [*COMMAND, "--seconds=1", "--encrypted-bus", "--single"],
