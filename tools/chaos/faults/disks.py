@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import shutil
 import signal
+from glob import glob
 
 from tools.chaos.cluster import Cluster, NotInTime
 from tools.chaos.faults.damage import Damage, Rot, damage, message_in_table, rot, rot_partition
@@ -162,7 +163,9 @@ def _rot_and_lose(cluster: Cluster, partition: int, leader: str, lost: str) -> R
 def times_set_aside(cluster: Cluster, name: str) -> int:
     """Return how often a storage has set data aside."""
     folder = cluster.folder_of(name)
-    return len([*folder.glob("quarantine/*"), *folder.rglob("state.aside*")])
+    patterns = "state.aside*", "quarantine/*", "quarantine/*/state.aside*"
+    # The storage may rename a folder meanwhile. `Path.glob` would raise an error then.
+    return sum(len(glob(pattern, root_dir=folder)) for pattern in patterns)
 
 
 def empty(cluster: Cluster, name: str) -> None:
