@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+import os
 import signal
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
-from time import sleep
 
 import msgspec
 import pytest
@@ -20,7 +20,7 @@ from tools.chaos.replicas import differences, read_storage
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.machine.rows.row_structs import HeadRow
-from zmqim.limits import DIGEST_ENTRIES, FOLLOWER_APPLY_MS, STATE_WRITE_MS
+from zmqim.limits import DIGEST_ENTRIES
 from zmqim.ring.partitions import partition_of
 from zmqim.store.folder.names import ROWS_NAME
 from zmqim.store.rows import open_rows
@@ -51,13 +51,15 @@ def skip_sequences(folder: Path, partition: int, channel_id: str) -> None:
 
 
 @contextmanager
-def killed(cluster: RunningCluster, name: str) -> Iterator[Path]:
-    """The folder of a storage that is killed and not started again inside the block."""
+def stopped(cluster: RunningCluster, name: str) -> Iterator[Path]:
+    """Stop a storage in order, so that it writes its rows. Yield its folder. The storage starts
+    again after the block."""
     assert cluster.process is not None
     cluster.process.send_signal(signal.SIGSTOP)
     try:
-        pid = cluster.kill(name)
-        wait_for(lambda: has_ended(pid), 10, f"{name} ended")
+        pid = cluster.pid(name)
+        os.kill(pid, signal.SIGTERM)
+        wait_for(lambda: has_ended(pid), 30, f"{name} ended")
         yield cluster.data / name
     finally:
         cluster.process.send_signal(signal.SIGCONT)
@@ -81,8 +83,8 @@ def test_a_follower_that_applies_otherwise_is_found_and_gets_the_rows_of_the_maj
     partition = partition_of(route_key_of_channel(GROUP, "g"), PARTITIONS)
     leader = cluster.status()["partitions"][partition]["leader"]
     victim = next(name for name in NAMES if name != leader)
-    sleep(3 * (FOLLOWER_APPLY_MS + STATE_WRITE_MS) / 1_000)  # Until the follower has the rows.
-    with killed(cluster, victim) as folder:
+    wait_for(lambda: has_applied_all(cluster, victim, partition), 30, f"{victim} has the message")
+    with stopped(cluster, victim) as folder:
         skip_sequences(folder, partition, "g")
     cluster.wait_alive()
     with ThreadPoolExecutor(SAYING_AT_ONCE) as speakers:
@@ -94,6 +96,18 @@ def test_a_follower_that_applies_otherwise_is_found_and_gets_the_rows_of_the_maj
     replicas = [one for name in NAMES for one in read_storage(cluster.data / name)]
     assert len(replicas) == len(NAMES) * (PARTITIONS + 1)
     assert differences(replicas) == []
+
+
+def has_applied_all(cluster: RunningCluster, name: str, partition: int) -> bool:
+    """Return True if a storage has applied as many entries of a partition as each other storage."""
+    details = cluster.status()["details"]
+    applied = {
+        storage: group["applied"]
+        for storage in NAMES
+        for group in details.get(storage, {}).get("partitions", ())
+        if group["id"] == partition
+    }
+    return len(applied) == len(NAMES) and applied[name] == max(applied.values())
 
 
 def is_told(cluster: RunningCluster, name: str) -> bool:
