@@ -17,16 +17,19 @@ from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 
 from zmqim.client import Client
+from zmqim.limits import SEAL_LOOK_MS
 
 GROUP = 2
 VICTIM = "storage-2"
 SETTLED_SECONDS = 3
+IDLE_SECONDS = SEAL_LOOK_MS / 1_000 + 1
+"""Time without a write to the rows after which no segment is due."""
 LIMITS = """partitions = 2
 [limits]
 reserve_file_bytes = 1_048_576
 write_buffer_bytes = 65_536
 segment_bytes = 50_000
-audit_day_ms = 1_000
+audit_day_ms = 300
 """
 
 
@@ -59,13 +62,11 @@ def flip_on_disk(path: Path, offset: int) -> None:
         os.pwrite(file.fileno(), bytes([byte ^ 1]), offset)
 
 
-def settled_file(folder: Path, pattern: str) -> Path | None:
+def settled_file(folder: Path, pattern: str, seconds: float = SETTLED_SECONDS) -> Path | None:
     """Return the newest of these files once it is some seconds old. Then LevelDB is not about to
     replace it."""
     files = sorted(folder.glob(pattern))
-    return (
-        files[-1] if files and time.time() - files[-1].stat().st_mtime > SETTLED_SECONDS else None
-    )
+    return files[-1] if files and time.time() - files[-1].stat().st_mtime > seconds else None
 
 
 def is_whole(cluster: RunningCluster) -> bool:
@@ -116,6 +117,9 @@ def test_the_auditor_finds_a_flipped_byte_and_the_storage_heals_while_clients_ch
         heal("segments/*/*.segment", restarts=False)
         count = len(texts)
         wait_for(lambda: len(texts) > count + 20, 30, "messages are acknowledged")
+    # The last messages may still move into a segment. The storage reads their rows for this, and
+    # would find the byte before the auditor.
+    wait_for(lambda: settled_file(folder, "state/*.log", IDLE_SECONDS), 60, "the sealing has ended")
     heal("state/*.ldb")
     # A leader that returns home reads its log for open pushes, and would find the byte before the
     # auditor. A new push comes only after that read.
