@@ -92,26 +92,23 @@ def test_without_room_there_is_a_sentence_and_nothing_has_changed(
 def test_a_second_backup_copies_only_new_segments(
     new_cluster: ClusterMaker, tmp_path: Path
 ) -> None:
-    limits = "partitions = 2\n[limits]\nsegment_bytes = 20_000\nreserve_file_bytes = 1_048_576\n"
-    cluster = new_cluster(topology_text(storages=3, replicas=3, extra=limits)).up()
+    """Only `zmqim segment seal` makes segments here. With small segments a slow machine would seal
+    so often that the storages merge the segments of the first backup."""
+    cluster = new_cluster(topology_text(storages=3, replicas=3, extra="partitions = 2")).up()
     api = Api(cluster.http, cluster.api_key)
 
     def chat(first: int) -> None:
-        for number in range(first, first + 150):
-            api.sent("ann", f"g{number % 4}", f"{number} " * 80, channel_type=2)
-
-    def count() -> int:
-        found = [path.name for path in cluster.data.glob("storage-1/segments/*/*.segment")]
-        return len(found)
+        """Send 50 messages to both partitions. The last 10 stay in rows."""
+        for number in range(first, first + 50):
+            if number == first + 40:
+                assert zmqim("segment", "seal", "--data", str(cluster.data)).returncode == 0
+            api.sent("ann", f"g{number % 5}", f"{number} " * 80, channel_type=2)
 
     chat(0)
-    wait_for(lambda: count() >= 2, 30, "segments")
     folder = tmp_path / "backups"
     first = backup("create", folder, "--data", cluster.data)
     assert first["segments_copied"] >= 2
-    before = count()
-    chat(150)
-    wait_for(lambda: count() > before, 30, "more segments")
+    chat(50)
     for name in ("20260101-000000", "20260101-000000-other-host"):
         (folder / "rows" / name).mkdir()
     second = backup("create", folder, "--data", cluster.data)
@@ -120,10 +117,10 @@ def test_a_second_backup_copies_only_new_segments(
     assert unfinished == {"20260101-000000-other-host"}, "the own interrupted backup is gone"
     assert second["segments_shared"] == first["segments_copied"]
     assert second["segments_copied"] > 0
-    assert backup("verify", folder)["messages"] == 300
+    assert backup("verify", folder)["messages"] == 100
     assert backup("remove", folder, "--keep", "1")["removed"] == [first["name"]]
     assert [one["name"] for one in backup("list", folder)] == [second["name"]]
-    assert backup("verify", folder)["messages"] == 300
+    assert backup("verify", folder)["messages"] == 100
     segment = next((folder / "segments").glob("*/*.segment"))
     segment.write_bytes(segment.read_bytes()[:-100])
     (damage,) = backup("verify", folder, code=6)["damaged"]
