@@ -146,8 +146,9 @@ def test_when_the_supervisor_is_killed_its_children_end_in_the_same_order(plain:
 @pytest.mark.slow
 def test_a_deaf_gateway_does_not_hold_orphaned_routers_and_storages_for_ever(plain: Plain) -> None:
     plain.mode("gateway-2", "deaf")
-    plain.up().end(signal.SIGKILL)
+    plain.up()
     began = time.monotonic()
+    plain.end(signal.SIGKILL)
     wait_for(lambda: "storage-1" in plain.order(), 10, "the storage ends")
     waited_ms = (time.monotonic() - began) * 1000
     assert plain.order() == ["gateway-1", "router-1", "storage-1"]
