@@ -32,6 +32,8 @@ def ready(url: str) -> bool:
 
 
 def test_up_prints_addresses_guarantee_key_and_what_to_try(cluster: RunningCluster) -> None:
+    # The fixture has seen only the first line. The row with the browser is the last one.
+    wait_for(lambda: "  browser  " in cluster.output(), 10, cluster.output)
     shown = cluster.output()
     for listener in load(cluster.topology).gateways[0].listeners:
         assert listener.url in shown
