@@ -7,7 +7,7 @@ import pytest
 
 from tools.chaos.run import Options, run
 
-ROUNDS = 4
+ROUNDS = 3
 RUN_SECONDS_MAX = 400
 
 

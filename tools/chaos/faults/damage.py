@@ -22,6 +22,9 @@ folder. With it, a deleted NODE can be restored with the same inode."""
 TORN_BYTES_MAX = 4_096
 SEARCHES_MAX = 10
 """Maximum number of searches for a table. A compaction can remove the table that a search found."""
+MARK_BYTES = 64
+"""Number of bytes by which the tool recognizes a file with a changed byte. LevelDB can give the
+name of an unfinished table to another table."""
 
 _PATTERNS = {
     "journal log": "raft/g*[0-9]/*.log",
@@ -85,9 +88,24 @@ class Rot:
     folder: Path
     path: Path
     place: int
+    mark: bytes
+    """The changed byte, and some bytes after it."""
 
     def __str__(self) -> str:
         return f"byte {self.place:,} of {self.path.relative_to(self.folder)}"
+
+    @property
+    def is_there(self) -> bool:
+        """False if the storage has set the file aside, or if a compaction has replaced it."""
+        with suppress(FileNotFoundError), self.path.open("rb") as content:
+            content.seek(self.place)
+            return content.read(len(self.mark)) == self.mark
+        return False
+
+    def put_back(self) -> None:
+        """Restore the byte if it is still there. The storage must be stopped."""
+        if self.is_there:
+            _flip(self.folder, self.path, self.place)
 
 
 def damage(folder: Path, random: Random, file: str = "", way: str = "") -> Damage | None:
@@ -154,10 +172,10 @@ def message_in_table(folder: Path, partition: int, share: float = 0.0) -> tuple[
 def _flip(folder: Path, path: Path, place: int) -> Rot:
     with path.open("r+b") as content:
         content.seek(place)
-        (byte,) = content.read(1)
+        byte, *rest = content.read(MARK_BYTES)
         content.seek(place)
         content.write(bytes([byte ^ 1]))
-    return Rot(folder, path, place)
+    return Rot(folder, path, place, bytes([byte ^ 1, *rest]))
 
 
 def _damaged(path: Path, kind: str, way: str, random: Random) -> Damage:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import shutil
 import signal
+from contextlib import suppress
 from glob import glob
 
 from tools.chaos.cluster import Cluster, NotInTime
@@ -22,6 +23,9 @@ MAJORITY_NEEDS = 3
 
 ROTTEN_SECONDS_MAX = 120.0
 """Maximum time until every partition is fully replicated again after a byte was changed."""
+UNREAD_SECONDS_MAX = 30.0
+"""Maximum time until a restarted storage reads a changed byte. When reached: the tool restores the
+byte."""
 ROTS_MAX = 5
 """Maximum number of attempts to change a byte that the storage reads afterwards."""
 INTERRUPTED = 0.5
@@ -79,7 +83,9 @@ def _rot(rig: Rig, file: str) -> str:
     """Change one byte in the largest file of this kind, and restart the storage two or three times.
 
     The storage may find the damage at once, when a compaction reads the byte, or never. In each
-    case every partition must be fully replicated again in time.
+    case every partition must be fully replicated again in time. No damage stays after the fault.
+    Otherwise two storages could lose their journals at once, or the tool could not read the
+    replicas at the end of the run.
     """
     cluster = rig.cluster
     name = rig.random.choice(cluster.named("storage"))
@@ -91,6 +97,11 @@ def _rot(rig: Rig, file: str) -> str:
         cluster.wait(lambda: cluster.pid(name), RECOVERY_SECONDS_MAX, f"{name} runs again")
         cluster.signal(name, signal.SIGKILL)
         rig.wait(1.0, 3.0)
+    with suppress(NotInTime):
+        cluster.wait(lambda: not done.is_there, UNREAD_SECONDS_MAX, f"{name} meets {done}")
+    if done.is_there:
+        with cluster.stopped(name):
+            done.put_back()
     try:
         seconds = cluster.wait(
             cluster.is_whole, ROTTEN_SECONDS_MAX, f"fully replicated again ({name}: {done})"
@@ -155,7 +166,7 @@ def _rot_and_lose(cluster: Cluster, partition: int, leader: str, lost: str) -> R
         empty(cluster, lost)
     # A storage creates its folder in quarantine/ before it moves the table there.
     cluster.wait(
-        lambda: is_met() or not done.path.exists(), ROTTEN_SECONDS_MAX, f"{leader} meets {done}"
+        lambda: is_met() or not done.is_there, ROTTEN_SECONDS_MAX, f"{leader} meets {done}"
     )
     return done if is_met() else None
 
