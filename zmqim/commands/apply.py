@@ -33,7 +33,6 @@ import shlex
 import sys
 import time
 from collections.abc import Mapping, Sequence
-from pathlib import Path
 from typing import Any
 
 from zmqim.commands.parts.change_checks import (
@@ -59,6 +58,7 @@ from zmqim.node.changes.change_sentences import plan_of
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.ring.document import ring_of
 from zmqim.store.folder.names import ROWS_NAME, SEGMENTS_NAME
+from zmqim.system.file_sizes import size_of_folder
 from zmqim.topology import Topology, find, load
 
 ACCEPT_SECONDS = 20.0
@@ -192,24 +192,14 @@ def _show_next_step(hosts: Sequence[str], *, is_quiet: bool) -> None:
 def _replica_bytes(running: Running, present: Topology) -> int:
     """Return the average size of a replica on this host."""
     here = {storage.name for storage in present.storages} & set(_names(running, present))
-    size = 0
-    for name in here:
-        for part in (ROWS_NAME, SEGMENTS_NAME):
-            files = (running.data / name / part).rglob("*")
-            size += sum(_size(file) for file in files)
+    parts = ROWS_NAME, SEGMENTS_NAME
+    size = sum(size_of_folder(running.data / name / part) for name in here for part in parts)
     replicas = sum(name in here for owners in ring_of(present).placement for name in owners)
     return size // max(1, replicas)
 
 
 def _names(running: Running, present: Topology) -> list[str]:
     return [process.name for process in present.processes(running.host)]
-
-
-def _size(file: Path) -> int:
-    try:
-        return file.stat().st_size
-    except OSError:
-        return 0  # LevelDB has just removed the file.
 
 
 def _confirm() -> None:

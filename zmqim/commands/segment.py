@@ -106,6 +106,7 @@ from zmqim.storage.audit.record import Repair
 from zmqim.store.folder.names import RESERVE_NAME
 from zmqim.store.segments import SUFFIX
 from zmqim.store.stopped.entries import permission_errors
+from zmqim.system.file_sizes import size_of, size_of_folder
 
 SHOWN: Final = 50
 TEXT_SHOWN: Final = 80
@@ -213,7 +214,7 @@ def _print_segments(rows: list[dict[str, Any]]) -> None:
 
 
 def _verify(places: list[Place], elsewhere: Elsewhere, *, for_machines: bool) -> int:
-    line = ProgressLine("checked", _size_of(places))
+    line = ProgressLine("checked", _bytes_to_check(places))
     damages: list[Damage] = []
     with closing(Messages(places)) as messages:
         for damage in verify(places, messages, line.add):
@@ -248,17 +249,14 @@ def _print_not_checked(storages: Iterable[str]) -> None:
     print(f"Not checked: {', '.join(storages)}. Run the command on the host of each storage.")
 
 
-def _size_of(places: Iterable[Place]) -> int:
-    files = [path for place in places for path in place.segments]
+def _bytes_to_check(places: Iterable[Place]) -> int:
+    size = 0
     for place in places:
+        size += sum(map(size_of, place.segments))
         for folder in (place.rows, place.journal):
             if folder is not None and not place.runs:
-                files += folder.rglob("*.ldb")
-    return sum(map(_size, files))
-
-
-def _size(path: Path) -> int:
-    return path.stat().st_size if path.exists() else 0
+                size += size_of_folder(folder, lambda name: name.endswith(".ldb"))
+    return size
 
 
 def _damage_facts(damage: Damage) -> dict[str, Any]:
@@ -294,7 +292,9 @@ def _repair(places: list[Place], arguments: Mapping[str, Any]) -> int:
     for_machines = arguments["--json"]
     data = arguments["--data"]
     cluster = running_cluster(data) if DataFolder(data).locked() else None
-    line = ProgressLine("checked", sum(_size(path) for place in places for path in place.segments))
+    line = ProgressLine(
+        "checked", sum(size_of(path) for place in places for path in place.segments)
+    )
 
     def say(text: str) -> None:
         line.clear()
@@ -439,7 +439,7 @@ def _print_leaders(counts: Counter[str]) -> None:
 
 
 def _stored_bytes(place: Place) -> int:
-    return sum(_size(path) for path in place.folder.rglob("*") if path.name != RESERVE_NAME)
+    return size_of_folder(place.folder, lambda name: name != RESERVE_NAME)
 
 
 # ---- show and export -----------------------------------------------------------------------------

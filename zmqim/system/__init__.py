@@ -1,1 +1,1 @@
-"""Helpers around Linux and the interpreter: limits, scheduling, and hashes."""
+"""Helpers around Linux and the interpreter: limits, scheduling, files, and hashes."""
