@@ -32,6 +32,7 @@ from zmqim.errors import NotAdmitted, WireError
 from zmqim.ids import NodeName, NodeUuid
 from zmqim.limits import BIRTH_REPEAT_MS
 from zmqim.meta.record import BirthRecord, born
+from zmqim.raft.config import GroupConfig
 from zmqim.ring.document import RingDocument, StorageLike
 
 SET_ASIDE = b"-"
@@ -335,13 +336,17 @@ class BirthCore:
             self._write(record)
 
     def _fits_topology(self, record: BirthRecord) -> bool:
-        """Return True if this storage would write the same record, apart from the meta group.
+        """Return True if this storage would write the same record, apart from the meta voters.
 
         A founder of another version may choose other voters for the meta group. The digest covers
         these voters, so a birth is complete only if all storages have the founder's choice.
         """
         own = born(self._cluster_id, self._ring, self._storages, record.node_uuids)
-        return replace(own, genesis=(*own.genesis[:-1], record.genesis[-1])).digest == record.digest
+        voters = record.genesis[-1].config.voters
+        if not voters or not all(own.names(place.name, place.node_uuid) for place in voters):
+            return False
+        meta = replace(own.genesis[-1], config=GroupConfig(voters))
+        return replace(own, genesis=(*own.genesis[:-1], meta)).digest == record.digest
 
     def _look_for_all(self, record: BirthRecord) -> None:
         """Complete the birth if all storages that kept their disks have the record, or if another

@@ -62,7 +62,7 @@ class BirthRecord(msgspec.Struct, array_like=True, frozen=True):
             record = _decode(body)
         except (msgspec.DecodeError, ValueError) as error:
             raise WireError(f"not a birth record: {error}") from None
-        if len(record.genesis) != record.partitions + 1:
+        if not record.genesis or len(record.genesis) != record.partitions + 1:
             raise WireError(f"a birth record with {len(record.genesis)} groups")
         return record
 

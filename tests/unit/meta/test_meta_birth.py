@@ -13,7 +13,8 @@ from zmqim.errors import NotAdmitted, WireError
 from zmqim.ids import NodeName, NodeUuid
 from zmqim.limits import BIRTH_REPEAT_MS
 from zmqim.meta.birth import SET_ASIDE, BirthCore, CompleteBirth, Phase, WriteBirth
-from zmqim.meta.record import BirthRecord, born, meta_voters
+from zmqim.meta.record import BirthRecord, Genesis, born, meta_voters
+from zmqim.raft.config import GroupConfig, Place
 from zmqim.ring.placement import Share
 
 ONE, TWO, THREE = (NodeName(f"storage-{n}") for n in (1, 2, 3))
@@ -198,6 +199,27 @@ def test_only_the_founder_chooses_the_first_voters_of_the_meta_group() -> None:
     two.linked(THREE, UUIDS[THREE])
     two.receive(THREE, BirthStatus(other.digest, False, False))
     assert CompleteBirth(other.with_complete(True)) in two.turn(3)
+
+
+@pytest.mark.parametrize(
+    "meta",
+    [
+        replace(RECORD.genesis[-1], group_uuid=bytes(16)),
+        replace(RECORD.genesis[-1], config=GroupConfig(())),
+        replace(RECORD.genesis[-1], config=GroupConfig((Place(99, "stranger", UUIDS[ONE]),))),
+    ],
+    ids=["another group", "no voters", "an unknown voter"],
+)
+def test_a_record_with_an_impossible_meta_group_is_not_written(meta: Genesis) -> None:
+    two = linked(core(TWO), ONE, THREE)
+    two.receive(ONE, BirthOffer(replace(RECORD, genesis=(*RECORD.genesis[:-1], meta)).encode()))
+    two.turn(1)
+    assert two.record is None
+
+
+def test_a_record_without_groups_is_invalid() -> None:
+    with pytest.raises(WireError, match="with 0 groups"):
+        BirthRecord.decode(replace(RECORD, partitions=-1, genesis=()).encode())
 
 
 def test_invalid_records_and_foreign_messages_are_counted() -> None:
