@@ -124,7 +124,7 @@ class PlacementDriver:
             elif report.observed.conf_id == group.conf_id and not report.body.changing:
                 allocated = _allocated(state, partition, wanted)
                 wish = next_wish(report.observed, wanted, allocated, disks)
-                if wish is not None and _is_paused(state, report.observed.config, wish):
+                if wish is not None and _is_paused(state, report.observed, wish):
                     plan.waits[partition] = "waits because an operator paused the changes"
                 elif isinstance(wish, Wait):
                     plan.waits[partition] = wish.sentence
@@ -206,24 +206,27 @@ class PlacementDriver:
         plan.operations.append(operation)
 
 
-def _is_paused(state: MetaState, config: GroupConfig, wish: Wish | Wait) -> bool:
+def _is_paused(state: MetaState, observed: Observed, wish: Wish | Wait) -> bool:
     """Return True if an operator paused this change.
 
     The replacement of a lost disk goes on. So does the removal of an old voter, if the group needs
-    this removal to survive the failure of a zone: from the zones a, a, b, c to a, b, c.
+    this removal to survive the failure of a zone: from the zones a, a, b, c to a, b, c. All other
+    voters must be up for this.
     """
     if state.layout is None or not state.layout.layout.is_paused or isinstance(wish, Wait):
         return False
     step = wish.step
     if step is not None and step.kind == StepKind.REMOVE:
-        after = stepped(config, step)
-        if _survives_any_zone(state, after) and not _survives_any_zone(state, config):
+        before, after = observed.config, stepped(observed.config, step)
+        ends_risk = _survives_any_zone(state, after) and not _survives_any_zone(state, before)
+        if ends_risk and all(observed.lives(place.replica) for place in after.voters):
             return False
     return wish.name not in [node.name for node in state.replacing]
 
 
 def _survives_any_zone(state: MetaState, config: GroupConfig) -> bool:
-    """Return True if each zone has less than half of the voters."""
+    """Return True if each zone has less than half of the voters. Each storage counts for the zone
+    that it had at its last start."""
     zones = [state.nodes[place.node_uuid].zone for place in config.voters]
     return all(2 * zones.count(zone) < len(zones) for zone in zones)
 

@@ -64,9 +64,12 @@ def test_a_new_cluster_survives_the_loss_of_a_zone() -> None:
     assert (report.violations, report.faults) == ((), (("lose_zone", 1),))
 
 
-@pytest.mark.parametrize(("zones", "voters"), [("abca", 3), ("abcd", 4)])
+@pytest.mark.parametrize(
+    ("zones", "is_new_voter_up", "voters"),
+    [("abca", True, 3), ("abca", False, 4), ("abcd", True, 4)],
+)
 def test_a_pause_keeps_an_old_voter_unless_its_zone_has_half_of_the_voters(
-    zones: str, voters: int
+    zones: str, is_new_voter_up: bool, voters: int
 ) -> None:
     simulation = _simulation(zones, storages=3)
     simulation._set_up()
@@ -80,6 +83,9 @@ def test_a_pause_keeps_an_old_voter_unless_its_zone_has_half_of_the_voters(
     operator._propose(node, next_layout.next_topology(node.topology, text))
     assert world.run_until(world.now + 5 * SECOND, lambda: voters_max() == 4)
     operator._propose(node, next_layout.paused(node.topology, is_paused=True))
+    if not is_new_voter_up:
+        simulation.storages[3].is_away = True
+        simulation.storages[3].kill()
     world.run_until(world.now + 3 * SECOND)
     assert (simulation._version, voters_max()) == (3, voters)
 
