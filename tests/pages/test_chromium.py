@@ -55,7 +55,8 @@ def has_running_process(group: int) -> bool:
     """Return True if the process group has a process that is no zombie."""
     for path in Path("/proc").glob("[0-9]*"):
         with suppress(OSError):
-            state, _, its_group, *_ = (path / "stat").read_text().rpartition(")")[2].split()
+            stat = (path / "stat").read_text(errors="replace")  # A name can have any bytes.
+            state, _, its_group, *_ = stat.rpartition(")")[2].split()
             if int(its_group) == group and state not in "ZX":
                 return True
     return False

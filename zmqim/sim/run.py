@@ -12,7 +12,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from random import Random
 from traceback import format_exc
-from typing import Final
+from typing import Any, Final
 
 from zmqim import limits
 from zmqim.bus.messages import Role
@@ -208,7 +208,7 @@ class Simulation:
         self.storages: list[StorageNode] = []
         self.idle: list[IdleNode] = []
         self._make_nodes(self.cluster)
-        self.everyone: list[Node] = [  # type: ignore[type-arg]
+        self.everyone: list[Node[Any]] = [
             *self.storages,
             *self.routers,
             *self.gateways,

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import shutil
 import signal
-from contextlib import suppress
 from glob import glob
 
 from tools.chaos.cluster import Cluster, NotInTime
@@ -97,9 +96,9 @@ def _rot(rig: Rig, file: str) -> str:
         cluster.wait(lambda: cluster.pid(name), RECOVERY_SECONDS_MAX, f"{name} runs again")
         cluster.signal(name, signal.SIGKILL)
         rig.wait(1.0, 3.0)
-    with suppress(NotInTime):
+    try:
         cluster.wait(lambda: not done.is_there, UNREAD_SECONDS_MAX, f"{name} meets {done}")
-    if done.is_there:
+    except NotInTime:
         with cluster.stopped(name):
             done.put_back()
     try:

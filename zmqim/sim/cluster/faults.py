@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from random import Random
+from typing import Any
 
 from zmqim.ids import NodeName
 from zmqim.limits import FAR_BEHIND_ENTRIES, MINUTE_MS, PROCESSES_MAX
@@ -523,7 +524,7 @@ class Nemesis:
         world: World,
         plan: Plan,
         network: Network,
-        nodes: dict[str, Sequence[Node]],  # type: ignore[type-arg]
+        nodes: dict[str, Sequence[Node[Any]]],
     ) -> None:
         """Prepare the faults. `nodes` has the nodes by role: gateway, router, storage."""
         self.world = world
@@ -561,7 +562,7 @@ class Nemesis:
         assert self._do.keys() == {*FAULTS, *DISK_FAULTS, *HOST_FAULTS, *ZONE_FAULTS}
 
     @property
-    def _everyone(self) -> list[Node]:  # type: ignore[type-arg]
+    def _everyone(self) -> list[Node[Any]]:
         return [node for role in self._nodes.values() for node in role]
 
     @property
@@ -628,7 +629,7 @@ class Nemesis:
         for node in self.outages.failed:
             node.lose_disk()
 
-    def _any(self) -> Node:  # type: ignore[type-arg]
+    def _any(self) -> Node[Any]:
         return self._random.choice(self._everyone)
 
     def _kill(self, role: str) -> None:
@@ -695,7 +696,7 @@ class Nemesis:
                 node.kill()
                 node.boot()
 
-    def _host(self) -> list[Node]:  # type: ignore[type-arg]
+    def _host(self) -> list[Node[Any]]:
         """Return the processes of one host."""
         hosts = len(self._nodes["storage"])
         return self._everyone[self._random.randrange(hosts) :: hosts]
@@ -745,7 +746,7 @@ class Nemesis:
 
     def _cut_for_a_while(
         self,
-        pairs: Sequence[tuple[Node, Node]],  # type: ignore[type-arg]
+        pairs: Sequence[tuple[Node[Any], Node[Any]]],
         both_ways: bool,
     ) -> None:
         directions = [(one.name, other.name) for one, other in pairs]

@@ -6,7 +6,7 @@ One zone fails at a time. Gateways and routers are in no zone.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import Final
+from typing import Any, Final
 
 from zmqim.ids import NodeName
 from zmqim.sim.cluster.network import Network
@@ -24,7 +24,7 @@ class Outages:
         self,
         network: Network,
         zones: str,
-        everyone: Callable[[], Sequence[Node]],  # type: ignore[type-arg]
+        everyone: Callable[[], Sequence[Node[Any]]],
     ) -> None:
         """`zones` is `Plan.zones`. `everyone` returns all processes."""
         self.zone = ""
