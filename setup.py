@@ -50,7 +50,7 @@ GROUPS = {
 }
 """The folders and modules to compile. mypyc translates each group together, because calls within a
 group are fastest. A folder stands for the modules directly in it. The groups are built at the same
-time. The C compiler needs six times as long for a group of three times the size.
+time.
 
 A process loads a group as a whole, with all groups that the group imports. So `chat`, which every
 process needs, stays apart from `machine`, which an idle gateway or router does not need."""
@@ -70,6 +70,9 @@ OPTIMIZATION = "1"
 zmqim is not measurably faster."""
 DIRECT_CALLS = ("-fvisibility=hidden", "-fno-plt")
 """Options of the C compiler. Without them each call goes through a table of the dynamic linker."""
+FEWER_WARNINGS = ("-Wno-all",)
+"""Options of the C compiler that undo the `-Wall` of Python. In the long files that mypyc writes,
+GCC's search for misleading indentation takes as long as all other work."""
 
 
 def compiled() -> list[Extension]:
@@ -92,7 +95,11 @@ def compiled() -> list[Extension]:
         debug_level="0",
     )
     for extension in extensions:
-        extension.extra_compile_args = [*extension.extra_compile_args, *DIRECT_CALLS]
+        extension.extra_compile_args = [
+            *extension.extra_compile_args,
+            *DIRECT_CALLS,
+            *FEWER_WARNINGS,
+        ]
     return extensions + written_in_c()
 
 
