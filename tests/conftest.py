@@ -65,7 +65,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     if is_compiled():
-        apart = [item for item in items if item.get_closest_marker("plain_source")]
+        apart = [item for item in items if _needs_plain_source(item)]
         config.hook.pytest_deselected(items=apart)
         items[:] = [item for item in items if item not in apart]
     for item in items:
@@ -74,6 +74,14 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             item.add_marker("slow")
     left_out.apply(items)
     items.sort(key=lambda item: not item.nodeid.startswith(dealing.LONGEST))
+
+
+def _needs_plain_source(item: pytest.Item) -> bool:
+    """Return True if the test cannot run on compiled packages. Most tests of the simulation plant
+    mistakes, so they run there only with the marker `compiled`."""
+    if item.nodeid.startswith("tests/simulation/") and not item.get_closest_marker("compiled"):
+        return True
+    return item.get_closest_marker("plain_source") is not None
 
 
 def pytest_collection_finish() -> None:

@@ -12,12 +12,13 @@ from zmqim.sim.run import run
 def seeds(
     quick: Iterable[int] = (), slow: Iterable[int] = (), soak: Iterable[int] = ()
 ) -> pytest.MarkDecorator:
-    """Run a test with each `seed`: in `make test`, in `make test-all`, or in `make soak`."""
+    """Run a test with each `seed`: in `make test`, in `make test-all`, or in `make soak`. CI runs
+    the slow seeds on the compiled packages, where they take a third less time."""
     return pytest.mark.parametrize(
         "seed",
         [
             *quick,
-            *(pytest.param(seed, marks=pytest.mark.slow) for seed in slow),
+            *(pytest.param(seed, marks=[pytest.mark.slow, pytest.mark.compiled]) for seed in slow),
             *(pytest.param(seed, marks=pytest.mark.soak) for seed in soak),
         ],
     )

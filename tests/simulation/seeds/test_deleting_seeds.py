@@ -46,14 +46,9 @@ def test_the_promises_hold_while_streams_are_deleted_without_faults() -> None:
 
 
 @pytest.mark.promise("P2")
-@pytest.mark.parametrize(
-    "seed",
-    [
-        pytest.param(83004, marks=pytest.mark.slow),  # A leader repeats events after the deletion.
-        *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(83005, 83100)),
-    ],
-)
+@seeds(slow=[83004], soak=range(83005, 83100))
 def test_the_promises_hold_while_streams_are_deleted(seed: int) -> None:
+    """In the first seed, a leader repeats events after the deletion."""
     assert_promises_hold("streams", seed)
 
 

@@ -22,6 +22,7 @@ def plan(seconds: int, elections: int) -> Plan:
     return replace(small, safety_us=seconds * SECOND, elections=elections)
 
 
+@pytest.mark.compiled
 @pytest.mark.slow
 @pytest.mark.promise("P6")
 @pytest.mark.promise("P12")

@@ -11,7 +11,7 @@ from typing import Any
 
 import msgspec
 import pytest
-from helpers.cores.seeds import assert_promises_hold
+from helpers.cores.seeds import assert_promises_hold, seeds
 
 from zmqim.bus.messages import Login, Message
 from zmqim.ids import Milliseconds, NodeName
@@ -36,18 +36,12 @@ def plan_with(fault: str) -> Plan:
     return replace(plan, gateways=3, routers=2, faults=(fault,), fault_pause_ms=(500, 1_500))
 
 
-@pytest.mark.parametrize(
-    "seed",
-    [
-        0,
-        *(pytest.param(seed, marks=pytest.mark.slow) for seed in SLOW_SEEDS),
-        *(pytest.param(seed, marks=pytest.mark.soak) for seed in SOAK_SEEDS),
-    ],
-)
+@seeds(quick=[0], slow=SLOW_SEEDS, soak=SOAK_SEEDS)
 def test_the_later_login_stays(seed: int) -> None:
     assert_promises_hold("logins", seed)
 
 
+@pytest.mark.compiled
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", ["isolate", "pause", "kill_router", "kill_storage"])
 def test_the_later_login_stays_among_many_faults_of_one_kind(fault: str) -> None:

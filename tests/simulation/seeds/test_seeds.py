@@ -10,6 +10,7 @@ import subprocess
 import sys
 
 import pytest
+from helpers.cores.seeds import seeds
 from kept_seeds import KEPT
 
 from zmqim.sim.run import run
@@ -30,20 +31,14 @@ SOAK_SEEDS = {*range(8, 100)} - SLOW_SEEDS
 @pytest.mark.promise("P9")
 @pytest.mark.promise("P11")
 @pytest.mark.promise("P12")
-@pytest.mark.parametrize(
-    "seed",
-    [
-        *QUICK_SEEDS,
-        *(pytest.param(seed, marks=pytest.mark.slow) for seed in sorted(SLOW_SEEDS)),
-        *(pytest.param(seed, marks=pytest.mark.soak) for seed in sorted(SOAK_SEEDS)),
-    ],
-)
+@seeds(quick=QUICK_SEEDS, slow=sorted(SLOW_SEEDS), soak=sorted(SOAK_SEEDS))
 def test_the_promises_hold_whatever_the_seed_does(seed: int) -> None:
     report = run(seed)
     again = f"python -m zmqim.sim --seeds 1 --first {seed}"
     assert not report.violations, f"{report}\nagain: {again}"
 
 
+@pytest.mark.compiled
 @pytest.mark.slow
 def test_the_seeds_do_real_work() -> None:
     """Without this test, a simulation in which nothing happens would keep every promise."""

@@ -6,7 +6,7 @@ To repeat a failure: ``python -m zmqim.sim --small --seeds 1 --first SEED``.
 from __future__ import annotations
 
 import pytest
-from helpers.cores.seeds import assert_promises_hold
+from helpers.cores.seeds import assert_promises_hold, seeds
 from kept_seeds import KEPT_SMALL
 
 QUICK_SEEDS = range(3)
@@ -21,13 +21,6 @@ SOAK_SEEDS = {*range(12, 200)} - KEPT_SMALL
 @pytest.mark.promise("P7")
 @pytest.mark.promise("P8")
 @pytest.mark.promise("P12")
-@pytest.mark.parametrize(
-    "seed",
-    [
-        *QUICK_SEEDS,
-        *(pytest.param(seed, marks=pytest.mark.slow) for seed in sorted(SLOW_SEEDS)),
-        *(pytest.param(seed, marks=pytest.mark.soak) for seed in sorted(SOAK_SEEDS)),
-    ],
-)
+@seeds(quick=QUICK_SEEDS, slow=sorted(SLOW_SEEDS), soak=sorted(SOAK_SEEDS))
 def test_the_promises_hold_in_the_small_world(seed: int) -> None:
     assert_promises_hold("small", seed)

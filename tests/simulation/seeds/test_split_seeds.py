@@ -82,6 +82,7 @@ WITH_KILLS = replace(
 )
 
 
+@pytest.mark.compiled
 @pytest.mark.parametrize(
     "seed", [*SLOW_SEEDS, *(pytest.param(seed, marks=pytest.mark.soak) for seed in SOAK_SEEDS)]
 )

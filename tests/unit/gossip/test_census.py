@@ -167,6 +167,7 @@ def test_a_cluster_that_grows_large_forgets_the_table_of_processes_it_no_longer_
     assert one.view() == View((FIRST,), tuple(ROUTERS), ())
 
 
+@pytest.mark.compiled
 @pytest.mark.slow
 @pytest.mark.timeout(900)
 @pytest.mark.promise("P12")
