@@ -397,7 +397,7 @@ class _ProcessReader:
         self.table.only(("name", "host", "address", "zone", "weight"))
         zone = self.table.text("zone", self.host.name)
         weight = self.table.integer("weight", 1, 1, WEIGHT_MAX)
-        return Storage(*self._common(), zone, weight)
+        return Storage(*self._common(), zone, weight, "zone" in self.table)
 
     def _common(self) -> tuple[NodeName, Role, str, str, int]:
         assert self.bus is not None, "_bus_ports sets it"

@@ -113,6 +113,8 @@ class Storage(Process):
 
     zone: str
     weight: int
+    has_zone: bool = field(default=True, compare=False)
+    """False if the file names no zone, so that `zone` is the name of the host."""
 
     @property
     def is_leaving(self) -> bool:

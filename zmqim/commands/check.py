@@ -22,6 +22,7 @@ from rich.table import Table
 from zmqim.commands.output.tables import print_table
 from zmqim.errors import EXIT_OK, UsageError
 from zmqim.gateway.listeners.certificate import CertificateFiles
+from zmqim.meta.zone_warnings import quick_zone_warnings
 from zmqim.ring.guarantee import guarantee, warnings
 from zmqim.topology import (
     API_KEY_VARIABLE,
@@ -52,7 +53,8 @@ def run(arguments: Mapping[str, str]) -> int:
         )
     print_table(table)
     print(f"{topology.partitions} partitions; {guarantee(topology)}.")
-    for note in (*warnings(topology), *topology.notes(), *_about_certificates(topology)):
+    notes = *warnings(topology), *quick_zone_warnings(topology), *topology.notes()
+    for note in (*notes, *_about_certificates(topology)):
         print(f"Note: {note}.")
     print(f"{path}: no faults")
     return EXIT_OK

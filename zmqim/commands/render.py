@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import Any
 
 from zmqim.errors import EXIT_OK
+from zmqim.meta.zone_warnings import quick_zone_warnings
 from zmqim.node.folders import write_error
 from zmqim.render.compose import files_for_compose
 from zmqim.render.kubernetes import files_for_kubernetes
@@ -44,7 +45,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     described = next(text for name, text in found.items() if name.endswith("topology.toml"))
     topology = read_learned(described)
     print(f"\nGuarantee: {guarantee(topology)}.")
-    for note in (*warnings(topology), *topology.notes()):
+    for note in (*warnings(topology), *quick_zone_warnings(topology), *topology.notes()):
         print(f"Note: {note}.")
     if variables := variables_of(topology):
         print(f"The cluster needs these secrets: {', '.join(variables)}.")

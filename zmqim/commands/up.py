@@ -36,6 +36,7 @@ from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.ids import NodeName
 from zmqim.layout import joined
+from zmqim.meta.zone_warnings import zone_warnings
 from zmqim.node.build_copy import same_build
 from zmqim.node.bus_keys import (
     BUS_KEY_VARIABLE,
@@ -297,6 +298,7 @@ class Terminal:
         self.say(f"  {names}")
         for note in (
             *warnings(self._topology),
+            *zone_warnings(self._topology),
             *self._topology.notes(has_bus_key=self._has_bus_key),
             *self._limits(),
         ):

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from zmqim.errors import UsageError
 from zmqim.ids import NodeName
 from zmqim.layout import Layout, LeavingStorage, joined, parted
-from zmqim.meta.record import meta_voters
+from zmqim.meta.record import meta_storages, meta_voters
 from zmqim.ring.document import birth_hash_of, ring_of
 from zmqim.ring.placement import Share, changed
 from zmqim.topology import read_learned
@@ -49,7 +49,7 @@ def next_topology(present: Topology, text: str) -> Topology:
             wanted.replicas,
             [Share(one.name, one.zone, one.weight) for one in holding],
         ),
-        meta=_meta_storages(present, holding),
+        meta=_next_meta(present, holding),
         storages=tuple(sorted({*[s.name for s in wanted.storages], *[s.name for s in leaving]})),
         addresses=_addresses(one for one in present.processes() if one.name in staying),
         leaving=leaving,
@@ -90,7 +90,7 @@ def with_replaced(present: Topology, names: Collection[NodeName]) -> Topology | 
         layout,
         version=present.version + 1,
         placement=changed(ring.placement, copies, shares),
-        meta=_meta_storages(present, holding),
+        meta=_next_meta(present, holding),
         replaced=tuple(sorted(names)),
     )
     return read_learned(joined(text, after))
@@ -107,10 +107,9 @@ def _addresses(processes: Iterable[Process]) -> tuple[tuple[NodeName, str], ...]
     return tuple(sorted((one.name, one.address) for one in processes))
 
 
-def _meta_storages(present: Topology, storages: Sequence[Storage]) -> tuple[NodeName, ...]:
+def _next_meta(present: Topology, storages: Sequence[Storage]) -> tuple[NodeName, ...]:
     # An earlier version may have chosen other first voters. Then one more replica may move.
-    before = meta_voters(present.storages) if present.layout is None else present.layout.meta
-    return meta_voters(storages, before)
+    return meta_voters(storages, meta_storages(present))
 
 
 def _check(present: Topology, wanted: Topology) -> None:

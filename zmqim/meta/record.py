@@ -18,7 +18,7 @@ import msgspec
 from zmqim.errors import WireError
 from zmqim.ids import NodeName, PartitionId
 from zmqim.raft.config import GroupConfig, Place
-from zmqim.ring.document import RingDocument, StorageLike
+from zmqim.ring.document import RingDocument, StorageLike, TopologyLike
 from zmqim.system.blake2 import blake2b
 
 META_VOTERS = (5, 3, 1)
@@ -132,6 +132,11 @@ def meta_voters(
         free = sorted(name for name in zones if name not in chosen)
         chosen.append(min(free, key=lambda name: (used.count(zones[name]), name not in before)))
     return tuple(sorted(chosen))
+
+
+def meta_storages(topology: TopologyLike) -> tuple[NodeName, ...]:
+    """Return the storages that should hold the meta group of a topology."""
+    return meta_voters(topology.storages) if topology.layout is None else topology.layout.meta
 
 
 def _group_uuid(seed: bytes, number: int) -> bytes:

@@ -84,7 +84,7 @@ def _after_a_loss(copies: _Copies) -> str:
 
 def warnings(topology: Topology) -> tuple[str, ...]:
     """Return warnings about settings that protect less than `replicas` suggests,
-    without full stops."""
+    without full stops. `zmqim.meta.zone_warnings` has the warnings about the placement."""
     copies = _copies(topology)
     found = []
     if topology.replicas > copies.storages:
@@ -93,13 +93,6 @@ def warnings(topology: Topology) -> tuple[str, ...]:
             f"replicas = {topology.replicas}, but there {verb} only "
             f"{counted(copies.storages, 'storage')}: a partition cannot have more replicas "
             "than storages"
-        )
-    if copies.zones < copies.count and not copies.zones_to_lose:
-        found.append(
-            f"replicas = {topology.replicas}, but the storages are in only "
-            f"{counted(copies.zones, 'zone')}: a zone may hold {copies.zone_most} of a partition's "
-            f"{copies.count} replicas; while it is away such a partition stops, and with its disks "
-            "acknowledged messages may be lost"
         )
     if copies.count > 2 and copies.count % 2 == 0:
         found.append(

@@ -106,21 +106,6 @@ def test_replace_after_needs_a_majority_without_the_dead_storage() -> None:
     assert not warnings(replace(topology(3, "a", "b", "c"), replace_after=30))
 
 
-@pytest.mark.parametrize(
-    ("replicas", "zones", "words"),
-    [
-        (2, "aa", "only one zone: a zone may hold 2 of a partition's 2 replicas"),
-        (3, "aab", "only two zones: a zone may hold 2 of a partition's 3 replicas"),
-        (5, "aaaab", "only two zones: a zone may hold 4 of a partition's 5 replicas"),
-    ],
-)
-def test_a_warning_says_what_the_loss_of_a_zone_does(replicas: int, zones: str, words: str) -> None:
-    (warning,) = warnings(topology(replicas, *zones))
-    assert words in warning
-    assert "while it is away such a partition stops" in warning
-    assert "acknowledged messages may be lost" in warning
-
-
 def test_an_even_number_of_replicas_brings_a_warning() -> None:
     (warning,) = warnings(topology(4, "a", "b", "c", "d"))
     assert warning.startswith("four replicas survive no more losses than three")
