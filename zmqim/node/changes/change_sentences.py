@@ -19,6 +19,7 @@ from zmqim.limits import (
     SNAPSHOT_BYTES_PER_SECOND,
     SNAPSHOTS_PER_NODE_MAX,
 )
+from zmqim.meta.record import meta_storages
 from zmqim.node.changes.process_changes import host_changes
 from zmqim.ring.document import ring_of
 from zmqim.topology import Gateway, Topology
@@ -35,12 +36,14 @@ def plan_of(before: Topology, after: Topology, replica_bytes: int) -> list[str]:
 
     `replica_bytes` is the average size of a replica.
     """
-    return [
+    plan = [
         *_storage_changes(before, after, replica_bytes),
         *_other_changes(before, after),
         *_process_changes(before, after),
         *_lost_webhooks(before, after),
     ]
+    # An unchanged file is no change, even if an earlier version has placed the meta group.
+    return [*plan, *_meta_moves(before, after)] if plan else []
 
 
 def _storage_changes(before: Topology, after: Topology, replica_bytes: int) -> Iterator[str]:
@@ -55,11 +58,10 @@ def _storage_changes(before: Topology, after: Topology, replica_bytes: int) -> I
             lost[name] = lost.get(name, 0) + 1
     known = {storage.name: storage for storage in before.staying}
     staying = {storage.name: storage for storage in after.staying}
-    explained, receivers = 0, max(len(gained), 1)
+    receivers = max(len(gained), 1)
     for name, storage in staying.items():
         if name not in known:
             count = gained.pop(name, 0)
-            explained += count
             work = _work(count, replica_bytes, 1)
             yield f"{name} joins: {count} of {total} replicas move to it{work}"
             continue
@@ -70,7 +72,6 @@ def _storage_changes(before: Topology, after: Topology, replica_bytes: int) -> I
     for name in known:
         if name not in staying:
             count = lost.get(name, 0)
-            explained += count
             # A storage with the only copies must send all of them itself.
             work = _work(count, replica_bytes, receivers if len(old[0]) > 1 else 1)
             first = f": first it gives its {count} replicas away{work}" if count else ""
@@ -82,16 +83,30 @@ def _storage_changes(before: Topology, after: Topology, replica_bytes: int) -> I
         work = _work(rest, replica_bytes, receivers)
         copied = f": {rest} replicas are copied{work}" if rest else ""
         yield f"each partition gets {next_copies} copies instead of {copies}{copied}"
-    elif next_copies < copies:
+        return
+    if next_copies < copies:
         count = len(new) * (copies - next_copies)
         yield (
             f"each partition keeps {next_copies} of its {copies} copies: {count} replicas are"
             " removed"
         )
-    elif rest > explained or (rest and not explained):
-        more = rest - explained
-        work = _work(more, replica_bytes, receivers)
-        yield f"{more} replicas move between the other storages{work}"
+    # The sentences above count the replicas that new storages take and leaving storages give away.
+    more = sum(
+        max(0, len((set(next_owners) - set(owners)) & known.keys()) - len(owners - staying.keys()))
+        for owners, next_owners in zip(old, new, strict=True)
+    )
+    if more:
+        which = "the storages" if known.keys() == staying.keys() else "the other storages"
+        yield f"{more} replicas move between {which}{_work(more, replica_bytes, receivers)}"
+
+
+def _meta_moves(before: Topology, after: Topology) -> Iterator[str]:
+    """Yield a sentence if storages that stay give replicas of the meta group to other storages."""
+    old, new = meta_storages(before), meta_storages(after)
+    givers = [one.name for one in after.staying if one.name in old and one.name not in new]
+    takers = [name for name in new if name not in old]
+    if givers and takers:
+        yield f"the meta group moves from {', '.join(givers)} to {', '.join(takers)}"
 
 
 def _work(count: int, replica_bytes: int, at_once: int) -> str:

@@ -3,12 +3,15 @@ them."""
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from zmqim.ids import NodeName
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.changes.change_sentences import plan_of
 from zmqim.node.changes.process_changes import HostChanges, host_changes, hosts_before
+from zmqim.ring.document import ring_of
 from zmqim.topology import parse
 
 GATEWAY = '[[gateway]]\nname = "gateway-{0}"\nlisteners = ["ws://127.0.0.1:520{0}"]\n'
@@ -83,6 +86,38 @@ def test_more_copies_are_made_by_running_storages() -> None:
     text = TEXT.replace("replicas = 1", "replicas = 2")
     assert plan(text) == ["each partition gets 2 copies instead of 1: 8 replicas are copied"]
     assert changes(text) == HostChanges((), (), ())
+
+
+def _zoned(zones: str, replicas: int = 3) -> str:
+    text = f'cluster = "zones"\nreplicas = {replicas}\n{GATEWAY.format(1)}{ROUTER.format(1)}'
+    return text + "".join(f'{STORAGE.format(n)}zone = "{z}"\n' for n, z in enumerate(zones, 1))
+
+
+def test_a_changed_zone_moves_replicas_and_the_meta_group() -> None:
+    before = parse(_zoned("aabbcc"), "before.toml")
+    assert plan_of(before, next_topology(before, _zoned("aaabcc")), 0) == [
+        "storage-3 gets zone = 'a' instead of 'b'",
+        "17 replicas move between the storages",
+        "the meta group moves from storage-3 to storage-6",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        (_zoned("aadb"), _zoned("dadbd")),
+        (_zoned("bdabadba", 5), _zoned("bdabadbab", 5)),
+        (_zoned("bbdadcb", 5), _zoned("bbdddcb", 4)),
+        (_zoned("aabbcc"), _zoned("cabbc")),
+    ],
+    ids=["zone and join", "join", "zone and fewer copies", "zone and leave"],
+)
+def test_the_plan_counts_each_replica_that_is_copied(old: str, new: str) -> None:
+    before = parse(old, "before.toml")
+    after = next_topology(before, new)
+    pairs = zip(ring_of(before).placement, ring_of(after).placement, strict=True)
+    counts = re.findall(r"(\d+)(?: of \d+)? replicas (?:move|away)", str(plan_of(before, after, 0)))
+    assert sum(map(int, counts)) == sum(len(set(two) - set(one)) for one, two in pairs)
 
 
 def test_only_the_processes_whose_settings_change_restart() -> None:
