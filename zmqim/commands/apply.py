@@ -17,8 +17,9 @@ Options:
 
 TOPOLOGY is the whole file with your changes: storages, routers and gateways that come or go, other
 replicas, weights, zones, listeners, limits, webhooks or days of retention. The command shows what
-these changes mean and asks. Then it shows the progress until all replicas have moved and this host
-is done. It names the processes that other hosts start or restart, but does not wait for them.
+these changes mean, warns of bad zones and of webhooks that can lose events, and asks. Then it shows
+the progress until all replicas have moved and this host is done. It names the processes that other
+hosts start or restart, but does not wait for them.
 
 The work is done by the cluster: it goes on if you interrupt the command, and after the restart of
 any process. If a new host must join first, the command says how, and ends. If the change makes a
@@ -47,6 +48,7 @@ from zmqim.commands.parts.change_progress import (
     about_other_hosts,
     topology_before,
 )
+from zmqim.commands.parts.change_warnings import warnings_of
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, UsageError, ZmqimError
 from zmqim.formats.saved_text import read_saved_text
 from zmqim.ids import NodeName
@@ -81,10 +83,12 @@ def run(arguments: Mapping[str, Any]) -> int:
     plan = plan_of(present, wanted, _replica_bytes(running, present))
     plan += about_silent_storages(running, present, wanted)
     is_changed = bool(plan) or arguments["--pause"] or arguments["--resume"]
+    warnings = warnings_of(running, present, wanted) if is_changed else []
     if arguments["--undo"] and plan:
         _explain_undo(running)
     if is_json:
-        print(json.dumps({"version": present.version, "changes": plan}), flush=True)
+        shown = {"version": present.version, "changes": plan, "warnings": warnings}
+        print(json.dumps(shown), flush=True)
     else:
         for sentence in plan:
             print(sentence)
@@ -93,6 +97,8 @@ def run(arguments: Mapping[str, Any]) -> int:
             print(f"Nothing to change: the cluster {fits} this topology.")
         elif arguments["--dry-run"] and not plan:
             print(f"The moves of replicas would {'pause' if arguments['--pause'] else 'go on'}.")
+        for warning in warnings:
+            print(f"Warning: {warning}.")
     if arguments["--dry-run"]:
         return EXIT_OK
     if not is_changed:

@@ -44,6 +44,7 @@ from zmqim.storage.effects import (
     write_segment,
 )
 from zmqim.storage.event_log import EventLog
+from zmqim.storage.partition.webhook_backlog import waited_ms
 from zmqim.storage.recovery import recover
 from zmqim.storage.requests.busy_channels import BUSIEST
 from zmqim.storage.segments.full_seal import FullSeal
@@ -197,6 +198,7 @@ class _Shell:
         endpoint.answers["apply"] = self._propose
         endpoint.answers["status"] = lambda _: self._status()
         endpoint.answers["changes"] = lambda _: progress(core, endpoint)
+        endpoint.answers["webhooks"] = self._webhook_backlog
         self._full_seal = FullSeal(core, stores.shrink)
         context.control.add("seal", self._seal)
         context.control.add(BUSIEST, lambda: core.proposals.busy_channels.take(now_ms()))
@@ -337,6 +339,11 @@ class _Shell:
     def _propose(self, description: str) -> dict[str, object]:
         self._core_due = now_ms()
         return propose(self._core, self._endpoint, description, self._core_due)
+
+    def _webhook_backlog(self, names: str) -> dict[str, object]:
+        core, journal = self._core, self._stores.journal
+        time_ms = core.multi_raft.peers.stamp(now_ms(), wall_ms())
+        return {"waited_ms": waited_ms(core.partitions.values(), journal, names.split(), time_ms)}
 
     def _seal(self) -> dict[str, object]:
         self._core_due = now_ms()

@@ -17,6 +17,10 @@ from helpers.clients.raw_client import APP, WEB, RawClient, token_for
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from helpers.real.webhook_application import SECRET, Application, hooked
 
+from tools.ports import free_ports
+from zmqim.ids import NodeName
+from zmqim.node.cluster import running_cluster
+
 ClusterMaker = Callable[..., RunningCluster]
 SECONDS = 40.0
 
@@ -135,6 +139,14 @@ def test_each_partition_is_told_in_the_order_of_its_log(
         seen[name] = message["message_seq"]
 
 
+def _warnings_of_plan(cluster: RunningCluster, tmp_path: Path, text: str) -> list[str]:
+    file = tmp_path / "changed.toml"
+    file.write_text(text)
+    done = zmqim("apply", str(file), "--dry-run", "--json", "--data", str(cluster.data))
+    assert done.returncode == 0, done.stderr
+    return list(json.loads(done.stdout)["warnings"])
+
+
 def test_the_application_may_be_away_and_misses_nothing(
     tmp_path: Path, application: Application, new_cluster: ClusterMaker
 ) -> None:
@@ -143,6 +155,8 @@ def test_the_application_may_be_away_and_misses_nothing(
     api = Api(cluster.http, cluster.api_key)
     texts = sent(api, 10)
     wait_for(lambda: set(texts) <= set(application.texts()), SECONDS, "the first are told")
+    grown = f'{text}[[storage]]\nname = "storage-2"\naddress = "127.0.0.1:{free_ports(1)[0]}"\n'
+    assert _warnings_of_plan(cluster, tmp_path, grown) == []
     application.stop()
     texts += sent(api, 10, 10)
     wait_for(
@@ -150,6 +164,12 @@ def test_the_application_may_be_away_and_misses_nothing(
         SECONDS,
         "status says that the application is away",
     )
+    (warning,) = _warnings_of_plan(cluster, tmp_path, grown)
+    assert warning.startswith("the application of webhook im does not accept events: if replicas")
+    assert _warnings_of_plan(cluster, tmp_path, f"replace_after = 5\n{text}") == [], "nothing moves"
+    with running_cluster(cluster.data).bus() as bus:
+        storage = NodeName("storage-1")
+        assert bus.ask("webhooks", "im", [storage])[storage]["waited_ms"]["im"] > 0
     cluster.kill_all()
     cluster.up()
     application.start()

@@ -103,7 +103,7 @@ def test_a_plan_can_be_shown_without_a_change(cluster: RunningCluster) -> None:
     text = cluster.topology.read_text()
     plan = json.loads(apply(cluster, text + storage(2), "--dry-run", "--json"))
     cluster.topology.write_text(text)
-    assert plan.keys() == {"version", "changes"}
+    assert plan.keys() == {"version", "changes", "warnings"}
     assert plan["version"] == 1
     # If earlier tests have filled the shared cluster, the sentence goes on with a size and a time.
     (change,) = plan["changes"]

@@ -4,15 +4,25 @@ from __future__ import annotations
 
 import pytest
 from helpers.cores.storage_trio import NAMES, ONE, THREE, TWO, Trio
-from helpers.cores.storage_world import ROUTER, StorageWorld, ack_of, message, ring, user_key
+from helpers.cores.storage_world import (
+    ROUTER,
+    WALL_MS,
+    StorageWorld,
+    ack_of,
+    message,
+    ring,
+    user_key,
+)
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.encoding import encode
 from zmqim.chat.operations import Follow, FollowerMoved, Unfollow, decode_send
 from zmqim.chat.queries import FollowQuery
 from zmqim.chat.results import Done, FollowedPage, decode_result
+from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import FOLLOWER_NAME_BYTES_MAX
 from zmqim.storage.outbound.dispatcher import RECORD_MS
+from zmqim.storage.partition.webhook_backlog import waited_ms
 from zmqim.storage.sizes import Sizes
 
 KEY = user_key("alice")
@@ -113,6 +123,28 @@ def test_messages_that_another_reader_of_the_name_has_seen_are_skipped() -> None
     page = _page(world, after=began + 5)
     assert (page.lost_from, page.lost_upto) == (0, 0)
     assert _numbers(page) == [str(number) for number in range(30, 40)]
+
+
+def test_the_leader_says_how_long_the_next_message_has_waited_for_a_webhook(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("zmqim.storage.partition.partition.FOLLOWED_ENTRIES_MAX", 2)
+    world = _world()
+    world.write(KEY, Follow("v"))
+
+    def waited(time_ms: int) -> dict[str, int]:
+        world.turn()
+        return waited_ms(world.core.partitions.values(), world.journal, ["v", "new"], time_ms)
+
+    for uid in ("bob", "cid", "dan"):
+        world.add("g", uid)
+    assert waited(2 * WALL_MS) == {"v": 0, "new": 0}, "entries without a message do not wait"
+    world.send(message("alice", "g", "1"))
+    page = _page(world, _page(world).upto)
+    stored = page.messages[0].hlc >> HLC_COUNTER_BITS
+    assert waited(stored + 60_000) == {"v": 60_000, "new": 0}
+    world.write(KEY, FollowerMoved("v", page.upto))
+    assert waited(stored + 60_000) == {"v": 0, "new": 0}
 
 
 @pytest.fixture

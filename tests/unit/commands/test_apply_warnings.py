@@ -1,0 +1,32 @@
+"""The plan of `zmqim apply` warns of webhooks that can lose events, and of bad zones."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from zmqim.commands.parts.change_warnings import BEHIND_MS, about_webhooks, warnings_of
+from zmqim.meta.next_layout import next_topology
+from zmqim.node.cluster import Running
+from zmqim.node.folders import DataFolder
+from zmqim.topology import read_learned, shipped
+
+
+def test_a_webhook_is_far_behind_if_any_storage_has_an_old_message_for_it() -> None:
+    answers = [
+        {"waited_ms": {"im": 0, "quick": BEHIND_MS - 1}},
+        {"waited_ms": {"im": 75_000, "quick": 0}},
+        {"error": "unknown question"},
+    ]
+    problems = ["webhook quick: 1 event is a dead letter; `zmqim webhooks list` shows why"]
+    (warning,) = about_webhooks(["im", "quick"], problems, answers)
+    assert warning.startswith("a message has waited 75 s for webhook im: if replicas move now")
+
+
+def test_the_plan_warns_only_of_zones_that_the_change_makes_worse(tmp_path: Path) -> None:
+    running = Running(DataFolder(tmp_path), "three", "", (), "")
+    text = shipped("three-storages.toml").read_text(encoding="utf-8")
+    before, worse = read_learned(text), text.replace('"zone-3"', '"zone-2"')
+    after = next_topology(before, worse)
+    (warning,) = warnings_of(running, before, after)
+    assert "the storages are in only two zones" in warning
+    assert warnings_of(running, after, next_topology(after, f"replace_after = 5\n{worse}")) == []

@@ -1,0 +1,84 @@
+"""Warnings in the plan of `zmqim apply`. A warning does not stop the change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
+
+from zmqim.commands.parts.start_checks import hooks_of
+from zmqim.errors import ZmqimError
+from zmqim.meta.zone_warnings import zone_warnings
+from zmqim.node.cluster import Running
+from zmqim.ring.document import ring_of
+from zmqim.topology import Gateway, Topology
+from zmqim.webhook_settings import MESSAGE_OFFLINE, MESSAGE_STORED, WebhookSettings
+
+BEHIND_MS = 10_000
+"""A webhook is far behind if a message has waited this long. A webhook that keeps up stores its
+position within 2 s, or within 9 s if the cluster has 2,048 partitions."""
+
+
+def warnings_of(running: Running, present: Topology, wanted: Topology) -> list[str]:
+    """Return the risks that the change from `present` to `wanted` adds, without full stops."""
+    known = zone_warnings(present)
+    found = [warning for warning in zone_warnings(wanted) if warning not in known]
+    if _copies_replicas(present, wanted) and (webhooks := _following(present)):
+        with running.bus() as bus:
+            storages = [one.name for one in present.storages]
+            answers = bus.ask("webhooks", " ".join(webhooks), storages, awaited=storages)
+        problems = list(_gateway_problems(running, present))
+        found += about_webhooks(webhooks, problems, answers.values())
+    return found
+
+
+def about_webhooks(
+    webhooks: Iterable[str], problems: Sequence[str], answers: Iterable[Mapping[str, Any]]
+) -> Iterator[str]:
+    """Yield a warning for each webhook that fails or is far behind.
+
+    `problems` come from the gateways of this host, and `answers` from the storages of all hosts.
+    """
+    # A storage of an earlier version does not know the question.
+    waited = [answer.get("waited_ms", {}) for answer in answers]
+    for name in webhooks:
+        age_ms = max([one.get(name, 0) for one in waited], default=0)
+        if any(one.startswith(f"webhook {name}: the application at") for one in problems):
+            cause = f"the application of webhook {name} does not accept events"
+        elif age_ms >= BEHIND_MS:
+            cause = f"a message has waited {age_ms // 1_000:,} s for webhook {name}"
+        else:
+            continue
+        yield (
+            f"{cause}: if replicas move now, the events that wait can get lost (webhook.gap); first"
+            " let the application catch up, until this command with --dry-run no longer warns"
+        )
+
+
+def _copies_replicas(present: Topology, wanted: Topology) -> bool:
+    """Return True if the change gives a storage a new replica, or resumes the moves."""
+    assert wanted.layout is not None
+    if present.layout is not None and present.layout.is_paused:
+        return not wanted.layout.is_paused
+    pairs = zip(ring_of(present).placement, wanted.layout.placement, strict=True)
+    return any(set(new).difference(old) for old, new in pairs)
+
+
+def _following(topology: Topology) -> list[str]:
+    """Return the names of the webhooks that report messages."""
+    return sorted(
+        {
+            one.name
+            for one in hooks_of(topology, topology.gateways)
+            if isinstance(one, WebhookSettings)
+            and (MESSAGE_STORED in one.events or MESSAGE_OFFLINE in one.events)
+        }
+    )
+
+
+def _gateway_problems(running: Running, topology: Topology) -> Iterator[str]:
+    for process in topology.processes(running.host):
+        if isinstance(process, Gateway):
+            try:
+                yield from running.status(process.name).get("problems", ())
+            except ZmqimError:
+                continue  # The storages still show the messages that wait for this gateway.
