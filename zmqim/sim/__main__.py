@@ -28,18 +28,21 @@ Options:
   -h --help     Show this text.
 
 For a failing seed the output shows the broken promises and the command that repeats the seed. The
-exit code is 1 if a seed failed.
+exit code is 1 if a seed failed, and 130 after Ctrl-C or SIGTERM.
 """
 
 from __future__ import annotations
 
 import multiprocessing
+import os
 import signal
 import sys
+import threading
 from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from contextlib import contextmanager
 from functools import partial
+from importlib import import_module
 from pathlib import Path
 from typing import TextIO
 
@@ -47,6 +50,8 @@ from docopt import docopt
 
 from zmqim.sim.cluster.faults import WORLDS
 from zmqim.sim.run import Report, attempt
+
+_ENDING_SIGNALS = signal.SIGINT, signal.SIGTERM
 
 
 def main(words: Sequence[str] | None = None) -> int:
@@ -102,13 +107,49 @@ def _reports(seeds: Sequence[int], jobs: int, world: str) -> Iterator[Iterable[R
     if jobs <= 1:
         yield map(one, seeds)
         return
-    with ProcessPoolExecutor(jobs, multiprocessing.get_context("spawn")) as pool:
+    with ProcessPoolExecutor(jobs, multiprocessing.get_context("spawn"), _end_with_parent) as pool:
         try:
-            yield pool.map(one, seeds)
-        finally:
-            pool.shutdown(wait=False, cancel_futures=True)
+            with _without_ctrl_c():
+                # `pool.map` would cancel futures, and then Python 3.11 fails on killed workers.
+                futures = [pool.submit(one, seed) for seed in seeds]
+            yield (future.result() for future in futures)
+        except BaseException:
+            for worker in multiprocessing.active_children():
+                worker.kill()
+            raise
+
+
+@contextmanager
+def _without_ctrl_c() -> Iterator[None]:
+    """Delay Ctrl-C. A worker that starts meanwhile never gets Ctrl-C, not even while it starts."""
+    before = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
+    try:
+        yield
+    finally:
+        signal.pthread_sigmask(signal.SIG_SETMASK, before)
+
+
+def _end_with_parent() -> None:
+    """Let this worker end if its parent is killed. Otherwise the worker would wait for ever."""
+
+    def watch() -> None:
+        parent = multiprocessing.parent_process()
+        assert parent is not None
+        parent.join()
+        os._exit(1)
+
+    threading.Thread(target=watch, daemon=True).start()
+
+
+def _interrupt(*_: object) -> None:
+    """End the run at the first signal. Ignore further signals, because `timeout` sends two."""
+    for number in _ENDING_SIGNALS:
+        signal.signal(number, lambda *_: None)
+    raise KeyboardInterrupt
 
 
 if __name__ == "__main__":
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Ends the processes of --jobs.
-    sys.exit(main())
+    for ending in _ENDING_SIGNALS:
+        signal.signal(ending, _interrupt)
+    # A worker finds `_end_with_parent` only under the full name of this module.
+    sys.exit(import_module("zmqim.sim.__main__").main())

@@ -5,8 +5,10 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
+from signal import SIGINT, SIGKILL, SIGTERM
 
 import pytest
 from helpers.real.running_cluster import wait_for
@@ -66,22 +68,31 @@ def test_a_failed_seed_is_named_and_not_noted(
 
 
 @pytest.mark.slow
-def test_a_stopped_run_leaves_no_process_behind() -> None:
-    words = [sys.executable, "-m", "zmqim.sim", "--small", "--jobs", "2"]
-    with subprocess.Popen(words, stdout=subprocess.PIPE, start_new_session=True) as started:
-        assert started.stdout is not None
-        assert started.stdout.readline()  # so both are at work
-        started.terminate()
-        assert started.wait(DEADLINE_S) == 130
-    wait_for(lambda: _is_gone(started.pid), DEADLINE_S, "its processes ended too")
+@pytest.mark.parametrize(("number", "code"), [(SIGINT, 130), (SIGTERM, 130), (SIGKILL, -SIGKILL)])
+def test_a_stopped_run_ends_quietly_and_leaves_no_process_behind(number: int, code: int) -> None:
+    """A seed of `--large` takes minutes, so the command must not wait for its workers."""
+    words = [sys.executable, "-m", "zmqim.sim", "--large", "--jobs", "2"]
+    with subprocess.Popen(words, stderr=subprocess.PIPE, start_new_session=True) as started:
+        try:
+            wait_for(lambda: _workers(started.pid) == 2, DEADLINE_S, "both workers start")
+            # A terminal sends Ctrl-C to the whole group.
+            (os.killpg if number == SIGINT else os.kill)(started.pid, number)
+            # The pipe ends only when the workers have ended too.
+            assert b"Traceback" not in started.communicate(timeout=DEADLINE_S)[1]
+            assert started.returncode == code
+        finally:
+            with suppress(ProcessLookupError):
+                os.killpg(started.pid, SIGKILL)
 
 
-def _is_gone(group: int) -> bool:
-    try:
-        os.killpg(group, 0)
-    except ProcessLookupError:
-        return True
-    return False
+def _workers(parent: int) -> int:
+    """Return the number of workers that have begun to import the simulator."""
+    children = Path(f"/proc/{parent}/task/{parent}/children").read_text().split()
+    return sum(
+        b"spawn_main" in Path(f"/proc/{pid}/cmdline").read_bytes()
+        and b"msgspec" in Path(f"/proc/{pid}/maps").read_bytes()
+        for pid in children
+    )
 
 
 def test_an_argument_that_is_not_a_number_is_refused(capsys: pytest.CaptureFixture[str]) -> None:
