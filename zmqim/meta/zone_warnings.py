@@ -22,14 +22,14 @@ UNEVEN_FACTOR = 1.5
 """A storage with this many times its share of the replicas gets a warning."""
 NAMES_MAX = 3
 """Maximum number of storages that a warning names. When reached: the warning counts the others."""
-QUICK_WORK_MAX = 2_000_000
-"""Maximum of storages * storages * partitions for which `quick_zone_warnings` computes the first
-placement, which then takes some seconds. When reached: the function says that it did not check."""
+QUICK_WORK_MAX = 200_000
+"""Maximum of storages * partitions for which `quick_zone_warnings` computes the first placement,
+which then takes some seconds. When reached: the function says that it did not check."""
 
 
 def quick_zone_warnings(topology: Topology) -> tuple[str, ...]:
     """Return the warnings for a command that needs the placement for nothing else."""
-    work = len(topology.storages) ** 2 * topology.partitions
+    work = len(topology.storages) * topology.partitions
     if topology.layout is None and topology.replicas > 1 and work > QUICK_WORK_MAX:
         return ("the zones of so large a cluster are not checked here: `zmqim up` checks them",)
     return zone_warnings(topology)

@@ -250,22 +250,20 @@ def _shortest_chain(shape: _Shape) -> list[tuple[int, NodeName, NodeName]] | Non
     came: dict[NodeName, tuple[int, NodeName] | None] = {
         name: None for name in shape.quota if shape.surplus(name) > 0
     }
+    held: dict[NodeName, list[int]] = {name: [] for name in shape.quota}
+    for number in range(shape.partitions):
+        for name in shape.givers(number):
+            held[name].append(number)
     queue = deque(came)
     while queue:
         source = queue.popleft()
         # No two transfers in a chain may move the same partition.
         used = {partition for partition, _, _ in _chain_to(source, came)}
+        free = [partition for partition in held[source] if partition not in used]
         for target in shape.quota:
             if target in came:
                 continue
-            partition = next(
-                (
-                    partition
-                    for partition in range(shape.partitions)
-                    if partition not in used and shape.gives(partition, source, target)
-                ),
-                None,
-            )
+            partition = next((one for one in free if shape.gives(one, source, target)), None)
             if partition is None:
                 continue
             came[target] = (partition, source)

@@ -103,8 +103,8 @@ def test_leaving_and_replaced_storages_do_not_count() -> None:
     assert "only two zones" in warning
 
 
-def test_check_does_not_compute_a_placement_that_takes_minutes() -> None:
-    large = read_learned("partitions = 2048\n" + text(3, "ab" * 16))
+def test_check_does_not_compute_a_placement_that_takes_long() -> None:
+    large = read_learned("partitions = 2048\n" + text(3, "ab" * 50))
     (note,) = quick_zone_warnings(large)
     assert note.endswith("`zmqim up` checks them")
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import zlib
+
 import pytest
 
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
@@ -91,6 +93,12 @@ def test_a_known_placement_with_seven_replicas_stays() -> None:
     shares = [Share(NodeName(f"storage-{n}"), zone, weight) for n, (zone, weight) in storages]
     owners = [[4, 10, 6, 1, 2, 8, 9], [1, 10, 6, 4, 2, 7, 8]]
     assert placed(2, 7, shares) == tuple(tuple(f"storage-{n}" for n in some) for some in owners)
+
+
+def test_a_known_placement_of_many_storages_stays() -> None:
+    """This placement needs chains of transfers. The checksum comes from the released version."""
+    shares = [Share(NodeName(f"storage-{n}"), f"z{n % 7}", 1 + n % 3) for n in range(1, 61)]
+    assert zlib.crc32(repr(placed(64, 3, shares)).encode()) == 2914900051
 
 
 def test_a_storage_with_twice_the_weight_leads_twice_as_much() -> None:
