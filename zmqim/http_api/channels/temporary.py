@@ -6,7 +6,6 @@ computed from the list (`uid_list_id`), so later messages to the list use the ch
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Sequence
 from typing import Final
 
@@ -22,7 +21,12 @@ from zmqim.http_api.channels.shapes import TemporaryRequest
 from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.messages.shapes import SendRequest
 from zmqim.http_api.partitions.batches import add_members, remove_members
-from zmqim.http_api.partitions.requests import PartitionCalls, check_members, check_uids
+from zmqim.http_api.partitions.requests import (
+    PartitionCalls,
+    check_members,
+    check_uids,
+    write_together,
+)
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, HTTP_SENDS_AT_ONCE_MAX, SEND_UIDS_MAX
 
 TEMPORARY: Final = int(ChannelType.TEMPORARY)
@@ -99,7 +103,7 @@ async def leave_temporary_channels(
         rows = [one.row for one in page.rows]
         ids = [row.channel_id for row in rows if row.channel_type == TEMPORARY and row.present]
         for first in range(0, len(ids), HTTP_SENDS_AT_ONCE_MAX):
-            await asyncio.gather(*map(leave, ids[first : first + HTTP_SENDS_AT_ONCE_MAX]))
+            await write_together(map(leave, ids[first : first + HTTP_SENDS_AT_ONCE_MAX]))
         after, has_left = page.next, has_left or bool(ids)
         if not after:
             return has_left

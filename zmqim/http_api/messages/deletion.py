@@ -22,7 +22,12 @@ from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.channels.temporary import leave_temporary_channels
 from zmqim.http_api.messages.shapes import ChannelClearRequest, MessageDeleteRequest
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by, check_uid
+from zmqim.http_api.partitions.requests import (
+    PartitionCalls,
+    channel_read_by,
+    check_uid,
+    write_together,
+)
 from zmqim.http_api.users.shapes import ErasureAnswer, Uid, UserRequest
 from zmqim.ring.partitions import partition_of
 
@@ -90,7 +95,7 @@ async def erase_user(
     keys = keys_of_partitions(count)
     own = partition_of(own_key, count)
     operation = EraseUser(data.uid, request_id())
-    await asyncio.gather(*[partitions.write(keys[one], operation) for one in keys if one != own])
+    await write_together([partitions.write(keys[one], operation) for one in keys if one != own])
     is_settled = await _wait_for_outboxes(partitions, keys.values())
     # The backend cannot know the channels of its sends to lists of users. A repeat cannot find
     # these channels either, because the last step deletes the conversations.

@@ -6,7 +6,8 @@ If nobody knows whether a request was done, the caller gets 503 with ``unknown_o
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import asyncio
+from collections.abc import Awaitable, Iterable, Sequence
 from typing import Final, TypeVar
 
 from msgspec.structs import replace
@@ -32,6 +33,7 @@ ResultT = TypeVar("ResultT", bound=Value)
 
 
 _AGAIN: Final = "send the same call again"
+_UNKNOWN: Final = "unknown_outcome"
 _NOT_STORED: Final = "; nothing was stored"
 """End of the sentence that refuses a message. Other refusals do not say this, because their call
 may have stored an earlier write."""
@@ -58,7 +60,7 @@ def _not_done(code: int, hint: str, ending: str) -> Problem:
         case _:
             return Problem(
                 503,
-                "unknown_outcome",
+                _UNKNOWN,
                 "no answer in time: the request may or may not have been done",
                 hint=hint,
             )
@@ -131,6 +133,19 @@ class PartitionCalls:
         self, kind: ItemKind, key: bytes, body: bytes, deadline_ms: int, expected: type[ResultT]
     ) -> ResultT:
         return _expected(await self.port.ask(kind, key, body, deadline_ms), expected)
+
+
+async def write_together(writes: Iterable[Awaitable[object]]) -> None:
+    """Make several writes at the same time. Raise the `Problem` of a write that fails, above all
+    an unknown outcome.
+
+    A failure waits for the other writes. Otherwise the gateway would go on retrying them after the
+    answer, and they could undo the backend's next calls.
+    """
+    results = await asyncio.gather(*writes, return_exceptions=True)
+    errors = [one for one in results if isinstance(one, BaseException)]
+    if errors:
+        raise min(errors, key=lambda one: isinstance(one, Problem) and one.code != _UNKNOWN)
 
 
 def _expected(answer: Answer, expected: type[ResultT]) -> ResultT:

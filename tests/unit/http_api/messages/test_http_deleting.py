@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from base64 import b64decode, b64encode
 from collections.abc import Iterator
 
@@ -168,6 +169,28 @@ def test_an_erasure_deletes_messages_although_the_partition_of_a_list_has_no_lea
     assert len(erased_elsewhere) == count - 2
     rig.done("/user/erase", uid=ADA)
     assert commands_of_new_user(rig) == [b"for the new user"]
+
+
+@pytest.mark.parametrize("failing", [EraseUser, RemoveMembers])
+@pytest.mark.usefixtures("erased_elsewhere")
+def test_a_failed_erasure_answers_only_after_all_its_writes_have_ended(
+    rig: HttpRig, monkeypatch: pytest.MonkeyPatch, failing: type
+) -> None:
+    for name in ("one", "two"):
+        rig.done("/tmpchannel/subscriber_set", channel_id=name, uids=[ADA])
+    ask, codes = rig.port.ask, [OutcomeCode.UNKNOWN, OutcomeCode.BUSY]
+
+    async def busy_then_unknown(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        if not codes or kind != ItemKind.WRITE or type(decode_operation(body)) is not failing:
+            return await ask(kind, key, body, deadline_ms)
+        code = codes.pop()
+        if code == OutcomeCode.UNKNOWN:
+            await asyncio.sleep(0.01)
+        return Answer(code, b"")
+
+    monkeypatch.setattr(rig.port, "ask", busy_then_unknown)
+    status, answer = rig.post("/user/erase", uid=ADA)
+    assert (status, answer["code"]) == (503, "unknown_outcome")
 
 
 def test_an_erasure_asks_for_a_repeat_if_earlier_changes_take_too_long(
