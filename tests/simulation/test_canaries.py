@@ -7,6 +7,7 @@ from collections.abc import Callable
 
 import pytest
 
+from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.codes import Reason
 from zmqim.sim.checks.history import (
     MARKER,
@@ -18,6 +19,7 @@ from zmqim.sim.checks.history import (
     Completed,
     Deletion,
     DerivedRule,
+    ErasureSeen,
     Gauge,
     Heard,
     History,
@@ -39,6 +41,7 @@ from zmqim.sim.checks.history import (
     Shown,
     SignIn,
     Taken,
+    TokenCall,
     Told,
     Viewed,
 )
@@ -564,6 +567,34 @@ def keep_content_after_a_complete_erasure(history: History) -> None:
     history.completed.append(Completed(11 * SECOND, "storage-1", frozenset({seen(1).message_id})))
 
 
+def report_an_erasure_that_nobody_asked_for(history: History) -> None:
+    history.erasures_seen.append(ErasureSeen(1 * SECOND, 2 * SECOND, was_erased=True))
+
+
+def forget_an_erasure(history: History) -> None:
+    history.deletions.append(Deletion(9 * SECOND, sender="cid", answered=10 * SECOND))
+    history.erasures_seen.append(ErasureSeen(11 * SECOND, 12 * SECOND, was_erased=False))
+
+
+def undo_a_token(history: History, code: OutcomeCode, pause: int) -> None:
+    """Let a call that ended with `code` undo a call that began `pause` seconds later."""
+    began = (1 + pause) * SECOND
+    later = TokenCall(began, began + 10, OutcomeCode.DONE, found=1)
+    history.token_calls["ada"] = [TokenCall(0, SECOND, code), later]
+
+
+def store_a_copy_too_late(history: History) -> None:
+    undo_a_token(history, OutcomeCode.UNKNOWN, 11)
+
+
+def store_a_refused_token(history: History) -> None:
+    undo_a_token(history, OutcomeCode.UNAVAILABLE, 1)
+
+
+def store_a_token_twice(history: History) -> None:
+    undo_a_token(history, OutcomeCode.DONE, 1)
+
+
 def end_the_later_login(history: History) -> None:
     history.sign_ins.append(SignIn("ada", "old phone", 1 * SECOND, answered=2 * SECOND))
     history.sign_ins.append(SignIn("ada", "new phone", 3 * SECOND, 4 * SECOND, kicked=5 * SECOND))
@@ -660,6 +691,11 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-29", replace_a_storage_too_early),
     ("I-30", keep_content_after_a_complete_erasure),
     ("I-31", put_most_voters_into_one_zone),
+    ("I-32", store_a_copy_too_late),
+    ("I-32", store_a_refused_token),
+    ("I-32", store_a_token_twice),
+    ("I-33", report_an_erasure_that_nobody_asked_for),
+    ("I-33", forget_an_erasure),
 ]
 
 
@@ -672,6 +708,12 @@ def test_a_violation_is_named(number: str, harm: Callable[[History], None]) -> N
     history = valid()
     harm(history)
     assert number in {complaint.split()[0] for complaint in check(history)}
+
+
+def test_a_late_copy_may_undo_a_call_that_follows_soon() -> None:
+    history = valid()
+    undo_a_token(history, OutcomeCode.UNKNOWN, 9)
+    assert check(history) == []
 
 
 def test_a_whole_backup_passes() -> None:

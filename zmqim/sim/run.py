@@ -61,6 +61,7 @@ from zmqim.sim.users.erasure_asker import ErasureAsker
 from zmqim.sim.users.lists import ListKeeper
 from zmqim.sim.users.phone_changers import PhoneChanger
 from zmqim.sim.users.subscriber import UIDS, Subscriber
+from zmqim.sim.users.token_setter import TokenSetter
 from zmqim.sim.users.webhook import Webhook
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.topology import parse
@@ -228,6 +229,10 @@ class Simulation:
         if self.plan.backups:
             self.backups = BackupOperator(self.cluster, self.history, self.storages)
         self.phone_changers: list[PhoneChanger] = []
+        self.token_setters = [
+            TokenSetter(self.world, self.history, self.gateways, f"t{number}")
+            for number in range(self.plan.token_setters)
+        ]
         self.operator = Operator(
             self.world,
             self.storages,
@@ -421,6 +426,7 @@ class Simulation:
         self.backend.posts = [
             (uid, channel) for channel, members in self.channels.items() for uid in members
         ]
+        self.backend.sends_transients = self.plan.transients
         self.history.members = {
             (channel_type, name, command): members
             for (channel_type, name, _), members in self.channels.items()
@@ -440,6 +446,7 @@ class Simulation:
         self.history.may_miss_pushes = self.plan.may_miss_pushes
         self.history.may_have_gaps = self.plan.may_have_gaps
         self.history.is_calm = self.plan.is_calm
+        self.history.has_duplicates = self.plan.weather.duplicate > 0
         self.history.keep_us = max([ms for _, ms in self.plan.sizes.keep_ms], default=0) * MS
         self._sample()
 
@@ -499,6 +506,8 @@ class Simulation:
             self.backups.live()
         for person in self.phone_changers:
             person.live()
+        for setter in self.token_setters:
+            setter.live()
         self.nemesis.start()
         if self.absences is not None and self.replacements is not None:
             self.absences.start()
@@ -535,6 +544,8 @@ class Simulation:
             client.is_quiet = True
         for person in self.phone_changers:
             person.is_quiet = True
+        for setter in self.token_setters:
+            setter.is_quiet = True
         self.world.run_until(self.world.now + BOOTED_US)
         self._end_absences()
         self._must("everyone lives", SETUP_US_MAX, self._all_run)

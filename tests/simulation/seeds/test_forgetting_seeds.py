@@ -15,6 +15,7 @@ from helpers.cores.seeds import assert_promises_hold, seeds
 
 from zmqim.chat.machine.deletions import Deletions
 from zmqim.chat.machine.rows.followers import Followers
+from zmqim.chat.machine.rows.users import Users
 from zmqim.sim.cluster.faults import CALM, draw_small
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
@@ -45,13 +46,23 @@ class _Loyal(Followers):
         self.lowest = min(self.positions.values(), default=self.lowest)
 
 
-def _violations(deletions: type[Deletions], followers: type[Followers]) -> tuple[str, ...]:
+class _Traceless(Users):
+    """Keeps no note of an erasure."""
+
+    def forget(self, uid: str) -> None:
+        self._view.delete(self._keys.user(uid))
+
+
+def _violations(
+    deletions: type[Deletions], followers: type[Followers], users: type[Users] = Users
+) -> tuple[str, ...]:
     class Storage(StorageCore):
         def __init__(self, *arguments: Any, **more: Any) -> None:
             super().__init__(*arguments, **more)
             for replica in self.partitions.values():
                 replica.state.deletions.__class__ = deletions
                 replica.state.followers.__class__ = followers
+                replica.state.users.__class__ = users
 
     plan = replace(draw_small(Random(0)), faults=(), weather=CALM, safety_us=5 * SECOND)
     plan = replace(plan, deletes=True, seals=True, readers=False, sizes=Sizes())
@@ -66,6 +77,11 @@ def test_an_erasure_becomes_complete_after_the_removal_of_a_webhook() -> None:
 
 def test_an_early_answer_complete_is_noticed() -> None:
     assert {one.split()[0] for one in _violations(_Hasty, Followers)} == {"I-30"}
+
+
+@pytest.mark.slow
+def test_an_erasure_without_a_note_is_noticed() -> None:
+    assert {one.split()[0] for one in _violations(Deletions, Followers, _Traceless)} == {"I-33"}
 
 
 def test_a_log_that_is_kept_for_a_removed_webhook_is_noticed() -> None:

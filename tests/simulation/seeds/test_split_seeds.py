@@ -50,6 +50,8 @@ def one_split(fault: str, seconds: int) -> Plan:
         replicas=3,
         partitions=8,
         heal_spread_ms=500,
+        token_setters=0,
+        transients=False,
         faults=(fault,),
         cut_ms=(cut_ms,),
         fault_pause_ms=(2 * cut_ms + RECOVERY_MS,) * 2,

@@ -122,6 +122,17 @@ def complete_means_gone(history: History) -> Complaints:
                 return
 
 
+def erased_stays_erased(history: History) -> Complaints:
+    """A user counts as erased from the answer to the first erasure on, and not before its start."""
+    erasures = [one for one in history.deletions if one.sender]
+    for seen in history.erasures_seen:
+        may = any(one.began <= seen.ended for one in erasures)
+        must = any(0 < one.answered < seen.began for one in erasures)
+        if seen.was_erased not in (may, must):
+            yield f"{seen} is wrong after the erasures {erasures[:1]}"
+            return
+
+
 def _words_pushed(history: History, gone: dict[tuple[ChannelKey, int], int]) -> Complaints:
     """Yield a sentence for each word that a session got long after the deletion, or after the
     marker of the message."""

@@ -10,6 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
+from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.channels import canonical_channel_id
 
 ChannelKey = tuple[int, str, bool]
@@ -131,6 +132,18 @@ class SignIn:
     kicked: int = 0
 
 
+@dataclass
+class TokenCall:
+    """A call that sets a user's token. `ended` is the time of the answer, or of the gateway's
+    death. `found` is the number of the call whose token a read found before the next call: the
+    first call has the number 1, and 0 stands for no token."""
+
+    began: int
+    ended: int = 0
+    code: OutcomeCode = OutcomeCode.UNKNOWN
+    found: int | None = None
+
+
 class Pull(NamedTuple):
     """A page of a channel's history that a client read, upwards from `start`."""
 
@@ -177,6 +190,14 @@ class Completed(NamedTuple):
     leader: str
     contents: frozenset[int]
     """The ids of all messages whose content the leader had after the answer."""
+
+
+class ErasureSeen(NamedTuple):
+    """The answer of the user's own partition whether the user was erased."""
+
+    began: int
+    ended: int
+    was_erased: bool
 
 
 class Absence(NamedTuple):
@@ -439,6 +460,8 @@ class History:
     received: list[Received] = field(default_factory=list)
     sessions: list[Session] = field(default_factory=list)
     sign_ins: list[SignIn] = field(default_factory=list)
+    token_calls: dict[str, list[TokenCall]] = field(default_factory=dict)
+    """By uid."""
     pulls: list[Pull] = field(default_factory=list)
     absences: list[Absence] = field(default_factory=list)
     gauges: list[Gauge] = field(default_factory=list)
@@ -455,6 +478,8 @@ class History:
     """True if an open session may miss a message. Then the checks do not demand each push."""
     is_calm: bool = False
     """True if the run has no faults, loses no frames, and moves no replicas."""
+    has_duplicates: bool = False
+    """True if the network delivers some frames twice."""
     missing: list[str] = field(default_factory=list)
     """The conditions that should have become true and did not, as sentences."""
     differing: list[str] = field(default_factory=list)
@@ -476,6 +501,7 @@ class History:
     subscriber_steps: list[SubscriberStep] = field(default_factory=list)
     deletions: list[Deletion] = field(default_factory=list)
     completed: list[Completed] = field(default_factory=list)
+    erasures_seen: list[ErasureSeen] = field(default_factory=list)
     contents: dict[int, str] = field(default_factory=dict)
     """By message id: a storage that has the content at the end, and plans to remove nothing."""
     words: dict[str, str] = field(default_factory=dict)

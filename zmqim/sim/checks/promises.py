@@ -15,6 +15,7 @@ from zmqim.sim.checks.deletions import (
     complete_means_gone,
     deleted_is_gone,
     deleted_streams_are_gone,
+    erased_stays_erased,
     is_excused,
     is_same,
     may_be_too_old,
@@ -30,6 +31,7 @@ from zmqim.sim.checks.history import (
     Sending,
     SessionKey,
 )
+from zmqim.sim.checks.late_copies import changes_stay
 from zmqim.sim.checks.lists import lists_are_in_force
 from zmqim.sim.checks.logins import later_login_wins
 from zmqim.sim.checks.reading import (
@@ -395,6 +397,8 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-29": replaced_only_in_time,
     "I-30": complete_means_gone,
     "I-31": one_zone_may_fail,
+    "I-32": changes_stay,
+    "I-33": erased_stays_erased,
 }
 
 

@@ -52,6 +52,9 @@ class Backend:
         """(sender, channel) pairs for `live`."""
         self.fickle: tuple[int, str, str] | None = None
         """(type, id, uid) of a channel and of a person who leaves it and comes back."""
+        self.sends_transients = False
+        """True if the channel in `fickle` gets messages with `no_persist` while the person is
+        absent."""
         self._removed_at: int | None = None
         self._is_toggling = False
         self._gateways = gateways
@@ -112,6 +115,13 @@ class Backend:
     def _removed(self) -> None:
         self._removed_at = self.world.now
         self._is_toggling = False
+        self._post_transient()
+
+    def _post_transient(self) -> None:
+        if self.sends_transients and self.fickle is not None and self._removed_at is not None:
+            home = self.fickle[:2]
+            posts = [one for one in self.posts if members_channel(*one[1][:2]) == home]
+            self.post(*self.random.choice(posts), "typing", flags=int(MessageFlag.NO_PERSIST))
 
     def _added(self) -> None:
         self._removed_at = None
@@ -135,6 +145,7 @@ class Backend:
         self._last += 1
         number = f"http-{self._last}"
         sending = Sending(uid, channel, number, f"{number}:{text}".encode())
+        sending.transient = bool(flags & MessageFlag.NO_PERSIST)
         sending.has_red_dot = bool(flags & MessageFlag.RED_DOT)
         self.history.sendings.append(sending)
         self._open[self._last] = f"post {number} to {channel}"
@@ -160,6 +171,7 @@ class Backend:
         if not self.is_quiet:
             if self.fickle is not None and self.random.random() < 0.2:
                 self.toggle(*self.fickle)
+            self._post_transient()
             uid, channel = self.random.choice(self.posts)
             self.post(uid, channel, f"{self.random.getrandbits(32):08x}")
             pause = self.random.randint(*self._manners.think_ms) * MS
@@ -199,7 +211,8 @@ class Backend:
                 attempt.answer = Refused(self.world.now, Reason.SYSTEM_ERROR)
             self.world.after(300 * MS, again)
 
-        gateway.ask(ItemKind.WRITE, key, body, ASK_DEADLINE_MS, answer)
+        kind = ItemKind.TRANSIENT if sending is not None and sending.transient else ItemKind.WRITE
+        gateway.ask(kind, key, body, ASK_DEADLINE_MS, answer)
         self.world.after(2 * ASK_DEADLINE_MS * MS, lambda: None if is_answered else again())
 
     def _posted(self, attempt: Attempt, result: bytes) -> None:

@@ -9,11 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Final
 
+from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.queries import ErasureQuery
 from zmqim.chat.results import Erasure
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.ring.partitions import partition_of
 from zmqim.sim.checks.disks import contents_in
-from zmqim.sim.checks.history import Completed, History
+from zmqim.sim.checks.history import Completed, ErasureSeen, History
 from zmqim.sim.cluster.nodes import Cluster, GatewayNode, StorageNode
 from zmqim.sim.users.calls import Calls, Steps, reading
 from zmqim.sim.users.deleting import ERASED
@@ -37,6 +39,7 @@ class ErasureAsker:
         self._calls = Calls(cluster.world, gateways)
         self._random = cluster.world.fork()
         self._keys = sorted(keys_of_partitions(cluster.ring.partitions).items())
+        self._own = partition_of(route_key_of_user(ERASED), cluster.ring.partitions)
         self._leader_of = leader_of
         self._is_ending = False
 
@@ -58,6 +61,9 @@ class ErasureAsker:
         while True:
             began, is_last, before = self._world.now, self._is_ending, self._lead(partition)
             erasure = yield from reading(key, ErasureQuery(ERASED), Erasure)
+            if partition == self._own:
+                seen = ErasureSeen(began, self._world.now, erasure.was_erased)
+                self._history.erasures_seen.append(seen)
             # The answer is about the leader that gave it.
             if not erasure.is_open and before is not None and before == self._lead(partition):
                 leader = before[0]

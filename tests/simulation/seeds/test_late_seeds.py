@@ -1,0 +1,158 @@
+"""The simulated cluster, in which copies of changes and notices of removals arrive late.
+
+The runs of ``python -m zmqim.sim --lists`` and ``--splits`` have the same calls.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from random import Random
+from typing import Any
+
+import pytest
+from helpers.cores.seeds import seeds
+
+from zmqim.bus.messages import Item, OutcomeCode
+from zmqim.chat.codes import MessageFlag
+from zmqim.chat.machine.state import ChatState, Outcome, _Request
+from zmqim.chat.operations import SendMessage
+from zmqim.gateway.core import GatewayCore
+from zmqim.gateway.requests.requests import PendingRequest, Requests
+from zmqim.sim.cluster.faults import CALM, Plan, draw_small
+from zmqim.sim.cluster.network import Weather
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.run import run
+from zmqim.sim.users.clients import Manners
+from zmqim.sim.world import SECOND
+from zmqim.storage.core import StorageCore
+from zmqim.storage.effects import Effect
+from zmqim.storage.sizes import Sizes
+
+FIRST = 140_000
+HUNTED = range(FIRST, FIRST + 40)
+
+SMALL = replace(
+    draw_small(Random(0)),
+    gateways=2,
+    routers=2,
+    storages=1,
+    replicas=1,
+    readers=False,
+    rivals=False,
+    weather=CALM,
+    sizes=Sizes(),
+)
+TOKENS = replace(
+    SMALL,
+    token_setters=12,
+    faults=("cut_one_way",),
+    cut_ms=(1_500, 2_300),  # A longer cut would end the link, and the copies with it.
+    fault_pause_ms=(100, 400),
+    safety_us=6 * SECOND,
+    manners=Manners(think_ms=(2_000, 4_000)),
+)
+LOSSES = replace(TOKENS, faults=(), weather=Weather(drop=0.05), safety_us=16 * SECOND)
+REMOVALS = replace(
+    SMALL,
+    fickle=True,
+    transients=True,
+    gateways=1,
+    routers=3,
+    listeners=4,
+    faults=("reset",),
+    fault_pause_ms=(50, 200),
+    safety_us=10 * SECOND,
+    manners=Manners(think_ms=(100, 600)),
+)
+"""The partitions often change their routers, so routers miss removals."""
+
+
+@seeds(quick=[FIRST], soak=HUNTED[1:])
+def test_a_late_copy_undoes_no_call_after_the_documented_time(seed: int) -> None:
+    report = run(seed, plan=TOKENS)
+    assert not report.violations, report
+
+
+@pytest.mark.promise("P5")
+@seeds(slow=[FIRST], soak=HUNTED[1:])
+def test_a_removed_member_gets_no_transient_message(seed: int) -> None:
+    report = run(seed, plan=REMOVALS)
+    assert not report.violations, report
+
+
+def _is_found(rule: str, cores: Cores, plan: Plan) -> bool:
+    reports = (run(seed, cores, plan) for seed in HUNTED)
+    return any(one.startswith(rule) for report in reports for one in report.violations)
+
+
+@pytest.mark.slow
+def test_the_runs_have_late_copies_that_undo_a_call(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("zmqim.sim.checks.late_copies.LATE_US_MAX", -1)
+    assert _is_found("I-32 ", Cores(), TOKENS)
+
+
+class _Persistent(Requests):
+    """Tries a request once more, long after the answer that its outcome is unknown."""
+
+    def _finish(self, now: int, pending: PendingRequest, code: int, result: bytes) -> None:
+        super()._finish(now, pending, code, result)
+        if code == OutcomeCode.UNKNOWN:
+            self._wheel.add(now + 12_000, self._again, pending.item)
+
+    def _again(self, now: int, item: Item) -> None:
+        self.ask(now, item.kind, item.key, item.body, 1_000, lambda *_: None, None)
+
+
+class _Certain(Requests):
+    """Says that a request without an answer has stored nothing."""
+
+    def _finish(self, now: int, pending: PendingRequest, code: int, result: bytes) -> None:
+        certain = OutcomeCode.UNAVAILABLE if code == OutcomeCode.UNKNOWN else code
+        super()._finish(now, pending, certain, result)
+
+
+class _Forgetful(ChatState):
+    """Applies each copy of a change."""
+
+    def _apply_once(self, index: int, hlc: int, operation: _Request) -> Outcome:
+        return self._apply_request(index, hlc, operation)
+
+
+class _Versionless(ChatState):
+    """Lets a router push a transient message with any list of members."""
+
+    def member_version(self, send: SendMessage) -> int:
+        return 0 if send.flags & MessageFlag.NO_PERSIST else super().member_version(send)
+
+
+def _with_requests(requests: type[Requests]) -> Cores:
+    class Gateway(GatewayCore):
+        def __init__(self, *arguments: Any, **more: Any) -> None:
+            super().__init__(*arguments, **more)
+            self._requests.__class__ = requests
+
+    return Cores(gateway=Gateway)
+
+
+def _with_state(state: type[ChatState]) -> Cores:
+    class Storage(StorageCore):
+        def turn(self, now: int, wall_ms: int) -> list[Effect]:
+            for replica in self.partitions.values():
+                replica.state.__class__ = state
+            return super().turn(now, wall_ms)
+
+    return Cores(storage=Storage)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("rule", "cores", "plan"),
+    [
+        pytest.param("I-32 ", _with_requests(_Persistent), LOSSES, id="tries again"),
+        pytest.param("I-32 ", _with_requests(_Certain), TOKENS, id="nothing stored"),
+        pytest.param("I-32 ", _with_state(_Forgetful), TOKENS, id="each copy"),
+        pytest.param("I-11 ", _with_state(_Versionless), REMOVALS, id="any members"),
+    ],
+)
+def test_a_planted_mistake_is_found(rule: str, cores: Cores, plan: Plan) -> None:
+    assert _is_found(rule, cores, plan)
