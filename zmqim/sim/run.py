@@ -26,13 +26,13 @@ from zmqim.http_api.calls.problems import Problem
 from zmqim.ids import HLC_COUNTER_BITS, NodeName, PartitionId
 from zmqim.ring.partitions import partition_of
 from zmqim.sim.backups.operator import BackupOperator
+from zmqim.sim.checks.cluster.moves import MoveWatcher
+from zmqim.sim.checks.cluster.replacements import ReplacementWatcher
+from zmqim.sim.checks.cluster.zones import NOTICED_US, ZoneWatcher, can_spread
 from zmqim.sim.checks.deletions import is_same
 from zmqim.sim.checks.disks import contents_on, words_on
 from zmqim.sim.checks.history import Gauge, History
-from zmqim.sim.checks.moves import MoveWatcher
 from zmqim.sim.checks.promises import check
-from zmqim.sim.checks.replacements import ReplacementWatcher
-from zmqim.sim.checks.zones import NOTICED_US, ZoneWatcher, can_spread
 from zmqim.sim.cluster.absences import Absences
 from zmqim.sim.cluster.disk import Disk
 from zmqim.sim.cluster.faults import CALM, WORLDS, Nemesis, Plan, draw, has_majorities, is_whole
@@ -51,18 +51,18 @@ from zmqim.sim.cluster.nodes import (
 )
 from zmqim.sim.cluster.operator import Operator
 from zmqim.sim.cluster.seals import SealingOperator
+from zmqim.sim.users.applications.backend import Backend
+from zmqim.sim.users.applications.deleting import Deleter
+from zmqim.sim.users.applications.erasure_asker import ErasureAsker
+from zmqim.sim.users.applications.lists import ListKeeper
+from zmqim.sim.users.applications.token_setter import TokenSetter
+from zmqim.sim.users.applications.webhook import Webhook
 from zmqim.sim.users.audience import Audience
-from zmqim.sim.users.backend import Backend
 from zmqim.sim.users.channels import Channels, make_channels
-from zmqim.sim.users.clients import Client
-from zmqim.sim.users.connections import seen_in
-from zmqim.sim.users.deleting import Deleter
-from zmqim.sim.users.erasure_asker import ErasureAsker
-from zmqim.sim.users.lists import ListKeeper
-from zmqim.sim.users.phone_changers import PhoneChanger
-from zmqim.sim.users.subscriber import UIDS, Subscriber
-from zmqim.sim.users.token_setter import TokenSetter
-from zmqim.sim.users.webhook import Webhook
+from zmqim.sim.users.people.clients import Client
+from zmqim.sim.users.people.connections import seen_in
+from zmqim.sim.users.people.phone_changers import PhoneChanger
+from zmqim.sim.users.people.subscriber import UIDS, Subscriber
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.topology import parse
 from zmqim.topology_values import Topology

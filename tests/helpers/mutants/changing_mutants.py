@@ -30,7 +30,7 @@ from zmqim.sim.cluster.faults import CALM, Plan, draw
 from zmqim.sim.cluster.nodes import Cores, StorageNode
 from zmqim.sim.cluster.operator import Operator
 from zmqim.sim.run import LOOK_US, Simulation, text_of
-from zmqim.sim.users.clients import Manners
+from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.snapshots import open_notices

@@ -11,7 +11,7 @@ from helpers.mutants import list_mutants as mutants
 from zmqim.sim.cluster.faults import CALM, Plan, draw_small
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
-from zmqim.sim.users.clients import Manners
+from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
 from zmqim.storage.sizes import Sizes

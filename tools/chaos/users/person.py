@@ -38,7 +38,7 @@ from zmqim.sim.checks.history import (
     SessionKey,
     channel_key,
 )
-from zmqim.sim.users.connections import seen_of
+from zmqim.sim.users.people.connections import seen_of
 from zmqim.wkproto.codec import LATEST_VERSION, ClientCodec
 from zmqim.wkproto.crypto import KEY_BYTES
 from zmqim.wkproto.packets import (

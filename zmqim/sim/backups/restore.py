@@ -20,7 +20,7 @@ from zmqim.sim.backups.create import Folder, PartitionBackup
 from zmqim.sim.backups.follow import Stretch
 from zmqim.sim.checks.history import ChannelKey, Restored
 from zmqim.sim.cluster.nodes import WALL_EPOCH_MS
-from zmqim.sim.users.connections import seen_in
+from zmqim.sim.users.people.connections import seen_in
 from zmqim.sim.world import MS
 from zmqim.storage.snapshots.backup_state import BackupLoader, apply_archived
 from zmqim.store.memory import MemoryRowStore

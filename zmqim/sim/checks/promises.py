@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from operator import attrgetter
 
 from zmqim.limits import REDELIVERY_PAUSES_MS
-from zmqim.sim.checks.backups import backups_are_whole
+from zmqim.sim.checks.cluster.backups import backups_are_whole
 from zmqim.sim.checks.deletions import (
     complete_means_gone,
     deleted_is_gone,

@@ -14,7 +14,7 @@ from zmqim.limits import FAR_BEHIND_ENTRIES, MINUTE_MS, PROCESSES_MAX
 from zmqim.sim.cluster.network import Network, Weather
 from zmqim.sim.cluster.nodes import Node, StorageNode
 from zmqim.sim.cluster.outages import Outages
-from zmqim.sim.users.clients import Manners
+from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.storage.sizes import Sizes
 

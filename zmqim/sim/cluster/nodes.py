@@ -31,7 +31,7 @@ from zmqim.meta.birth import BirthCore
 from zmqim.meta.record import BirthRecord, born
 from zmqim.ring.document import RingDocument, ring_of
 from zmqim.router.core import RouterCore
-from zmqim.sim.checks.notices import deleted_events_in
+from zmqim.sim.checks.cluster.notices import deleted_events_in
 from zmqim.sim.cluster.disk import Disk
 from zmqim.sim.cluster.network import Network, SimulatedSockets
 from zmqim.sim.world import MS, World

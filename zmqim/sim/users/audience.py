@@ -10,12 +10,12 @@ from zmqim.chat.results import MessagesPage
 from zmqim.ring.partitions import partition_of
 from zmqim.sim.checks.history import ChannelKey, History
 from zmqim.sim.cluster.nodes import GatewayNode, StorageNode
-from zmqim.sim.users.backend import Backend
+from zmqim.sim.users.applications.backend import Backend
+from zmqim.sim.users.applications.deleting import ERASED, HOME, WATCHER
+from zmqim.sim.users.applications.tellers import DeletedTeller, Teller, told_in, told_query
 from zmqim.sim.users.calls import Calls
 from zmqim.sim.users.channels import FICKLE, TOPIC, Channels
-from zmqim.sim.users.deleting import ERASED, HOME, WATCHER
-from zmqim.sim.users.readers import Reader
-from zmqim.sim.users.tellers import DeletedTeller, Teller, told_in, told_query
+from zmqim.sim.users.people.readers import Reader
 from zmqim.sim.world import World
 from zmqim.storage.partition.partition import Partition
 

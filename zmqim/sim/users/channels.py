@@ -9,7 +9,7 @@ from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import ChannelType
 from zmqim.sim.checks.history import ChannelKey
 from zmqim.sim.cluster.faults import Plan
-from zmqim.sim.users.backend import Backend
+from zmqim.sim.users.applications.backend import Backend
 
 BIG_GROUP: Final = 205
 """Number of members without a client in each large channel, enough for fan-out lists."""

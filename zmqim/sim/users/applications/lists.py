@@ -37,7 +37,7 @@ from zmqim.sim.checks.history import (
 )
 from zmqim.sim.cluster.nodes import Cluster, GatewayNode
 from zmqim.sim.users.calls import Calls, Steps, cut_short, handling, partition_calls
-from zmqim.sim.users.connections import seen_in
+from zmqim.sim.users.people.connections import seen_in
 from zmqim.sim.world import MS
 
 PEOPLE: Final = ("l0", "l1", "l2")

@@ -15,7 +15,7 @@ from zmqim.chat.results import Done
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.sim.checks.history import ChannelKey, Deletion, History
 from zmqim.sim.cluster.nodes import GatewayNode
-from zmqim.sim.users.backend import Backend
+from zmqim.sim.users.applications.backend import Backend
 from zmqim.sim.users.calls import Calls, Steps, writing
 from zmqim.sim.users.channels import GROUP
 from zmqim.sim.world import MS, World

@@ -24,7 +24,7 @@ from zmqim.chat.results import (
     StreamView,
 )
 from zmqim.sim.checks.history import Added, ChannelKey, History, Served, Told
-from zmqim.sim.users.backend import Backend
+from zmqim.sim.users.applications.backend import Backend
 from zmqim.sim.users.calls import Call, Calls, Steps, reading, writing
 from zmqim.sim.world import MS, World
 

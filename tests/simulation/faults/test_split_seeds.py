@@ -24,7 +24,7 @@ from zmqim.router.core import RouterCore
 from zmqim.sim.cluster.faults import RECOVERY_MS, Plan, draw_splits
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
-from zmqim.sim.users.clients import Manners
+from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import MS, SECOND
 from zmqim.storage.core import StorageCore
 from zmqim.storage.outbound.dispatcher import Dispatcher

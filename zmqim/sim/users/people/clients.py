@@ -25,7 +25,7 @@ from zmqim.sim.checks.history import (
     channel_key,
 )
 from zmqim.sim.cluster.nodes import GatewayNode
-from zmqim.sim.users.connections import Link, seen_in, seen_of
+from zmqim.sim.users.people.connections import Link, seen_in, seen_of
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.wkproto.packets import (
     Connack,

@@ -34,7 +34,7 @@ from zmqim.sim.checks.history import (
     Sending,
 )
 from zmqim.sim.cluster.nodes import GatewayNode
-from zmqim.sim.users.clients import ASK_DEADLINE_MS, Manners
+from zmqim.sim.users.people.clients import ASK_DEADLINE_MS, Manners
 from zmqim.sim.world import MS, World
 
 

@@ -8,9 +8,9 @@ from collections.abc import Sequence
 from zmqim.chat.codes import Reason
 from zmqim.sim.checks.history import History, SignIn
 from zmqim.sim.cluster.nodes import GatewayNode
-from zmqim.sim.users.backend import Backend
-from zmqim.sim.users.clients import VERSION
-from zmqim.sim.users.connections import Link
+from zmqim.sim.users.applications.backend import Backend
+from zmqim.sim.users.people.clients import VERSION
+from zmqim.sim.users.people.connections import Link
 from zmqim.sim.world import MS, World
 from zmqim.wkproto.packets import Connack, Connect, Disconnect, FromServer
 

@@ -17,8 +17,8 @@ from zmqim.ring.partitions import partition_of
 from zmqim.sim.checks.disks import contents_in
 from zmqim.sim.checks.history import Completed, ErasureSeen, History
 from zmqim.sim.cluster.nodes import Cluster, GatewayNode, StorageNode
+from zmqim.sim.users.applications.deleting import ERASED
 from zmqim.sim.users.calls import Calls, Steps, reading
-from zmqim.sim.users.deleting import ERASED
 from zmqim.sim.world import MS
 
 PAUSE_US: Final = (20 * MS, 400 * MS)

@@ -22,7 +22,7 @@ from zmqim.sim.cluster.faults import CALM, Plan, draw_small
 from zmqim.sim.cluster.network import Weather
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
-from zmqim.sim.users.clients import Manners
+from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import Effect

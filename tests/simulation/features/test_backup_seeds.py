@@ -15,7 +15,7 @@ from helpers.cores.seeds import assert_promises_hold, seeds
 from zmqim.sim.cluster.faults import CALM, Plan, draw_small
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
-from zmqim.sim.users.clients import Manners
+from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
 from zmqim.storage.sizes import Sizes

@@ -31,9 +31,9 @@ from zmqim.chat.views.command_list import Found, chosen, commands_wanted
 from zmqim.chat.views.conversation_list import head_wanted, is_listed, read_to, unread_of
 from zmqim.limits import COMMANDS_SHOWN_MAX, PULL_MESSAGES_MAX
 from zmqim.sim.checks.history import ChannelKey, Command, History, Place, Pull, Shown, Taken, Viewed
-from zmqim.sim.users.backend import Backend
+from zmqim.sim.users.applications.backend import Backend
 from zmqim.sim.users.calls import Call, Calls, Steps, reading, writing
-from zmqim.sim.users.connections import seen_in
+from zmqim.sim.users.people.connections import seen_in
 from zmqim.sim.world import MS, SECOND, World
 
 TOLD_US = 3 * SECOND

@@ -1,0 +1,1 @@
+"""The checks and watchers of the cluster itself: its replicas, notices and backups."""

@@ -1,0 +1,1 @@
+"""The simulated applications, which call the HTTP API or get webhooks."""
