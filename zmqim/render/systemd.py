@@ -56,6 +56,8 @@ StartLimitIntervalSec=0
 [Service]
 # The start is complete when the cluster serves. With several hosts this needs most of them.
 Type=notify
+# Root leaves its own files here, as after `zmqim backup restore` or `cp`. The service needs them.
+ExecStartPre=-+/bin/chown -R zmqim: {DATA}
 ExecStart={PROGRAM} up {words} --data {DATA}
 # Keys and other secrets, as lines VARIABLE=value. Only root may read this file.
 EnvironmentFile=-{SETTINGS}/secrets.env

@@ -19,7 +19,7 @@ from zmqim.errors import EXIT_OK, UsageError
 from zmqim.render.compose import files_for_compose
 from zmqim.render.kubernetes import files_for_kubernetes
 from zmqim.render.pods import pod_topology, toml_text
-from zmqim.render.systemd import PROGRAM, files_for_systemd
+from zmqim.render.systemd import DATA, PROGRAM, files_for_systemd
 from zmqim.topology import Topology, load, parse, shipped, shipped_names
 
 TLS = '{ url = "wss://0.0.0.0:443", advertise = "wss://im", tls_cert = "%s", tls_key = "%s" }'
@@ -169,6 +169,12 @@ def test_a_file_that_the_unit_hides_from_the_service_is_refused(path: str) -> No
         files_for_systemd(with_listeners(TLS % (path, path)))
 
 
+def test_the_service_gets_the_files_that_root_left_in_its_data_folder() -> None:
+    lines = files_for_systemd(with_listeners('"ws://0.0.0.0:5201"'))["zmqim.service"].splitlines()
+    # With `+` the command runs as root. With `-` a read-only file does not prevent the start.
+    assert {"User=zmqim", f"ExecStartPre=-+/bin/chown -R zmqim: {DATA}"} <= set(lines)
+
+
 def test_a_topology_survives_being_written_as_toml() -> None:
     for name in shipped_names():
         topology = load(shipped(name), key_needed=False)
@@ -216,9 +222,9 @@ def test_systemd_finds_no_fault_in_the_units(tmp_path: Path) -> None:
     (tmp_path / "usr/lib").mkdir(parents=True)
     shutil.copytree("/usr/lib/systemd/system", tmp_path / "usr/lib/systemd/system", symlinks=True)
     (tmp_path / "lib").symlink_to("usr/lib")
-    program = tmp_path / PROGRAM[1:]
-    program.parent.mkdir(parents=True)
-    program.touch(mode=0o755)
+    for program in (tmp_path / PROGRAM[1:], tmp_path / "bin/chown"):
+        program.parent.mkdir(parents=True)
+        program.touch(mode=0o755)
     units = tmp_path / "etc/systemd/system"
     units.mkdir(parents=True)
     for name, text in files_for_systemd(with_listeners(TLS % ("/etc/im/a", "/etc/im/b"))).items():
