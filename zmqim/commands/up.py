@@ -369,8 +369,10 @@ class Terminal:
 
 
 def _shown(path: Path) -> str:
-    real = path.resolve()
-    return str(real.relative_to(Path.cwd()) if real.is_relative_to(Path.cwd()) else real)
+    """Return the path from the working folder, if the file is in it. A service works in `/`, and
+    the reader of its output does not."""
+    real, here = path.resolve(), Path.cwd()
+    return str(real.relative_to(here) if here in real.parents[:-1] else real)
 
 
 def _host(topology: Topology, name: str | None) -> str:

@@ -40,6 +40,20 @@ def test_lines_wait_for_a_stalled_reader_and_the_supervisor_does_not(
         assert reader.readline().startswith("2 lines are left out")
 
 
+@pytest.mark.parametrize("is_in_root", [True, False])
+def test_the_first_line_names_the_topology_so_that_the_reader_finds_it(
+    terminal: Terminal,
+    monkeypatch: pytest.MonkeyPatch,
+    capfd: pytest.CaptureFixture[str],
+    is_in_root: bool,
+) -> None:
+    monkeypatch.setattr(printer, "WAIT_SECONDS_MAX", 10)
+    path = shipped("quickstart.toml").resolve()
+    monkeypatch.chdir("/" if is_in_root else path.parent)
+    terminal.begin()
+    assert f"starting quickstart ({path if is_in_root else path.name})" in capfd.readouterr().out
+
+
 def test_the_output_goes_on_after_its_disk_was_full(
     terminal: Terminal, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
