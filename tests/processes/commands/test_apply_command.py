@@ -218,10 +218,12 @@ def test_a_process_that_fails_with_its_new_settings_ends_the_command_and_the_res
     new_cluster: ClusterMaker, tmp_path: Path
 ) -> None:
     """The gateways look for the key in the folder of `zmqim up`, and the command in its own."""
-    cluster = new_cluster(topology_text(gateways=2)).up()
+    cluster = new_cluster(topology_text(gateways=2))
+    cluster.up(cwd=cluster.folder)
     text = cluster.topology.read_text()
     pids = {name: cluster.pid(name) for name in ("gateway-1", "gateway-2")}
     (tmp_path / "key-of-the-command").write_text("k" * 40)
+    (cluster.folder / "key-of-the-command").touch()
     cluster.topology.write_text(f'api_key_file = "key-of-the-command"\n{text}')
     for _ in range(2):
         words = "apply", str(cluster.topology), "--yes", "--data", str(cluster.data)
@@ -258,7 +260,8 @@ def test_undo_works_while_a_gateway_still_has_its_old_port(
     new_cluster: ClusterMaker, tmp_path: Path
 ) -> None:
     """The first gateway fails with its new settings, so the second one does not restart."""
-    cluster = new_cluster(topology_text(gateways=2)).up()
+    cluster = new_cluster(topology_text(gateways=2))
+    cluster.up(cwd=cluster.folder)
     ports = iter(free_ports(2))
     moved = re.sub(
         r"(wkproto://127.0.0.1:)\d+",
@@ -266,6 +269,7 @@ def test_undo_works_while_a_gateway_still_has_its_old_port(
         cluster.topology.read_text(),
     )
     (tmp_path / "key-of-the-command").write_text("k" * 40)
+    (cluster.folder / "key-of-the-command").touch()
     cluster.topology.write_text(f'api_key_file = "key-of-the-command"\n{moved}')
     words = "--yes", "--data", str(cluster.data)
     assert zmqim("apply", str(cluster.topology), *words, cwd=tmp_path).returncode == 1

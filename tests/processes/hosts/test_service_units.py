@@ -10,6 +10,7 @@ import shlex
 import shutil
 import signal
 import socket
+import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
@@ -17,12 +18,16 @@ from pathlib import Path
 
 import pytest
 from helpers.clients.http_calls import Api
+from helpers.real.certificates import Authority
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
+from tools.ports import free_ports
+from zmqim import limits
 from zmqim.render.systemd import files_for_systemd
 from zmqim.topology import parse
 
 USER = 12_321
+LOW_PORT = 844
 SHOW_PYTHON = """
 if [ "${PREFIX#/root/}" != "$PREFIX" ]; then
   mkdir -p /mnt && mount -t tmpfs tmpfs /mnt && mkdir /mnt/python && mount --bind "$PREFIX" \
@@ -61,6 +66,52 @@ def as_a_service(cluster: RunningCluster) -> str:
     return f'set -- unshare --mount sh -ec {shlex.quote(script)} sh "$@"'
 
 
+def check_that_apply_uses_the_rights_of_the_service(cluster: RunningCluster) -> None:
+    """Apply changes as root that a gateway could not start with."""
+    cert, key = Authority(cluster.folder).issue("gateway")
+    secret = cluster.folder / "secret"
+    secret.write_text("s" * 40)
+    cert.parent.chmod(0o755)
+    for path, mode in ((cert, 0o644), (key, 0o600), (secret, 0o600)):
+        path.chmod(mode)
+    text = cluster.topology.read_text()
+
+    def with_listener(listener: str) -> str:
+        return text.replace("listeners = [", f"listeners = [{{ {listener} }}, ")
+
+    (port,) = free_ports(1)
+    tls = f'url = "wss://127.0.0.1:{port}", tls_cert = "{cert}", tls_key = "{key}"'
+    hook = f'url = "webhook://127.0.0.1:{port}/im", name = "im", secret_file = "{secret}"'
+    reasons = {
+        with_listener(tls): f"cannot read '{key}': Permission denied",
+        with_listener(hook): f"cannot read '{secret}': Permission denied",
+        f'api_key_file = "{secret}"\n{text}': f"cannot read '{secret}': Permission denied",
+    }
+    # Docker lets every user listen on low ports.
+    if int(Path("/proc/sys/net/ipv4/ip_unprivileged_port_start").read_text()) > LOW_PORT:
+        reasons[with_listener(f'url = "ws://127.0.0.1:{LOW_PORT}"')] = "may not listen"
+    changed = cluster.folder / "changed.toml"
+    for wanted, reason in reasons.items():
+        changed.write_text(wanted)
+        done = zmqim("apply", str(changed), "--dry-run", "--data", str(cluster.data))
+        assert done.returncode == 2, done.stdout + done.stderr
+        assert reason in done.stderr
+
+
+def check_that_no_process_stops_for_an_unreadable_version(cluster: RunningCluster) -> None:
+    """Show the service an installation that only root may read, as after `umask 077`."""
+    closed = cluster.folder / "closed"
+    closed.mkdir(mode=0o700)
+    package = str(Path(limits.__file__).parent)
+    inside = ["nsenter", "--mount", f"--target={cluster.pid('supervisor')}"]
+    before = cluster.pid("storage-1")
+    subprocess.run([*inside, "mount", "--bind", str(closed), package], check=True)
+    done = zmqim("restart", "--all", "--data", str(cluster.data))
+    subprocess.run([*inside, "umount", "--lazy", package], check=True)
+    assert "cannot read the installed version" in done.stderr
+    assert (done.returncode, cluster.pid("storage-1")) == (1, before)
+
+
 @pytest.mark.needs_root
 def test_a_cluster_needs_no_right_but_its_data_folder(folder: Path) -> None:
     cluster = RunningCluster(folder)
@@ -73,8 +124,10 @@ def test_a_cluster_needs_no_right_but_its_data_folder(folder: Path) -> None:
         api = Api(cluster.http, cluster.api_key)
         api.sent("ada", "bob", "hello")
         data = ("--data", str(cluster.data))
+        check_that_no_process_stops_for_an_unreadable_version(cluster)
         done = zmqim("restart", "--all", *data)
         assert done.returncode == 0, done.stderr + cluster.output()
+        check_that_apply_uses_the_rights_of_the_service(cluster)
         text = cluster.topology.read_text()
         cluster.topology.write_text(text.replace("[limits]", "[limits]\nsessions_max = 1_000"))
         done = zmqim("apply", str(cluster.topology), "--yes", *data)

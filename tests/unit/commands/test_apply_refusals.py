@@ -182,7 +182,10 @@ def test_a_used_port_for_the_metrics_is_refused_before_anything_changes(tmp_path
             join._check_machine(wanted, "", DataFolder(tmp_path / "new"))
 
 
-def test_a_missing_file_for_the_api_key_is_refused_also_by_undo(tmp_path: Path) -> None:
+def test_a_missing_file_for_the_api_key_is_refused_also_by_undo(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(Running, "ask_supervisor", lambda *_: {"fault": ""})
     path, key = tmp_path / "topology.toml", tmp_path / "other-key"
     path.write_text(f'api_key_file = "{key}"\n{TEXT}')
     asked = {"--pause": False, "--resume": False, "--undo": False, "TOPOLOGY": str(path)}

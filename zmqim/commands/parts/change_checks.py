@@ -9,8 +9,8 @@ from zmqim.errors import UsageError
 from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.node.cluster import Running
 from zmqim.node.folders import read_api_key
-from zmqim.node.supervising.ports import check_ports
-from zmqim.node.supervising.supervisor import VARIABLE
+from zmqim.node.supervising.ports import PRIVILEGED_PORTS, check_ports
+from zmqim.node.supervising.supervisor import FILE, PORT, VARIABLE
 from zmqim.ring.document import ring_of
 from zmqim.system.paths import absolute_path
 from zmqim.topology import Gateway, Topology
@@ -30,6 +30,33 @@ def check_this_host(running: Running, present: Topology, wanted: Topology) -> No
     waiting = running.supervisor().get("renewals", ()) if present.layout is not None else ()
     owners = [*present.processes(running.host), *(one for one in here if one.name in waiting)]
     check_ports(here, owners, metrics)
+    _check_listeners(running, [one for one in here if isinstance(one, Gateway)])
+
+
+def _check_listeners(running: Running, gateways: Sequence[Gateway]) -> None:
+    """Raise UsageError if the gateways lack a right that their listeners need."""
+    for listener in (one for gateway in gateways for one in gateway.listeners):
+        settings = dict(listener.settings)
+        for key in ("tls_cert", "tls_key"):
+            _check_readable(running, settings.get(key, ""))
+        if listener.connects or listener.port >= PRIVILEGED_PORTS:
+            continue
+        if running.ask_supervisor(f"{PORT} {listener.port}").get("is_forbidden"):
+            raise UsageError(
+                f"The user of `zmqim up` may not listen on the port {listener.port}.",
+                hint='Use a higher port, or see "When the service must change" in'
+                " docs/DEPLOYING.md.",
+            )
+
+
+def _check_readable(running: Running, file: str) -> None:
+    """Raise UsageError if a file is named, and the processes of this host cannot read it."""
+    if file and (fault := running.ask_supervisor(f"{FILE} {file}").get("fault")):
+        raise UsageError(
+            f"The user of `zmqim up` cannot read {file!r}: {fault}.",
+            hint="Let this user read the file. A service of systemd sees no home folders and no"
+            " /tmp.",
+        )
 
 
 def _check_api_key(running: Running, present: Topology, wanted: Topology) -> None:
@@ -37,6 +64,7 @@ def _check_api_key(running: Running, present: Topology, wanted: Topology) -> Non
     file = wanted.api_key_file
     if running.api_key_file and file != present.api_key_file:
         read_api_key(absolute_path(file) if file else running.folder.api_key)
+        _check_readable(running, file)
 
 
 def _check_secrets(running: Running, hooks: Sequence[WebhookSettings | HookSettings]) -> None:
@@ -53,6 +81,8 @@ def _check_secrets(running: Running, hooks: Sequence[WebhookSettings | HookSetti
                     hint="Use secret_file. Or run `zmqim down`, set the variable, and run `zmqim"
                     " up` and this command again.",
                 )
+        else:
+            _check_readable(running, one.secret_file)
 
 
 def check_hosts(running: Running, present: Topology, wanted: Topology) -> None:

@@ -25,6 +25,7 @@ from dataclasses import dataclass
 from types import FrameType
 from typing import TYPE_CHECKING, BinaryIO, Protocol, assert_never
 
+import zmqim
 from zmqim import limits
 from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_FAILED, ZmqimError
@@ -37,6 +38,7 @@ from zmqim.node.folders import DataFolder, api_key_path, read_api_key, write_who
 from zmqim.node.handover import SIGNALS, Adopted, Handover, can_hand_over, hand_over
 from zmqim.node.learned_topology import RETRY_MS
 from zmqim.node.reports import ReportReader
+from zmqim.node.supervising.rights import is_port_forbidden, why_unreadable
 from zmqim.node.supervising.supervision import (
     FROM_OUTSIDE,
     AllGone,
@@ -67,6 +69,10 @@ RENEW = "renew"
 """The question that asks the supervisor to change to the installed version."""
 VARIABLE = "variable"
 """The question for the length of an environment variable, which all processes inherit."""
+FILE = "file"
+"""The question whether the processes can read a file."""
+PORT = "port"
+"""The question whether the processes may listen on a port."""
 STDERR_BYTES_MAX = limits.MB
 """Size of a process's stderr file above which the next restart of the process empties the file."""
 SAFE_PYTHON = (sys.executable, "-P")
@@ -168,6 +174,8 @@ class Supervisor:
         control.add_about(RESTART, self._asked_to_restart)
         control.add(RENEW, self._asked_to_renew)
         control.add_about(VARIABLE, lambda name: {"characters": len(os.environ.get(name, ""))})
+        control.add_about(FILE, lambda name: {"fault": why_unreadable(name)})
+        control.add_about(PORT, lambda port: {"is_forbidden": is_port_forbidden(port)})
         self._write_pid(SUPERVISOR, os.getpid())
         for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGCHLD):
             # `nohup` ignores SIGHUP for us. Then we must keep running after the logout.
@@ -246,6 +254,12 @@ class Supervisor:
             return {"error": "The cluster is being stopped."}
         if name not in self._processes:
             return {"error": f"No process {name!r} runs on this host."}
+        if fault := why_unreadable(zmqim.__file__):
+            return {
+                "error": f"{name} was not restarted, because the user of `zmqim up` cannot read the"
+                f" installed version ({zmqim.__file__}: {fault}). Install it again after"
+                " `umask 022`."
+            }
         self._audience.say(f"Restarting {name}, asked by `zmqim restart`.")
         self._logger.info("restarting", name=name)
         self._errors.pop(name, None)
