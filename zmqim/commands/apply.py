@@ -76,7 +76,6 @@ def run(arguments: Mapping[str, Any]) -> int:
     running = running_cluster(arguments["--data"])
     present = running.topology()
     wanted = _wanted(present, running, arguments)
-    check_hosts(running, present, wanted)
     check_routers(running, present, wanted)
     if wanted.needs_bus_key and not present.needs_bus_key:
         read_bus_keys(wanted, running.folder)  # Without a key no process could start again.
@@ -140,6 +139,7 @@ def _wanted(present: Topology, running: Running, arguments: Mapping[str, Any]) -
         path = find(arguments["TOPOLOGY"])
         load(path, key_needed=False)  # Lists all faults of the file with their lines.
         wanted = next_topology(present, read_saved_text(path, "The topology file"))
+    check_hosts(running, present, wanted)  # Without --host, all processes would count as local.
     check_this_host(running, present, wanted)
     return wanted
 

@@ -48,6 +48,18 @@ def test_a_cluster_gets_more_hosts_only_if_its_processes_could_start_again(tmp_p
     check_hosts(running(tmp_path), BEFORE, BEFORE)
 
 
+def test_a_missing_host_is_named_before_the_ports_of_the_new_host(tmp_path: Path) -> None:
+    path, several = tmp_path / "topology.toml", SEVERAL.replace("10.0.0.", "127.0.0.")
+    present = read_learned(several.replace('[[host]]\nname = "b"\naddress = "127.0.0.2"\n', ""))
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        listener = f"ws://127.0.0.1:{taken.getsockname()[1]}"
+        added = f'[[gateway]]\nname = "gateway-2"\nhost = "b"\nlisteners = ["{listener}"]\n'
+        path.write_text(several + added)
+        asked = {"--pause": False, "--resume": False, "--undo": False, "TOPOLOGY": str(path)}
+        with pytest.raises(UsageError, match="without --host"):
+            apply._wanted(present, running(tmp_path), asked)
+
+
 def test_of_two_changes_at_the_same_time_only_the_first_is_done(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
