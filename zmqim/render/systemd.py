@@ -57,7 +57,8 @@ StartLimitIntervalSec=0
 # The start is complete when the cluster serves. With several hosts this needs most of them.
 Type=notify
 # Root leaves its own files here, as after `zmqim backup restore` or `cp`. The service needs them.
-ExecStartPre=-+/bin/chown -R zmqim: {DATA}
+# The options keep chown from following symbolic links.
+ExecStartPre=-+/bin/chown -R -P -h zmqim: {DATA}
 ExecStart={PROGRAM} up {words} --data {DATA}
 # Keys and other secrets, as lines VARIABLE=value. Only root may read this file.
 EnvironmentFile=-{SETTINGS}/secrets.env

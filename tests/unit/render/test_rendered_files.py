@@ -172,7 +172,7 @@ def test_a_file_that_the_unit_hides_from_the_service_is_refused(path: str) -> No
 def test_the_service_gets_the_files_that_root_left_in_its_data_folder() -> None:
     lines = files_for_systemd(with_listeners('"ws://0.0.0.0:5201"'))["zmqim.service"].splitlines()
     # With `+` the command runs as root. With `-` a read-only file does not prevent the start.
-    assert {"User=zmqim", f"ExecStartPre=-+/bin/chown -R zmqim: {DATA}"} <= set(lines)
+    assert {"User=zmqim", f"ExecStartPre=-+/bin/chown -R -P -h zmqim: {DATA}"} <= set(lines)
 
 
 def test_a_topology_survives_being_written_as_toml() -> None:
