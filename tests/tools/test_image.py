@@ -10,7 +10,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from helpers.real.image_root import ImageRoot
+from helpers.machine.image_root import ImageRoot
 from helpers.real.running_cluster import wait_for
 from helpers.repository import ROOT
 

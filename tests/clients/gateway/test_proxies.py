@@ -15,7 +15,7 @@ import pytest
 from helpers.clients.http_calls import Api
 from helpers.clients.raw_client import WEB, RawClient, fresh, token_for
 from helpers.clients.web_client import WebClient
-from helpers.real.certificates import Authority
+from helpers.machine.certificates import Authority
 from helpers.real.running_cluster import RunningCluster, topology_text
 from websockets.sync.client import connect
 

@@ -19,7 +19,7 @@ from helpers.clients.easy_user import User
 from helpers.clients.hostile import HANDSHAKE, message
 from helpers.clients.raw_client import WEB, fresh
 from helpers.clients.sdk_user import CONNECTED, EASY, NEW, OLD, SdkUser
-from helpers.real.certificates import DAY, Authority, replace_link
+from helpers.machine.certificates import DAY, Authority, replace_link
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from wukong_easy_sdk import WKIMEvent
 

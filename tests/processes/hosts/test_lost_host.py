@@ -12,9 +12,9 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
-from helpers.real.certificates import Authority
+from helpers.machine.certificates import Authority
+from helpers.machine.network_namespace import namespace
 from helpers.real.chatting_people import ChattingPeople
-from helpers.real.network_namespace import namespace
 from helpers.real.running_cluster import RunningCluster, wait_for
 from helpers.repository import ROOT
 

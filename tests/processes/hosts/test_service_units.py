@@ -18,7 +18,7 @@ from pathlib import Path
 
 import pytest
 from helpers.clients.http_calls import Api
-from helpers.real.certificates import Authority
+from helpers.machine.certificates import Authority
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 from tools.ports import free_ports

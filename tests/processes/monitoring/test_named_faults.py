@@ -25,8 +25,8 @@ import pytest
 from helpers.clients.http_calls import Api
 from helpers.disks.power_cut import PowerCutDisk
 from helpers.disks.store_damage import flip_byte
-from helpers.real.certificates import Authority
-from helpers.real.network_namespace import namespace
+from helpers.machine.certificates import Authority
+from helpers.machine.network_namespace import namespace
 from helpers.real.running_cluster import wait_for
 from helpers.real.webhook_application import SECRET, Application
 

@@ -14,7 +14,7 @@ from typing import Any
 import httpx
 import pytest
 from helpers.cores.http_rig import KEY, HttpRig
-from helpers.real.certificates import Authority
+from helpers.machine.certificates import Authority
 
 from zmqim import limits
 from zmqim.gateway.listeners import entrance

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from helpers.real.ordinary_user import ordinary_user
+from helpers.machine.ordinary_user import ordinary_user
 
 from zmqim.cli import main
 from zmqim.errors import AlreadyRunning, DiskError, NotRunning, UsageError, ZmqimError

@@ -10,7 +10,7 @@ from typing import Any, cast
 
 import pytest
 import structlog
-from helpers.real.certificates import DAY, Authority, replace_link
+from helpers.machine.certificates import DAY, Authority, replace_link
 
 from zmqim.errors import UsageError
 from zmqim.gateway.listeners.certificate import CertificateFiles, CertificateWatch

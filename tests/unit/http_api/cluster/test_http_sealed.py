@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from helpers.cores.http_rig import KEY, TOPOLOGY, HttpRig
-from helpers.real.certificates import Authority
+from helpers.machine.certificates import Authority
 
 from zmqim.bus.keys import NO_KEY
 from zmqim.http_api.calls.problems import Problem

@@ -9,8 +9,8 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from helpers.real.network_namespace import CLONE_NEWNET
-from helpers.real.ordinary_user import ordinary_user
+from helpers.machine.network_namespace import CLONE_NEWNET
+from helpers.machine.ordinary_user import ordinary_user
 
 from zmqim.errors import PortInUse
 from zmqim.node.supervising.ports import check_ports
