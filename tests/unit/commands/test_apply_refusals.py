@@ -8,6 +8,7 @@ import shlex
 import socket
 from collections.abc import Sequence
 from pathlib import Path
+from typing import NoReturn
 
 import pytest
 
@@ -192,6 +193,20 @@ def test_a_used_port_for_the_metrics_is_refused_before_anything_changes(tmp_path
         apply._wanted(wanted, running(tmp_path), asked)
         with pytest.raises(PortInUse, match=r"\(metrics\): the port is in use"):
             join._check_machine(wanted, "", DataFolder(tmp_path / "new"))
+
+
+def test_a_silent_supervisor_prevents_no_change(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def stay_silent(*_: object) -> NoReturn:
+        raise DeadlinePassed("supervisor did not answer.")
+
+    monkeypatch.setattr(Running, "ask_supervisor", stay_silent)
+    path, key = tmp_path / "topology.toml", tmp_path / "other-key"
+    key.write_text("k" * 40)
+    path.write_text(f'api_key_file = "{key}"\n{TEXT}')
+    asked = {"--pause": False, "--resume": False, "--undo": False, "TOPOLOGY": str(path)}
+    assert apply._wanted(BEFORE, running(tmp_path), asked).api_key_file == str(key)
 
 
 def test_a_missing_file_for_the_api_key_is_refused_also_by_undo(

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import Any
 
 from zmqim.commands.parts.start_checks import check_hook_secrets, hooks_of
-from zmqim.errors import UsageError
+from zmqim.errors import DeadlinePassed, UsageError
 from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.node.cluster import Running
 from zmqim.node.folders import read_api_key
@@ -41,7 +42,7 @@ def _check_listeners(running: Running, gateways: Sequence[Gateway]) -> None:
             _check_readable(running, settings.get(key, ""))
         if listener.connects or listener.port >= PRIVILEGED_PORTS:
             continue
-        if running.ask_supervisor(f"{PORT} {listener.port}").get("is_forbidden"):
+        if _answer(running, f"{PORT} {listener.port}").get("is_forbidden"):
             raise UsageError(
                 f"The user of `zmqim up` may not listen on the port {listener.port}.",
                 hint='Use a higher port, or see "When the service must change" in'
@@ -51,12 +52,20 @@ def _check_listeners(running: Running, gateways: Sequence[Gateway]) -> None:
 
 def _check_readable(running: Running, file: str) -> None:
     """Raise UsageError if a file is named, and the processes of this host cannot read it."""
-    if file and (fault := running.ask_supervisor(f"{FILE} {file}").get("fault")):
+    if file and (fault := _answer(running, f"{FILE} {file}").get("fault")):
         raise UsageError(
             f"The user of `zmqim up` cannot read {file!r}: {fault}.",
             hint="Let this user read the file. A service of systemd sees no home folders and no"
             " /tmp.",
         )
+
+
+def _answer(running: Running, question: str) -> dict[str, Any]:
+    """Return the supervisor's answer. A silent supervisor must not prevent a change."""
+    try:
+        return running.ask_supervisor(question)
+    except DeadlinePassed:
+        return {}
 
 
 def _check_api_key(running: Running, present: Topology, wanted: Topology) -> None:
