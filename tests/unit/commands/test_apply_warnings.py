@@ -22,7 +22,7 @@ def test_a_webhook_is_far_behind_if_any_storage_has_an_old_message_for_it() -> N
     assert warning.startswith("a message has waited 75 s for webhook im: if replicas move now")
 
 
-def test_the_plan_warns_only_of_zones_that_the_change_makes_worse(tmp_path: Path) -> None:
+def test_the_plan_warns_of_bad_zones_unless_the_change_leaves_them_alone(tmp_path: Path) -> None:
     running = Running(DataFolder(tmp_path), "three", "", (), "")
     text = shipped("three-storages.toml").read_text(encoding="utf-8")
     before, worse = read_learned(text), text.replace('"zone-3"', '"zone-2"')

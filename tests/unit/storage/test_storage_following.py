@@ -9,6 +9,8 @@ from helpers.cores.storage_world import (
     WALL_MS,
     StorageWorld,
     ack_of,
+    group_in,
+    key_of,
     message,
     ring,
     user_key,
@@ -22,7 +24,7 @@ from zmqim.chat.results import Done, FollowedPage, decode_result
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import FOLLOWER_NAME_BYTES_MAX
 from zmqim.storage.outbound.dispatcher import RECORD_MS
-from zmqim.storage.partition.webhook_backlog import waited_ms
+from zmqim.storage.partition.webhook_backlog import STEP_ENTRIES, STEPS_MAX, waited_ms
 from zmqim.storage.sizes import Sizes
 
 KEY = user_key("alice")
@@ -125,10 +127,7 @@ def test_messages_that_another_reader_of_the_name_has_seen_are_skipped() -> None
     assert _numbers(page) == [str(number) for number in range(30, 40)]
 
 
-def test_the_leader_says_how_long_the_next_message_has_waited_for_a_webhook(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    monkeypatch.setattr("zmqim.storage.partition.partition.FOLLOWED_ENTRIES_MAX", 2)
+def test_the_leader_says_how_long_the_next_message_has_waited_for_a_webhook() -> None:
     world = _world()
     world.write(KEY, Follow("v"))
 
@@ -136,15 +135,29 @@ def test_the_leader_says_how_long_the_next_message_has_waited_for_a_webhook(
         world.turn()
         return waited_ms(world.core.partitions.values(), world.journal, ["v", "new"], time_ms)
 
-    for uid in ("bob", "cid", "dan"):
-        world.add("g", uid)
+    for number in range(STEP_ENTRIES + 1):
+        world.add("g", f"u{number}")
     assert waited(2 * WALL_MS) == {"v": 0, "new": 0}, "entries without a message do not wait"
     world.send(message("alice", "g", "1"))
-    page = _page(world, _page(world).upto)
+    page = _page(world)
     stored = page.messages[0].hlc >> HLC_COUNTER_BITS
     assert waited(stored + 60_000) == {"v": 60_000, "new": 0}
     world.write(KEY, FollowerMoved("v", page.upto))
     assert waited(stored + 60_000) == {"v": 0, "new": 0}
+
+
+def test_entries_without_a_message_hide_no_other_partition_that_waits() -> None:
+    world = StorageWorld(ring(2))
+    quiet, late = group_in(0, 2), group_in(1, 2)
+    for group in (quiet, late):
+        world.add(group, "alice")
+        world.write(key_of(message("alice", group, "1")), Follow("v"))
+    for number in range(2 * STEP_ENTRIES):
+        world.add(quiet, f"u{number}")
+    world.send(message("alice", late, "1"))
+    world.turn()
+    replicas = [world.core.partitions[0]] * (STEPS_MAX - 1) + [world.core.partitions[1]]
+    assert waited_ms(replicas, world.journal, ["v"], 2 * WALL_MS)["v"] > 0
 
 
 @pytest.fixture

@@ -19,7 +19,8 @@ position within 2 s, or within 9 s if the cluster has 2,048 partitions."""
 
 
 def warnings_of(running: Running, present: Topology, wanted: Topology) -> list[str]:
-    """Return the risks that the change from `present` to `wanted` adds, without full stops."""
+    """Return the risks of the change from `present` to `wanted`, without full stops. Leave out the
+    warnings about zones that the change leaves exactly as they are."""
     known = zone_warnings(present)
     found = [warning for warning in zone_warnings(wanted) if warning not in known]
     if _copies_replicas(present, wanted) and (webhooks := _following(present)):

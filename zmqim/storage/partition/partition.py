@@ -261,7 +261,9 @@ class Partition(Replica):
 
     # ---- the log for readers outside of the cluster ----------------------------------------------
 
-    def read_followed(self, journal: JournalReader, query: FollowQuery) -> FollowedPage:
+    def read_followed(
+        self, journal: JournalReader, query: FollowQuery, entries_max: int = FOLLOWED_ENTRIES_MAX
+    ) -> FollowedPage:
         """Return the next messages for a reader outside of the cluster.
 
         The entries come from the log, and the state of their messages comes from the rows.
@@ -276,7 +278,7 @@ class Partition(Replica):
             lost = after + 1, first - 1
             after = first - 1
         messages: list[MessageRow] = []
-        last = min(after + FOLLOWED_ENTRIES_MAX, durable)
+        last = min(after + entries_max, durable)
         limit = max(1, min(query.limit, FOLLOWED_MESSAGES_MAX))
         if last > after:
             bodies = journal.read(self.partition, after + 1, last, FOLLOWED_PAGE_BYTES_MAX)

@@ -6,6 +6,7 @@ position stays behind entries without a message. So the leader looks for the nex
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from typing import Final
@@ -16,9 +17,11 @@ from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.storage.partition.partition import Partition
 from zmqim.store.interface import JournalReader
 
-ENTRIES_MAX: Final = 16_384
-"""Maximum number of log entries that a storage reads for one webhook and one question, because
-messages wait meanwhile. When reached: the answer leaves out the other partitions."""
+STEP_ENTRIES: Final = 16
+"""Number of log entries that a step reads from one partition."""
+STEPS_MAX: Final = 1_024
+"""Maximum number of steps for one webhook and one question, because messages wait meanwhile. When
+reached: the answer is about the messages that these steps have found."""
 
 
 def waited_ms(
@@ -31,14 +34,18 @@ def waited_ms(
 
 
 def _waited_ms(led: Sequence[Partition], journal: JournalReader, name: str, time_ms: int) -> int:
-    oldest, room = time_ms, ENTRIES_MAX
-    for replica in led:
-        after = replica.state.followers.position(name)
+    """Read the partitions in turns, so that entries without a message hide no other partition."""
+    positions = [(one, one.state.followers.position(name)) for one in led]
+    behind = deque([(one, at) for one, at in positions if at is not None and at < one.durable])
+    oldest = time_ms
+    for _ in range(STEPS_MAX):
+        if not behind:
+            break
+        replica, after = behind.popleft()
         with suppress(SegmentDamaged):
-            while after is not None and room > 0:
-                page = replica.read_followed(journal, FollowQuery(name, after, 1))
-                room -= page.upto - max(after, page.lost_upto)
-                if page.messages:
-                    oldest = min(oldest, page.messages[0].hlc >> HLC_COUNTER_BITS)
-                after = page.upto if page.more and not page.messages else None
+            page = replica.read_followed(journal, FollowQuery(name, after, 1), STEP_ENTRIES)
+            if page.messages:
+                oldest = min(oldest, page.messages[0].hlc >> HLC_COUNTER_BITS)
+            elif page.more:
+                behind.append((replica, page.upto))
     return time_ms - oldest

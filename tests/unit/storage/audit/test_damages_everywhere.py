@@ -224,7 +224,6 @@ def trio(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[TrioOnDisk
     trio.close()
 
 
-@pytest.mark.compiled
 @pytest.mark.plain_source  # Python closes the files of compiled checks later, and warns.
 @pytest.mark.slow
 @pytest.mark.promise("P8")
