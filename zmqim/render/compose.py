@@ -24,7 +24,7 @@ def files_for_compose(topology: Topology, image: str) -> dict[str, str]:
     for host in topology.hosts:
         is_alone = len(topology.hosts) == 1
         folder = "" if is_alone else f"{host.name}/"
-        words = ["up", f"{TOPOLOGY}/topology.toml"]
+        words = ["up", f"{TOPOLOGY}/topology.toml", "--data", DATA]
         words += [] if is_alone else ["--host", host.name]
         needs = needs_of(topology, "" if is_alone else host.name)
         found[f"{folder}compose.yaml"] = _compose(

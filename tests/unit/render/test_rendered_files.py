@@ -145,6 +145,14 @@ def test_a_name_with_a_meaning_in_yaml_stays_a_text_for_kubernetes(name: str) ->
     assert ("StatefulSet", f"im-{name}") in manifests(parse(text, "test"))
 
 
+def test_compose_keeps_the_data_in_its_volume_although_the_topology_names_a_folder() -> None:
+    text = shipped("quickstart.toml").read_text().replace('"zmqim-data"', '"/var/lib/shop"')
+    files = files_for_compose(parse(text, "test"), "zmqim:1")
+    service = yaml.safe_load(files["compose.yaml"])["services"]["zmqim"]
+    words = service["command"]
+    assert f"data:{words[words.index('--data') + 1]}" in service["volumes"]
+
+
 def test_names_of_digits_stay_texts_for_compose() -> None:
     text = shipped("two-hosts.toml").read_text()
     text = text.replace('"two-hosts"', '"2026"').replace('"left"', '"1"')
