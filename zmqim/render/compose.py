@@ -69,6 +69,8 @@ services:
       - ./topology:{TOPOLOGY}:ro
 {mounts}\
     read_only: true
+    # `zmqim recover` and `zmqim segment` read a stopped storage through temporary copies.
+    tmpfs: [/tmp]
     cap_drop: [ALL]
 {capability}\
     security_opt: ["no-new-privileges:true"]

@@ -198,10 +198,14 @@ spec:
           volumeMounts:
             - {{name: data, mountPath: {DATA}}}
             - {{name: topology, mountPath: {TOPOLOGY}}}
+            # `zmqim segment` reads a stopped storage through temporary copies.
+            - {{name: tmp, mountPath: /tmp}}
 {_file_mounts(topology)}\
       volumes:
         - name: topology
           configMap: {{name: {name}-topology}}
+        - name: tmp
+          emptyDir: {{}}
 {_file_volumes(name, topology)}\
   volumeClaimTemplates:
     - metadata:

@@ -153,6 +153,15 @@ def test_compose_keeps_the_data_in_its_volume_although_the_topology_names_a_fold
     assert f"data:{words[words.index('--data') + 1]}" in service["volumes"]
 
 
+def test_containers_have_a_folder_for_temporary_files() -> None:
+    topology = with_listeners('"ws://0.0.0.0:5201"')
+    compose = yaml.safe_load(files_for_compose(topology, "zmqim:1")["compose.yaml"])
+    assert compose["services"]["zmqim"]["tmpfs"] == ["/tmp"]
+    pod = manifests(topology)["StatefulSet", "quickstart"]["spec"]["template"]["spec"]
+    assert {"name": "tmp", "mountPath": "/tmp"} in container(topology)["volumeMounts"]
+    assert {"name": "tmp", "emptyDir": {}} in pod["volumes"]
+
+
 def test_names_of_digits_stay_texts_for_compose() -> None:
     text = shipped("two-hosts.toml").read_text()
     text = text.replace('"two-hosts"', '"2026"').replace('"left"', '"1"')
