@@ -164,7 +164,7 @@ def find(name: str) -> Path:
     """Return the path of a topology. `name` is a path, or the name of a topology that comes with
     zmqim."""
     path = Path(name)
-    if not path.exists():
+    if not os.path.exists(path):  # `Path.exists` raises an error for a closed folder.
         for known in (name, f"{name}.toml"):
             if known in shipped_names():
                 return shipped(known)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from helpers.machine.ordinary_user import ordinary_user
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -601,6 +602,14 @@ def test_a_name_means_a_shipped_topology_only_when_there_is_no_such_file(tmp_pat
         load(tmp_path / "latin")
     (tmp_path / "notepad").write_bytes(BASE.replace("\n", "\r\n").encode("utf-8-sig"))
     assert load(tmp_path / "notepad") == parse(BASE, "notepad")
+
+
+def test_a_topology_in_a_closed_folder_gets_a_sentence(tmp_path: Path) -> None:
+    closed = tmp_path / "closed"
+    closed.mkdir(mode=0)
+    with ordinary_user(), pytest.raises(UsageError, match="Permission denied"):
+        load(find(str(closed / "topology.toml")))
+    closed.rmdir()
 
 
 def test_only_loopback_addresses_count_as_loopback() -> None:
