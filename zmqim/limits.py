@@ -547,8 +547,8 @@ others ask again later."""
 DRIVER_LOOK_MS = 500
 """Interval at which the leader of the meta group looks for groups that need a change."""
 LOOK_SOON_MS = 50
-"""Pause between a report about a group and the next look of the meta group's leader, so that one
-look serves several reports."""
+"""Pause between news about a group and the next look of the meta group's leader, so that one look
+serves several reports and operations."""
 SETTLED_MS = 3_000
 """Time after which a new leader of the meta group has heard from every live storage, and may treat
 a silent one as dead."""

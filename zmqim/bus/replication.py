@@ -342,8 +342,8 @@ class GroupReport(Body, frozen=True):
 
 
 class GroupReports(Body, frozen=True):
-    """Reports on the groups that the sender leads, every REPORT_MS and after changes
-    of configurations."""
+    """Reports on the groups that the sender leads: on all of them every REPORT_MS, and in between
+    on those whose configuration changes."""
 
     groups: list[GroupReport]
 

@@ -56,7 +56,7 @@ class Plan(NamedTuple):
 
 class _Report(NamedTuple):
     leader: NodeName
-    at: int
+    leader_disk: bytes
     body: GroupReport
     observed: Observed
 
@@ -68,6 +68,12 @@ class PlacementDriver:
         self.refused = 0
         """Number of reports that break the protocol."""
         self._reports: dict[int, _Report] = {}
+        self._reported_at: dict[int, int] = {}
+        self._wishes: dict[int, Wish | Wait | None] = {}
+        """By group: the result of `next_wish`, until the report or `_basis` changes. Each step
+        needs a plan, and thousands of groups can wait for their turn."""
+        self._basis: tuple[object, ...] = ()
+        """The facts about the whole cluster on which `_wishes` depend."""
         self._asked: dict[int, tuple[Step, bytes | None, int]] = {}
         """By group: the requested step, the disk that gets a snapshot because of the step, and the
         time of the next request."""
@@ -78,17 +84,24 @@ class PlacementDriver:
 
     def report(self, now: int, source: NodeName, report: GroupReport) -> None:
         """Take in a report of `source`, which leads the group. Ignore an outdated report."""
+        known = self._reports.get(report.partition)
+        if known is not None and known.leader == source and known.body == report:
+            self._reported_at[report.partition] = now
+            return
         try:
             config = GroupConfig.decode(report.config)
         except WireError:
             self.refused += 1
             return
-        known = self._reports.get(report.partition)
         if known is not None and _age(report) < _age(known.body):
             return
         members = {member.replica: member for member in report.members}
         observed = Observed(report.conf_id, config, members)
-        self._reports[report.partition] = _Report(source, now, report, observed)
+        place = config.places.get(report.source)
+        disk = b"" if place is None else place.node_uuid
+        self._reports[report.partition] = _Report(source, disk, report, observed)
+        self._reported_at[report.partition] = now
+        self._wishes.pop(report.partition, None)
 
     def answer(self, now: int, result: ChangeResult) -> None:
         """Take in a leader's answer to a step."""
@@ -111,19 +124,26 @@ class PlacementDriver:
             return plan
         self._forget(now, state)
         disks = frozenset(live.values())
+        basis = (disks, state.ring, state.layout, [state.holder(name) for name in state.names])
+        if basis != self._basis:
+            self._basis, self._wishes = basis, {}
+        allocating = {partition for partition, _ in state.allocations}
         wishes: list[tuple[int, int, Wish]] = []
         for partition, group in state.groups.items():
-            wanted = state.wanted(partition)
             report = self._reports.get(partition)
             if report is None:
-                if _is_as(group.config, wanted):
+                if _is_as(group.config, state.wanted(partition)):
                     continue
                 plan.waits[partition] = "waits for a report of the partition's leader"
             elif report.observed.conf_id > group.conf_id:
                 self._propose(now, plan, _moved(partition, group, report))
             elif report.observed.conf_id == group.conf_id and not report.body.changing:
-                allocated = _allocated(state, partition, wanted)
-                wish = next_wish(report.observed, wanted, allocated, disks)
+                if partition in allocating:
+                    wish = _wish(state, report, disks)
+                elif partition in self._wishes:
+                    wish = self._wishes[partition]
+                else:
+                    wish = self._wishes[partition] = _wish(state, report, disks)
                 if wish is not None and _is_paused(state, report.observed, wish):
                     plan.waits[partition] = "waits because an operator paused the changes"
                 elif isinstance(wish, Wait):
@@ -131,7 +151,7 @@ class PlacementDriver:
                 elif wish is not None:
                     wishes.append((_urgency(wish, report.observed), partition, wish))
         self._grant_slots(now, plan, wishes)
-        self._finish(now, plan, state)
+        self._finish(now, plan, state, {wish.feeds for _, _, wish in wishes})
         return plan
 
     def _forget(self, now: int, state: MetaState) -> None:
@@ -141,9 +161,9 @@ class PlacementDriver:
             if (
                 group is None
                 or report.body.group != group.group_uuid[:GROUP_BYTES]
-                or now - report.at > REPORT_AGE_MS_MAX
+                or now - self._reported_at[partition] > REPORT_AGE_MS_MAX
             ):
-                del self._reports[partition]
+                del self._reports[partition], self._reported_at[partition]
         for partition, (step, _, until) in list(self._asked.items()):
             group = state.groups.get(partition)
             if group is None or group.conf_id != step.conf_id or now >= until:
@@ -163,8 +183,8 @@ class PlacementDriver:
                     plan.waits[partition] = refusal
                 continue
             if wish.feeds is not None:
-                nodes = (wish.feeds, _leader_disk(report))
-                if any(busy.get(node, 0) >= SNAPSHOTS_PER_NODE_MAX for node in nodes):
+                nodes = (wish.feeds, report.leader_disk)
+                if max(busy.get(nodes[0], 0), busy.get(nodes[1], 0)) >= SNAPSHOTS_PER_NODE_MAX:
                     plan.waits[partition] = f"waits for its turn to copy to {wish.name}"
                     continue
                 for node in nodes:
@@ -181,18 +201,21 @@ class PlacementDriver:
         busy: dict[bytes, int] = {}
         for partition, report in self._reports.items():
             config = report.observed.config
+            if not config.learners and partition not in self._asked:
+                continue
             fed = [p.node_uuid for p in config.learners if report.observed.lives(p.replica)]
             asked = self._asked.get(partition)
             if not fed and asked is not None and asked[1] is not None:
                 fed = [asked[1]]
             for node in fed:
-                for end in (node, _leader_disk(report)):
+                for end in (node, report.leader_disk):
                     busy[end] = busy.get(end, 0) + 1
         return busy
 
-    def _finish(self, now: int, plan: Plan, state: MetaState) -> None:
+    def _finish(self, now: int, plan: Plan, state: MetaState, fed: set[bytes | None]) -> None:
+        """Propose the end of replacements and of moves. Disks in `fed` wait for snapshots."""
         for node in state.replacing:
-            if not state.lacking(node):
+            if node.node_uuid not in fed and not state.lacking(node):
                 self._propose(now, plan, ReplacementDone(node.node_uuid))
         without = _without_empty(state)
         if without is not None:
@@ -281,9 +304,10 @@ def _moved(partition: int, group: GroupRow, report: _Report) -> PartitionMoved:
     return PartitionMoved(partition, group.group_uuid, observed.conf_id, body.term, observed.config)
 
 
-def _leader_disk(report: _Report) -> bytes:
-    place = report.observed.config.places.get(report.body.source)
-    return b"" if place is None else place.node_uuid
+def _wish(state: MetaState, report: _Report, disks: frozenset[bytes]) -> Wish | Wait | None:
+    partition = report.body.partition
+    wanted = state.wanted(partition)
+    return next_wish(report.observed, wanted, _allocated(state, partition, wanted), disks)
 
 
 def _allocated(state: MetaState, partition: int, wanted: Mapping[str, bytes]) -> dict[bytes, int]:

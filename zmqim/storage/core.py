@@ -652,7 +652,7 @@ class StorageCore:
                 self._stop_applying(now, wall_ms, replica, replica.fault)
                 return size
             if replica.has_moved:
-                self.registry.report_soon()
+                self.registry.report_soon(replica.partition)
             sealed = replica.state.sealed
             if sealed.has_news:
                 sealed.has_news = False

@@ -3,7 +3,10 @@ before repeats."""
 
 from __future__ import annotations
 
+from typing import Any
+
 import msgspec
+import pytest
 from helpers.replication.meta_group import MetaGroup
 
 from zmqim.bus.effects import Send
@@ -16,6 +19,7 @@ from zmqim.bus.replication import (
 )
 from zmqim.ids import NodeName
 from zmqim.limits import REPORT_AGE_MS_MAX, SNAPSHOTS_PER_NODE_MAX, STEP_REPEAT_MS
+from zmqim.meta import driver
 from zmqim.meta.driver import PlacementDriver, Plan, step_of
 from zmqim.meta.operations import (
     Allocated,
@@ -24,6 +28,7 @@ from zmqim.meta.operations import (
     RegisterNode,
     ReplacementDone,
 )
+from zmqim.meta.steps import next_wish
 from zmqim.raft.config import GroupConfig, Place, Step, StepKind, stepped
 
 ONE, TWO, THREE = (NodeName(f"storage-{n}") for n in (1, 2, 3))
@@ -172,6 +177,25 @@ def test_a_new_driver_goes_on_from_state_and_reports() -> None:
     assert scene.plan(0, scene.report()).asks == [scene.removal()]
     scene.driver = PlacementDriver()
     assert scene.plan(1, scene.report()).asks == [scene.removal()]
+
+
+@pytest.mark.plain_source
+def test_a_plan_considers_only_the_groups_with_news(monkeypatch: pytest.MonkeyPatch) -> None:
+    def counted(*arguments: Any) -> object:
+        considered.append(arguments)
+        return next_wish(*arguments)
+
+    considered: list[object] = []
+    monkeypatch.setattr(driver, "next_wish", counted)
+    scene = Scene(partitions=16).replaced()
+    reports = [scene.report(partition) for partition in range(17)]
+    waits = scene.plan(0, *reports).waits
+    considered.clear()
+    reports[3] = msgspec.structs.replace(reports[3], term=2)
+    assert scene.plan(1, *reports).waits == waits
+    assert len(considered) == 1
+    del scene.live[THREE]
+    assert scene.plan(2).waits == dict.fromkeys(range(17), "waits until storage-3 runs")
 
 
 def test_no_node_takes_part_in_more_snapshots_than_it_may() -> None:

@@ -35,6 +35,7 @@ from zmqim.bus.replication import (
     ChangeCode,
     ChangeGroup,
     ChangeResult,
+    GroupReports,
     LayoutProposal,
     LayoutRefused,
     RemovedReplicas,
@@ -50,6 +51,7 @@ from zmqim.limits import (
     BOOT_REQUESTS_MAX,
     FOLLOWER_APPLY_MS,
     LEADER_SILENCE_MS,
+    REPORT_MS,
     SETTLED_MS,
     VOTE_WITHOUT_GRANT_MS,
 )
@@ -653,3 +655,19 @@ def test_a_storage_from_before_a_recovery_must_stop_and_replaces_nobody(
         trio.run(SETTLED_MS)
     for name in (ONE, TWO):
         assert THREE not in trio[name].core.multi_raft.peers.disks()
+
+
+def test_steps_wait_for_no_timer_and_cause_no_reports_on_all_groups() -> None:
+    trio = Trio(16)
+    trio.run(1_000)
+    trio[ONE].core.multi_raft.preference[16] = trio[TWO].core.multi_raft.preference[16] = (TWO,)
+    trio.until(lambda: meta_leader(trio) == TWO)
+    trio.run(SETTLED_MS)
+    replace(trio, THREE)
+    trio.until(lambda: bool(state_of(trio).replacing))
+    began, trio[ONE].turns = trio.now, []
+    trio.until(lambda: not state_of(trio).replacing)
+    sent = [one.message for turn in trio[ONE].turns for one in turn if isinstance(one, Send)]
+    whole = [one for one in sent if isinstance(one, GroupReports) and len(one.groups) == 16]
+    assert 0 < len(whole) <= (trio.now - began) // REPORT_MS + 1
+    assert trio.now - began < 5_000

@@ -179,6 +179,7 @@ def test_a_storage_knows_the_present_number_of_voters(trio: Trio) -> None:
     trio.until(lambda: present_voters(trio[ONE].journal.load(), record)[0] == 2)
     lose_rows(trio, ONE)
     trio.boot(ONE)
+    trio.run(OPEN_NOTICES_MS_MAX)  # The new replica waits for a router, which never answers here.
     trio.until(lambda: is_whole(trio))
     assert set(present_voters(trio[ONE].journal.load(), record).values()) == {3}
 

@@ -32,7 +32,7 @@ def test_the_journal_counts_the_voters_that_a_group_has_now() -> None:
     trio.lose_disk(THREE)
     trio.boot(THREE)
     trio.until(lambda: voters_of(trio, ONE)[0] == 2)
-    assert voters_of(trio, THREE) == {}, "a storage that holds no voter counts no group"
+    assert 0 not in voters_of(trio, THREE), "a storage counts no group in which it has no voter"
     trio.until(lambda: all(voters_of(trio, name) == {0: 3, META: 3} for name in NAMES))
     (_, config) = configs_of(trio, THREE)[-1]
     assert config == trio.group(ONE).raft.config

@@ -168,6 +168,8 @@ class Registry:
         self._leader: NodeName | None = None
         """The storage that last sent a message as the leader of the meta group."""
         self._report_at = now
+        self._news: set[int] = set()
+        """Groups whose configuration has changed since the last report."""
         self._sends: list[Send] = []
         self._layout: Layout | None = None
         self._topology: Topology | None = None
@@ -311,8 +313,10 @@ class Registry:
             self._send(now, wall_ms, ask)
         if now >= self._report_at:
             self._report_at = now + REPORT_MS
-            self._report(now, wall_ms)
+            self._report(now, wall_ms, self._multi_raft.led())
             self._ask_for_removed(now, wall_ms)
+        elif self._news:
+            self._report(now, wall_ms, self._changing())
         if self._proposal is not None and now >= self._propose_at:
             self._propose_at = now + META_PROPOSAL_REPEAT_MS
             self._tell_registrars(now, wall_ms, LayoutProposal(encode(self._proposal)))
@@ -326,6 +330,7 @@ class Registry:
         if group is None:
             return
         if lead is not None:
+            lead.look_at = min(lead.look_at, now + LOOK_SOON_MS)
             for start, (source, request, indices) in list(lead.booting.items()):
                 results = [group.results[index] for index in indices if index in group.results]
                 if len(results) == len(indices):
@@ -343,9 +348,9 @@ class Registry:
                     self._send(now, wall_ms, Send(source, refused))
         group.results.clear()
 
-    def report_soon(self) -> None:
-        """Report in the next turn, because the driver waits for news."""
-        self._report_at = 0
+    def report_soon(self, number: int) -> None:
+        """Report on a group in the next turn, because the driver waits for its change."""
+        self._news.add(number)
 
     def take_sends(self) -> list[Send]:
         """Return the messages since the last call."""
@@ -353,6 +358,8 @@ class Registry:
         return sends
 
     def next_wake(self) -> int:
+        if self._news:
+            return 0
         wake = min(self._report_at, self._boot.next_wake() or self._report_at)
         return wake if self._lead is None else min(wake, self._lead.look_at)
 
@@ -482,12 +489,17 @@ class Registry:
 
     # ---- the leader of a group -------------------------------------------------------------------
 
-    def _report(self, now: int, wall_ms: int) -> None:
-        reports = [
-            report
+    def _changing(self) -> list[RaftCore]:
+        """Return the groups led here that have a new configuration or a learner."""
+        return [
+            core
             for core in self._multi_raft.led()
-            if core.serving and (report := self._report_of(now, core)) is not None
+            if core.config.learners or core.identity.partition in self._news
         ]
+
+    def _report(self, now: int, wall_ms: int, led: Sequence[RaftCore]) -> None:
+        self._news.clear()
+        reports = [self._report_of(now, core) for core in led if core.serving]
         if reports:
             self._tell_registrars(now, wall_ms, GroupReports(reports))
 
@@ -564,7 +576,7 @@ class Registry:
             try:
                 core.change(step_of(change), live, self._multi_raft.peers.stamp(now, wall_ms))
                 self._multi_raft.touched.add(change.partition)
-                self._report_at = now
+                self.report_soon(change.partition)
             except StepRefused as refusal:
                 code, text = ChangeCode.REFUSED, str(refusal)
         result = ChangeResult(change.partition, change.conf_id, code, text)
