@@ -319,13 +319,13 @@ class _Backup:
                 )
             packed = b64decode(answer["rows"])
             yield _decode_rows(packed)
-            if answer["is_last"]:
-                return
             self._rows_bytes += len(packed)
             self._copied_some(len(packed), what="rows")
             ahead = self._rows_bytes / ROWS_BYTES_PER_SECOND - (time.monotonic() - self._began)
             if ahead > 0:
                 time.sleep(ahead)
+            if answer["is_last"]:
+                return
 
     def _copy(self, held: Held, number: int, segment: Mapping[str, Any]) -> StoredFile:
         """Copy a segment, unless the folder has it."""

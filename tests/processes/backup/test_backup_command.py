@@ -9,6 +9,7 @@ import sys
 import time
 from collections import Counter
 from datetime import UTC, datetime
+from itertools import count
 from pathlib import Path
 from typing import Any
 
@@ -19,10 +20,12 @@ from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text
 
 from zmqim.backup import create
 from zmqim.backup.acknowledged import ask_ends
+from zmqim.chat.channels import route_key_of_channel
 from zmqim.errors import ZmqimError
-from zmqim.limits import FAR_BEHIND_ENTRIES
+from zmqim.limits import FAR_BEHIND_ENTRIES, SNAPSHOT_CHUNK_ROWS_MAX
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.node.control import ask
+from zmqim.ring.partitions import partition_of
 
 
 def backup(*words: str | Path, code: int = 0) -> Any:
@@ -245,6 +248,14 @@ def test_a_backup_into_another_folder_waits_while_the_storages_give_their_rows(
 def test_a_backup_fails_if_a_reader_without_the_lock_takes_a_page(
     cluster: RunningCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, question: str
 ) -> None:
+    partitions = running_cluster(cluster.data).topology().partitions
+    names = (f"pages-{question}-{number}" for number in count())
+    channel = next(
+        one for one in names if not partition_of(route_key_of_channel(2, one), partitions)
+    )
+    members = [f"member-{number}" for number in range(3 * SNAPSHOT_CHUNK_ROWS_MAX)]
+    api = Api(cluster.http, cluster.api_key)
+    api.done("/channel/subscriber_add", channel_id=channel, channel_type=2, subscribers=members)
     asked = Counter[str]()
 
     def ask_with_a_second_reader(folder: Path, storage: str, text: str) -> dict[str, Any]:

@@ -128,28 +128,36 @@ class PartitionReader:
         self.next_key = self._first_key()
 
     def read(self, rows: RowSnapshot) -> Page:
-        """Return the next page. It may be empty although further pages follow."""
+        """Return the next page. It may be empty although further pages follow.
+
+        A page has rows of several tags, so that a small partition needs only one page.
+        """
         if self.fault is not None:
             raise self.fault
         self.pages += 1
-        if self.tag == len(TAGS):
-            return [], True
-        stop = self.prefix + bytes((TAGS[self.tag] + 1,))
-        found = rows.scan(
-            self.next_key, stop, limit=SNAPSHOT_CHUNK_ROWS_MAX, bytes_max=SNAPSHOT_CHUNK_BYTES
-        )
-        size = sum([len(body) for _, body in found])
-        if len(found) < SNAPSHOT_CHUNK_ROWS_MAX and size < SNAPSHOT_CHUNK_BYTES:
+        page: list[tuple[bytes, bytes]] = []
+        rows_left, bytes_left = SNAPSHOT_CHUNK_ROWS_MAX, SNAPSHOT_CHUNK_BYTES
+        while self.tag < len(TAGS):
+            stop = self.prefix + bytes((TAGS[self.tag] + 1,))
+            found = rows.scan(self.next_key, stop, limit=rows_left, bytes_max=bytes_left)
+            page += self._for_backup(found)
+            rows_left -= len(found)
+            bytes_left -= sum([len(body) for _, body in found])
+            if rows_left <= 0 or bytes_left <= 0:
+                self.next_key = found[-1][0] + b"\0"
+                break
             self.tag += 1
             self.next_key = self._first_key()
-        else:
-            self.next_key = found[-1][0] + b"\0"
-        page = [(key[PREFIX_BYTES:], body) for key, body in found]
-        if self.is_all_held and page and page[0][0][:1] == _MESSAGE:
-            page = [(key, body) for key, body in page if not is_sealed(self.sealing, key, body)]
-        elif page and page[0][0][:1] == _FOLLOWER:
-            page = [(key, self.unconfirmed[key]) for key, _ in page]
         return page, self.tag == len(TAGS)
+
+    def _for_backup(self, found: list[tuple[bytes, bytes]]) -> list[tuple[bytes, bytes]]:
+        """Return rows of one tag in the form that a backup has."""
+        rows = [(key[PREFIX_BYTES:], body) for key, body in found]
+        if self.is_all_held and rows and rows[0][0][:1] == _MESSAGE:
+            return [(key, body) for key, body in rows if not is_sealed(self.sealing, key, body)]
+        if rows and rows[0][0][:1] == _FOLLOWER:
+            return [(key, self.unconfirmed[key]) for key, _ in rows]
+        return rows
 
     def first_row(self, journal: JournalReader) -> tuple[bytes, bytes]:
         """Return row `A` in the form that a backup has."""

@@ -73,6 +73,12 @@ def test_a_backup_has_exactly_the_rows_of_one_moment() -> None:
     assert all_pages(trio) == [settled, *found], "the first page begins anew"
 
 
+def test_a_small_partition_needs_one_page() -> None:
+    trio = written(3)
+    begun(trio)
+    assert trio[TWO].core.backup.page(trio.now, 0, is_first=True) == (all_pages(trio), True)
+
+
 def test_messages_in_segments_have_no_rows_in_a_backup() -> None:
     trio = written(60, Sizes(rows_wait_ms=0, segment_bytes=3_000, seal_look_ms=100))
     trio.run(5_000)
