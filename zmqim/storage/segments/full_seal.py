@@ -72,7 +72,7 @@ class FullSeal:
             # An open backup keeps such rows in its snapshot, and keeps old segment files.
             core = self._core
             has_old_data = core.garbage.is_left or core.backup.is_open
-            if core.sealer.left() or core.old_entries.has_steps or has_old_data:
+            if core.sealer.is_waiting() or core.old_entries.has_steps or has_old_data:
                 self._next_at = now + SETTLED_MS
             elif now >= self._next_at:
                 leader_of = core.multi_raft.leader_of

@@ -6,7 +6,7 @@ ends although clients go on sending.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
 from zmqim.chat.machine.sealed import SealedMessages
 from zmqim.storage.partition.partition import Partition
@@ -53,20 +53,26 @@ class SealRequest:
         return is_due
 
     def left(self) -> int:
-        """Return the number of partitions for which the request still waits.
+        """Return the number of partitions for which the request still waits."""
+        return len(list(self._awaited()))
+
+    def is_waiting(self) -> bool:
+        """Return True if `left` is not 0. This looks only for the first such partition."""
+        return next(self._awaited(), None) is not None
+
+    def _awaited(self) -> Iterator[int]:
+        """Yield the partitions for which the request still waits.
 
         A follower waits only for work that its leader has begun, because the leader can be on a
         host that got no request.
         """
-        count = 0
         for number, stamp in self._stamps.items():
             replica = self._partitions.get(number)
             if replica is None:
                 continue
             is_applying = replica.raft.leader > 0 and _is_behind(replica, stamp)
             if replica.duties is not None or is_applying or _has_work(replica.state.sealed, stamp):
-                count += 1
-        return count
+                yield number
 
     def undone(self) -> list[int]:
         """Return the partitions that have messages and are not done.

@@ -17,7 +17,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import Sealed
 from zmqim.errors import SegmentDamaged
-from zmqim.limits import KB, SEAL_PAUSE_MS, SEAL_ROWS_MAX
+from zmqim.limits import KB, PARTITIONS_DEFAULT, SEAL_PAUSE_MS, SEAL_ROWS_MAX
 from zmqim.raft.groups import MultiRaft
 from zmqim.segments.layout import SegmentInfo, segment_name
 from zmqim.segments.segment import Segment
@@ -46,6 +46,9 @@ pauses get shorter. So sealing yields to a short burst of messages. More waiting
 more than sealing them, because LevelDB writes their rows again in each compaction."""
 LATE_PAUSE_MS: Final = 2
 """Shortest pause between two steps, when many messages wait for a segment."""
+LOOK_PAUSE_US: Final = 500
+"""Minimum pause between two checks of all partitions, for each partition beyond the default number.
+A check takes a tenth of this pause. Without the pause, each new segment would cause a check."""
 
 AT_ONCE: Final = 0
 """A time that has always come."""
@@ -83,6 +86,8 @@ class Sealer:
         self._segment_bytes = sizes.segment_bytes
         self._look_ms = sizes.seal_look_ms
         self._look_at = now + self._look_ms
+        self._rest_until = AT_ONCE
+        """Earliest time of the next check of all partitions."""
         self._step_at = now
         self._backlog = 0.0
         """Number of segments that the waiting messages of all partitions would fill."""
@@ -109,7 +114,8 @@ class Sealer:
         """The state of each partition when its files were last tidied."""
 
     def next_wake(self) -> int:
-        return min(self._step_at, self._look_at) if self._is_working else self._look_at
+        look_at = max(self._look_at, self._rest_until)
+        return min(self._step_at, look_at) if self._is_working else look_at
 
     def look_again(self) -> None:
         """Look for work in the next step, because a log entry began or ended a segment."""
@@ -123,6 +129,10 @@ class Sealer:
     def left(self) -> int:
         """Return the number of partitions in which `seal_all` still has something to do."""
         return self._request.left()
+
+    def is_waiting(self) -> bool:
+        """Return True if `seal_all` still has something to do."""
+        return self._request.is_waiting()
 
     def undone(self) -> list[int]:
         """Return the partitions that still have work of `seal_all`, here or at their leader."""
@@ -139,7 +149,8 @@ class Sealer:
         if not can_log:
             self._look_at = max(self._look_at, now + self._look_ms)
             return found
-        if not self._built and now < self._look_at:
+        is_look_due = now >= self._look_at and now >= self._rest_until
+        if not self._built and not is_look_due:
             return found
         peers = self._multi_raft.peers
         stamp = peers.stamp(now, wall_ms)
@@ -147,9 +158,11 @@ class Sealer:
             replica = self._partitions.get(number)
             if replica is not None and self._propose_finished(replica, stamp):
                 found.append(replica)
-        if now >= self._look_at:
+        if is_look_due:
+            further = len(self._partitions) - PARTITIONS_DEFAULT
+            self._rest_until = now + further * LOOK_PAUSE_US // 1_000
             self._request.forget_done()
-            self._look_at = now + (SEAL_PAUSE_MS if self.left() else self._look_ms)
+            self._look_at = now + (SEAL_PAUSE_MS if self.is_waiting() else self._look_ms)
             self._backlog = sum(map(self._waiting, self._partitions.values()), 0.0)
             self._is_working = self._is_tidy_due = True
             for replica, due in self.planner.plan(now, stamp, peers.earliest(now, wall_ms)):

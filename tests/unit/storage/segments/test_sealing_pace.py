@@ -8,6 +8,8 @@ from helpers.cores.storage_world import GROUP, message
 
 from zmqim.chat.operations import AddMembers
 from zmqim.ids import NodeName
+from zmqim.limits import PARTITIONS_DEFAULT
+from zmqim.storage.segments.planner import Planner
 from zmqim.storage.sizes import Sizes
 
 SEGMENT_MESSAGES = 200
@@ -52,3 +54,22 @@ def test_rows_do_not_pile_up(partitions: int) -> None:
     keep_busy(trio, 6_000)
     for name in NAMES:
         assert 0 < message_rows(trio, name) < ROWS_MAX
+
+
+@pytest.mark.plain_source
+def test_many_partitions_are_not_all_checked_after_each_segment(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    trio = Trio(4 * PARTITIONS_DEFAULT)
+    trio.run(500)
+    sealer, checks = trio[ONE].core.sealer, []
+
+    def plan(now: int, wall_ms: int, agreed_ms: int) -> object:
+        checks.append(now)
+        return Planner.plan(sealer.planner, now, wall_ms, agreed_ms)
+
+    monkeypatch.setattr(sealer.planner, "plan", plan)
+    sealer.seal_all(trio.now)
+    trio.run(1_000)
+    assert 0 < sealer.left() < trio.document.partitions
+    assert len(checks) < 25
