@@ -19,6 +19,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from functools import partial
+from typing import Final
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.encoding import encode
@@ -46,6 +47,9 @@ from zmqim.limits import (
 )
 from zmqim.ring.routers import owner_of
 from zmqim.webhook_settings import GAP, MESSAGE_OFFLINE, MESSAGE_STORED, WebhookSettings
+
+_BEHIND_THE_LOG: Final = 1 << 60
+"""A log index after which no log has entries. A page from there has only the stored position."""
 
 
 class Place:
@@ -122,6 +126,7 @@ class WebhookFollower:
 
     async def _follow(self, place: Place) -> None:
         loop = asyncio.get_running_loop()
+        await self._register(place)
         while True:
             more = False
             if not self.is_mine(place.partition):
@@ -133,6 +138,16 @@ class WebhookFollower:
                 # All tasks wake at the same moments, so that their requests share frames and turns.
                 pause = self._pause_ms()
                 await asyncio.sleep((pause - loop.time() * 1_000 % pause) / 1_000)
+
+    async def _register(self, place: Place) -> None:
+        """Register a new webhook in a partition at once, without waiting for a turn or a poll. The
+        webhook never reports the messages from before its registration."""
+        query = encode(FollowQuery(self._settings.name, _BEHIND_THE_LOG, 1))
+        while self.is_mine(place.partition) and not self._is_stopping:
+            page = await self._asked(ItemKind.READ, place.key, query, READ_DEADLINE_MS)
+            if isinstance(page, FollowedPage) and (page.position >= 0 or await self._begin(place)):
+                return
+            await asyncio.sleep(WEBHOOK_POLL_MS / 1_000)
 
     async def step(self, place: Place, now: int) -> bool:
         """Deliver the next page of a partition. Return True if more messages are there already."""
@@ -158,13 +173,14 @@ class WebhookFollower:
             await self._book(place)
         return page.more
 
-    async def _begin(self, place: Place) -> None:
-        """Register the webhook as a follower of the partition."""
+    async def _begin(self, place: Place) -> bool:
+        """Register the webhook as a follower of the partition. Return False if no answer comes."""
         body = encode(Follow(self._settings.name))
         result = await self._asked(ItemKind.WRITE, place.key, body, SEND_DEADLINE_MS)
         if isinstance(result, Rejected):
             name = self._settings.name
             self._port.report(f"webhook {name}, following", f"webhook {name}: {result.text}")
+        return result is not None
 
     async def _tell(self, place: Place, page: FollowedPage) -> None:
         name, events, deliver = self._settings.name, self._settings.events, self._delivery.deliver

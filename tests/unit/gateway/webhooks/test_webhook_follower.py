@@ -10,11 +10,11 @@ import pytest
 from helpers.cores.storage_world import ack_of, message, private
 from helpers.cores.webhook_gateway import OTHER, Gateway
 
-from zmqim.bus.messages import OnlineSession
+from zmqim.bus.messages import ItemKind, OnlineSession
 from zmqim.chat.channels import members_channel, route_key_of_channel
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
-from zmqim.chat.operations import AddMembers, FollowerMoved, SendMessage, Unfollow
+from zmqim.chat.operations import AddMembers, Follow, FollowerMoved, SendMessage, Unfollow
 from zmqim.chat.queries import FollowQuery, MembersQuery, decode_query
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import Answer, GatewayPort, TransientSent
@@ -23,9 +23,11 @@ from zmqim.gateway.webhooks.http_post import judge
 from zmqim.gateway.webhooks.transients import Transients
 from zmqim.ids import NodeName
 from zmqim.limits import (
+    FOLLOWED_MESSAGES_MAX,
     WEBHOOK_BOOK_MS,
     WEBHOOK_IDLE_ENTRIES_MAX,
     WEBHOOK_OFFLINE_UIDS_MAX,
+    WEBHOOK_POSTS_MAX,
     WEBHOOK_TRANSIENTS_MAX,
 )
 from zmqim.raft.entry import decode_entry
@@ -42,6 +44,28 @@ def test_the_first_step_registers_a_follower_and_the_next_delivers() -> None:
     gateway.step()
     gateway.step()
     assert gateway.texts() == ["one", "two"]
+
+
+def test_a_new_webhook_registers_in_all_partitions_before_it_polls() -> None:
+    async def start() -> None:
+        tasks = gateway.follower.tasks()
+        await asyncio.sleep(0)  # Each task runs until it has to wait.
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+    async def ask_beside_slow_posts(kind: int, key: bytes, body: bytes, ms: int) -> Answer:
+        query = decode_query(body) if kind == ItemKind.READ else None
+        if isinstance(query, FollowQuery) and query.limit == FOLLOWED_MESSAGES_MAX:
+            await asyncio.Event().wait()
+        return await ask(kind, key, body, ms)
+
+    gateway = Gateway(2 * WEBHOOK_POSTS_MAX)
+    gateway.live = ()
+    ask, gateway.ask = gateway.ask, ask_beside_slow_posts  # type: ignore[method-assign, assignment]
+    for _ in range(2):  # The second start finds the registrations.
+        asyncio.run(start())
+        assert gateway.written == [Follow("im")] * len(gateway.places)
 
 
 def test_the_position_is_stored_at_intervals_for_the_next_gateway() -> None:
