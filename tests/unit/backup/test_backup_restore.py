@@ -30,6 +30,7 @@ from zmqim.backup.folder import (
 )
 from zmqim.backup.restoring import restore as restore_module
 from zmqim.backup.restoring.gaps import Lost
+from zmqim.backup.restoring.new_storages import NewStorages
 from zmqim.backup.restoring.restore import restore, write_storages
 from zmqim.backup.verify import check_backup
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
@@ -234,6 +235,24 @@ def test_a_client_msg_no_of_an_expired_message_finds_its_new_message(tmp_path: P
     state = restored(tmp_path).at(route_key)
     key = state.messages.first_key(state.heads.find(GROUP, "g"), "ann", "again")
     assert state.messages.first_sequence(key) == 2
+
+
+@pytest.mark.plain_source
+def test_few_rows_cause_no_looks_at_many_partitions(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def flush(new: NewStorages, **options: int) -> None:
+        flushes.append(new)
+        real_flush(new, **options)
+
+    flushes: list[NewStorages] = []
+    real_flush = NewStorages.flush
+    monkeypatch.setattr(NewStorages, "flush", flush)
+    old = cluster_without_first_message()
+    write_backup(tmp_path, old.save(tmp_path, *range(OLD_PARTITIONS)))
+    sources, topology = backup_set([tmp_path]).sources, new_topology(tmp_path, 64, 1)
+    assert write_storages(sources, topology, tmp_path / "new", lambda size: None).messages
+    assert len(flushes) == 1
 
 
 def test_a_recovery_counts_damaged_messages_as_lost_but_not_expired_ones(tmp_path: Path) -> None:

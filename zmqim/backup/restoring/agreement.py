@@ -106,7 +106,7 @@ class Agreement:
             for key, body in rows:
                 yield key[PREFIX_BYTES:], body
             start = rows[-1][0] + b"\0"
-            self._new.flush()
+            self._new.flush_after(len(rows))
 
     def _partition_of(self, route_key: bytes) -> NewPartition:
         return self._new.partitions[partition_of(route_key, len(self._new.partitions))]

@@ -108,7 +108,7 @@ class Distribution:
         for rows in read_rows(source.folder, source.partition.rows):
             for key, body in rows:
                 self._take_row(source, key, body)
-            self._new.flush()
+            self._new.flush_after(len(rows))
         progress(source.partition.rows.bytes)
         for stored in source.partition.segments:
             try:
@@ -131,9 +131,10 @@ class Distribution:
         with ExitStack() as opened:
             copies = copies_of([source.folder, *source.others], stored, opened)
             for number in range(copies[0].block_count):
-                for chan16, sequence, body in self._records(copies, number):
+                records = self._records(copies, number)
+                for chan16, sequence, body in records:
                     self._put_message(source, chan16, sequence.to_bytes(8, "big"), body)
-                self._new.flush()
+                self._new.flush_after(len(records))
 
     def _records(self, copies: list[Segment], number: int) -> list[tuple[bytes, int, bytes]]:
         """Return the records of a block, or none if the block is damaged and may be lost."""

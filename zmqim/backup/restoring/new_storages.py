@@ -98,6 +98,8 @@ class NewStorages:
         record = msgspec.structs.replace(
             born(topology.cluster_id, ring, topology.storages, self._uuids), former=former
         )
+        self._handled = 0
+        """Number of rows that were handled since the last `flush`."""
         self._stores: dict[str, Stores] = {}
         try:
             for name, uuid in self._uuids.items():
@@ -119,8 +121,16 @@ class NewStorages:
             for number in range(ring.partitions)
         ]
 
+    def flush_after(self, rows: int) -> None:
+        """Count handled rows, and call `flush` once there is a row for each partition. `flush`
+        looks at all partitions, which is too much work for a few rows."""
+        self._handled += rows
+        if self._handled >= len(self.partitions):
+            self.flush()
+
     def flush(self, *, at_least: int = _FLUSH_ROWS) -> None:
         """Write the waiting rows if there are at least `at_least` of them."""
+        self._handled = 0
         for partition in self.partitions:
             partition.heads.flush()
             partition.heads.trim()
