@@ -29,6 +29,8 @@ _ROW_BYTES = 170
 """Size of a row on disk, on average, if the messages have a payload of 100 bytes."""
 _NEWEST_BYTES_PER_SECOND = SNAPSHOT_BYTES_PER_SECOND // MOVED_ROW_BYTES * _ROW_BYTES
 """Rate at which a storage copies the newest messages, which are in no segment yet."""
+_REPLICA_SECONDS_MIN = 0.1
+"""Time that each replica adds to a move even without data, because each step needs a commit."""
 
 
 def plan_of(before: Topology, after: Topology, replica_bytes: int) -> list[str]:
@@ -131,7 +133,8 @@ def _newest_seconds(replica_bytes: int) -> float:
     """
     snapshot = min(replica_bytes, SEGMENT_BYTES) / _NEWEST_BYTES_PER_SECOND
     rounds = min(replica_bytes / CATCH_UP_BYTES, CATCH_UP_ROUNDS_MAX)
-    return max(snapshot, rounds * NODE_HEARTBEAT_MS / 1_000 / SNAPSHOTS_PER_NODE_MAX)
+    log = rounds * NODE_HEARTBEAT_MS / 1_000 / SNAPSHOTS_PER_NODE_MAX
+    return max(snapshot, log, _REPLICA_SECONDS_MIN)
 
 
 def _other_changes(before: Topology, after: Topology) -> Iterator[str]:

@@ -41,6 +41,14 @@ def test_the_same_file_changes_nothing() -> None:
     assert changes(TEXT) == HostChanges((), (), ())
 
 
+def test_many_small_replicas_take_their_time() -> None:
+    text = TEXT.replace("partitions = 8", "partitions = 2048")
+    before = parse(text, "before.toml")
+    assert plan_of(before, next_topology(before, text + STORAGE.format(3)), 2_000) == [
+        "storage-3 joins: 682 of 2048 replicas move to it, 1 MB, about a minute"
+    ]
+
+
 def test_a_new_storage_starts_and_nobody_restarts() -> None:
     text = TEXT + STORAGE.format(3)
     assert plan(text, 2 * GB) == [
