@@ -156,7 +156,7 @@ def test_entries_without_a_message_hide_no_other_partition_that_waits() -> None:
         world.add(quiet, f"u{number}")
     world.send(message("alice", late, "1"))
     world.turn()
-    replicas = [world.core.partitions[0]] * (STEPS_MAX - 1) + [world.core.partitions[1]]
+    replicas = [world.core.partitions[0]] * STEPS_MAX + [world.core.partitions[1]]
     assert waited_ms(replicas, world.journal, ["v"], 2 * WALL_MS)["v"] > 0
 
 

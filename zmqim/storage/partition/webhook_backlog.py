@@ -20,8 +20,8 @@ from zmqim.store.interface import JournalReader
 STEP_ENTRIES: Final = 16
 """Number of log entries that a step reads from one partition."""
 STEPS_MAX: Final = 1_024
-"""Maximum number of steps for one webhook and one question, because messages wait meanwhile. When
-reached: the answer is about the messages that these steps have found."""
+"""Maximum number of steps for one webhook and one question, after a first step in each partition.
+Messages wait meanwhile. When reached: the answer has only the messages found so far."""
 
 
 def waited_ms(
@@ -38,7 +38,7 @@ def _waited_ms(led: Sequence[Partition], journal: JournalReader, name: str, time
     positions = [(one, one.state.followers.position(name)) for one in led]
     behind = deque([(one, at) for one, at in positions if at is not None and at < one.durable])
     oldest = time_ms
-    for _ in range(STEPS_MAX):
+    for _ in range(len(behind) + STEPS_MAX):
         if not behind:
             break
         replica, after = behind.popleft()
