@@ -143,11 +143,13 @@ class WebhookFollower:
         """Register a new webhook in a partition at once, without waiting for a turn or a poll. The
         webhook never reports the messages from before its registration."""
         query = encode(FollowQuery(self._settings.name, _BEHIND_THE_LOG, 1))
+        pause_ms = WEBHOOK_POLL_MS
         while self.is_mine(place.partition) and not self._is_stopping:
             page = await self._asked(ItemKind.READ, place.key, query, READ_DEADLINE_MS)
             if isinstance(page, FollowedPage) and (page.position >= 0 or await self._begin(place)):
                 return
-            await asyncio.sleep(WEBHOOK_POLL_MS / 1_000)
+            await asyncio.sleep(pause_ms / 1_000)
+            pause_ms = min(2 * pause_ms, self._pause_ms())
 
     async def step(self, place: Place, now: int) -> bool:
         """Deliver the next page of a partition. Return True if more messages are there already."""
