@@ -48,7 +48,11 @@ class FullSeal:
         self._core.old_entries.begin()
         self._must_shrink = True
         self.step = Step.MESSAGES
-        self._next_at = now + SETTLED_MS
+        self._wait_for_leaders(now)
+
+    def _wait_for_leaders(self, now: int) -> None:
+        """Stay in the step MESSAGES until the leaders have had time to begin more work."""
+        self._next_at = now + SETTLED_MS + self._core.sealer.rest_ms
 
     def state(self) -> dict[str, object]:
         core = self._core
@@ -73,7 +77,7 @@ class FullSeal:
             core = self._core
             has_old_data = core.garbage.is_left or core.backup.is_open
             if core.sealer.is_waiting() or core.old_entries.has_steps or has_old_data:
-                self._next_at = now + SETTLED_MS
+                self._wait_for_leaders(now)
             elif now >= self._next_at:
                 leader_of = core.multi_raft.leader_of
                 self._undone = [(one, leader_of(one)) for one in core.sealer.undone()]

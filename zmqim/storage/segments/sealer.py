@@ -113,6 +113,11 @@ class Sealer:
         self._tidied: dict[int, ChatState | None] = {}
         """The state of each partition when its files were last tidied."""
 
+    @property
+    def rest_ms(self) -> int:
+        """Minimum pause between two checks of all partitions."""
+        return max(0, len(self._partitions) - PARTITIONS_DEFAULT) * LOOK_PAUSE_US // 1_000
+
     def next_wake(self) -> int:
         look_at = max(self._look_at, self._rest_until)
         return min(self._step_at, look_at) if self._is_working else look_at
@@ -159,8 +164,7 @@ class Sealer:
             if replica is not None and self._propose_finished(replica, stamp):
                 found.append(replica)
         if is_look_due:
-            further = len(self._partitions) - PARTITIONS_DEFAULT
-            self._rest_until = now + further * LOOK_PAUSE_US // 1_000
+            self._rest_until = now + self.rest_ms
             self._request.forget_done()
             self._look_at = now + (SEAL_PAUSE_MS if self.is_waiting() else self._look_ms)
             self._backlog = sum(map(self._waiting, self._partitions.values()), 0.0)
