@@ -54,6 +54,11 @@ class WebhookSettings:
         """The webhook's name in messages for the operator."""
         return f"webhook {self.name}"
 
+    @property
+    def follows_logs(self) -> bool:
+        """True if the webhook reports stored messages, which it reads from the logs."""
+        return MESSAGE_STORED in self.events or MESSAGE_OFFLINE in self.events
+
 
 @dataclass(frozen=True, slots=True)
 class HookSettings:

@@ -34,6 +34,7 @@ from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.start_checks import check_hook_secrets, check_stored_data, hooks_of
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
+from zmqim.formats.words import listed
 from zmqim.ids import NodeName
 from zmqim.layout import joined
 from zmqim.meta.zone_warnings import zone_warnings
@@ -55,7 +56,6 @@ from zmqim.node.folders import (
     write_whole,
 )
 from zmqim.node.handover import Handover, taken_over
-from zmqim.node.status.reach_problems import listed
 from zmqim.node.supervising.ports import check_ports
 from zmqim.node.supervising.service_manager import tell_ready
 from zmqim.node.supervising.supervisor import SUPERVISOR, Supervisor

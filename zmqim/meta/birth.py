@@ -29,6 +29,7 @@ from zmqim.bus.effects import Send
 from zmqim.bus.messages import Message
 from zmqim.bus.replication import BirthOffer, BirthStatus
 from zmqim.errors import NotAdmitted, WireError
+from zmqim.formats.words import listed
 from zmqim.ids import NodeName, NodeUuid
 from zmqim.limits import BIRTH_REPEAT_MS
 from zmqim.meta.record import BirthRecord, born
@@ -388,5 +389,4 @@ def _survives(record: BirthRecord, lost: Iterable[str]) -> bool:
 
 
 def _listed(names: Iterable[str]) -> str:
-    *first, last = sorted(names)
-    return f"{', '.join(first)} and {last}" if first else last
+    return listed(sorted(names))

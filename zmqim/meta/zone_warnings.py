@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from math import ceil
 
+from zmqim.formats.words import listed
 from zmqim.ids import NodeName
 from zmqim.meta.record import meta_storages
 from zmqim.ring.document import ring_of
@@ -150,5 +151,5 @@ def _stops(failed: Collection[NodeName], groups: Iterable[Sequence[NodeName]]) -
 
 def _listed(names: Sequence[str]) -> str:
     if len(names) > NAMES_MAX:
-        return f"{', '.join(names[:NAMES_MAX])} and {len(names) - NAMES_MAX} more"
-    return " and ".join(filter(None, [", ".join(names[:-1]), names[-1]]))
+        names = [*names[:NAMES_MAX], f"{len(names) - NAMES_MAX} more"]
+    return listed(names)

@@ -11,7 +11,7 @@ from zmqim.meta.zone_warnings import zone_warnings
 from zmqim.node.cluster import Running
 from zmqim.ring.document import ring_of
 from zmqim.topology import Gateway, Topology
-from zmqim.webhook_settings import MESSAGE_OFFLINE, MESSAGE_STORED, WebhookSettings
+from zmqim.webhook_settings import WebhookSettings
 
 BEHIND_MS = 10_000
 """A webhook is far behind if a message has waited this long. A webhook that keeps up stores its
@@ -70,8 +70,7 @@ def _following(topology: Topology) -> list[str]:
         {
             one.name
             for one in hooks_of(topology, topology.gateways)
-            if isinstance(one, WebhookSettings)
-            and (MESSAGE_STORED in one.events or MESSAGE_OFFLINE in one.events)
+            if isinstance(one, WebhookSettings) and one.follows_logs
         }
     )
 

@@ -15,7 +15,7 @@ from zmqim.gateway.webhooks.statuses import Statuses
 from zmqim.gateway.webhooks.transients import Transients
 from zmqim.ids import NodeName
 from zmqim.topology_values import Topology
-from zmqim.webhook_settings import MESSAGE_OFFLINE, MESSAGE_STORED, USER_ONLINE, settings_of
+from zmqim.webhook_settings import MESSAGE_OFFLINE, USER_ONLINE, settings_of
 
 
 class WebhookListener:
@@ -47,7 +47,7 @@ class WebhookListener:
         name, address = settings.name, poster.address
         delivery = Delivery(name, address, poster.post, letters, self._port, context.logger)
         self._tasks.append(asyncio.create_task(delivery.watch_letters()))
-        if {MESSAGE_STORED, MESSAGE_OFFLINE} & set(settings.events):
+        if settings.follows_logs:
             sharing = sharing_of(context.topology, name)
             partitions = context.topology.partitions
             self._follower = WebhookFollower(self._port, settings, sharing, delivery, partitions)

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass
 
+from zmqim.formats.words import listed
 from zmqim.node.status.partitions import META, Partition, Replica, Source
 
 NAMED_MAX = 5
@@ -125,7 +126,7 @@ def _short(partitions: Sequence[Partition], around: Surroundings) -> list[str]:
         groups.setdefault((have, of, has_majority, tuple(reasons)), []).append(one.id)
     return [
         f"{named(ids)} {'has' if len(ids) == 1 else 'have'} {have} of {of} voters: "
-        f"{_listed(reasons)}."
+        f"{listed(reasons)}."
         + ("" if has_majority else " Without a majority nothing is acknowledged there.")
         for (have, of, has_majority, reasons), ids in groups.items()
     ]
@@ -218,14 +219,10 @@ def named(ids: Ids) -> str:
     elif len(numbers) > NAMED_MAX:
         words.append(f"{len(numbers):,} partitions")
     elif numbers:
-        words.append(f"partitions {_listed([str(one) for one in numbers])}")
+        words.append(f"partitions {listed([str(one) for one in numbers])}")
     if META in ids:
         words.append("the meta group")
     return " and ".join(words)
-
-
-def _listed(words: Sequence[str]) -> str:
-    return " and ".join([", ".join(words[:-1]), words[-1]]) if len(words) > 1 else words[0]
 
 
 def _count(number: int, noun: str) -> str:

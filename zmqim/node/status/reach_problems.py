@@ -10,6 +10,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from typing import Any
 
+from zmqim.formats.words import listed
+
 _GONE = frozenset({"down", "left", "suspect"})
 
 
@@ -90,8 +92,3 @@ def with_reach_problems(name: str, answer: Mapping[str, Any]) -> dict[str, Any]:
         if member["state"] in ("suspect", "down")
     ]
     return {**answer, "problems": [*answer.get("problems", ()), *found]}
-
-
-def listed(words: Sequence[str]) -> str:
-    """Return ``a, b and c``."""
-    return f"{', '.join(words[:-1])} and {words[-1]}" if len(words) > 1 else words[0]

@@ -12,11 +12,12 @@ from dataclasses import asdict
 from types import MappingProxyType
 from typing import Any
 
+from zmqim.formats.words import listed
 from zmqim.node.status import partition_problems
 from zmqim.node.status.load_problems import load_problems, loads_of
 from zmqim.node.status.partition_problems import Surroundings
 from zmqim.node.status.partitions import partitions_of, shares_of
-from zmqim.node.status.reach_problems import host_problems, listed, reach_problems, silent_hosts
+from zmqim.node.status.reach_problems import host_problems, reach_problems, silent_hosts
 from zmqim.node.supervising.supervision import Condition
 from zmqim.ring.document import ring_of
 from zmqim.topology import Topology

@@ -46,7 +46,9 @@ def test_the_first_step_registers_a_follower_and_the_next_delivers() -> None:
     assert gateway.texts() == ["one", "two"]
 
 
-def test_a_new_webhook_registers_in_all_partitions_before_it_polls() -> None:
+def test_a_new_webhook_registers_in_all_partitions_before_it_polls(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     async def start() -> None:
         tasks = gateway.follower.tasks()
         await asyncio.sleep(0)  # Each task runs until it has to wait.
@@ -62,7 +64,8 @@ def test_a_new_webhook_registers_in_all_partitions_before_it_polls() -> None:
 
     gateway = Gateway(2 * WEBHOOK_POSTS_MAX)
     gateway.live = ()
-    ask, gateway.ask = gateway.ask, ask_beside_slow_posts  # type: ignore[method-assign, assignment]
+    ask = gateway.ask
+    monkeypatch.setattr(gateway, "ask", ask_beside_slow_posts)
     for _ in range(2):  # The second start finds the registrations.
         asyncio.run(start())
         assert gateway.written == [Follow("im")] * len(gateway.places)
