@@ -49,7 +49,6 @@ from zmqim.bus.replication import (
     SnapshotOffer,
     SnapshotPull,
 )
-from zmqim.chat.machine.sealed import NO_SEGMENTS, SegmentSource
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import NodeName
 from zmqim.meta.birth import BirthCore
@@ -59,6 +58,7 @@ from zmqim.raft.peers import NEVER
 from zmqim.replicated.view import RowView
 from zmqim.ring.document import RingDocument, StorageLike, ring_of
 from zmqim.segments.segment import Segment
+from zmqim.segments.source import NO_SEGMENTS, SegmentSource
 from zmqim.storage.cluster.meta_group import MetaGroup, Registry, boot_request
 from zmqim.storage.cluster.status import GroupStatus, status_of
 from zmqim.storage.effects import Effect, WriteJournal, WriteState

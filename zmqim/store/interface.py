@@ -15,8 +15,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final, Protocol
 
-from zmqim.chat.machine.sealed import SegmentSource
 from zmqim.raft.log import LogExtent
+from zmqim.segments.source import SegmentSource
 
 Rows = list[tuple[bytes, bytes | None]]
 """(key, body) in the order of writing. None deletes the key."""

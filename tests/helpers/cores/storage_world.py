@@ -35,7 +35,6 @@ from zmqim.bus.messages import (
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.encoding import encode
-from zmqim.chat.machine.sealed import NO_SEGMENTS, SegmentSource
 from zmqim.chat.operations import AddMembers, ChangeList, Operation, SendMessage
 from zmqim.chat.queries import Query
 from zmqim.chat.results import Result, decode_result
@@ -45,6 +44,7 @@ from zmqim.meta.record import BirthRecord, born
 from zmqim.replicated.view import digest_of
 from zmqim.ring.document import RingDocument
 from zmqim.ring.partitions import partition_of
+from zmqim.segments.source import NO_SEGMENTS, SegmentSource
 from zmqim.storage.cluster.genesis import first_batch
 from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import Effect, WriteJournal, WriteState, write_segment

@@ -26,7 +26,7 @@ from zmqim.chat.machine.rows.members import MemberSets
 from zmqim.chat.machine.rows.messages import MessageRows
 from zmqim.chat.machine.rows.row_structs import decode_head_row
 from zmqim.chat.machine.rows.users import Users
-from zmqim.chat.machine.sealed import NO_SEGMENTS, SealedMessages
+from zmqim.chat.machine.sealed import SealedMessages
 from zmqim.ids import NodeUuid, PartitionId
 from zmqim.limits import HEADS_CACHED_MAX, MB
 from zmqim.meta.record import born
@@ -36,6 +36,7 @@ from zmqim.raft.state import HardState
 from zmqim.replicated.applied import Applied
 from zmqim.replicated.view import RowView
 from zmqim.ring.document import ring_of
+from zmqim.segments.source import NO_SEGMENTS
 from zmqim.storage.cluster.genesis import FIRST_INSTALL
 from zmqim.storage.stores import Stores, create_stores, open_stores
 from zmqim.store.folder.files import create_folder, disk_errors

@@ -16,7 +16,7 @@ that a partition has few files.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final, NamedTuple, Protocol
+from typing import Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -24,6 +24,7 @@ from msgspec.structs import replace
 from zmqim.chat.machine.retention import Bounds
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.machine.rows.message_body import send_in
+from zmqim.chat.machine.rows.row_structs import Sealing
 from zmqim.chat.operations import Merge, Seal, Sealed
 from zmqim.errors import DamagedData, RowsDamaged, SegmentDamaged
 from zmqim.replicated.view import RowView
@@ -32,6 +33,7 @@ from zmqim.segments.layout import SegmentInfo, segment_name
 from zmqim.segments.number_filter import filters_with
 from zmqim.segments.numbers import number_hash
 from zmqim.segments.segment import Segment
+from zmqim.segments.source import SegmentSource
 
 _encode: Final = msgspec.msgpack.Encoder().encode
 UNCLEAN_MAX: Final = 4
@@ -50,51 +52,6 @@ _BYTES_MAX: Final = 1 << 62
 """A `bytes_max` for a segment that ends only with its last message."""
 _CLEAN: Final = b"\x01"
 """Body of a row `G h` when the rows of the segment's messages are deleted."""
-
-
-class SegmentSource(Protocol):
-    """The segment files of a storage."""
-
-    def open(self, partition: int, name: str) -> Segment:
-        """Open a segment. Raise `DamagedData` if it is missing or damaged."""
-        ...
-
-
-class NoSegments:
-    """The `SegmentSource` of a storage without segment files."""
-
-    def open(self, partition: int, name: str) -> Segment:
-        raise DamagedData(f"segment {name} is missing", path="segments")
-
-
-NO_SEGMENTS: Final = NoSegments()
-
-
-class Sealing(msgspec.Struct, array_like=True, frozen=True):
-    """Row `G p`: how far the messages of a partition are in segments.
-
-    - `number`: the last finished segment, or with `is_open` the one that is being written.
-    - `low`: all messages up to this stamp are in finished segments.
-    - `high`, `after`: the messages up to the stamp `high` are being sealed. Those of them with a
-      key up to `after` are in finished segments. Both fields are empty while no messages are being
-      sealed.
-    - `bytes_max`: size at which the open segment ends.
-    - `sources`: the segments from which the open segment is merged.
-    - `stamp`: stamp of the entry that began the open segment.
-    - `expired`: the `Bounds` of retention when the open segment began.
-    - `erased`: the segments have no content of messages that were deleted up to this stamp.
-    """
-
-    number: int = 0
-    low: int = 0
-    high: int = 0
-    after: bytes = b""
-    is_open: bool = False
-    bytes_max: int = 0
-    sources: tuple[int, ...] = ()
-    stamp: int = 0
-    erased: int = 0
-    expired: Bounds = ()
 
 
 class SegmentTask(NamedTuple):

@@ -39,7 +39,7 @@ from zmqim.chat.machine.rows.members import MemberSets, Membership
 from zmqim.chat.machine.rows.messages import MessageRows, next_message_id
 from zmqim.chat.machine.rows.row_structs import Derived, OutboxRow, Remembered
 from zmqim.chat.machine.rows.users import EVERY_FLAG, Users, is_flag
-from zmqim.chat.machine.sealed import NO_SEGMENTS, SealedMessages, SegmentSource
+from zmqim.chat.machine.sealed import SealedMessages
 from zmqim.chat.machine.shown_commands import Commands
 from zmqim.chat.machine.streams.events import Streams
 from zmqim.chat.machine.unread import Senders
@@ -83,6 +83,7 @@ from zmqim.replicated.applied import read_applied
 from zmqim.replicated.digest import DigestNotes, fold, fold_message
 from zmqim.replicated.view import RowView
 from zmqim.ring.partitions import partition_of
+from zmqim.segments.source import NO_SEGMENTS, SegmentSource
 
 _SUCCESS: Final = Reason.SUCCESS
 _RED_DOT: Final = int(MessageFlag.RED_DOT)

@@ -13,7 +13,6 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.machine.sealed import NO_SEGMENTS, SegmentSource
 from zmqim.chat.machine.state import ChatState
 from zmqim.errors import DamagedData, RowsDamaged, WireError
 from zmqim.limits import DIGEST_ENTRIES, MB
@@ -26,6 +25,7 @@ from zmqim.raft.replica_meta import ReplicaMeta, ReplicaStatus
 from zmqim.raft.state import GROUP_BYTES, HardState, Identity
 from zmqim.replicated.applied import Applied
 from zmqim.replicated.view import RowView
+from zmqim.segments.source import NO_SEGMENTS, SegmentSource
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.partition.replica import Machine
 from zmqim.store.interface import JournalReader, LoadedPartition

@@ -9,7 +9,6 @@ import msgspec
 
 from zmqim.bus.replication import Append, GroupBody, SnapshotOffer
 from zmqim.chat.machine.rows.keys import Keys
-from zmqim.chat.machine.sealed import NO_SEGMENTS, SegmentSource
 from zmqim.chat.machine.state import ChatState
 from zmqim.errors import RowsDamaged
 from zmqim.ids import NodeName
@@ -23,6 +22,7 @@ from zmqim.raft.replica_meta import ReplicaMeta, ReplicaStatus
 from zmqim.raft.state import GROUP_BYTES
 from zmqim.replicated.view import RowView
 from zmqim.ring.document import RingDocument
+from zmqim.segments.source import NO_SEGMENTS, SegmentSource
 from zmqim.storage.cluster.meta_group import MetaGroup, Registry
 from zmqim.storage.partition.opening import (
     WITHOUT_ROWS,

@@ -37,8 +37,7 @@ import msgspec
 
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES
 from zmqim.chat.machine.rows.message_body import stamp_in
-from zmqim.chat.machine.rows.row_structs import FollowerRow
-from zmqim.chat.machine.sealed import Sealing
+from zmqim.chat.machine.rows.row_structs import FollowerRow, Sealing
 from zmqim.errors import DamagedData, DiskError
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import (

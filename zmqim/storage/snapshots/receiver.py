@@ -16,7 +16,6 @@ import msgspec
 from zmqim.bus.effects import Send
 from zmqim.bus.replication import SnapshotChunk, SnapshotOffer, SnapshotPull
 from zmqim.chat.machine.rows.keys import Keys, install_of
-from zmqim.chat.machine.sealed import NO_SEGMENTS, SegmentSource
 from zmqim.errors import RowsDamaged, WireError
 from zmqim.ids import NodeName
 from zmqim.limits import (
@@ -30,6 +29,7 @@ from zmqim.raft.groups import MultiRaft
 from zmqim.raft.log import LogEnd
 from zmqim.raft.peers import NEVER
 from zmqim.raft.replica_meta import ReplicaStatus
+from zmqim.segments.source import NO_SEGMENTS, SegmentSource
 from zmqim.storage.effects import SegmentEffect
 from zmqim.storage.partition.replica import Replica
 from zmqim.storage.partition.replicas import HeldReplicas

@@ -185,3 +185,30 @@ class Remembered(msgspec.Struct, array_like=True, frozen=True):
 
     hlc: int
     result: bytes
+
+
+class Sealing(msgspec.Struct, array_like=True, frozen=True):
+    """Row `G p`: how far the messages of a partition are in segments.
+
+    - `number`: the last finished segment, or with `is_open` the one that is being written.
+    - `low`: all messages up to this stamp are in finished segments.
+    - `high`, `after`: the messages up to the stamp `high` are being sealed. Those of them with a
+      key up to `after` are in finished segments. Both fields are empty while no messages are being
+      sealed.
+    - `bytes_max`: size at which the open segment ends.
+    - `sources`: the segments from which the open segment is merged.
+    - `stamp`: stamp of the entry that began the open segment.
+    - `expired`: the `Bounds` of retention when the open segment began.
+    - `erased`: the segments have no content of messages that were deleted up to this stamp.
+    """
+
+    number: int = 0
+    low: int = 0
+    high: int = 0
+    after: bytes = b""
+    is_open: bool = False
+    bytes_max: int = 0
+    sources: tuple[int, ...] = ()
+    stamp: int = 0
+    erased: int = 0
+    expired: tuple[tuple[int, int], ...] = ()
