@@ -21,7 +21,7 @@ GROUPS = {
         "replicated",
         "segments",
         "store",
-        "store/folder",
+        "store/folder/disk.py",
         "store/leveldb",
         "store/stopped",
     ),
@@ -36,7 +36,8 @@ GROUPS = {
         "storage/outbound",
         "storage/cluster",
     ),
-    "router": ("ids.py", "bus", "bus/frames", "bus/peers", "gossip", "router"),
+    "bus": ("ids.py", "bus", "bus/frames", "bus/peers", "gossip"),
+    "router": ("router",),
     "gateway": (
         "gateway",
         "gateway/sessions",
@@ -52,8 +53,9 @@ GROUPS = {
 group are fastest. A folder stands for the modules directly in it. The groups are built at the same
 time.
 
-A process loads a group as a whole, with all groups that the group imports. So `chat`, which every
-process needs, stays apart from `machine`, which an idle gateway or router does not need."""
+A process loads a group as a whole, with all groups that the group imports. So `chat` and `bus`,
+which every process needs, stay apart from `machine` and `router`. Every process also imports parts
+of `store/folder`, so these parts must not be in `log`."""
 LEFT_OUT = (
     "__init__.py",
     "main.py",

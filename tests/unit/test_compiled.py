@@ -5,6 +5,8 @@ from __future__ import annotations
 import ast
 import platform
 import runpy
+import subprocess
+import sys
 from collections.abc import Iterator
 from functools import cache
 from importlib import import_module
@@ -22,6 +24,7 @@ HOT = (
     "bus/endpoint.py",
     "bus/sockets.py",
     "chat/machine/rows/messages.py",
+    "chat/machine/sealed.py",
     "chat/machine/state.py",
     "gateway/outbound/pusher.py",
     "gateway/inbound/sender.py",
@@ -58,12 +61,21 @@ EXCEPTIONS = {"DamagedPage", "Refusal", "UndecryptablePayload", "UnusableKey", "
 
 
 @pytest.fixture
-def compilable(monkeypatch: pytest.MonkeyPatch) -> set[str]:
+def group_of(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
+    """Return the group of each file that can be compiled."""
     monkeypatch.chdir(ROOT)
     names = runpy.run_path("setup.py", run_name="setup")
-    groups = names["GROUPS"].values()
-    found = [names["modules_of"](package) for packages in groups for package in packages]
-    return {str(path.relative_to("zmqim")) for paths in found for path in paths}
+    return {
+        str(path.relative_to("zmqim")): group
+        for group, packages in names["GROUPS"].items()
+        for package in packages
+        for path in names["modules_of"](package)
+    }
+
+
+@pytest.fixture
+def compilable(group_of: dict[str, str]) -> set[str]:
+    return set(group_of)
 
 
 def test_what_runs_for_each_message_can_be_compiled(compilable: set[str]) -> None:
@@ -94,7 +106,7 @@ def test_no_compiled_exception_has_an_interpreted_base(compilable: set[str]) -> 
         for node in _tree_of(name).body:
             if isinstance(node, ast.ClassDef) and _is_exception(module, node.name):
                 for base in getattr(module, node.name).__mro__[1:]:
-                    place = base.__module__.removeprefix("zmqim.").replace(".", "/") + ".py"
+                    place = _file_of(base.__module__)
                     if base.__module__ != "builtins" and place not in compilable:
                         wrong.append((name, node.name, base.__name__))
     assert wrong == []
@@ -121,6 +133,29 @@ def test_exactly_what_can_be_compiled_is(compilable: set[str]) -> None:
     }
     in_c = {"wkproto/native_cipher.py"} if platform.machine() == "x86_64" else set()
     assert extensions == (compilable | in_c if is_compiled() else set())
+
+
+@pytest.mark.parametrize(
+    ("role", "groups"),
+    [
+        ("gateway", {"bus", "chat", "gateway"}),
+        ("router", {"bus", "chat", "router"}),
+        ("storage", {"bus", "chat", "log", "machine", "storage"}),
+    ],
+)
+def test_a_process_starts_with_only_the_groups_that_it_needs(
+    role: str, groups: set[str], group_of: dict[str, str]
+) -> None:
+    """A single import from another group costs the process about 1 MB of memory."""
+    program = f"import sys, zmqim.node.main, zmqim.{role}.shell; print(*sys.modules)"
+    names = subprocess.check_output([sys.executable, "-P", "-c", program], text=True).split()
+    assert {group_of[file] for file in map(_file_of, names) if file in group_of} == groups
+    libraries = {name for name in names if name.startswith("zmqim_")}
+    assert libraries == ({f"zmqim_{group}__mypyc" for group in groups} if is_compiled() else set())
+
+
+def _file_of(module: str) -> str:
+    return module.removeprefix("zmqim.").replace(".", "/") + ".py"
 
 
 @cache
