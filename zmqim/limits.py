@@ -371,8 +371,8 @@ WRITE_BUFFER_BYTES = 64 * MB
 TEST_WRITE_BUFFER_BYTES = 64 * KB
 """Size of the write buffer in tests, so that they reach LevelDB's files with little data."""
 HEADS_CACHED_MAX = 65_536
-"""Maximum number of decoded channel heads, of users' rows, and of readers' memberships that a
-storage caches."""
+"""Maximum number of decoded channel heads, of users' rows, and of memberships that a storage
+caches."""
 REQUEST_MEMORY_MS = 3_600_000
 """Time for which a repeated HTTP write with the same request id gets its first result."""
 MEMBERS_PER_ENTRY_MAX = 1_000

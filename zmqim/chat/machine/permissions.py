@@ -14,7 +14,7 @@ from typing import Final
 from zmqim.chat.channels import members_channel, named_in, peer_of
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason
 from zmqim.chat.machine.rows.heads import Channel, Head, Heads
-from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG, MEMBER_TAG
+from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG
 from zmqim.chat.machine.rows.members import MemberSets
 from zmqim.chat.operations import SendMessage
 
@@ -113,7 +113,7 @@ def _judge_person(head: Head, sender: str) -> Reason:
 def _judge_member(channel: Channel, sender: str, sets: MemberSets) -> Reason:
     if _is_denied(channel, sender, sets):
         return Reason.IN_BLACKLIST
-    if not sets.holds(MEMBER_TAG, channel, sender):
+    if not sets.is_member(channel, sender):
         return Reason.NOT_SUBSCRIBER
     return _judge_allowed(channel, sender, sets)
 
@@ -137,7 +137,7 @@ def _judge_open(channel: Channel, sender: str, sets: MemberSets) -> Reason:
         return Reason.SEND_BANNED if head.send_ban else _SUCCESS
     if head.channel_type == ChannelType.AGENT:
         return Reason.NOT_ALLOWED
-    if head.channel_type not in _OPEN_TYPES and not sets.holds(MEMBER_TAG, channel, sender):
+    if head.channel_type not in _OPEN_TYPES and not sets.is_member(channel, sender):
         return Reason.NOT_SUBSCRIBER
     return _judge_allowed(channel, sender, sets)
 

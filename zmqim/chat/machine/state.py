@@ -274,7 +274,7 @@ class ChatState:
         None if `uid` never did, or belongs to the channel in any case."""
         if not uid or uid in named_in(channel_type, channel_id):
             return None
-        return self.sets.of_reader(self.heads.find(*members_channel(channel_type, channel_id)), uid)
+        return self.sets.of_member(self.heads.find(*members_channel(channel_type, channel_id)), uid)
 
     def notice_again(self, index: int, hlc: int, payload: bytes) -> bytes | None:
         """Return the notice of an applied entry again, or None if nothing is left to tell."""

@@ -1,5 +1,5 @@
-"""Rows that a partition caches for lists of conversations: never outdated, and never more than the
-bound."""
+"""Rows that a partition caches for sends and for lists of conversations: never outdated, and never
+more than the bound."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import msgspec
 import pytest
 from helpers.cores.chat_partition import Partition
 
-from zmqim.chat.codes import ChannelType, MessageFlag
+from zmqim.chat.codes import ChannelType, MessageFlag, Reason
 from zmqim.chat.machine.rows.keys import channel_digest
 from zmqim.chat.machine.rows.messages import NEWEST_BYTES_MAX
 from zmqim.chat.machine.rows.row_structs import ConversationRow
@@ -19,10 +19,11 @@ from zmqim.chat.operations import (
     DeriveConversations,
     MoveCursor,
     Operation,
+    RemoveMembers,
     SendMessage,
 )
 from zmqim.chat.queries import ConversationsQuery, HeadsQuery, HeadWanted
-from zmqim.chat.results import ConversationsPage, HeadsPage, HeadView
+from zmqim.chat.results import ConversationsPage, HeadsPage, HeadView, Rejected, Sent
 from zmqim.replicated.view import Row
 from zmqim.store.memory import MemoryRowStore
 
@@ -170,7 +171,7 @@ def test_the_last_message_is_read_from_the_store_once() -> None:
     counted = Counted()
     counted.apply(message(b"1", "1"), message(b"2", "2", "h"))
     first, reads = counted.head()
-    assert reads == 2, "the message and the reader's membership"
+    assert reads == 1, "only the message, because the send has cached the membership"
     assert counted.head() == (first, 0)
     counted.head("h")
     assert counted.head() == (first, 0)
@@ -209,3 +210,23 @@ def test_the_cached_message_is_dropped_with_its_head() -> None:
     again, reads = counted.head()
     assert again == first
     assert reads > 0
+
+
+# ---- the membership of a sender ------------------------------------------------------------------
+
+
+def test_a_further_send_reads_only_whether_it_is_a_repeat() -> None:
+    counted = Counted()
+    counted.apply(message(b"1", "1"))
+    before = counted.store.reads
+    counted.apply(message(b"2", "2"))
+    assert counted.store.reads - before == 1
+
+
+def test_a_change_of_members_counts_for_the_next_send() -> None:
+    apply = Counted().partition.apply
+    assert isinstance(apply(message(b"1", "1")), Sent)
+    apply(RemoveMembers(GROUP, "g", ["a"]))
+    assert apply(message(b"2", "2")) == Rejected(Reason.NOT_SUBSCRIBER)
+    apply(AddMembers(GROUP, "g", ["a"]))
+    assert isinstance(apply(message(b"3", "3")), Sent)

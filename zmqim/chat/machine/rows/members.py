@@ -36,13 +36,13 @@ class MemberSets:
     """Reads and changes the sets of all channels in one partition."""
 
     def __init__(self, keys: Keys, view: RowView, cached_max: int) -> None:
-        """Cache at most `cached_max` memberships of readers. When reached: the cache is emptied."""
+        """Cache at most `cached_max` memberships. When reached: the cache is emptied."""
         self._keys = keys
         self._view = view
         self._cached_max = cached_max
         self.recent = RecentChanges(cached_max)
         self._pages = MemberPages()
-        self._readers: dict[tuple[bytes, str], Membership | None] = {}
+        self._cached: dict[tuple[bytes, str], Membership | None] = {}
 
     def get(self, tag: bytes, channel: Channel, uid: str) -> Membership | None:
         """Return the membership of `uid` in the set, or None if `uid` was never in it."""
@@ -51,15 +51,19 @@ class MemberSets:
         body = self._view.get(self._keys.member(tag, channel.chan16, uid))
         return None if body is None else Membership(*_MEMBERSHIP.unpack(body))
 
-    def of_reader(self, channel: Channel, uid: str) -> Membership | None:
+    def of_member(self, channel: Channel, uid: str) -> Membership | None:
         """Return the membership of `uid` among the members, as `get` does. The answer is cached,
-        because a list of conversations asks for each of its channels."""
+        because each message to a group needs it, and each channel in a list of conversations."""
         key = (channel.chan16, uid)
-        if key not in self._readers:
-            if len(self._readers) >= self._cached_max:
-                self._readers.clear()
-            self._readers[key] = self.get(MEMBER_TAG, channel, uid)
-        return self._readers[key]
+        if key not in self._cached:
+            if len(self._cached) >= self._cached_max:
+                self._cached.clear()
+            self._cached[key] = self.get(MEMBER_TAG, channel, uid)
+        return self._cached[key]
+
+    def is_member(self, channel: Channel, uid: str) -> bool:
+        found = self.of_member(channel, uid)
+        return found is not None and found.present
 
     def holds(self, tag: bytes, channel: Channel, uid: str) -> bool:
         found = self.get(tag, channel, uid)
@@ -115,7 +119,7 @@ class MemberSets:
         for uid in uids:
             if self.holds(tag, channel, uid) != now.present:
                 self._view.put(self._keys.member(tag, channel.chan16, uid), body)
-                self._readers.pop((channel.chan16, uid), None)
+                self._cached.pop((channel.chan16, uid), None)
                 changed.append(uid)
         self._pages.note(tag + channel.chan16, changed, now.present)
         if changed and tag == MEMBER_TAG:
