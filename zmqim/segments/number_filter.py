@@ -6,15 +6,19 @@ the file, except for about 15 % of the new messages.
 
 from __future__ import annotations
 
-from typing import Final
+from typing import TYPE_CHECKING, Final
+
+if TYPE_CHECKING:
+    from mypy_extensions import i64  # With `int`, compiled code multiplies slow big integers.
 
 BITS_FOR_MESSAGE: Final = 4
 """Size of the filter. All filters of a storage stay in memory. With 5 bits, 9 % of the new messages
 need a read."""
 _HASH_BITS: Final = 32
 _HASH_MASK: Final = (1 << _HASH_BITS) - 1
-_FACTOR: Final = 0x9E3779B1
-"""An odd number that spreads the bits of one hash over the filter."""
+_FACTOR: Final = 0x9E3779B1 - (1 << _HASH_BITS)
+"""An odd number that spreads the bits of one hash over the filter. Only its lowest 32 bits count.
+The number is negative so that its product with a hash fits into an `i64`."""
 
 
 def empty_filter(count: int) -> bytearray:
@@ -24,7 +28,7 @@ def empty_filter(count: int) -> bytearray:
 
 def add_hash(number_filter: bytearray, number_hash: int) -> None:
     """Add a hash to the filter."""
-    bits = len(number_filter) * 8
+    bits: i64 = len(number_filter) * 8
     for probe in _probes(number_hash):
         place = probe * bits >> _HASH_BITS
         number_filter[place >> 3] |= 1 << (place & 7)
@@ -39,7 +43,7 @@ def filters_with(filters: list[bytes], number_hash: int) -> list[int]:
     probes = _probes(number_hash)
     for at in range(len(filters) - 1, -1, -1):
         number_filter = filters[at]
-        bits = len(number_filter) * 8
+        bits: i64 = len(number_filter) * 8
         for probe in probes:
             place = probe * bits >> _HASH_BITS
             if bits and not number_filter[place >> 3] >> (place & 7) & 1:
@@ -49,7 +53,7 @@ def filters_with(filters: list[bytes], number_hash: int) -> list[int]:
     return found
 
 
-def _probes(number_hash: int) -> list[int]:
+def _probes(number_hash: i64) -> list[int]:
     """Return the numbers that give the places of the hash in a filter of any size."""
     second = number_hash * _FACTOR & _HASH_MASK
     return [number_hash, second, second * _FACTOR & _HASH_MASK]

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from random import Random
+from zlib import crc32
 
 import pytest
 from helpers.disks.segment_content import CHANNELS, Records, records_of, written
 
 from zmqim.errors import DamagedData
 from zmqim.segments.layout import HEADER, segment_name
-from zmqim.segments.number_filter import filters_with
+from zmqim.segments.number_filter import add_hash, empty_filter, filters_with
 from zmqim.segments.numbers import number_hash
 from zmqim.segments.segment import BlockCache, Segment
 
@@ -58,6 +59,20 @@ def test_the_filter_knows_every_number_and_few_others() -> None:
 
     assert passed(records.values()) == info.count
     assert passed([b"unknown %d" % number for number in range(10_000)]) < 2_000
+
+
+def test_a_hash_has_the_same_bits_as_in_stored_filters() -> None:
+    """With other bits, a storage would miss the repeats of messages in its older segments."""
+    hashes = (1, 0x7FFFFFFF, 0xDEADBEEF, 0xFFFFFFFF)
+    places = (0, 30763, 30557281, 34909422, 39999999, 40030763)
+    further_places = (48975802, 49442718, 69587092, 70557281, 79969236, 79999999)
+    stored, made = empty_filter(20_000_000), empty_filter(20_000_000)
+    for place in places + further_places:
+        stored[place // 8] |= 1 << place % 8
+    for one in hashes:
+        add_hash(made, one)
+        assert filters_with([bytes(stored)], one) == [0]
+    assert crc32(made) == crc32(stored)
 
 
 def test_a_range_gives_the_records_that_the_segment_has() -> None:
