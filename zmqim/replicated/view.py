@@ -101,7 +101,7 @@ class RowView:
         keys = self._keys
         count = len(self.changes) - len(keys)
         if count:  # New keys are at the end of `changes`, and none leaves before `forget`.
-            new = list(islice(self.changes, len(keys), None))
+            new = list(islice(reversed(self.changes), count))
             if count <= INSERTED_MAX:
                 for key in new:
                     insort(keys, key)
