@@ -11,9 +11,12 @@ import sys
 from pathlib import Path
 
 import pytest
+from docopt import docopt
 from helpers.real.running_cluster import wait_for
 
-from tools.bench.compare import ratios_of, result_of, show
+from tools.bench import compare
+from tools.bench.compare import measured, ratios_of, result_of, servers_of, show
+from tools.bench.parts.command_line import full_load_of
 from tools.bench.parts.reports import checked
 from tools.bench.parts.servers import pids_of
 from zmqim.bench.sampling import usages_of
@@ -64,6 +67,18 @@ def test_a_ratio_has_the_range_of_the_rounds_that_both_servers_finished(
     show({}, ratios_of(reports, {"quickstart": 1, "other": 1}))
     last_line = capsys.readouterr().out.splitlines()[-1]
     assert re.split(" {2,}", last_line)[:2] == ["quickstart against other", cell]
+
+
+def test_the_skeleton_gets_half_of_its_own_rate_and_no_groups(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setenv("PYTHONPATH", "")
+    arguments = docopt(compare.__doc__, ["--skeleton=.", "--only=skeleton", "--half", "--groups"])
+    (skeleton,) = servers_of(arguments)
+    steady = skeleton._replace(start=lambda *_: lambda plan: report(plan.rate or 9_000))
+    reports = measured(steady, full_load_of(arguments), arguments)
+    rates = {name: found["acknowledged_per_s"] for name, found in reports}
+    assert rates == {"skeleton": 9_000, "skeleton, half rate": 4_500}
 
 
 def test_a_report_that_would_mislead_is_refused() -> None:

@@ -10,7 +10,7 @@ Options:
   --before FOLDER    Another build of zmqim, for example from before a change.
   --plain            Measure zmqim's plain source too.
   --encrypted-bus    Measure three-storages also with an encrypted bus.
-  --half             Measure three-storages also at half of its highest rate.
+  --half             Measure three-storages and the skeleton also at half of their highest rates.
   --groups           Measure three-storages also with 1,000 groups of 10 members, 4,096 people
                      online, and 1,000 messages per second.
   --single           Spread the full load over 400 connections with 1 message in flight each. Each
@@ -76,8 +76,8 @@ class Server(NamedTuple):
     name: str
     replicas: int
     start: Callable[[ExitStack, Path], Run]
-    has_all_loads: bool = False
-    """True if `--half` and `--groups` also measure this server."""
+    further_loads: tuple[str, ...] = ()
+    """The options that also measure this server: `--half`, `--groups`, or both."""
 
 
 def main() -> int:
@@ -132,7 +132,7 @@ def servers_of(arguments: dict[str, Any]) -> list[Server]:
             f"{topology}{suffix}",
             replicas,
             partial(start_zmqim, topology, path),
-            replicas == 3 and suffix != ", plain",
+            ("--half", "--groups") if replicas == 3 and suffix != ", plain" else (),
         )
         for suffix, path in builds.items()
         for topology, replicas in (("quickstart", 1), ("three-storages", 3))
@@ -148,7 +148,7 @@ def servers_of(arguments: dict[str, Any]) -> list[Server]:
         say("WuKongIM is left out. `--wukongim PATH` measures it too.")
     if arguments["--skeleton"]:
         source = Path(arguments["--skeleton"]).resolve()
-        servers.append(Server("skeleton", 3, partial(start_skeleton, source)))
+        servers.append(Server("skeleton", 3, partial(start_skeleton, source), ("--half",)))
     else:
         say("The skeleton is left out. `--skeleton FOLDER` measures it too.")
     return [server for server in servers if (arguments["--only"] or "") in server.name]
@@ -162,13 +162,13 @@ def measured(
         run = server.start(stack, Path(folder))
         report = run(replace(full, run=secrets.token_hex(3)))
         yield server.name, report
-        if server.has_all_loads and arguments["--half"]:
+        if arguments["--half"] and "--half" in server.further_loads:
             rate = round(report["acknowledged_per_s"] / 2)
             yield (
                 f"{server.name}, half rate",
                 run(replace(full, run=secrets.token_hex(3), rate=rate)),
             )
-        if server.has_all_loads and arguments["--groups"]:
+        if arguments["--groups"] and "--groups" in server.further_loads:
             groups = replace(
                 full,
                 shape=Shape.GROUP,
