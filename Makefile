@@ -1,5 +1,5 @@
 # make up      start a cluster on this machine and chat: see README.md
-# make test    run the tests, in at most 4 minutes on 2 cores
+# make test    run the tests, in 3 to 6 minutes on 2 cores
 # `make help` lists the rest.
 
 BIN := .venv/bin
