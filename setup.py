@@ -55,7 +55,7 @@ time.
 
 A process loads a group as a whole, with all groups that the group imports. So `chat` and `bus`,
 which every process needs, stay apart from `machine` and `router`. Every process also imports parts
-of `store/folder`, so these parts must not be in `log`."""
+of `store/folder`, so `log` has only the module of this folder that each turn needs."""
 LEFT_OUT = (
     "__init__.py",
     "main.py",

@@ -2,6 +2,9 @@
 
 Nearly every new message repeats none of the stored ones. The filter shows this without a read of
 the file, except for about 15 % of the new messages.
+
+The product of a hash and the number of bits fits into an `i64` for up to 2²⁹ messages. The 65,536
+blocks of the largest segment have room for less than a third of that number.
 """
 
 from __future__ import annotations

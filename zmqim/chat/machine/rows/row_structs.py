@@ -198,7 +198,7 @@ class Sealing(msgspec.Struct, array_like=True, frozen=True):
     - `bytes_max`: size at which the open segment ends.
     - `sources`: the segments from which the open segment is merged.
     - `stamp`: stamp of the entry that began the open segment.
-    - `expired`: the `Bounds` of retention when the open segment began.
+    - `expired`: the `zmqim.chat.machine.retention.Bounds` when the open segment began.
     - `erased`: the segments have no content of messages that were deleted up to this stamp.
     """
 
