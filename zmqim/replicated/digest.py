@@ -38,19 +38,16 @@ def _times(digest: int) -> int:
 class DigestNotes:
     """The digests of a replica at the log indexes that `every` divides."""
 
-    __slots__ = ("at", "every", "newest")
+    __slots__ = ("at", "every")
 
     def __init__(self, every: int) -> None:
         self.every = every
         self.at: dict[int, int] = {}
         """The digest at each of these indexes, ascending by index."""
-        self.newest = 0
-        """The highest index in `at`, or 0."""
 
     def note(self, index: int, digest: int) -> None:
         """Record the digest of all entries up to `index`, and forget old digests."""
         if index:
             self.at[index] = digest
-            self.newest = index
             if len(self.at) > DIGEST_NOTES_KEPT:
                 del self.at[next(iter(self.at))]

@@ -15,11 +15,9 @@ import msgspec
 
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.machine.rows.message_body import send_in, stamp_in
+from zmqim.chat.machine.rows.row_structs import Bounds
 from zmqim.replicated.view import RowView
 
-Bounds = tuple[tuple[int, int], ...]
-"""(channel type, stamp) pairs, ascending. Messages up to the stamp do not exist. Type 0 stands for
-all other types."""
 OTHERS: Final = 0
 decode_bounds: Final = msgspec.msgpack.Decoder(Bounds).decode
 _encode: Final = msgspec.msgpack.Encoder().encode

@@ -21,10 +21,9 @@ from typing import Final, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from zmqim.chat.machine.retention import Bounds
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.machine.rows.message_body import send_in
-from zmqim.chat.machine.rows.row_structs import Sealing
+from zmqim.chat.machine.rows.row_structs import Bounds, Sealing
 from zmqim.chat.operations import Merge, Seal, Sealed
 from zmqim.errors import DamagedData, RowsDamaged, SegmentDamaged
 from zmqim.replicated.view import RowView

@@ -84,11 +84,11 @@ class ReplicaComparison:
         """Find replicas with new digests, among the replicas that the turn changed."""
         seen = self._seen
         for number, replica in changed.items():
-            newest = replica.machine.notes.newest
+            at = replica.machine.notes.at
             raft = replica.raft
             if raft.has_forgotten:
                 self._give_up(replica, "has lost entries that it had acknowledged")
-            if newest and seen.get(number) != (state := (raft.leader, raft.term, newest)):
+            if at and seen.get(number) != (state := (raft.leader, raft.term, next(reversed(at)))):
                 seen[number] = state
                 self._news.add(number)
 

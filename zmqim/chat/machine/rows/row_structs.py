@@ -187,6 +187,11 @@ class Remembered(msgspec.Struct, array_like=True, frozen=True):
     result: bytes
 
 
+Bounds = tuple[tuple[int, int], ...]
+"""(channel type, stamp) pairs, ascending. Messages up to the stamp do not exist. Type 0 stands for
+all other types."""
+
+
 class Sealing(msgspec.Struct, array_like=True, frozen=True):
     """Row `G p`: how far the messages of a partition are in segments.
 
@@ -198,7 +203,7 @@ class Sealing(msgspec.Struct, array_like=True, frozen=True):
     - `bytes_max`: size at which the open segment ends.
     - `sources`: the segments from which the open segment is merged.
     - `stamp`: stamp of the entry that began the open segment.
-    - `expired`: the `zmqim.chat.machine.retention.Bounds` when the open segment began.
+    - `expired`: the `Bounds` of retention when the open segment began.
     - `erased`: the segments have no content of messages that were deleted up to this stamp.
     """
 
@@ -211,4 +216,4 @@ class Sealing(msgspec.Struct, array_like=True, frozen=True):
     sources: tuple[int, ...] = ()
     stamp: int = 0
     erased: int = 0
-    expired: tuple[tuple[int, int], ...] = ()
+    expired: Bounds = ()
