@@ -22,7 +22,7 @@ from typing import TYPE_CHECKING, Protocol
 from zmqim.bus.effects import Peer
 from zmqim.bus.keys import KeyReader, without_key
 from zmqim.telemetry.metrics import Metrics
-from zmqim.topology_values import Process, Topology
+from zmqim.topology.values import Process, Topology
 
 if TYPE_CHECKING:
     from structlog.typing import FilteringBoundLogger

@@ -7,11 +7,11 @@ digest of the source, for example ``0.1.0+3f2a9c1d``.
 from __future__ import annotations
 
 from functools import cache
+from hashlib import blake2b
 from importlib.util import find_spec
 from pathlib import Path
 
 from zmqim import __version__
-from zmqim.system.blake2 import blake2b
 
 
 def is_compiled() -> bool:

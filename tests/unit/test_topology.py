@@ -13,8 +13,8 @@ from zmqim import limits
 from zmqim.chat.codes import ChannelType
 from zmqim.errors import TopologyError, UsageError
 from zmqim.topology import Topology, find, is_loopback, load, parse, shipped, shipped_names
-from zmqim.topology_values import CHANNEL_TYPES
-from zmqim.webhook_settings import EVENTS, HookSettings, WebhookSettings, settings_of
+from zmqim.topology.values import CHANNEL_TYPES
+from zmqim.topology.webhook_settings import EVENTS, HookSettings, WebhookSettings, settings_of
 
 BASE = """cluster = "test"
 [[gateway]]

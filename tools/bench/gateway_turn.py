@@ -41,7 +41,7 @@ from zmqim.gateway.effects import Effect, ToClient
 from zmqim.gateway.sessions.tokens import token_hash
 from zmqim.ids import Incarnation, Milliseconds, NodeName, NodeUuid
 from zmqim.ring.document import RingDocument
-from zmqim.topology_values import Limits
+from zmqim.topology.values import Limits
 from zmqim.wkproto.codec import ENTROPY_BYTES, ClientCodec, ServerCodec
 from zmqim.wkproto.crypto import KEY_BYTES
 from zmqim.wkproto.packets import Connect, FromClient, FromServer, Recv, Recvack, Send

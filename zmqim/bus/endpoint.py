@@ -90,7 +90,7 @@ from zmqim.limits import (
 )
 from zmqim.ring.document import RingDocument, birth_hash_of, key_digests, ring_of
 from zmqim.topology import read_learned
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 LAGS_KEPT: Final = 10
 """Number of seconds whose lags decide whether the process is overloaded."""

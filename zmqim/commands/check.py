@@ -35,7 +35,7 @@ from zmqim.topology import (
     given_api_key,
     load,
 )
-from zmqim.topology_values import ANY_ADDRESS
+from zmqim.topology.values import ANY_ADDRESS
 
 
 def run(arguments: Mapping[str, str]) -> int:

@@ -74,7 +74,7 @@ from zmqim.gateway.wheel import Wheel
 from zmqim.ids import Milliseconds, NodeName, NodeUuid
 from zmqim.ring.document import RingDocument, ring_of
 from zmqim.telemetry.durations import Durations
-from zmqim.topology_values import Limits, Topology
+from zmqim.topology.values import Limits, Topology
 from zmqim.wkproto.packets import (
     BadSend,
     Connect,

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from zmqim.errors import UsageError
 from zmqim.gateway.plugin import ENTRY_POINT_GROUP, Listener
-from zmqim.topology_values import TLS_SCHEMES
+from zmqim.topology.values import TLS_SCHEMES
 
 if TYPE_CHECKING:
     from importlib.metadata import EntryPoint

@@ -60,7 +60,7 @@ from zmqim.ring.document import ring_of
 from zmqim.system.process_limits import file_shares, raise_soft_limits, too_few_files
 from zmqim.telemetry.durations import percentile_ms
 from zmqim.telemetry.memory import resident_bytes
-from zmqim.topology_values import Gateway
+from zmqim.topology.values import Gateway
 from zmqim.version import build_text
 from zmqim.wkproto.packets import FromClient
 

@@ -18,7 +18,7 @@ from zmqim.meta.record import meta_storages, meta_voters
 from zmqim.ring.document import birth_hash_of, ring_of
 from zmqim.ring.placement import Share, changed
 from zmqim.topology import read_learned
-from zmqim.topology_values import Process, Storage, Topology
+from zmqim.topology.values import Process, Storage, Topology
 
 
 def next_topology(present: Topology, text: str) -> Topology:

@@ -12,6 +12,7 @@ differently. The founder chooses them, and the other storages read them from the
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
+from hashlib import blake2b
 
 import msgspec
 
@@ -19,7 +20,6 @@ from zmqim.errors import WireError
 from zmqim.ids import NodeName, PartitionId
 from zmqim.raft.config import GroupConfig, Place
 from zmqim.ring.document import RingDocument, StorageLike, TopologyLike
-from zmqim.system.blake2 import blake2b
 
 META_VOTERS = (5, 3, 1)
 """Possible numbers of replicas of the meta group. The largest number for which there are

@@ -17,7 +17,7 @@ from zmqim.ring.document import ring_of
 from zmqim.ring.guarantee import counted
 from zmqim.ring.placement import Placement
 from zmqim.ring.quotas import quotas
-from zmqim.topology_values import Storage, Topology
+from zmqim.topology.values import Storage, Topology
 
 UNEVEN_FACTOR = 1.5
 """A storage with this many times its share of the replicas gets a warning."""

@@ -13,6 +13,7 @@ import os
 import time
 from collections.abc import Sequence
 from contextlib import suppress
+from hashlib import blake2b
 from shlex import quote
 from typing import Final
 
@@ -22,8 +23,7 @@ from zmqim.formats.saved_text import as_seen, read_saved_text
 from zmqim.limits import BUS_KEY_COMMAND_MS
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder, random_text, write_whole
-from zmqim.system.blake2 import blake2b
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 BUS_KEY_VARIABLE: Final = "ZMQIM_BUS_KEY"
 BUS_KEY_CHARACTERS_MIN: Final = 32

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from base64 import urlsafe_b64encode
 from collections.abc import Mapping
+from hashlib import blake2b
 from pathlib import Path
 from typing import Final
 
@@ -20,7 +21,6 @@ from zmqim.formats.saved_text import read_saved_text
 from zmqim.ids import NodeName
 from zmqim.node.folders import DataFolder, api_key_path, read_api_key, write_whole
 from zmqim.process import NAMED_KEYS_FILE
-from zmqim.system.blake2 import blake2b
 from zmqim.topology import load
 
 _CHECK_BYTES: Final = 4

@@ -14,7 +14,7 @@ from zmqim.node.supervising.ports import PRIVILEGED_PORTS
 from zmqim.node.supervising.supervision import STOP_ORDER
 from zmqim.system.process_limits import files_for
 from zmqim.topology import API_KEY_VARIABLE, Topology
-from zmqim.webhook_settings import settings_of
+from zmqim.topology.webhook_settings import settings_of
 
 MEMORY_MB = {Role.GATEWAY: 1_536, Role.ROUTER: 1_024, Role.STORAGE: 1_536}
 """Maximum memory for a process of each kind. When a host reaches the sum: the kernel kills a

@@ -16,8 +16,8 @@ from typing import Any
 from zmqim.errors import UsageError
 from zmqim.layout import joined, parted
 from zmqim.topology import Topology, is_loopback, parse
-from zmqim.topology_values import ANY_ADDRESS
-from zmqim.webhook_settings import SCHEME as WEBHOOK_SCHEME
+from zmqim.topology.values import ANY_ADDRESS
+from zmqim.topology.webhook_settings import SCHEME as WEBHOOK_SCHEME
 
 NAME_CHARACTERS_MAX = 28
 """Maximum length of the name of the StatefulSet. The names of its pods, which are the hosts of the

@@ -11,13 +11,13 @@ import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
+from hashlib import blake2b
 from typing import Protocol
 
 from zmqim.errors import WireError
 from zmqim.ids import NodeName, PartitionId
 from zmqim.layout import FIRST_VERSION, Layout
 from zmqim.ring.placement import Placement, Share, placed
-from zmqim.system.blake2 import blake2b
 
 
 class StorageLike(Protocol):

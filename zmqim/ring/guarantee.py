@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from zmqim.ring.quotas import per_zone_most
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 _NUMBERS = {1: "one", 2: "two", 3: "three", 4: "four", 5: "five"}
 

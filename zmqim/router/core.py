@@ -51,7 +51,7 @@ from zmqim.router.fanout_lists import Plans
 from zmqim.router.presence import KICK_TEXT, Displaced, Presence
 from zmqim.router.reach import Reach
 from zmqim.router.routing import Ring, Routing
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 if TYPE_CHECKING:
     from random import Random

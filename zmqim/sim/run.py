@@ -65,7 +65,7 @@ from zmqim.sim.users.people.phone_changers import PhoneChanger
 from zmqim.sim.users.people.subscriber import UIDS, Subscriber
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.topology import parse
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 STAMP_SLACK_MS: Final = 10
 """Error of a stamp, because the clocks count whole milliseconds."""

@@ -8,7 +8,7 @@ from pathlib import Path
 from zmqim.errors import UsageError
 from zmqim.meta.record import BirthRecord
 from zmqim.ring.document import RingDocument, birth_hash_of
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 
 def check_birth(folder: Path, birth: BirthRecord, topology: Topology, ring: RingDocument) -> None:

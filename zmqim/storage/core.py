@@ -84,7 +84,7 @@ from zmqim.storage.snapshots.log_source import LogSource
 from zmqim.storage.snapshots.receiver import SnapshotReceiver
 from zmqim.storage.snapshots.sender import SnapshotSender
 from zmqim.store.interface import JournalReader, LoadedPartition, RowStore
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 if TYPE_CHECKING:
     from random import Random

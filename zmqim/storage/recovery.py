@@ -45,7 +45,7 @@ from zmqim.store.interface import LoadedPartition
 from zmqim.store.journal import open_journal
 from zmqim.store.rows import open_rows
 from zmqim.store.stopped.rescue import RowRescue
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 PROGRESS_SECONDS: Final = 5.0
 CONFIG_INDEX_BYTES: Final = 8

@@ -25,7 +25,7 @@ from zmqim.store.rows import open_rows
 from zmqim.store.segments import SegmentFiles
 from zmqim.store.stopped.rescue import finish_rescue
 from zmqim.telemetry.durations import Durations
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 META_LOGS: Final = 1
 """The meta group has one log. Its number follows that of the last partition."""

@@ -25,10 +25,10 @@ from __future__ import annotations
 from binascii import Error as Base64Error
 from binascii import a2b_base64, b2a_base64
 from collections.abc import Callable
+from hmac import compare_digest
 from typing import TYPE_CHECKING, Final
 
 from zmqim.formats.base64_text import base64_bytes
-from zmqim.system.constant_time import compare_digest
 
 try:
     # hashlib prefers OpenSSL's MD5. For a few hundred bytes that takes twice as long, because

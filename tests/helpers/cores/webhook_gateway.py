@@ -21,7 +21,7 @@ from zmqim.gateway.webhooks.http_post import Taken, Verdict, judge
 from zmqim.ids import NodeName
 from zmqim.limits import WEBHOOK_BOOK_MS, WEBHOOK_TRIES_MAX
 from zmqim.storage.sizes import Sizes
-from zmqim.webhook_settings import EVENTS, WebhookSettings
+from zmqim.topology.webhook_settings import EVENTS, WebhookSettings
 
 ME, OTHER = NodeName("gateway-1"), NodeName("gateway-2")
 

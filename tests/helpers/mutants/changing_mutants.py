@@ -35,7 +35,7 @@ from zmqim.sim.world import SECOND
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.snapshots import open_notices
 from zmqim.topology import read_learned
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 Change = Callable[[Topology], Topology]
 

@@ -25,7 +25,7 @@ from zmqim.meta.state import NO_DISK
 from zmqim.raft.config import GroupConfig
 from zmqim.ring.document import birth_hash_of, ring_of
 from zmqim.topology import parse
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 CHANGED = Accepted(True)
 SAME = Accepted(False)

@@ -14,7 +14,7 @@ from zmqim.node import bus_keys
 from zmqim.node.bus_keys import BusKeys, generation_of, new_bus_key, read_bus_keys, write_bus_keys
 from zmqim.node.folders import DataFolder
 from zmqim.topology import load, shipped
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 
 @pytest.fixture

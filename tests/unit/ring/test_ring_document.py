@@ -8,7 +8,7 @@ from zmqim.errors import WireError
 from zmqim.ids import NodeName, PartitionId
 from zmqim.ring.document import RingDocument, differing, key_digests, ring_of
 from zmqim.topology import load, parse, shipped
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 THREE = load(shipped("three-storages.toml"))
 QUICK = load(shipped("quickstart.toml"))

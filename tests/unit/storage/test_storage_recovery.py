@@ -28,7 +28,7 @@ from zmqim.store.folder.names import JOURNAL_NAME, ROWS_NAME
 from zmqim.store.interface import JournalBatch
 from zmqim.telemetry.metrics import Metrics
 from zmqim.topology import parse
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 ME = NodeName("storage-1")
 PARTITIONS = 4

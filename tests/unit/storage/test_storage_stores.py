@@ -44,7 +44,7 @@ from zmqim.store.folder.disk import DiskState
 from zmqim.store.folder.identity import read_birth
 from zmqim.store.interface import Extent, JournalBatch
 from zmqim.topology import load
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 UUID = uuid_of(STORAGE)
 LIVES = count(1)

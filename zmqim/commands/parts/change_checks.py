@@ -15,7 +15,7 @@ from zmqim.node.supervising.supervisor import FILE, PORT, VARIABLE
 from zmqim.ring.document import ring_of
 from zmqim.system.paths import absolute_path
 from zmqim.topology import Gateway, Topology
-from zmqim.webhook_settings import HookSettings, WebhookSettings
+from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
 
 
 def check_this_host(running: Running, present: Topology, wanted: Topology) -> None:

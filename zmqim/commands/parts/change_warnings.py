@@ -11,7 +11,7 @@ from zmqim.meta.zone_warnings import zone_warnings
 from zmqim.node.cluster import Running
 from zmqim.ring.document import ring_of
 from zmqim.topology import Gateway, Topology
-from zmqim.webhook_settings import WebhookSettings
+from zmqim.topology.webhook_settings import WebhookSettings
 
 BEHIND_MS = 10_000
 """A webhook is far behind if a message has waited this long. A webhook that keeps up stores its

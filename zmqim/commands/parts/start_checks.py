@@ -11,7 +11,7 @@ from zmqim.ids import ClusterId
 from zmqim.node.folders import DataFolder
 from zmqim.ring.document import ring_of
 from zmqim.topology import Gateway, Process, Topology, load
-from zmqim.webhook_settings import HookSettings, WebhookSettings, settings_of
+from zmqim.topology.webhook_settings import HookSettings, WebhookSettings, settings_of
 
 
 def check_stored_data(topology: Topology, data: DataFolder, processes: Sequence[Process]) -> None:

@@ -62,7 +62,7 @@ from zmqim.gateway.trail import Trail
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import NodeName
 from zmqim.telemetry.durations import Durations
-from zmqim.topology_values import Limits
+from zmqim.topology.values import Limits
 from zmqim.wkproto.packets import BadSend, Send, Sendack
 
 if TYPE_CHECKING:

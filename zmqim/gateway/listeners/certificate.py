@@ -19,7 +19,7 @@ from typing import Final
 from zmqim.errors import UsageError
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.system.paths import absolute_path
-from zmqim.topology_values import Gateway, Process
+from zmqim.topology.values import Gateway, Process
 
 LOOK_SECONDS: Final = 2.0
 """Interval between two looks at the files."""

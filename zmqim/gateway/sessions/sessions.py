@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from enum import IntEnum
+from hashlib import blake2b
 from typing import Final
 
 from zmqim import limits
@@ -15,8 +16,7 @@ from zmqim.gateway.effects import CloseClient, Effect, SetReading, ToClient
 from zmqim.gateway.inbound.lanes import Inbound
 from zmqim.gateway.outbound.window import Outbound
 from zmqim.gateway.plugin import CloseReason, SessionChanged
-from zmqim.system.blake2 import blake2b
-from zmqim.topology_values import Limits
+from zmqim.topology.values import Limits
 from zmqim.wkproto.packets import Connect, Disconnect, FromServer
 
 

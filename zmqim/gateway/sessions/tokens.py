@@ -5,10 +5,9 @@ A token is a long random text and not a password that somebody can guess, so a f
 
 from __future__ import annotations
 
+from hashlib import blake2b
+from hmac import compare_digest
 from typing import Final
-
-from zmqim.system.blake2 import blake2b
-from zmqim.system.constant_time import compare_digest
 
 SALT_BYTES: Final = 16
 

@@ -35,7 +35,7 @@ from zmqim.gateway.webhooks.delivery import Reporter
 from zmqim.gateway.webhooks.http_post import Poster, Taken, Verdict
 from zmqim.gateway.webhooks.secret import secret_of
 from zmqim.limits import HOOK_ASKED_MAX, HOOK_WARNING_MS, PAYLOAD_BYTES_MAX
-from zmqim.webhook_settings import HookSettings
+from zmqim.topology.webhook_settings import HookSettings
 
 if TYPE_CHECKING:
     from structlog.typing import FilteringBoundLogger

@@ -26,7 +26,7 @@ from zmqim.limits import (
     WEBHOOK_STATUS_TRIES_MAX,
     WEBHOOK_TRIES_MAX,
 )
-from zmqim.webhook_settings import MESSAGE_OFFLINE
+from zmqim.topology.webhook_settings import MESSAGE_OFFLINE
 
 if TYPE_CHECKING:
     from structlog.typing import FilteringBoundLogger

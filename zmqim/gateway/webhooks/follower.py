@@ -46,7 +46,7 @@ from zmqim.limits import (
     WEBHOOK_POSTS_MAX,
 )
 from zmqim.ring.routers import owner_of
-from zmqim.webhook_settings import GAP, MESSAGE_OFFLINE, MESSAGE_STORED, WebhookSettings
+from zmqim.topology.webhook_settings import GAP, MESSAGE_OFFLINE, MESSAGE_STORED, WebhookSettings
 
 _BEHIND_THE_LOG: Final = 1 << 60
 """A log index after which no log has entries. A page from there has only the stored position."""

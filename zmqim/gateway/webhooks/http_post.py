@@ -24,7 +24,7 @@ import aiohttp
 from zmqim.errors import WireError
 from zmqim.formats.packed_bytes import unpack
 from zmqim.limits import WEBHOOK_ANSWER_BYTES_MAX, WEBHOOK_POSTS_MAX
-from zmqim.webhook_settings import HookSettings, WebhookSettings
+from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
 
 TIMESTAMP_HEADER = "X-Zmqim-Timestamp"
 SIGNATURE_HEADER = "X-Zmqim-Signature"

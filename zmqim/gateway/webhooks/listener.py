@@ -14,8 +14,8 @@ from zmqim.gateway.webhooks.secret import secret_of
 from zmqim.gateway.webhooks.statuses import Statuses
 from zmqim.gateway.webhooks.transients import Transients
 from zmqim.ids import NodeName
-from zmqim.topology_values import Topology
-from zmqim.webhook_settings import MESSAGE_OFFLINE, USER_ONLINE, settings_of
+from zmqim.topology.values import Topology
+from zmqim.topology.webhook_settings import MESSAGE_OFFLINE, USER_ONLINE, settings_of
 
 
 class WebhookListener:

@@ -6,8 +6,8 @@ from zmqim.errors import UsageError
 from zmqim.gateway.webhooks.http_post import Poster, Taken
 from zmqim.gateway.webhooks.letters import Letter
 from zmqim.gateway.webhooks.secret import secret_of
-from zmqim.topology_values import Topology
-from zmqim.webhook_settings import settings_of
+from zmqim.topology.values import Topology
+from zmqim.topology.webhook_settings import settings_of
 
 
 def poster_of(topology: Topology, gateway: str, webhook: str) -> Poster:

@@ -8,7 +8,7 @@ from zmqim.errors import UsageError
 from zmqim.formats.saved_text import as_seen, read_saved_text
 from zmqim.limits import WEBHOOK_SECRET_CHARACTERS_MIN
 from zmqim.system.paths import absolute_path
-from zmqim.webhook_settings import HookSettings, WebhookSettings
+from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
 
 
 def secret_of(settings: WebhookSettings | HookSettings) -> bytes:

@@ -26,7 +26,7 @@ from zmqim.gateway.plugin import SessionChanged
 from zmqim.gateway.webhooks.delivery import Delivery, Reporter
 from zmqim.gateway.webhooks.events import status_of, statuses_body
 from zmqim.limits import WEBHOOK_STATUSES_BATCH_MAX, WEBHOOK_STATUSES_MAX, WEBHOOK_STATUSES_MS
-from zmqim.webhook_settings import USER_ONLINE
+from zmqim.topology.webhook_settings import USER_ONLINE
 
 FINISH_MS_MAX: Final = 2 * WEBHOOK_STATUSES_MS
 """Maximum time for which a gateway that stops posts its last changes, per webhook. When reached:

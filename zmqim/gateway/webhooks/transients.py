@@ -14,7 +14,7 @@ from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.events import offline_body
 from zmqim.gateway.webhooks.recipients import Unanswered, offline_of
 from zmqim.limits import WEBHOOK_TRANSIENTS_MAX
-from zmqim.webhook_settings import MESSAGE_OFFLINE
+from zmqim.topology.webhook_settings import MESSAGE_OFFLINE
 
 
 class Transients:

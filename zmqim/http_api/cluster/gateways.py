@@ -17,7 +17,7 @@ from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.cluster.sealed import SEALED_PATH, Seal, SealedCall, keys_for_calls
 from zmqim.limits import GATEWAY_ANSWER_BYTES_MAX, GATEWAY_ANSWER_MS
-from zmqim.topology_values import ANY_ADDRESS, is_loopback
+from zmqim.topology.values import ANY_ADDRESS, is_loopback
 
 if TYPE_CHECKING:
     import aiohttp

@@ -14,7 +14,7 @@ from zmqim.http_api.calls.route import Reply, get, post
 from zmqim.http_api.calls.shapes import Ok, Text
 from zmqim.http_api.server.shapes import HealthAnswer, Intranet, RouteAnswer, RouteGroup
 from zmqim.limits import HTTP_LIST_MAX
-from zmqim.topology_values import Gateway
+from zmqim.topology.values import Gateway
 
 METRICS_TYPE: Final = "text/plain; version=0.0.4"
 """Content type of /metrics. The charset is added."""

@@ -14,7 +14,7 @@ from typing import Final
 from zmqim.ids import NodeName
 from zmqim.sim.cluster.nodes import Cluster, StorageNode
 from zmqim.sim.world import MS, SECOND
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 FIRST_US: Final = SECOND
 """Time at which the first storage goes away."""

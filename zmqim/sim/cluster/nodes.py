@@ -51,7 +51,7 @@ from zmqim.storage.effects import (
 from zmqim.storage.segments.full_seal import FullSeal, Step
 from zmqim.storage.sizes import Sizes
 from zmqim.store.interface import JournalBatch
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 from zmqim.wkproto.packets import FromClient, FromServer
 
 WALL_EPOCH_MS = 1_750_000_000_000

@@ -21,7 +21,7 @@ from zmqim.meta.next_layout import next_topology, paused
 from zmqim.meta.operations import PublishLayout
 from zmqim.sim.cluster.nodes import StorageNode, number_of
 from zmqim.sim.world import SECOND, World
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 STORAGES_MAX = 6
 """Maximum number of storages that the operator starts, unless the cluster has zones."""

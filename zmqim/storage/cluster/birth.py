@@ -17,7 +17,7 @@ from zmqim.process import ProcessContext
 from zmqim.storage.clocks import now_ms, wall_ms
 from zmqim.storage.stores import create_stores
 from zmqim.store.folder.identity import complete_birth
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 
 class StorageBirth:

@@ -8,6 +8,7 @@ and looks regularly for missing replicas. Chat messages need none of this.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from hashlib import blake2b
 
 from zmqim.bus.effects import Peer, Send
 from zmqim.bus.replication import (
@@ -61,8 +62,7 @@ from zmqim.raft.groups import MultiRaft
 from zmqim.raft.replica_meta import ReplicaMeta
 from zmqim.ring.document import RingDocument, StorageLike
 from zmqim.storage.partition.replica import Machine, Replica
-from zmqim.system.blake2 import blake2b
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 REFUSALS_MAX = 16
 """Maximum number of refused proposals that a storage keeps. When reached: it forgets the oldest."""

@@ -23,7 +23,7 @@ from zmqim.gateway.webhooks.before_send import (
 )
 from zmqim.gateway.webhooks.http_post import Poster, Taken, Verdict, judge
 from zmqim.limits import HOOK_ASKED_MAX, PAYLOAD_BYTES_MAX, WEBHOOK_ANSWER_BYTES_MAX
-from zmqim.webhook_settings import HookSettings
+from zmqim.topology.webhook_settings import HookSettings
 
 DRAFT = Draft("ada", 1, "bob", "n", b"hi", 2, 0, "t", 60)
 YES = Verdict(Taken.YES)

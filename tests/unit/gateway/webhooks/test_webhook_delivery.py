@@ -41,7 +41,7 @@ from zmqim.limits import (
     WEBHOOK_STATUSES_MAX,
     WEBHOOK_TRIES_MAX,
 )
-from zmqim.webhook_settings import WebhookSettings
+from zmqim.topology.webhook_settings import WebhookSettings
 
 YES, LATER, NEVER = Verdict(Taken.YES), judge(503), judge(422)
 NOBODY = Verdict(Taken.NOBODY, "the gateway cannot connect to it")

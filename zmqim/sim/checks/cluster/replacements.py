@@ -9,7 +9,7 @@ from zmqim.limits import DRIVER_LOOK_MS
 from zmqim.sim.checks.history import History
 from zmqim.sim.cluster.nodes import StorageNode
 from zmqim.sim.world import MS, World
-from zmqim.topology_values import Topology
+from zmqim.topology.values import Topology
 
 LOOK_US: Final = 100 * MS
 UNNOTICED_US: Final = 2 * DRIVER_LOOK_MS * MS

@@ -17,7 +17,7 @@ from zmqim.sim.checks.history import History
 from zmqim.sim.cluster.nodes import Cluster, StorageNode
 from zmqim.sim.cluster.outages import Outages
 from zmqim.sim.world import MS, SECOND
-from zmqim.topology_values import Storage, Topology
+from zmqim.topology.values import Storage, Topology
 
 LOOK_US: Final = 100 * MS
 NOTICED_US: Final = 4 * SECOND

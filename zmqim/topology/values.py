@@ -5,16 +5,17 @@ from __future__ import annotations
 
 import ipaddress
 from dataclasses import dataclass, field
+from hashlib import blake2b
 from typing import Final
 from urllib.parse import urlsplit
 
-from zmqim import limits, webhook_settings
+from zmqim import limits
 from zmqim.bus.messages import Role
 from zmqim.errors import UsageError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.ids import ClusterId, NodeName
 from zmqim.layout import FIRST_VERSION, Layout
-from zmqim.system.blake2 import blake2b
+from zmqim.topology import webhook_settings
 
 ANY_ADDRESS = ("0.0.0.0", "::")
 """A socket bound to one of these accepts connections at every address of the machine."""

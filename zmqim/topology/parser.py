@@ -13,26 +13,23 @@ Two rules:
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Mapping
 from collections.abc import Set as AbstractSet
 from dataclasses import fields, replace
 from ipaddress import ip_network
-from pathlib import Path
 from typing import Any
-from urllib.parse import urlsplit
 
-from zmqim import limits, webhook_settings
+from zmqim import limits
 from zmqim.bus.messages import Role
-from zmqim.errors import TopologyError, UsageError, WireError
-from zmqim.formats.saved_text import as_seen, read_saved_text
-from zmqim.formats.toml_tables import Document, Table, did_you_mean, odd_sign
+from zmqim.errors import TopologyError, WireError
+from zmqim.formats.toml_tables import Document, Table, did_you_mean
 from zmqim.ids import NodeName
-from zmqim.layout import TABLE, Layout, parted, read_layout
-from zmqim.topology_values import (
+from zmqim.layout import TABLE, Layout, read_layout
+from zmqim.topology import webhook_settings
+from zmqim.topology.listeners import faults_of_url, is_webhook, read_listener
+from zmqim.topology.values import (
     CHANNEL_TYPES,
-    TLS_SCHEMES,
     Gateway,
     Host,
     Limits,
@@ -40,37 +37,10 @@ from zmqim.topology_values import (
     Process,
     Storage,
     Topology,
-    is_loopback,
 )
 
-__all__ = (
-    "Gateway",
-    "Host",
-    "Limits",
-    "Listener",
-    "Process",
-    "Storage",
-    "Topology",
-    "check_api_key",
-    "find",
-    "given_api_key",
-    "is_loopback",
-    "load",
-    "parse",
-    "read",
-    "read_learned",
-    "shipped",
-    "shipped_names",
-    "without_layout",
-)
-
-_SCHEME = re.compile(r"([\w.+-]+)://")
-GATEWAY_PLUGINS = "zmqim.gateways"
-"""The group of entry points whose names are the URL schemes of listeners."""
 SHIPPED_SCHEMES = frozenset({"wkproto", "ws", "http", webhook_settings.SCHEME})
 API_KEY_VARIABLE = "ZMQIM_API_KEY"
-API_KEY_CHARACTERS_MIN = 16
-"""Minimum length of a key that a person chose. Keys that zmqim creates have 43 characters."""
 BUS_PORT_DEFAULT = 5600
 WEIGHT_MAX = 1_000
 DATA_FOLDER_DEFAULT = "zmqim-data"
@@ -95,94 +65,6 @@ _LEAST_LIMITS = {
 _LIMIT_MOST = 1 << 50
 _DAYS_MAX = 36_500
 _MINUTES_MAX = 1_000_000
-
-
-def load(path: str | Path, *, key_needed: bool = True) -> Topology:
-    """Read a topology file, and with `key_needed` check the API key in the environment. Raise
-    UsageError or TopologyError."""
-    try:
-        text = read_saved_text(Path(path), "The topology file")
-    except FileNotFoundError:
-        raise UsageError(
-            f"There is no topology file {str(path)!r}.",
-            hint=f"Give a path, or one that comes with zmqim: {', '.join(shipped_names())}.",
-        ) from None
-    return read(text, path, key_needed=key_needed)
-
-
-def read(text: str, path: str | Path, *, key_needed: bool = True) -> Topology:
-    """Return the topology that `text` describes, with the same checks as `load`."""
-    schemes = SHIPPED_SCHEMES
-    if not schemes | TLS_SCHEMES.keys() >= set(_SCHEME.findall(text)):
-        from importlib.metadata import entry_points  # Takes 1 MB of memory.
-
-        schemes = frozenset([plugin.name for plugin in entry_points(group=GATEWAY_PLUGINS)])
-    given = given_api_key()
-    if given and key_needed:
-        check_api_key(given, API_KEY_VARIABLE)
-    return parse(text, str(path), schemes=schemes, api_key_given=bool(given) or not key_needed)
-
-
-def read_learned(description: str) -> Topology:
-    """Return the topology in a description that another process of the cluster sent. Raise
-    TopologyError if it has faults.
-
-    The plug-ins of other hosts need not be installed here.
-    """
-    return parse(description, "the cluster's description", schemes=None, api_key_given=True)
-
-
-def without_layout(topology: Topology) -> Topology:
-    """Return what the topology file alone describes, for a new cluster."""
-    if topology.layout is None:
-        return topology
-    return read_learned(parted(topology.text)[0])
-
-
-def given_api_key() -> str:
-    """Return the API key of the environment, or an empty string."""
-    return as_seen(os.environ.get(API_KEY_VARIABLE, ""))
-
-
-def check_api_key(key: str, source: str) -> None:
-    """Raise UsageError if the key from `source` could be guessed or has several lines."""
-    if len(key) < API_KEY_CHARACTERS_MIN:
-        raise UsageError(
-            f"The API key of {source} has {len(key)} characters, fewer than "
-            f"{API_KEY_CHARACTERS_MIN}.",
-            hint="The key gives access to everything. Create a safe one with "
-            "`openssl rand -base64 32`.",
-        )
-    if "\n" in key:
-        raise UsageError(
-            f"The API key of {source} has more than one line.",
-            hint="Clients send the key in an HTTP header, which has only one line.",
-        )
-
-
-def find(name: str) -> Path:
-    """Return the path of a topology. `name` is a path, or the name of a topology that comes with
-    zmqim."""
-    path = Path(name)
-    if not os.path.exists(path):  # `Path.exists` raises an error for a closed folder.
-        for known in (name, f"{name}.toml"):
-            if known in shipped_names():
-                return shipped(known)
-    return path
-
-
-def shipped_names() -> tuple[str, ...]:
-    """Return the file names of the topologies that come with zmqim."""
-    return tuple(sorted(p.name for p in _shipped_folder().iterdir() if p.suffix == ".toml"))
-
-
-def shipped(name: str) -> Path:
-    """Return the path of a topology that comes with zmqim, for example ``quickstart.toml``."""
-    return _shipped_folder() / name
-
-
-def _shipped_folder() -> Path:
-    return Path(__file__).parent / "topologies"
 
 
 def parse(
@@ -315,10 +197,10 @@ def _before_send(root: Table) -> webhook_settings.HookSettings | None:
         return None
     table = root.table("before_send")
     hook = webhook_settings.read_hook(table)
-    if hook.url and not _is_webhook(hook.url):
+    if hook.url and not is_webhook(hook.url):
         table.fault("url", f"{hook.url!r} is not a webhook: webhook://HOST:PORT/PATH")
     elif hook.url:
-        for sentence in _faults_of_url(hook.url, {webhook_settings.SCHEME}):
+        for sentence in faults_of_url(hook.url, {webhook_settings.SCHEME}):
             table.fault("url", sentence)
     return hook
 
@@ -382,7 +264,7 @@ class _ProcessReader:
         self.table.only(("name", "host", "address", "listeners"))
         listeners = []
         for index, item in enumerate(self.table.array("listeners")):
-            listener = self._listener(index, item, schemes)
+            listener = read_listener(self.table, index, item, schemes)
             if listener is not None:
                 listeners.append(listener)
         if not self.table.array("listeners"):
@@ -428,134 +310,6 @@ class _ProcessReader:
                 "address", f"port {port} is not between 1 and 65534 (PUB takes the next one)"
             )
         return found.group(1), port
-
-    def _listener(self, index: int, item: Any, schemes: AbstractSet[str] | None) -> Listener | None:
-        path = (*self.table.path, "listeners", index)
-        document = self.table.document
-        advertise = ""
-        settings: dict[str, str] = {}
-        if isinstance(item, dict):
-            table = Table(document, path, item)
-            url = table.text("url", None).lstrip(" ")
-            if _is_webhook(url):
-                url = url.rstrip()
-                table.only(("url", *webhook_settings.KEYS))
-                settings = webhook_settings.read_settings(table)
-            else:
-                advertise = table.text("advertise", "") if "advertise" in table else ""
-                settings = _listener_settings(table, url.partition("://")[0], schemes)
-        elif isinstance(item, str):
-            url = item.lstrip(" ")
-            if _is_webhook(url):
-                document.fault(path, 'a webhook needs more settings: { url = "…", name = "…", … }')
-                return None
-            if _needs_certificate(url.partition("://")[0], schemes):
-                document.fault(
-                    path,
-                    f'{url!r} needs a certificate: {{ url = "{url}", tls_cert = "FILE", '
-                    'tls_key = "FILE" }',
-                    line=document.line_of_text((*self.table.path, "listeners"), url),
-                )
-                return None
-        else:
-            document.fault(path, 'must be a URL, or { url = "…", advertise = "…" }')
-            return None
-        line = document.line_of_text((*self.table.path, "listeners"), url)
-        faults = _faults_of_url(url, schemes)
-        for sentence in faults:
-            document.fault(path, sentence, line=line)
-        if faults:
-            return None
-        parts = urlsplit(url)
-        assert parts.hostname is not None
-        assert parts.port is not None
-        where = parts.path if _is_webhook(url) else ""
-        given = tuple(sorted(settings.items()))
-        return Listener(parts.scheme, parts.hostname, parts.port, advertise or url, where, given)
-
-
-def _needs_certificate(scheme: str, schemes: AbstractSet[str] | None) -> bool:
-    """Return True if a listener of this scheme needs a certificate. A plug-in that has exactly this
-    name does TLS itself."""
-    return schemes is not None and scheme not in schemes and TLS_SCHEMES.get(scheme) in schemes
-
-
-def _listener_settings(
-    table: Table, scheme: str, schemes: AbstractSet[str] | None
-) -> dict[str, str]:
-    """Read the keys of a listener's table for its plug-in."""
-    settings: dict[str, str] = {}
-    known = ["url", "advertise"]
-    if _needs_certificate(scheme, schemes) or (schemes is None and "tls_cert" in table):
-        known += ["tls_cert", "tls_key"]
-        settings["tls_cert"] = table.text("tls_cert", None)
-        if "tls_key" in table:
-            settings["tls_key"] = table.text("tls_key", "")
-    elif "tls_cert" in table or "tls_key" in table:
-        secure = [name for name, plain in TLS_SCHEMES.items() if plain == scheme]
-        instead = f"write {secure[0]}:// in the url" if secure else "a plug-in has its own"
-        table.fault("tls_cert", f"has no effect with {scheme}://: {instead}")
-        known += ["tls_cert", "tls_key"]
-    plain = TLS_SCHEMES.get(scheme, scheme)
-    if plain in TLS_SCHEMES.values():
-        known.append("proxy_protocol")
-        if table.flag("proxy_protocol", False):
-            settings["proxy_protocol"] = "yes"
-    if plain == "http":
-        known += ["key", "bench", "pages"]
-        if table.flag("bench", False):
-            settings["bench"] = "yes"
-        if not table.flag("key", True):
-            settings["key"] = "no"
-        if not table.flag("pages", True):
-            settings["pages"] = "no"
-    table.only(known)
-    return settings
-
-
-def _faults_of_url(url: str, schemes: AbstractSet[str] | None) -> list[str]:
-    faults = []
-    # Only the application knows which characters belong in the path of a webhook.
-    without_path = "/".join(url.split("/")[:3])
-    if odd := odd_sign(without_path if _is_webhook(url) else url):
-        return [f"{url!r} {odd}"]
-    try:
-        parts = urlsplit(url)
-    except ValueError as error:
-        return [f"{url!r} is not a URL: {error}"]
-    if not parts.scheme or not parts.netloc:
-        return [f"{url!r} is not a URL: SCHEME://HOST:PORT"]
-    is_served = schemes is None or not schemes.isdisjoint(
-        {parts.scheme, TLS_SCHEMES.get(parts.scheme, parts.scheme)}
-    )
-    if schemes is not None and not is_served:
-        known = ", ".join(sorted(schemes)) or "none"
-        faults.append(
-            f"no gateway plug-in is installed for {parts.scheme}://"
-            f"{did_you_mean(parts.scheme, sorted(schemes))} (installed: {known})"
-        )
-    try:
-        port = parts.port
-    except ValueError:
-        port = 0
-    if not port:
-        faults.append(f"{url!r} needs a port between 1 and 65535")
-    if not parts.hostname:
-        faults.append(f"{url!r} needs a host")
-    form = f"{parts.scheme}://HOST:PORT" + ("/PATH" if _is_webhook(url) else "")
-    for is_there, part in (
-        (parts.path not in ("", "/") and not _is_webhook(url), "path"),
-        (parts.query, "query"),
-        (parts.fragment, "fragment"),
-        (parts.username or parts.password, "user name or password"),
-    ):
-        if is_there:
-            faults.append(f"{url!r} has a {part}: write only {form}")
-    return faults
-
-
-def _is_webhook(url: str) -> bool:
-    return url.startswith(f"{webhook_settings.SCHEME}://")
 
 
 def _process_readers(
