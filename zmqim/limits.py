@@ -1,4 +1,5 @@
-"""The limits of zmqim: each with its unit, and what happens when it is reached.
+"""The limits that several modules use, or that must fit together: each with its unit, and what
+happens when it is reached. Any other limit stands in the module that uses it.
 
 Operators can set some of them in the ``[limits]`` table of the topology, whose defaults are the
 values here.
@@ -46,29 +47,14 @@ SENDS_PER_SECOND_MAX applies."""
 SESSIONS_MAX = 50_000
 """Maximum number of client connections per gateway. When reached: a new connection is closed at
 once."""
-NAMED_KEYS_MAX = 100
-"""Maximum number of API keys with names. When reached: `zmqim keys add` refuses."""
 PROXY_HEADER_BYTES_MAX = 4 * KB
 """Maximum size of the PROXY header of a connection. When reached: the connection is closed."""
-PROXY_HEADER_MS = 5_000
-"""Maximum time from accepting a connection to its PROXY header or first byte, if the listener has
-`proxy_protocol`. When reached: the connection is closed."""
-HTTP_CONNECTIONS_MAX = 4_096
-"""Maximum number of connections to the HTTP API per gateway, or fewer if the gateway may open few
-files. When reached: a new connection is closed at once. Above seven eighths of the maximum, calls
-get HTTP 503."""
-CLIENT_LISTENERS_LINGERING_MAX = 400
-"""Maximum number of ended connections per listener that wait for their clients to close them, or
-fewer if the gateway may open few files. When reached: ended connections are closed at once."""
 CONNECTS_PENDING_MAX = 4_000
 """Maximum number of sessions per gateway without a CONNACK. When reached: a new connection is
 closed at once."""
 SESSION_SENDS_PENDING_MAX = 4_096
 """Maximum number of unanswered SENDs per session. When reached: the gateway stops reading from the
 client until there is room."""
-SESSION_SEND_BYTES_PENDING_MAX = 4 * MB
-"""Maximum size of all unanswered SENDs per session. When reached: as for
-SESSION_SENDS_PENDING_MAX."""
 JSONRPC_REQUESTS_OPEN_MAX = 8_192
 """Maximum number of unanswered requests per JSON-RPC connection. When reached: an error with code
 22. The gateway stops reading much earlier."""
@@ -84,24 +70,12 @@ acknowledges nothing. When reached: the session is closed without a DISCONNECT."
 LAGGING_BURST_MAX = 5_000
 """Maximum number of messages that a session may miss while its client acknowledges messages. When
 reached: as for LAGGING_MESSAGES_MAX."""
-LAGGING_QUIET_MS_MAX = 10_000
-"""Maximum time without a RECVACK for a session that misses messages. When reached:
-LAGGING_MESSAGES_MAX applies to the next message."""
-LAGGING_UNWRITABLE_MS_MAX = 60_000
-"""Maximum time for which the write buffer of a client may stay full. When reached: the session is
-closed without a DISCONNECT."""
 REDELIVERY_PAUSES_MS = (5_000, 10_000, 20_000, 40_000, 80_000)
 """The pause before each repetition of a RECV that has no RECVACK. After the last repetition the
 gateway gives up."""
-REDELIVERY_BACKLOG_BYTES_MIN = 4 * KB
-"""Size of a session's RECVs without a RECVACK from which they may still wait on a slow link. When
-reached: each RECVACK starts the pauses of the later RECVs anew."""
 WRITE_BUFFER_BYTES_MAX = 1 * MB
 """Maximum size of the write buffer per client. When reached: the session gets no messages until the
 buffer drains."""
-PLUGIN_FAULT_LOG_SECONDS = 60
-"""Minimum time between two log records about exceptions of one plug-in. Exceptions in between are
-only counted."""
 CONNACK_DEADLINE_MS = 8_000
 """Maximum time for reading the user's token and announcing the session. When reached: the
 connection is closed without a CONNACK."""
@@ -110,40 +84,22 @@ connection is closed without a CONNACK."""
 SEND_DEADLINE_MS = 15_000
 """Maximum time for which a gateway retries an unanswered SEND. When reached: the session is closed
 without an answer."""
-WAVES_MAX = 2
-"""Maximum number of unanswered waves of SENDs per gateway. When reached: new SENDs gather for the
-next wave."""
-WAVE_SENDS_MIN = 8
-"""Number of unanswered SENDs from which a gateway counts its waves."""
-WAVE_MS_MAX = 20
-"""Maximum time for which an unanswered wave counts. When reached: the next wave leaves."""
 REQUEST_RETRY_MS = 1_000
 """Pause before the first retry of an unanswered request."""
 REQUEST_RETRY_MS_MAX = 4_000
 """Maximum pause between two retries of an unanswered request. The pause doubles each time, because
 retries would delay busy processes further."""
-REPEATS_KNOWN_MAX = 65_536
-"""Maximum number of recent writes per router that a storage remembers, to recognise repeats early.
-When reached: the oldest is forgotten."""
 NOT_LEADER_RETRY_MS = 50
 """First pause before a retry, if a request was refused and may succeed later. The pause doubles up
 to REQUEST_RETRY_MS, or to LEADER_RETRY_MS_MAX while a leader is missing."""
 LEADER_RETRY_MS_MAX = 250
 """Maximum pause between two retries while a leader or a router is missing."""
-ROUTER_TRIES = 2
-"""Maximum number of tries through one router without a result. When reached: the gateway tries the
-next router."""
 READ_DEADLINE_MS = 5_000
 """Maximum time for a read. When reached: an error that says so."""
-SYSTEM_UIDS_READ_MS = 5_000
-"""Interval at which each gateway reads the system uids."""
 SYSTEM_UIDS_MAX = 10_000
 """Maximum number of system uids per cluster. When reached: HTTP 400."""
 LEADER_PROBE_MS = 2_000
 """Interval at which a gateway asks the leader of each partition whether it serves."""
-LEADER_PROBES_PER_SECOND = 200
-"""Maximum number of questions to leaders whether they serve, per gateway and second. When reached:
-LEADER_PROBE_MS gets longer."""
 LEADERLESS_MS = 5_000
 """Maximum time for which a partition may have no leader; an election is shorter. When reached:
 /health answers 500."""
@@ -155,18 +111,9 @@ further SENDs and HTTP calls are refused with reason 22."""
 BUS_FRAME_BYTES_MAX = 16 * MB
 """Maximum frame between two processes (ZMQ_MAXMSGSIZE of ROUTER and DEALER). When reached: the link
 is dropped."""
-HEARTBEAT_FRAME_BYTES_MAX = 4_096
-"""Maximum frame with a heartbeat (ZMQ_MAXMSGSIZE of PUB and SUB). When reached: the connection is
-dropped."""
-HEARTBEAT_SEND_FRAMES_MAX = 100
-"""Maximum number of heartbeats that wait for one subscriber (high-water mark of PUB). When reached:
-the subscriber misses heartbeats."""
 BUS_SEND_FRAMES_MAX = 128
 """Maximum number of frames that ZeroMQ stores per connection for sending. When reached: the frames
 wait in the link's own queue."""
-BUS_RECEIVE_FRAMES_MAX = 128
-"""Maximum number of received frames that ZeroMQ stores per connection. When reached: the sender's
-ZeroMQ stores them."""
 PEER_QUEUE_MESSAGES_MAX = 4_096
 """Maximum number of messages in a link's own queue. When reached: the message goes back to the core
 of the process."""
@@ -175,8 +122,6 @@ PEER_QUEUE_BYTES_MAX = 64 * MB
 TURN_FRAMES_MAX = 512
 """Maximum number of frames that a process reads per turn, so that its heartbeats are on time. When
 reached: the other frames wait for the next turn."""
-TURN_BYTES_MAX = 8 * MB
-"""Maximum number of bytes that a process reads per turn. When reached: as for TURN_FRAMES_MAX."""
 BATCH_ITEMS_MAX = 4_096
 """Maximum number of items per Submit, Propose, Deliver or Appends. When reached: the other items go
 into another message."""
@@ -187,76 +132,18 @@ LINK_SILENCE_MS_MAX = 3_000
 """Maximum time without a frame on a link. When reached: the link is down."""
 LINK_PING_MS = 1_000
 """Interval at which both ends of a silent link send a Ping."""
-HELLO_RETRY_MS = 100
-"""Pause before a Hello without an answer is repeated."""
 RECONNECT_MS_MIN = 50
 """Minimum pause before ZeroMQ connects again. Each socket draws its first pause between this value
 and twice this value."""
 RECONNECT_MS_MAX = 500
 """Maximum pause before ZeroMQ connects again. The pause doubles until then."""
-BUS_KEY_CHECK_MS = 1_000
-"""Interval at which a process looks whether the bus key has changed."""
-BUS_KEY_ROUNDS = 3
-"""Number of times that a process tries each valid bus key on a connection, before it reports that
-the other process has another key. It goes on trying."""
-BUS_KEY_COMMAND_MS = 10_000
-"""Maximum time for which `zmqim keys bus` waits until all processes of this host use the changed
-keys. When reached: the command ends with exit code 7."""
-PORT_FREE_MS_MAX = 1_000
-"""Maximum time for ZeroMQ to free a port of the bus when the key changes, usually less than 1 ms.
-When reached: the process ends with exit code 5."""
-LEAVE_LINGER_MS = 200
-"""Maximum time for writing the Goodbyes of a process that stops. When reached: its sockets are
-closed."""
-ACK_DELAY_MS_MAX = 25
-"""Maximum time for which the acknowledgement of a push or a notice waits for another message to the
-same process. When reached: the acknowledgement gets a frame of its own."""
-FLUSH_RETRY_MS = 2
-"""Pause before a process gives ZeroMQ a refused frame again."""
-JOIN_GRACE_MS = 1_000
-"""Maximum time for which more processes may disagree with this process about the topology than
-agree. When reached: this process stops with exit code 8."""
-JOIN_SETTLED_MS = 10_000
-"""Time after which a process that agrees with others keeps running, even if processes with another
-topology appear."""
-DESCRIPTION_REPEAT_MS = 500
-"""Time after which a process asks again for a newer description of the cluster."""
 STRANGER_MS = 10_000
 """Time for which `zmqim status` names a process of another cluster, protocol version or bus key
 after its last sign."""
-STRANGERS_MAX = 64
-"""Maximum number of strangers (STRANGER_MS) that a process remembers. When reached: neither log nor
-status names further ones."""
-STRANGERS_GATHER_MS = 500
-"""Time for which a process collects strangers (STRANGER_MS), so that one line of the log names them
-together."""
 
 # ---- gossip -----------------------------------------------------------------------------------
 HEARTBEAT_MS = 250
 """Interval at which each process publishes its heartbeat."""
-HEARTBEATS_READ_MS = 50
-"""Interval at which a process reads the heartbeats that have arrived. To wake up for each of them
-would cost several times as much."""
-PUSH_PULL_MS = 30_000
-"""Interval at which a process exchanges its whole member table with another process."""
-SEEDS_AGAIN_MS = 60_000
-"""Interval at which a process exchanges its member table with a router, so that separated groups of
-processes find each other."""
-PHI_WINDOW_COUNT = 100
-"""Number of past heartbeats per process from which the failure detector learns their usual
-interval."""
-PHI_SUSPECT = 8.0
-"""Suspicion (phi) at which a silent process becomes SUSPECT. At 8 the probability of a mistake is
-10⁻⁸."""
-PHI_MIN_STDDEV_FRACTION = 0.25
-"""Minimum deviation of the intervals that the detector assumes, as a fraction of HEARTBEAT_MS."""
-PHI_PAUSE_HEARTBEATS = 2
-"""Number of heartbeats that a process may miss before its suspicion grows."""
-SUSPECT_TO_DOWN_MS = 2_000
-"""Time after which a SUSPECT process becomes DOWN, unless it contradicts. A process that is slow
-itself waits longer before it declares others DOWN (LOCAL_HEALTH_MAX)."""
-LOCAL_HEALTH_MAX = 8
-"""Maximum factor by which a slow process waits longer before it declares others DOWN."""
 PROCESSES_MAX = 1_000
 """Maximum number of processes in a topology. When reached: the topology is refused."""
 HEAR_ALL_MAX = 64
@@ -265,12 +152,6 @@ only routers hear all processes, and tell the others who is alive."""
 OUTSIDE_GATEWAYS_MAX = 64
 """Maximum number of gateways outside of the topology, such as gateways in other languages. When
 reached: further ones are refused."""
-SUSPICIONS_MAX = 64
-"""Maximum number of suspected processes per heartbeat. When reached: the others follow when these
-have contradicted."""
-CENSUS_BUILDS_MAX = 8
-"""Maximum number of builds of zmqim that a router tells apart in its census. When reached: the
-processes with further builds are missing in the census."""
 
 # ---- presence and fan-out ---------------------------------------------------------------------
 PRESENCE_BATCH_MAX = 1_000
@@ -278,15 +159,6 @@ PRESENCE_BATCH_MAX = 1_000
 another message."""
 PRESENCE_DIGEST_MS = 10_000
 """Interval at which each gateway sends the digests of its sessions to the routers."""
-PRESENCE_TTL_MS = 3 * PRESENCE_DIGEST_MS
-"""Maximum time without a digest from a gateway. When reached: the router drops the gateway's
-sessions."""
-PRESENCE_SETTLE_MS_MIN = 1_000
-"""Minimum time from the start of a router to its first delivery, for the gateways to report their
-sessions."""
-PRESENCE_SETTLE_MS_MAX = 3_000
-"""Maximum time for which a new router waits for the sessions of all gateways. When reached: it
-begins with the sessions that it knows."""
 GATEWAY_AWAY_MS_MAX = 300_000
 """Maximum time for which a router keeps the sessions of a gateway without a link, with their dirty
 marks and bans. When reached: the router forgets them."""
@@ -297,51 +169,19 @@ cluster waits for LEADERS_SILENT_MS_MAX."""
 LEADERS_SILENT_MS_MAX = GATEWAY_AWAY_MS_MAX - 30_000
 """Maximum time without an answer of any leader, for a gateway that has lost a router. When reached:
 the gateway closes its sessions, because the routers may forget what the sessions have missed."""
-REACH_RISE_MS = 2_000
-"""Time for which a router must reach further gateways before it reports them."""
-REACH_REPORT_MS = 250
-"""Minimum time between two reports of a router's reach."""
-RECHECKS_AT_ONCE_MAX = 200
-"""Maximum number of unanswered reads with which a gateway checks open sessions again. When reached:
-the other sessions wait."""
-RECHECK_PAUSE_MS = 100
-"""Pause between two batches of these reads. So 50,000 sessions take 25 s."""
-EARLY_REQUESTS_MAX = 10_000
-"""Maximum number of logins and questions about online users that a new router keeps until it knows
-all sessions. When reached: the router drops further ones, and the gateways retry them."""
 LARGE_CHANNEL_UP_COUNT = 200
 """Maximum number of members of a channel without fan-out lists."""
 LARGE_CHANNEL_DOWN_COUNT = 150
 """Minimum number of members of a channel with fan-out lists."""
-GATEWAY_CREDIT_BYTES = 8 * MB
-"""Maximum size of unacknowledged deliveries per router and gateway. When reached: the router sends
-no more messages, and tells the gateway later which messages to read from the log."""
-DIRTY_CHANNELS_MAX = 100_000
-"""Maximum number of dirty marks per router and gateway. When reached: all marks of the channel that
-was marked first are dropped and counted."""
-MEMBER_SNAPSHOTS_MAX = 10_000
-"""Maximum number of member lists that a router caches. When reached: the least recently used one is
-dropped."""
 NOTICES_UNACKED_MAX = 8_192
 """Maximum number of unacknowledged notices per partition in a leader's memory. When reached: later
 notices are read from the log."""
-NOTICES_UNACKED_BYTES_MAX = 16 * MB
-"""Maximum size of the unacknowledged notices per partition in a leader's memory. When reached: as
-for NOTICES_UNACKED_MAX."""
-NOTICE_REPEAT_MS = 1_000
-"""Time without an acknowledgement after which a leader repeats its notices."""
 
 # ---- storage ----------------------------------------------------------------------------------
 PARTITIONS_DEFAULT = 32
 """Number of partitions if the topology does not set it."""
 PARTITIONS_MAX = 2_048
 """Maximum number of partitions, because a message id has 11 bits for the partition."""
-UNCOMMITTED_PARTITION_BYTES_MAX = 8 * MB
-"""Maximum size of proposed and not yet committed entries per partition. When reached: BUSY."""
-UNCOMMITTED_BYTES_MAX = 64 * MB
-"""Maximum size of proposed and not yet committed entries per storage. When reached: BUSY."""
-JOURNAL_GENERATION_BYTES = 256 * MB
-"""Size at which a storage begins a new generation of its journal."""
 JOURNAL_ENTRIES_KEPT = 4_096
 """Minimum number of old entries per partition that a storage keeps for followers that are
 behind."""
@@ -353,15 +193,10 @@ DISK_FREE_WARN_BYTES = 1024 * MB
 DISK_FREE_MIN_BYTES = 256 * MB
 """Minimum free disk space. Below it, a storage refuses proposals with reason 15 and still answers
 reads."""
-DISK_CHECK_MS = 1_000
-"""Interval at which a storage looks at the free disk space."""
 RESERVE_FILE_BYTES = 160 * MB
 """Size of a file that a storage deletes when it has to open its data on a full disk."""
 DURABLE_MARK_MS = 1_000
 """Interval at which a storage syncs the file that notes how far its logs are."""
-TIME_SLICE_US = 400
-"""Time slice for which the processes of a cluster ask. It must be shorter than the usual slice of
-Linux, which is 700 µs or more."""
 BACKGROUND_NICENESS = 5
 """Added to the niceness of LevelDB's background thread and of `zmqim apply`. On a busy core they
 then get a third of the time that other threads get. More would be dangerous: writes wait if
@@ -373,8 +208,6 @@ TEST_WRITE_BUFFER_BYTES = 64 * KB
 HEADS_CACHED_MAX = 65_536
 """Maximum number of decoded channel heads, of users' rows, and of memberships that a storage
 caches."""
-REQUEST_MEMORY_MS = 3_600_000
-"""Time for which a repeated HTTP write with the same request id gets its first result."""
 MEMBERS_PER_ENTRY_MAX = 1_000
 """Maximum number of members, uids or rows of a list that one log entry changes. When reached: the
 rest goes into another entry."""
@@ -394,12 +227,6 @@ MEMBERS_PAGE_MAX = 10_000
 MEMBER_ROWS_MAX = 20_000
 """Maximum number of rows, also of former members, that one query for members reads. When reached:
 the page is shorter, and the reader asks for the next page."""
-SPARSE_TOMBSTONES_MIN = 1_000
-"""Number of former members from which a replica keeps the present members of a channel in memory,
-once it has read them. The channel must have more former members than present ones."""
-SPARSE_UIDS_MAX = 30_000
-"""Maximum number of such members in memory, per partition. When reached: the replica forgets the
-channel whose members it has not read for the longest time."""
 CONVERSATIONS_PAGE_MAX = 1_000
 """Maximum number of conversations of one person per page. When reached: the reader asks for the
 next page."""
@@ -409,28 +236,16 @@ refused, unless it ends a lane."""
 STREAM_EVENTS_MAX = 10_000
 """Maximum number of events per message. When reached: an event is refused, unless it ends a
 lane."""
-STREAM_LANES_MAX = 16
-"""Maximum number of event keys per message. When reached: a new key is refused."""
-STREAM_NAME_BYTES_MAX = 512
-"""Maximum size of an event id and of an event key. When reached: the event is refused."""
 STREAM_ERROR_CHARACTERS_MAX = 1_000
 """Maximum length of the error with which a lane ended. When reached: the gateway cuts the error."""
-OPEN_STREAMS_MAX = 64
-"""Maximum number of open streams per channel. Opening a stream reads all of them. When reached: the
-new stream is refused."""
 STREAM_SILENCE_MS_MAX = 30 * 60_000
 """Maximum time without an event in an open lane, by the log's clock. When reached: the lane counts
 as broken."""
-STREAMS_ENDED_MAX = 4
-"""Maximum number of broken streams that one event ends in addition to its own."""
 STREAM_FOLD_EVENTS = 256
 """Number of events after which a lane's snapshot is written again. A read has to combine at most
 this many."""
 EVENTS_PAGE_MAX = 2_000
 """Maximum number of events per answer, as in WuKongIM v2.2."""
-STAMP_AGE_MS_MAX = 5_000
-"""Maximum age of the newest entry in a partition's log when conversations are read. When reached:
-the leader logs an entry, so that the versions of conversations grow."""
 HEADS_PER_QUERY_MAX = 500
 """Maximum number of channels per query to a partition. When reached: the gateway sends another
 query."""
@@ -444,9 +259,6 @@ FOLLOWED_LOG_BYTES_MAX = 256 * MB
 largest log is cut, and its followers learn which entries they missed."""
 FOLLOWED_MESSAGES_MAX = 100
 """Maximum number of messages per page for a follower such as a webhook."""
-FOLLOWED_ENTRIES_MAX = 1_024
-"""Maximum number of log entries that a storage reads for one page for a follower such as a
-webhook."""
 FOLLOWED_PAGE_BYTES_MAX = 256 * KB
 """Maximum size of the log entries that a storage reads for one page for a follower such as a
 webhook."""
@@ -479,76 +291,31 @@ LEADER_LOST_MS = 100
 QUORUM_SILENCE_MS = 1_500
 """Maximum time for which a leader may get no answers from a majority. When reached: it steps
 down."""
-ELECTION_STAGGER_MS = 150
-"""Pause between the candidates of a group, by their rank. Each candidate adds a random time of up
-to the same length."""
-ELECTION_RETRY_MS = 500
-"""Pause after an election without a winner. Each candidate adds a random time of up to the same
-length."""
-ELECTION_FALLBACK_MS = 10_000
-"""Time after which a replica starts an election if no NodeHeartbeat names a leader of its group."""
 FOLLOWER_APPLY_MS = 250
 """Time for which a follower collects the committed entries of a partition before it applies them,
 because many entries together cost less. A new leader first applies the entries that are left."""
 FOLLOWER_APPLY_BYTES = 2 * KB
 """Size of the entries after which a follower applies no more in a turn, so that other work does not
 wait long."""
-FOLLOWER_PAUSE_MS = 4
-"""Pause between two turns in which a follower applies entries."""
 FOLLOWER_LATE_MS = 60
 """Maximum time after FOLLOWER_APPLY_MS for which a follower waits for a turn without new entries.
 When reached: the follower applies the entries in any turn."""
-FOLLOWER_GROWTH_MS = 12
-"""After FOLLOWER_LATE_MS, a follower's part grows by FOLLOWER_APPLY_BYTES in this time. Example:
-84 ms after the entries are due, a turn applies 6 KB."""
-STATE_WRITE_MS = 100
-"""Time for which applied rows are collected in memory before one synced write. After a crash the
-storage computes them again from the journal."""
-STATE_ROWS_MAX = 2_048
-"""Maximum number of applied rows in memory. When reached: they are written at once."""
-LEARNER_ROWS_MAX = 64
-"""The same limit while a new replica gets its entries. The storage then writes many rows, and other
-work should not wait long for any of these writes."""
 DIGEST_ENTRIES = 1_024
 """Number of entries after which the replicas of a partition compare their rows by a digest."""
 DIGEST_NOTES_KEPT = 8
 """Number of digests of its rows that each replica keeps. When reached: the oldest is dropped."""
-ROUNDS_OPEN_MAX = 256
-"""Maximum number of NodeHeartbeats whose answers may still come. When reached: the oldest one no
-longer confirms reads."""
 HAND_HOME_MS = 3_000
 """Time for which a storage must have been back before it gets leadership again, and pause between
 two such transfers."""
-HAND_HOME_COUNT = 16
-"""Maximum number of groups per transfer whose leadership returns to the preferred storage. When
-reached: the other groups follow after HAND_HOME_MS."""
-HAND_AWAY_MS = 500
-"""Interval at which a storage with a full disk tries to transfer its leadership."""
-UNKNOWN_REPLICAS_MAX = 16_384
-"""Maximum number of replicas that a storage remembers although it has no configuration that names
-them. When reached: the storage forgets the one that was silent for longest."""
 CLOCK_JUMP_MS = 5_000
 """Maximum difference between a leader's wall clock and the median of the storages' clocks. When
 reached: the leader takes its time stamps from the median."""
-CLOCK_KNOWN_MS = 60_000
-"""Maximum age of the time that another storage told. When reached: its clock no longer counts."""
 
 # ---- meta group -------------------------------------------------------------------------------
 BIRTH_REPEAT_MS = 500
 """Interval at which a storage without a complete birth record asks the others again."""
-BOOT_REPEAT_MS = 200
-"""Interval at which a storage that starts repeats its request for a grant of the meta group."""
-VOTE_WITHOUT_GRANT_MS = 3_000
-"""Maximum time for which a storage that starts waits for the meta group's grant. When reached: its
-replicas of partitions vote without the grant."""
-BOOT_REQUESTS_MAX = 64
-"""Maximum number of storages that wait for the meta group to grant their start. When reached:
-others ask again later."""
 DRIVER_LOOK_MS = 500
 """Interval at which the leader of the meta group looks for groups that need a change."""
-LOOK_SOON_MS = 50
-"""Pause between news about a group and the next look of the meta group's leader, so that one look
-serves several reports and operations."""
 SETTLED_MS = 3_000
 """Time after which a new leader of the meta group has heard from every live storage, and may treat
 a silent one as dead."""
@@ -560,9 +327,6 @@ STEP_REPEAT_MS = 2_000
 """Time after which a change is requested again if no report shows its effect."""
 META_PROPOSAL_REPEAT_MS = 2_000
 """Time after which an operation of the meta group is proposed again if it had no effect."""
-META_PROPOSALS_MAX = 256
-"""Maximum number of operations that the driver proposes each time it looks. When reached: the
-others follow the next time."""
 SNAPSHOTS_PER_NODE_MAX = 4
 """Maximum number of snapshots that a storage sends at once, and that it receives at once. When
 reached: the partition waits for its turn."""
@@ -575,9 +339,6 @@ time as a large one."""
 MOVED_ROW_BYTES = 8 * KB
 """The same size while no snapshot of the storage replaces a lost copy. So replicas move more
 slowly, and clients notice the move less."""
-MOVE_SLOWLY_MS = 600_000
-"""Maximum time for which the snapshot of a replica that only moves is slow. When reached: its rows
-count as SNAPSHOT_ROW_BYTES, so that a large snapshot ends before SNAPSHOT_AGE_MS_MAX."""
 SNAPSHOT_CHUNK_BYTES = 64 * KB
 """Maximum size of a SnapshotChunk. A turn sends one chunk, so that other work does not wait
 long."""
@@ -591,17 +352,6 @@ OPEN_NOTICES_MS_MAX = 15_000
 notices of the snapshot's entries. When reached: the receiver may become a voter or the leader."""
 SNAPSHOT_AGE_MS_MAX = 3_600_000
 """Maximum time for which a snapshot stays open. When reached: its receiver starts again."""
-BACKUP_SILENCE_MS = 60_000
-"""Maximum time for which a storage keeps a backup open that nobody reads. When reached: `zmqim
-backup create` must begin anew."""
-ARCHIVE_SILENCE_MS = 3_600_000
-"""Maximum time for which a storage keeps log entries for a `zmqim backup follow` that does not ask.
-When reached: the log is cut as usual."""
-GARBAGE_ROWS_MAX = 64
-"""Maximum number of rows of a replaced or removed replica that one turn deletes. When reached: the
-others follow after GARBAGE_PAUSE_MS."""
-GARBAGE_PAUSE_MS = 25
-"""Pause between two turns that delete garbage rows."""
 
 # ---- segments ---------------------------------------------------------------------------------
 SEGMENT_BYTES = 8 * MB
@@ -610,10 +360,6 @@ messages of a partition move into a segment when they have half of this size."""
 SEAL_LOOK_MS = 5_000
 """Interval at which the leader of a partition checks whether it has enough messages for a
 segment."""
-SEAL_ROWS_MAX = 256
-"""Maximum number of rows that one turn reads for a segment. This takes 2 ms."""
-SEAL_PAUSE_MS = 20
-"""Pause between two turns that work on segments."""
 
 # ---- the auditor ------------------------------------------------------------------------------
 AUDIT_DAYS = 7
@@ -623,22 +369,11 @@ AUDIT_DAY_MS = 86_400_000
 AUDIT_PAUSE_MS = 20
 """Minimum pause between two steps of the auditor, so that it never reads more than 3 MB a
 second."""
-AUDIT_SAVE_MS = 60_000
-"""Minimum pause between two writes of the auditor's progress."""
-AUDIT_DAMAGES_MAX = 100
-"""Maximum number of damages that the auditor remembers. When reached: the oldest one is
-forgotten."""
 
 MINUTE_MS = 60_000
 """Length of a minute for `replace_after` in the topology."""
 DAY_MS = 86_400_000
 """Length of a day for `[retention]`."""
-ERASE_WAIT_MS = 3_600_000
-"""Time after which the content of a deleted message begins to leave the disk, so that the deletions
-of an hour share the work."""
-DELETIONS_MAX = 100_000
-"""Maximum number of deletions in a partition whose messages are still on the disk. When reached:
-further deletions are refused as busy."""
 
 # ---- processes --------------------------------------------------------------------------------
 RESTART_PAUSE_MS_MIN = 200
@@ -652,97 +387,29 @@ HOST_TURN_MS = 30_000
 CRASH_LOOP_DEATHS = 5
 """Maximum number of crashes in a row of a process that was not ready yet. When reached: the
 supervisor gives it up."""
-ROUTER_DRAIN_MS_MAX = 1_000
-"""Maximum time for which a router that stops waits for answers to the gateways. When reached: it
-stops."""
 DRAIN_MS_MAX = 10_000
 """Maximum time from SIGTERM to the end of a process. When reached: the supervisor kills it."""
-STILL_WAITING_MS = 5_000
-"""Interval at which `zmqim up` names the processes that are not ready yet."""
-LOG_TAIL_LINES = 20
-"""Number of log lines that `zmqim up` prints of a process that it gave up."""
-LOG_FILE_BYTES_MAX = 8 * MB
-"""Maximum size of a process's log file. When reached: it is renamed to `.1`, and a new file
-begins."""
-LOG_FILES_KEPT = 2
-"""Number of log files per process. When reached: the oldest is deleted."""
-ORPHAN_ROUTER_MS_MAX = 3_000
-"""Maximum time for which a router without a supervisor waits for the gateways to end."""
-ORPHAN_STORAGE_MS_MAX = 6_000
-"""Maximum time for which a storage without a supervisor waits for the routers to end."""
-REPORT_LINE_BYTES_MAX = 4_096
-"""Maximum length of a line to the supervisor, so that the line is written whole or not at all
-(PIPE_BUF). When reached: the line stands only in the log file."""
-CONTROL_CLIENTS_MAX = 16
-"""Maximum number of open requests per control socket. When reached: the oldest is closed."""
 CONTROL_ANSWER_MS = 2_000
 """Maximum time for which `zmqim status` waits for a process. When reached: the command continues
 with the next process."""
-SEAL_ANSWER_MS = 30_000
-"""Maximum time for which `zmqim segment seal` waits for an answer of a storage. Sealing keeps the
-disk busy, so the storage can stall. When reached: the command ends, and the storage goes on."""
-CONTROL_BYTES_MAX = 4 * MB
-"""Maximum size of an answer on a control socket. When reached: the command gives up."""
-CAUGHT_UP_ENTRIES_MAX = 1_000
-"""Maximum number of entries that a voter may lack and still count as a complete copy. When reached:
-`zmqim status` says that it is catching up."""
 
 # ---- HTTP -------------------------------------------------------------------------------------
-HALF_PAIRS_MAX = 1_000
-"""Maximum number of halves of surrogate pairs that are replaced in one JSON text. When there are
-more: the text is refused as malformed."""
 HTTP_BODY_BYTES_MAX = 8 * MB
 """Maximum body of an HTTP request. When reached: HTTP 413."""
-HTTP_IDLE_MS_MAX = 120_000
-"""Maximum time without a request per connection to the HTTP API. Go's clients close idle
-connections after 90 s. If the server closes a connection earlier, Go may be sending the next
-request on it, and then reports an error. When reached: the connection is closed."""
-HTTP_PAUSE_MS_MAX = 60_000
-"""Maximum time for the head of an HTTP request, and between two parts of its body, as in nginx.
-When reached: the connection is closed."""
 CONVERSATIONS_SHOWN_MAX = 100_000
 """Maximum number of conversations of one person that a call reads. When reached: the call is
 refused."""
-RECENT_MESSAGES_MAX = 1_000
-"""Maximum number of newest messages that a call may request of each conversation."""
 COMMANDS_SHOWN_MAX = 1_000
 """Maximum number of commands in one answer of /message/sync. When reached: the person gets further
 commands after acknowledging these."""
-COMMAND_ACKS_DELAY_MS = 1_000
-"""Time for which a gateway collects a person's acknowledgements of commands before it stores
-them."""
-COMMAND_ACKS_WAITING_MAX = 65_536
-"""Maximum number of acknowledgements of commands per gateway that are not stored yet. When reached:
-others are dropped, and /message/sync shows their commands again."""
 COMMAND_ACKS_ASKED_MAX = 1_024
 """Maximum number of persons whose acknowledgements of commands a gateway stores at once. When
 reached: the others wait."""
-ACTIVATED_MAX = 1_000
-"""Maximum number of channels per call of /conversations/activate. When reached: the call is
-refused."""
-RECENTS_ASKED_MAX = 20_000
-"""Maximum number of newest messages of all conversations per answer. When reached: each
-conversation gets fewer, but at least one."""
-SEND_UIDS_MAX = 10_000
-"""Maximum number of receivers in a message to a list of uids. When reached: HTTP 400."""
 HTTP_LIST_MAX = 100_000
 """Maximum number of uids per call. When reached: HTTP 400."""
-ONLINE_ASKED_MAX = 10_000
-"""Maximum number of uids per request to a router for open sessions. When reached: the gateway sends
-several requests."""
-EVENT_CURSORS_MAX = 256
-"""Maximum number of streams per session whose last pushed event a gateway remembers. When reached:
-the gateway forgets the stream that has been silent longest. After a fault, the session may then get
-events of this stream twice."""
-STREAM_SENDERS_MAX = 10_000
-"""Maximum number of streams whose sender a gateway remembers, for events without `from_uid`. When
-reached: the oldest is forgotten, and the channel's partition is asked."""
 JSON_CACHE_ROWS_MAX = 16_384
 """Maximum number of conversations whose JSON a gateway caches. When reached: the least recently
 used one is dropped. The cache takes 70 MB at most."""
-JSON_CACHE_ROW_BYTES_MAX = 768
-"""Maximum size of a stored row whose JSON is cached. When reached: the JSON is made for each
-answer."""
 HTTP_ASKS_AT_ONCE_MAX = 16
 """Maximum number of channels whose messages one call reads at the same time. When reached: the
 other channels wait for their turn."""
@@ -752,29 +419,14 @@ or /user/erase. When reached: the others wait for their turn."""
 SEND_BATCH_MS_MAX = 60_000
 """Maximum time for one /message/sendbatch. When reached: the answer lists the other uids as not
 sent."""
-HTTP_ANSWER_BYTES_MAX = 16 * MB
-"""Maximum size of the messages in one answer about many channels. When reached: each of the other
-channels has an error that says so."""
-SYNC_BATCH_ITEMS_MAX = 200
-"""Maximum number of channels per /channel/messagesyncbatch, as in WuKongIM v2.2."""
 BENCH_ITEMS_MAX = 10_000
 """Maximum number of users, channels or member lists per call of /bench/v1. When reached: HTTP
 400."""
 CONNECTIONS_PAGE_MAX = 1_000
 """Maximum number of rows per /connz. When reached: the next page begins at `offset`."""
-TRAIL_MAX = 10_000
-"""Maximum number of answered SENDs, and of acknowledged pushes, whose times a gateway remembers for
-the console. When reached: it forgets the oldest."""
-TRACE_PUSHES_MAX = 200
-"""Maximum number of pushes of one message in an answer of a gateway. When reached: the answer has
-only their number."""
 GATEWAY_ANSWER_MS = 3_000
 """Maximum time for which a call waits for the answers of the other gateways. When reached: the
 answer names the silent gateways."""
-GATEWAY_ANSWER_BYTES_MAX = 4 * MB
-"""Maximum size of such an answer. When reached: the gateway counts as silent."""
-DEAD_LETTERS_SHOWN_MAX = 100
-"""Maximum number of dead letters in an answer. When reached: the answer has only their number."""
 LOOK_UP_MS_MAX = READ_DEADLINE_MS
 """Maximum time for searching the messages of all senders of a group. When reached: an error that
 says so."""
@@ -786,9 +438,6 @@ WEBHOOK_TIMEOUT_MS_MAX = 60_000
 """Maximum of `timeout_ms` for a webhook in the topology. A larger value is refused at the start."""
 WEBHOOK_POLL_MS = 500
 """Interval at which a webhook asks a quiet partition for new messages."""
-WEBHOOK_POLLS_PER_SECOND_MAX = 250
-"""Maximum number of requests for new messages per second, webhook and gateway. When reached: each
-partition is asked less often."""
 WEBHOOK_POSTS_MAX = 16
 """Maximum number of partitions that one webhook of a gateway works on at once. When reached: the
 other partitions wait for their turn."""
@@ -796,42 +445,17 @@ WEBHOOK_RETRY_MS_MIN = 250
 """First pause before a POST is retried. It doubles each time."""
 WEBHOOK_RETRY_MS_MAX = 10_000
 """Maximum pause before a POST is retried."""
-WEBHOOK_TRIES_MAX = 64
-"""Maximum number of tries per event, which takes more than 9 minutes. When reached: the event
-becomes a dead letter. A try without a connection does not count."""
-WEBHOOK_ASIDE_MAX = 1_000
-"""Maximum number of refused events per webhook that are retried while the webhook continues with
-later events. When reached: another refused event gets one more try, and then becomes a dead
-letter."""
 WEBHOOK_BOOK_MS = 1_000
 """Minimum pause between two log entries that store how far a webhook is."""
-WEBHOOK_IDLE_ENTRIES_MAX = 1_024
-"""Number of log entries without a message after which the webhook's position is stored all the
-same, so that the log can be cut."""
-WEBHOOK_OFFLINE_MEMBERS_MAX = 10_000
-"""Maximum number of members of a channel for whose messages msg.offline is sent. When reached:
-there is no msg.offline, and `webhook_offline_too_many` counts these cases."""
-WEBHOOK_OFFLINE_UIDS_MAX = 1_000
-"""Maximum number of uids per msg.offline. When reached: the other uids follow in another one."""
 WEBHOOK_STATUSES_MAX = 10_000
 """Maximum number of user.onlinestatus events that wait. When reached: the oldest are dropped and
 counted."""
 WEBHOOK_STATUSES_BATCH_MAX = 512
 """Maximum number of user.onlinestatus events per POST. When reached: the others follow in another
 POST."""
-WEBHOOK_STATUSES_MS = 500
-"""Time for which user.onlinestatus events are collected for one POST."""
-WEBHOOK_STATUS_TRIES_MAX = 5
-"""Maximum number of tries per POST with user.onlinestatus events. When reached: the events are
-dropped and counted."""
-WEBHOOK_TRANSIENTS_MAX = 1_000
-"""Maximum number of messages with `no_persist` per webhook and gateway that wait for their
-msg.offline. When reached: another message gets none, and is counted."""
 WEBHOOK_ANSWER_BYTES_MAX = 128 * KB
 """Maximum number of bytes that a gateway reads of an application's answer. When reached: the
 connection is closed."""
-WEBHOOK_SECRET_CHARACTERS_MIN = 16
-"""Minimum length of a webhook's secret. A shorter secret is refused at the start."""
 HOOK_TIMEOUT_MS = 1_000
 """Time for which the application may take to answer a [before_send] question, if the topology does
 not set it."""
@@ -843,16 +467,9 @@ their turn, at most for the timeout of [before_send]."""
 HOOK_WAITING_MAX = 16_384
 """Maximum number of SENDs per gateway that wait for an answer to [before_send]. When reached:
 SENDACK with reason 22."""
-HOOK_WARNING_MS = 10_000
-"""Minimum pause between two warnings in a gateway's log that the application did not answer
-[before_send]."""
 DEAD_LETTERS_MAX = 10_000
 """Maximum number of dead letters per webhook on its gateway's disk. When reached: the webhook
 waits, and `zmqim status` says so."""
-DEAD_LETTERS_BYTES_MAX = 256 * MB
-"""Maximum size of the dead letters per webhook. When reached: as for DEAD_LETTERS_MAX."""
-DEAD_LETTERS_LOOK_MS = 5_000
-"""Interval at which a gateway counts the dead letters for `zmqim status`."""
 
 # ---- client SDK -------------------------------------------------------------------------------
 CLIENT_OUTBOX_MAX = 1_000
@@ -882,11 +499,6 @@ CLIENT_API_MS_MAX = 20_000
 """Maximum time for a call of the HTTP API. When reached: an error."""
 CLIENT_BATCH_MS_MAX = 90_000
 """Maximum time for a call of /message/sendbatch. When reached: an error."""
-CLIENT_RETRY_MS_MIN = 250
-"""First pause before a client connects again. The pause doubles each time, and a random part of up
-to one half is taken off."""
-CLIENT_RETRY_MS_MAX = 15_000
-"""Maximum pause before a client connects again."""
 
 # ---- how the limits fit together ---------------------------------------------------------------
 # A client takes everything that its gateway sends before it waits for a RECVACK.

@@ -32,9 +32,8 @@ from zmqim.chat.notices import MessageNotice
 from zmqim.chat.operations import SendMessage, decode_send
 from zmqim.chat.results import Sent as Stored
 from zmqim.ids import Incarnation, Milliseconds, NodeName, NodeUuid, WallMilliseconds
-from zmqim.limits import PRESENCE_SETTLE_MS_MIN
 from zmqim.ring.document import ring_of
-from zmqim.router.core import RouterCore
+from zmqim.router.core import PRESENCE_SETTLE_MS_MIN, RouterCore
 from zmqim.topology import find, load
 
 GATEWAY = NodeName("gateway-1")

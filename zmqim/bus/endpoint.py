@@ -79,18 +79,21 @@ from zmqim.errors import NotAdmitted, TopologyError
 from zmqim.gossip.membership import Expected, Membership
 from zmqim.ids import HLC_COUNTER_BITS, ClusterId, Milliseconds, NodeName, WallMilliseconds
 from zmqim.layout import LAYOUT_LEVEL
-from zmqim.limits import (
-    ACK_DELAY_MS_MAX,
-    DESCRIPTION_REPEAT_MS,
-    FLUSH_RETRY_MS,
-    HEAR_ALL_MAX,
-    LEAVE_LINGER_MS,
-    LINK_SILENCE_MS_MAX,
-    OUTSIDE_GATEWAYS_MAX,
-)
+from zmqim.limits import HEAR_ALL_MAX, LINK_SILENCE_MS_MAX, OUTSIDE_GATEWAYS_MAX
 from zmqim.ring.document import RingDocument, birth_hash_of, key_digests, ring_of
 from zmqim.topology import read_learned
 from zmqim.topology.values import Topology
+
+LEAVE_LINGER_MS = 200
+"""Maximum time for writing the Goodbyes of a process that stops. When reached: its sockets are
+closed."""
+ACK_DELAY_MS_MAX = 25
+"""Maximum time for which the acknowledgement of a push or a notice waits for another message to the
+same process. When reached: the acknowledgement gets a frame of its own."""
+FLUSH_RETRY_MS = 2
+"""Pause before a process gives ZeroMQ a refused frame again."""
+DESCRIPTION_REPEAT_MS = 500
+"""Time after which a process asks again for a newer description of the cluster."""
 
 LAGS_KEPT: Final = 10
 """Number of seconds whose lags decide whether the process is overloaded."""

@@ -48,23 +48,39 @@ from zmqim.errors import PortInUse, UsageError
 from zmqim.ids import NodeName
 from zmqim.limits import (
     BUS_FRAME_BYTES_MAX,
-    BUS_KEY_CHECK_MS,
-    BUS_KEY_ROUNDS,
-    BUS_RECEIVE_FRAMES_MAX,
     BUS_SEND_FRAMES_MAX,
-    HEARTBEAT_FRAME_BYTES_MAX,
-    HEARTBEAT_SEND_FRAMES_MAX,
-    HEARTBEATS_READ_MS,
     LINK_PING_MS,
     LINK_SILENCE_MS_MAX,
+    MB,
     OUTSIDE_GATEWAYS_MAX,
-    PORT_FREE_MS_MAX,
     PROCESSES_MAX,
     RECONNECT_MS_MAX,
     RECONNECT_MS_MIN,
-    TURN_BYTES_MAX,
     TURN_FRAMES_MAX,
 )
+
+HEARTBEAT_FRAME_BYTES_MAX = 4_096
+"""Maximum frame with a heartbeat (ZMQ_MAXMSGSIZE of PUB and SUB). When reached: the connection is
+dropped."""
+HEARTBEAT_SEND_FRAMES_MAX = 100
+"""Maximum number of heartbeats that wait for one subscriber (high-water mark of PUB). When reached:
+the subscriber misses heartbeats."""
+BUS_RECEIVE_FRAMES_MAX = 128
+"""Maximum number of received frames that ZeroMQ stores per connection. When reached: the sender's
+ZeroMQ stores them."""
+TURN_BYTES_MAX = 8 * MB
+"""Maximum number of bytes that a process reads per turn. When reached: as for TURN_FRAMES_MAX."""
+BUS_KEY_CHECK_MS = 1_000
+"""Interval at which a process looks whether the bus key has changed."""
+BUS_KEY_ROUNDS = 3
+"""Number of times that a process tries each valid bus key on a connection, before it reports that
+the other process has another key. It goes on trying."""
+PORT_FREE_MS_MAX = 1_000
+"""Maximum time for ZeroMQ to free a port of the bus when the key changes, usually less than 1 ms.
+When reached: the process ends with exit code 5."""
+HEARTBEATS_READ_MS = 50
+"""Interval at which a process reads the heartbeats that have arrived. To wake up for each of them
+would cost several times as much."""
 
 TOPIC: Final = b"hb."
 """The topic prefix that all processes subscribe to. The topic of a heartbeat adds a

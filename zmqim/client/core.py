@@ -26,8 +26,6 @@ from zmqim.limits import (
     CLIENT_PING_MS,
     CLIENT_PONG_MS_MAX,
     CLIENT_RECENT_MAX,
-    CLIENT_RETRY_MS_MAX,
-    CLIENT_RETRY_MS_MIN,
     CLIENT_SENDACK_MS_MAX,
     CLIENT_WAITING_MAX,
     PAYLOAD_BYTES_MAX,
@@ -45,6 +43,12 @@ from zmqim.wkproto.packets import (
     Send,
     Sendack,
 )
+
+CLIENT_RETRY_MS_MIN = 250
+"""First pause before a client connects again. The pause doubles each time, and a random part of up
+to one half is taken off."""
+CLIENT_RETRY_MS_MAX = 15_000
+"""Maximum pause before a client connects again."""
 
 NAME_BYTES_MAX = 1_024
 """Maximum size of a channel id, a client_msg_no or a topic. Real ones are much shorter, and a frame

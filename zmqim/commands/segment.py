@@ -76,7 +76,6 @@ import msgspec
 from rich.table import Table
 from rich.text import Text
 
-from zmqim import limits
 from zmqim.commands.output.json_output import print_json
 from zmqim.commands.output.progress import ProgressLine
 from zmqim.commands.output.tables import print_table
@@ -107,6 +106,10 @@ from zmqim.store.folder.names import RESERVE_NAME
 from zmqim.store.segments import SUFFIX
 from zmqim.store.stopped.entries import permission_errors
 from zmqim.system.file_sizes import size_of, size_of_folder
+
+SEAL_ANSWER_MS = 30_000
+"""Maximum time for which `zmqim segment seal` waits for an answer of a storage. Sealing keeps the
+disk busy, so the storage can stall. When reached: the command ends, and the storage goes on."""
 
 SHOWN: Final = 50
 TEXT_SHOWN: Final = 80
@@ -387,8 +390,8 @@ def _seal_state(data: DataFolder, name: str, question: str) -> Mapping[str, Any]
 
     Raise `NotRunning` if the cluster stops, or if the storage is not back within SEAL_ANSWER_MS.
     """
-    ask_storage = partial(ask, data.run, name, wait_ms=limits.SEAL_ANSWER_MS)
-    deadline = monotonic() + limits.SEAL_ANSWER_MS / 1_000
+    ask_storage = partial(ask, data.run, name, wait_ms=SEAL_ANSWER_MS)
+    deadline = monotonic() + SEAL_ANSWER_MS / 1_000
     while monotonic() < deadline and data.locked():
         with suppress(NotRunning):
             state = ask_storage(question)

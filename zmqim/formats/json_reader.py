@@ -33,7 +33,10 @@ from msgspec import Struct, inspect
 
 from zmqim.errors import WireError
 from zmqim.formats.base64_text import base64_bytes
-from zmqim.limits import HALF_PAIRS_MAX
+
+HALF_PAIRS_MAX = 1_000
+"""Maximum number of halves of surrogate pairs that are replaced in one JSON text. When there are
+more: the text is refused as malformed."""
 
 T = TypeVar("T")
 _Fit = Callable[[object], object]

@@ -11,11 +11,14 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
-from zmqim import limits
 from zmqim.gateway.plugin import Listener
 
 if TYPE_CHECKING:
     from structlog.typing import FilteringBoundLogger
+
+PLUGIN_FAULT_LOG_SECONDS = 60
+"""Minimum time between two log records about exceptions of one plug-in. Exceptions in between are
+only counted."""
 
 CLOSE_SECONDS_MAX: Final = 3.0
 """Maximum time for a listener to close. When reached: the gateway logs a warning and continues
@@ -70,7 +73,7 @@ class PluginCalls:
         if now < self._next_record_at.get(name, 0.0):
             self._unlogged[name] = self._unlogged.get(name, 0) + 1
             return
-        self._next_record_at[name] = now + limits.PLUGIN_FAULT_LOG_SECONDS
+        self._next_record_at[name] = now + PLUGIN_FAULT_LOG_SECONDS
         self._logger.error(
             "a plug-in raised an exception",
             plugin=name,

@@ -67,6 +67,13 @@ from zmqim.wkproto.packets import FromClient
 if TYPE_CHECKING:
     from zmqim.gateway.webhooks.before_send import BeforeSend
 
+LEADER_PROBES_PER_SECOND = 200
+"""Maximum number of questions to leaders whether they serve, per gateway and second. When reached:
+LEADER_PROBE_MS gets longer."""
+ONLINE_ASKED_MAX = 10_000
+"""Maximum number of uids per request to a router for open sessions. When reached: the gateway sends
+several requests."""
+
 TURN_PAUSE_MS_MAX: Final = 100
 """Maximum time between two turns. The file descriptor of a ZeroMQ socket is edge-triggered, so a
 wake-up can be lost. Then the messages on this socket wait for the next turn."""
@@ -178,7 +185,7 @@ class Shell:
         self._load_at = now
         self._probe_at = now
         self._probe_pause_ms = max(
-            limits.LEADER_PROBE_MS, topology.partitions * 1_000 // limits.LEADER_PROBES_PER_SECOND
+            limits.LEADER_PROBE_MS, topology.partitions * 1_000 // LEADER_PROBES_PER_SECOND
         )
         self._lag_ms = 0
         self._was_ready = False
@@ -541,8 +548,8 @@ class Shell:
     async def online_sessions(self, uids: Sequence[str]) -> list[OnlineSession]:
         asked = list(uids)
         sessions = []
-        for first in range(0, len(asked), limits.ONLINE_ASKED_MAX):
-            sessions += await self._sessions_of(asked[first : first + limits.ONLINE_ASKED_MAX])
+        for first in range(0, len(asked), ONLINE_ASKED_MAX):
+            sessions += await self._sessions_of(asked[first : first + ONLINE_ASKED_MAX])
         return sessions
 
     async def _sessions_of(self, uids: Sequence[str]) -> list[OnlineSession]:

@@ -16,8 +16,15 @@ from zmqim.gateway.outbound.window import Unacked
 from zmqim.gateway.plugin import MessageTrace, PushState, TracedMessage, TracedPush, TracedSend
 from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
 
+TRAIL_MAX = 10_000
+"""Maximum number of answered SENDs, and of acknowledged pushes, whose times a gateway remembers for
+the console. When reached: it forgets the oldest."""
+TRACE_PUSHES_MAX = 200
+"""Maximum number of pushes of one message in an answer of a gateway. When reached: the answer has
+only their number."""
+
 _PAUSES: Final = limits.REDELIVERY_PAUSES_MS
-_PUSHES_MAX: Final = limits.TRACE_PUSHES_MAX
+_PUSHES_MAX: Final = TRACE_PUSHES_MAX
 
 _Sent = tuple[str, int, int, str, bytes, str, int, int, int, int]
 _Acknowledged = tuple[int, int, str, int, int, int, int]
@@ -27,8 +34,8 @@ class Trail:
     """The last answered SENDs and the last acknowledged pushes of this gateway."""
 
     def __init__(self) -> None:
-        self._sends: deque[_Sent] = deque(maxlen=limits.TRAIL_MAX)
-        self._pushes: deque[_Acknowledged] = deque(maxlen=limits.TRAIL_MAX)
+        self._sends: deque[_Sent] = deque(maxlen=TRAIL_MAX)
+        self._pushes: deque[_Acknowledged] = deque(maxlen=TRAIL_MAX)
 
     def note_send(
         self,

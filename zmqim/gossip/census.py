@@ -16,7 +16,10 @@ from xxhash import xxh3_64_intdigest
 
 from zmqim.bus.messages import Census
 from zmqim.ids import NodeName
-from zmqim.limits import CENSUS_BUILDS_MAX
+
+CENSUS_BUILDS_MAX = 8
+"""Maximum number of builds of zmqim that a router tells apart in its census. When reached: the
+processes with further builds are missing in the census."""
 
 Version = tuple[str, int]
 """The build of zmqim that a process runs, and the highest feature level that the process knows."""

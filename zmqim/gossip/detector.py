@@ -13,13 +13,18 @@ from collections import deque
 from math import erfc, inf, log10, sqrt
 from typing import Final
 
-from zmqim.limits import (
-    HEARTBEAT_MS,
-    LOCAL_HEALTH_MAX,
-    PHI_MIN_STDDEV_FRACTION,
-    PHI_SUSPECT,
-    PHI_WINDOW_COUNT,
-)
+from zmqim.limits import HEARTBEAT_MS
+
+PHI_WINDOW_COUNT = 100
+"""Number of past heartbeats per process from which the failure detector learns their usual
+interval."""
+PHI_SUSPECT = 8.0
+"""Suspicion (phi) at which a silent process becomes SUSPECT. At 8 the probability of a mistake is
+10⁻⁸."""
+PHI_MIN_STDDEV_FRACTION = 0.25
+"""Minimum deviation of the intervals that the detector assumes, as a fraction of HEARTBEAT_MS."""
+LOCAL_HEALTH_MAX = 8
+"""Maximum factor by which a slow process waits longer before it declares others DOWN."""
 
 STDDEV_MS_MIN: Final = PHI_MIN_STDDEV_FRACTION * HEARTBEAT_MS
 SQRT_2: Final = sqrt(2.0)

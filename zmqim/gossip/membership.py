@@ -45,16 +45,25 @@ from zmqim.limits import (
     HEARTBEAT_MS,
     LINK_SILENCE_MS_MAX,
     OUTSIDE_GATEWAYS_MAX,
-    PHI_PAUSE_HEARTBEATS,
     PROCESSES_MAX,
-    PUSH_PULL_MS,
-    SEEDS_AGAIN_MS,
-    SUSPECT_TO_DOWN_MS,
-    SUSPICIONS_MAX,
 )
 
 if TYPE_CHECKING:
     from random import Random
+
+PUSH_PULL_MS = 30_000
+"""Interval at which a process exchanges its whole member table with another process."""
+SEEDS_AGAIN_MS = 60_000
+"""Interval at which a process exchanges its member table with a router, so that separated groups of
+processes find each other."""
+PHI_PAUSE_HEARTBEATS = 2
+"""Number of heartbeats that a process may miss before its suspicion grows."""
+SUSPECT_TO_DOWN_MS = 2_000
+"""Time after which a SUSPECT process becomes DOWN, unless it contradicts. A process that is slow
+itself waits longer before it declares others DOWN (LOCAL_HEALTH_MAX)."""
+SUSPICIONS_MAX = 64
+"""Maximum number of suspected processes per heartbeat. When reached: the others follow when these
+have contradicted."""
 
 CHECK_MS: Final = HEARTBEAT_MS // 4
 """Interval at which this process looks for silent members while one may be silent."""

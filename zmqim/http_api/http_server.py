@@ -29,6 +29,14 @@ from zmqim.http_api.listener import BACKLOG
 from zmqim.http_api.pages import WithPages
 from zmqim.system.process_limits import file_shares
 
+HTTP_IDLE_MS_MAX = 120_000
+"""Maximum time without a request per connection to the HTTP API. Go's clients close idle
+connections after 90 s. If the server closes a connection earlier, Go may be sending the next
+request on it, and then reports an error. When reached: the connection is closed."""
+HTTP_PAUSE_MS_MAX = 60_000
+"""Maximum time for the head of an HTTP request, and between two parts of its body, as in nginx.
+When reached: the connection is closed."""
+
 DRAIN_SECONDS: Final = 5
 """Maximum time for open calls after `close`. When reached: they are cancelled, and answer 503."""
 LAST_SECONDS: Final = CLOSE_SECONDS_MAX - 0.5
@@ -73,7 +81,7 @@ def _protocol(port: GatewayPort, connections_max: int) -> type[HttpToolsProtocol
             if len(self.connections) > connections_max:
                 port.count("connections_turned_away")
                 transport.abort()
-            self._close_after(limits.HTTP_IDLE_MS_MAX)
+            self._close_after(HTTP_IDLE_MS_MAX)
 
         def connection_lost(self, exc: Exception | None) -> None:
             super().connection_lost(exc)
@@ -127,10 +135,10 @@ def _protocol(port: GatewayPort, connections_max: int) -> type[HttpToolsProtocol
             if cycle is not None and not cycle.response_complete:
                 self._unset_keepalive_if_required()
                 if cycle.more_body:
-                    self._close_after(limits.HTTP_PAUSE_MS_MAX)
+                    self._close_after(HTTP_PAUSE_MS_MAX)
             elif self.scope is not self._begun:
                 self._begun = self.scope
-                self._close_after(limits.HTTP_PAUSE_MS_MAX)
+                self._close_after(HTTP_PAUSE_MS_MAX)
 
         def _close_after(self, milliseconds: int) -> None:
             self._unset_keepalive_if_required()
@@ -217,7 +225,7 @@ class HttpServer:
             lifespan="off",
             access_log=False,
             log_config=None,
-            timeout_keep_alive=limits.HTTP_IDLE_MS_MAX // 1_000,
+            timeout_keep_alive=HTTP_IDLE_MS_MAX // 1_000,
             timeout_graceful_shutdown=DRAIN_SECONDS,
             limit_concurrency=connections_max - connections_max // 8,
             backlog=BACKLOG,
@@ -264,13 +272,13 @@ class HttpServer:
                 unread[connection] = connection.scope, size
         self._unread = unread
         self._look = asyncio.get_running_loop().call_later(
-            limits.HTTP_PAUSE_MS_MAX / 1_000, self._end_unread
+            HTTP_PAUSE_MS_MAX / 1_000, self._end_unread
         )
 
     async def _serve_on(self, listening: BoundedSocket, **tls: Any) -> Server:
         loop = asyncio.get_running_loop()
         if tls:  # This time begins when the client may still have to read a large answer.
-            tls["ssl_shutdown_timeout"] = limits.HTTP_PAUSE_MS_MAX / 1_000
+            tls["ssl_shutdown_timeout"] = HTTP_PAUSE_MS_MAX / 1_000
         return await aiofastnet.create_server(
             loop, self._connection, sock=listening, backlog=BACKLOG, **tls
         )

@@ -15,7 +15,6 @@ from collections.abc import Collection, Sequence
 from zmqim.bus.effects import Send
 from zmqim.bus.replication import BootCode, BootRequest, BootResult
 from zmqim.ids import NodeName
-from zmqim.limits import BOOT_REPEAT_MS, VOTE_WITHOUT_GRANT_MS
 from zmqim.meta.operations import (
     Accepted,
     BootGrant,
@@ -30,6 +29,12 @@ from zmqim.meta.operations import (
 from zmqim.meta.record import BirthRecord
 from zmqim.meta.state import MetaState
 from zmqim.ring.document import RingDocument, StorageLike
+
+BOOT_REPEAT_MS = 200
+"""Interval at which a storage that starts repeats its request for a grant of the meta group."""
+VOTE_WITHOUT_GRANT_MS = 3_000
+"""Maximum time for which a storage that starts waits for the meta group's grant. When reached: its
+replicas of partitions vote without the grant."""
 
 _PASSING = (MetaReason.NOT_FOUNDED, MetaReason.NAME_TAKEN, MetaReason.NOT_REGISTERED)
 """Refusals that may turn into a grant later. The storage asks again."""

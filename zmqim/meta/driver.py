@@ -26,7 +26,6 @@ from zmqim.errors import WireError
 from zmqim.ids import NodeName
 from zmqim.limits import (
     META_PROPOSAL_REPEAT_MS,
-    META_PROPOSALS_MAX,
     REPORT_AGE_MS_MAX,
     SNAPSHOTS_PER_NODE_MAX,
     STEP_REPEAT_MS,
@@ -43,6 +42,10 @@ from zmqim.meta.state import MetaState
 from zmqim.meta.steps import Observed, Wait, Wish, next_wish
 from zmqim.raft.config import GroupConfig, Place, Step, StepKind, stepped
 from zmqim.raft.state import GROUP_BYTES
+
+META_PROPOSALS_MAX = 256
+"""Maximum number of operations that the driver proposes each time it looks. When reached: the
+others follow the next time."""
 
 
 class Plan(NamedTuple):

@@ -20,10 +20,13 @@ from typing import Final
 from zmqim.bus.keys import NO_KEY
 from zmqim.errors import DeadlinePassed, NotRunning, UsageError
 from zmqim.formats.saved_text import as_seen, read_saved_text
-from zmqim.limits import BUS_KEY_COMMAND_MS
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder, random_text, write_whole
 from zmqim.topology.values import Topology
+
+BUS_KEY_COMMAND_MS = 10_000
+"""Maximum time for which `zmqim keys bus` waits until all processes of this host use the changed
+keys. When reached: the command ends with exit code 7."""
 
 BUS_KEY_VARIABLE: Final = "ZMQIM_BUS_KEY"
 BUS_KEY_CHARACTERS_MIN: Final = 32

@@ -19,7 +19,13 @@ import orjson
 
 from zmqim import limits
 from zmqim.errors import DeadlinePassed, NotRunning
+from zmqim.limits import MB
 from zmqim.telemetry.json_line import json_line
+
+CONTROL_CLIENTS_MAX = 16
+"""Maximum number of open requests per control socket. When reached: the oldest is closed."""
+CONTROL_BYTES_MAX = 4 * MB
+"""Maximum size of an answer on a control socket. When reached: the command gives up."""
 
 Answer = Callable[[], Mapping[str, object]]
 AnswerAbout = Callable[[str], Mapping[str, object]]
@@ -51,7 +57,7 @@ class ControlServer:
         self._path.unlink(missing_ok=True)
         with _reachable(folder, name) as address:
             self._socket.bind(address)
-        self._socket.listen(8 * limits.CONTROL_CLIENTS_MAX)
+        self._socket.listen(8 * CONTROL_CLIENTS_MAX)
         self._epoll = select.epoll()
         self._epoll.register(self._socket, _NEW_CLIENTS)
         self._clients: dict[int, _Client] = {}
@@ -108,7 +114,7 @@ class ControlServer:
             return -1  # The client has left already, or there is no free descriptor.
         self._epoll.modify(self._socket, _NEW_CLIENTS)  # Report the next client that waits.
         connection.setblocking(False)
-        if len(self._clients) >= limits.CONTROL_CLIENTS_MAX:
+        if len(self._clients) >= CONTROL_CLIENTS_MAX:
             self._drop(next(iter(self._clients)))
         self._clients[connection.fileno()] = _Client(connection)
         self._epoll.register(connection, select.EPOLLIN)
@@ -187,7 +193,7 @@ def _all_of(connection: socket.socket) -> bytes:
     answer = bytearray()
     while data := connection.recv(65_536):
         answer += data
-        if len(answer) > limits.CONTROL_BYTES_MAX:
+        if len(answer) > CONTROL_BYTES_MAX:
             break
     return bytes(answer)
 

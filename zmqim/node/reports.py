@@ -16,8 +16,11 @@ from typing import Any, Final
 
 import orjson
 
-from zmqim import limits
 from zmqim.telemetry.json_line import json_line
+
+REPORT_LINE_BYTES_MAX = 4_096
+"""Maximum length of a line to the supervisor, so that the line is written whole or not at all
+(PIPE_BUF). When reached: the line stands only in the log file."""
 
 _READY = b"ready"
 _TOPOLOGY = b"topology"
@@ -47,7 +50,7 @@ class ReportWriter:
     def record(self, _level: str, event: dict[str, Any]) -> None:
         event.pop("exception", None)
         line = json_line(event)
-        if len(line) < limits.REPORT_LINE_BYTES_MAX and self._unread() < RECORDS_BYTES_MAX:
+        if len(line) < REPORT_LINE_BYTES_MAX and self._unread() < RECORDS_BYTES_MAX:
             self._write(line)
 
     def _unread(self) -> int:

@@ -22,10 +22,15 @@ from types import FrameType
 from zmqim import limits
 from zmqim.bus.messages import Role
 
+ORPHAN_ROUTER_MS_MAX = 3_000
+"""Maximum time for which a router without a supervisor waits for the gateways to end."""
+ORPHAN_STORAGE_MS_MAX = 6_000
+"""Maximum time for which a storage without a supervisor waits for the routers to end."""
+
 ORPHAN_MS_MAX = {
     Role.GATEWAY: 0,
-    Role.ROUTER: limits.ORPHAN_ROUTER_MS_MAX,
-    Role.STORAGE: limits.ORPHAN_STORAGE_MS_MAX,
+    Role.ROUTER: ORPHAN_ROUTER_MS_MAX,
+    Role.STORAGE: ORPHAN_STORAGE_MS_MAX,
 }
 
 

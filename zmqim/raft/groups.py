@@ -29,11 +29,7 @@ from zmqim.errors import WireError
 from zmqim.ids import NodeName, NodeUuid
 from zmqim.limits import (
     CLOCK_JUMP_MS,
-    ELECTION_FALLBACK_MS,
-    ELECTION_RETRY_MS,
-    ELECTION_STAGGER_MS,
     FAR_BEHIND_ENTRIES,
-    HAND_AWAY_MS,
     HAND_HOME_MS,
     LEADER_LOST_MS,
     NODE_HEARTBEAT_MS,
@@ -48,6 +44,17 @@ from zmqim.raft.state import Role
 
 if TYPE_CHECKING:
     from random import Random
+
+ELECTION_STAGGER_MS = 150
+"""Pause between the candidates of a group, by their rank. Each candidate adds a random time of up
+to the same length."""
+ELECTION_RETRY_MS = 500
+"""Pause after an election without a winner. Each candidate adds a random time of up to the same
+length."""
+ELECTION_FALLBACK_MS = 10_000
+"""Time after which a replica starts an election if no NodeHeartbeat names a leader of its group."""
+HAND_AWAY_MS = 500
+"""Interval at which a storage with a full disk tries to transfer its leadership."""
 
 
 class MultiRaft:

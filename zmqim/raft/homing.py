@@ -10,9 +10,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from zmqim.ids import NodeName
-from zmqim.limits import HAND_HOME_COUNT, HAND_HOME_MS, QUORUM_SILENCE_MS
+from zmqim.limits import HAND_HOME_MS, QUORUM_SILENCE_MS
 from zmqim.raft.core import RaftCore
 from zmqim.raft.peers import Peers
+
+HAND_HOME_COUNT = 16
+"""Maximum number of groups per transfer whose leadership returns to the preferred storage. When
+reached: the other groups follow after HAND_HOME_MS."""
 
 Preference = Mapping[int, Sequence[NodeName]]
 """By group: the storages that should lead it, the best one first."""

@@ -12,18 +12,17 @@ from typing import Final
 
 from zmqim.bus.replication import GroupPulse
 from zmqim.ids import NodeName, NodeUuid
-from zmqim.limits import (
-    CLOCK_JUMP_MS,
-    CLOCK_KNOWN_MS,
-    LEADER_LOST_MS,
-    LEADER_SILENCE_MS,
-    QUORUM_SILENCE_MS,
-    UNKNOWN_REPLICAS_MAX,
-)
+from zmqim.limits import CLOCK_JUMP_MS, LEADER_LOST_MS, LEADER_SILENCE_MS, QUORUM_SILENCE_MS
 from zmqim.raft.config import Place
 from zmqim.raft.core import RaftCore
 from zmqim.raft.pulses import HeldPulses, ToldPulses
 from zmqim.raft.state import GROUP_BYTES
+
+UNKNOWN_REPLICAS_MAX = 16_384
+"""Maximum number of replicas that a storage remembers although it has no configuration that names
+them. When reached: the storage forgets the one that was silent for longest."""
+CLOCK_KNOWN_MS = 60_000
+"""Maximum age of the time that another storage told. When reached: its clock no longer counts."""
 
 NEVER: Final = 1 << 61
 """Later than any time and any round. Compiled code needs slow big integers from 2^62 on."""

@@ -18,7 +18,10 @@ from typing import Final
 from xxhash import xxh3_64_intdigest
 
 from zmqim.bus.replication import LOG_VERSION, GroupPulse, NodeHeartbeat, NodeHeartbeatEcho
-from zmqim.limits import ROUNDS_OPEN_MAX
+
+ROUNDS_OPEN_MAX = 256
+"""Maximum number of NodeHeartbeats whose answers may still come. When reached: the oldest one no
+longer confirms reads."""
 
 _PULSE: Final = Struct(">H8sQQQQ")
 

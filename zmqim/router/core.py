@@ -41,7 +41,7 @@ from zmqim.bus.messages import (
 from zmqim.bus.replication import Leading
 from zmqim.chat.channels import route_key_of_user
 from zmqim.ids import Milliseconds, NodeName, PartitionId
-from zmqim.limits import GATEWAY_AWAY_MS_MAX, PRESENCE_SETTLE_MS_MAX, PRESENCE_SETTLE_MS_MIN
+from zmqim.limits import GATEWAY_AWAY_MS_MAX
 from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import partition_of
 from zmqim.router.blind_spells import BlindSpells
@@ -55,6 +55,13 @@ from zmqim.topology.values import Topology
 
 if TYPE_CHECKING:
     from random import Random
+
+PRESENCE_SETTLE_MS_MIN = 1_000
+"""Minimum time from the start of a router to its first delivery, for the gateways to report their
+sessions."""
+PRESENCE_SETTLE_MS_MAX = 3_000
+"""Maximum time for which a new router waits for the sessions of all gateways. When reached: it
+begins with the sessions that it knows."""
 
 PLAN_NUMBER_BITS: Final = 48
 _GATEWAY: Final = int(Role.GATEWAY)

@@ -29,13 +29,15 @@ from zmqim.chat.notices import UserNotice
 from zmqim.chat.operations import decode_send
 from zmqim.errors import WireError
 from zmqim.ids import NodeName, PartitionId
-from zmqim.limits import (
-    BATCH_BYTES_MAX,
-    BATCH_ITEMS_MAX,
-    DIRTY_CHANNELS_MAX,
-    GATEWAY_CREDIT_BYTES,
-)
+from zmqim.limits import BATCH_BYTES_MAX, BATCH_ITEMS_MAX, MB
 from zmqim.router.fanout_lists import PlanList
+
+GATEWAY_CREDIT_BYTES = 8 * MB
+"""Maximum size of unacknowledged deliveries per router and gateway. When reached: the router sends
+no more messages, and tells the gateway later which messages to read from the log."""
+DIRTY_CHANNELS_MAX = 100_000
+"""Maximum number of dirty marks per router and gateway. When reached: all marks of the channel that
+was marked first are dropped and counted."""
 
 DELIVERY_OVERHEAD_BYTES: Final = 64
 """Size that the credit counts for each delivery in addition to the operation."""

@@ -10,7 +10,10 @@ from collections.abc import Iterable
 
 from zmqim.bus.messages import Login, OnlineQuery
 from zmqim.ids import NodeName
-from zmqim.limits import EARLY_REQUESTS_MAX
+
+EARLY_REQUESTS_MAX = 10_000
+"""Maximum number of logins and questions about online users that a new router keeps until it knows
+all sessions. When reached: the router drops further ones, and the gateways retry them."""
 
 
 def must_wait(request: Login | OnlineQuery) -> bool:

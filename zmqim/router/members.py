@@ -23,11 +23,14 @@ from zmqim.errors import WireError
 from zmqim.ids import Channel, Milliseconds, PartitionId
 from zmqim.limits import (
     LEADER_RETRY_MS_MAX,
-    MEMBER_SNAPSHOTS_MAX,
     MEMBERS_PAGE_MAX,
     NOT_LEADER_RETRY_MS,
     REQUEST_RETRY_MS,
 )
+
+MEMBER_SNAPSHOTS_MAX = 10_000
+"""Maximum number of member lists that a router caches. When reached: the least recently used one is
+dropped."""
 
 NOT_TOLD: Final = -1
 

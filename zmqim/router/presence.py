@@ -14,7 +14,11 @@ from zmqim.bus.messages import OnlineSession, PresenceEntry, ShardDigest
 from zmqim.bus.presence import entry_hash
 from zmqim.chat.codes import MASTER, Reason
 from zmqim.ids import Milliseconds, NodeName
-from zmqim.limits import LINK_SILENCE_MS_MAX, PRESENCE_DIGEST_MS, PRESENCE_TTL_MS
+from zmqim.limits import LINK_SILENCE_MS_MAX, PRESENCE_DIGEST_MS
+
+PRESENCE_TTL_MS = 3 * PRESENCE_DIGEST_MS
+"""Maximum time without a digest from a gateway. When reached: the router drops the gateway's
+sessions."""
 
 KICK_TEXT: Final = "signed in on another device"
 CONFLICT_AGE_MS: Final = PRESENCE_DIGEST_MS + 1_000

@@ -13,7 +13,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from zmqim.ids import Milliseconds, NodeName
-from zmqim.limits import REACH_REPORT_MS, REACH_RISE_MS
+
+REACH_RISE_MS = 2_000
+"""Time for which a router must reach further gateways before it reports them."""
+REACH_REPORT_MS = 250
+"""Minimum time between two reports of a router's reach."""
 
 
 class Reach:

@@ -15,12 +15,16 @@ from zmqim.bus.endpoint import Endpoint, feed, perform_send
 from zmqim.bus.messages import Load
 from zmqim.bus.sockets import Sockets
 from zmqim.ids import Milliseconds, WallMilliseconds
-from zmqim.limits import MB, ROUTER_DRAIN_MS_MAX
+from zmqim.limits import MB
 from zmqim.process import ProcessContext
 from zmqim.ring.document import ring_of
 from zmqim.router.core import RouterCore
 from zmqim.telemetry.memory import resident_bytes
 from zmqim.version import build_text
+
+ROUTER_DRAIN_MS_MAX = 1_000
+"""Maximum time for which a router that stops waits for answers to the gateways. When reached: it
+stops."""
 
 WAIT_MS_MAX: Final = 1_000
 """Maximum wait in one poll. Heartbeats usually end the wait earlier."""

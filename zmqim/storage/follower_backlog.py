@@ -9,15 +9,15 @@ from __future__ import annotations
 
 import sys
 
-from zmqim.limits import (
-    FOLLOWER_APPLY_BYTES,
-    FOLLOWER_APPLY_MS,
-    FOLLOWER_GROWTH_MS,
-    FOLLOWER_LATE_MS,
-    FOLLOWER_PAUSE_MS,
-)
+from zmqim.limits import FOLLOWER_APPLY_BYTES, FOLLOWER_APPLY_MS, FOLLOWER_LATE_MS
 from zmqim.raft.peers import NEVER
 from zmqim.storage.partition.partition import Partition
+
+FOLLOWER_PAUSE_MS = 4
+"""Pause between two turns in which a follower applies entries."""
+FOLLOWER_GROWTH_MS = 12
+"""After FOLLOWER_LATE_MS, a follower's part grows by FOLLOWER_APPLY_BYTES in this time. Example:
+84 ms after the entries are due, a turn applies 6 KB."""
 
 
 class FollowerBacklog:

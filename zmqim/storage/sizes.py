@@ -7,16 +7,23 @@ from typing import NamedTuple
 from zmqim.limits import (
     DAY_MS,
     DIGEST_ENTRIES,
-    ERASE_WAIT_MS,
     FAR_BEHIND_ENTRIES,
-    GARBAGE_ROWS_MAX,
     JOURNAL_ENTRIES_KEPT,
     SEAL_LOOK_MS,
     SEGMENT_BYTES,
     SNAPSHOT_CHUNK_BYTES,
     SNAPSHOT_CHUNK_ROWS_MAX,
-    STATE_WRITE_MS,
 )
+
+STATE_WRITE_MS = 100
+"""Time for which applied rows are collected in memory before one synced write. After a crash the
+storage computes them again from the journal."""
+GARBAGE_ROWS_MAX = 64
+"""Maximum number of rows of a replaced or removed replica that one turn deletes. When reached: the
+others follow after GARBAGE_PAUSE_MS."""
+ERASE_WAIT_MS = 3_600_000
+"""Time after which the content of a deleted message begins to leave the disk, so that the deletions
+of an hour share the work."""
 
 
 class Sizes(NamedTuple):

@@ -39,7 +39,7 @@ from pathlib import Path
 from typing import Final
 
 from zmqim.errors import DamagedData, ZmqimError
-from zmqim.limits import JOURNAL_GENERATION_BYTES, KB, MB, WRITE_BUFFER_BYTES
+from zmqim.limits import KB, MB, WRITE_BUFFER_BYTES
 from zmqim.store.folder.damage import damaged
 from zmqim.store.folder.files import create_folder, disk_errors, sync_folder
 from zmqim.store.interface import JournalBatch, LoadedPartition, Rows
@@ -65,6 +65,9 @@ from zmqim.store.leveldb.database import (
     remove_some,
     set_dead,
 )
+
+JOURNAL_GENERATION_BYTES = 256 * MB
+"""Size at which a storage begins a new generation of its journal."""
 
 JOURNAL_CACHE_BYTES: Final = 8 * MB
 JOURNAL_OPEN_FILES_MAX: Final = 128

@@ -7,7 +7,15 @@ import resource
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from zmqim.limits import CLIENT_LISTENERS_LINGERING_MAX, HEAR_ALL_MAX, HTTP_CONNECTIONS_MAX, MB
+from zmqim.limits import HEAR_ALL_MAX, MB
+
+HTTP_CONNECTIONS_MAX = 4_096
+"""Maximum number of connections to the HTTP API per gateway, or fewer if the gateway may open few
+files. When reached: a new connection is closed at once. Above seven eighths of the maximum, calls
+get HTTP 503."""
+CLIENT_LISTENERS_LINGERING_MAX = 400
+"""Maximum number of ended connections per listener that wait for their clients to close them, or
+fewer if the gateway may open few files. When reached: ended connections are closed at once."""
 
 FILES_MAX: Final = 1_048_576
 """Maximum number of open files that a process asks for. A higher number only makes the kernel's

@@ -15,7 +15,11 @@ from contextlib import suppress
 from struct import Struct
 from typing import Final
 
-from zmqim.limits import BACKGROUND_NICENESS, TIME_SLICE_US
+from zmqim.limits import BACKGROUND_NICENESS
+
+TIME_SLICE_US = 400
+"""Time slice for which the processes of a cluster ask. It must be shorter than the usual slice of
+Linux, which is 700 µs or more."""
 
 _SCHED_SETATTR: Final = {"x86_64": 314, "aarch64": 274}
 """The number of the system call, by processor. Python has no function for this call."""

@@ -18,11 +18,17 @@ from typing import TYPE_CHECKING, Any, cast
 
 import orjson
 
-from zmqim import limits
+from zmqim.limits import MB
 from zmqim.telemetry.json_line import json_line
 
 if TYPE_CHECKING:
     from structlog.typing import FilteringBoundLogger
+
+LOG_FILE_BYTES_MAX = 8 * MB
+"""Maximum size of a process's log file. When reached: it is renamed to `.1`, and a new file
+begins."""
+LOG_FILES_KEPT = 2
+"""Number of log files per process. When reached: the oldest is deleted."""
 
 Watcher = Callable[[str, dict[str, Any]], None]
 """A function that is called with (level, event) for every record of level warning or above."""
@@ -163,8 +169,8 @@ class _LogFile(RotatingFileHandler):
     def __init__(self, path: Path, process: str) -> None:
         super().__init__(
             path,
-            maxBytes=limits.LOG_FILE_BYTES_MAX,
-            backupCount=limits.LOG_FILES_KEPT - 1,
+            maxBytes=LOG_FILE_BYTES_MAX,
+            backupCount=LOG_FILES_KEPT - 1,
             encoding="utf-8",
             delay=True,
         )

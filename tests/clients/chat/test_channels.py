@@ -15,7 +15,8 @@ from helpers.real.running_cluster import wait_for
 
 from zmqim.chat.channels import uid_list_id
 from zmqim.chat.codes import MessageFlag
-from zmqim.limits import READ_DEADLINE_MS, SYSTEM_UIDS_READ_MS
+from zmqim.gateway.requests.system_uids import SYSTEM_UIDS_READ_MS
+from zmqim.limits import READ_DEADLINE_MS
 
 PERSON = 1
 GROUP, SERVICE, COMMUNITY, TOPIC, INFO, DATA = 2, 3, 4, 5, 6, 7

@@ -10,7 +10,7 @@ from helpers.clients.http_calls import Api
 from helpers.clients.raw_client import APP, WEB, RawClient, reason_for
 
 from zmqim.chat.channels import person_channel_id
-from zmqim.limits import ONLINE_ASKED_MAX
+from zmqim.gateway.shell import ONLINE_ASKED_MAX
 from zmqim.wkproto.packets import Disconnect
 
 

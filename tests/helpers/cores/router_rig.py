@@ -28,10 +28,9 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.notices import MembersNotice, MessageNotice, Notice
 from zmqim.chat.operations import SendMessage
 from zmqim.ids import Incarnation, Milliseconds, NodeName, NodeUuid, PartitionId
-from zmqim.limits import PRESENCE_SETTLE_MS_MAX
 from zmqim.ring.document import RingDocument
 from zmqim.ring.partitions import partition_of
-from zmqim.router.core import RouterCore
+from zmqim.router.core import PRESENCE_SETTLE_MS_MAX, RouterCore
 
 PARTITIONS = 8
 GATEWAY_1 = NodeName("gateway-1")

@@ -14,13 +14,13 @@ import pytest
 from helpers.real import plain_up
 from helpers.real.running_cluster import wait_for
 
-from zmqim import limits
 from zmqim.errors import AlreadyRunning
 from zmqim.ids import NodeName
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
+from zmqim.node.stopping import ORPHAN_ROUTER_MS_MAX, ORPHAN_STORAGE_MS_MAX
 from zmqim.node.supervising.supervision import Removed
-from zmqim.node.supervising.supervisor import RENEW
+from zmqim.node.supervising.supervisor import LOG_TAIL_LINES, RENEW
 
 EVERYONE = ("gateway-1", "gateway-2", "router-1", "storage-1")
 
@@ -152,7 +152,7 @@ def test_a_deaf_gateway_does_not_hold_orphaned_routers_and_storages_for_ever(pla
     wait_for(lambda: "storage-1" in plain.order(), 10, "the storage ends")
     waited_ms = (time.monotonic() - began) * 1000
     assert plain.order() == ["gateway-1", "router-1", "storage-1"]
-    assert limits.ORPHAN_ROUTER_MS_MAX * 0.9 < waited_ms < limits.ORPHAN_STORAGE_MS_MAX + 2_000
+    assert ORPHAN_ROUTER_MS_MAX * 0.9 < waited_ms < ORPHAN_STORAGE_MS_MAX + 2_000
 
 
 def test_orphans_hold_the_lock_and_a_new_supervisor_waits_for_them(plain: Plain) -> None:
@@ -201,7 +201,7 @@ def test_a_crash_loop_is_shown_and_the_others_go_on(plain: Plain) -> None:
     assert "cannot start  reason=it is broken" in shown
     assert "a last word on stderr" in shown
     log = shown.partition("Its log:\n")[2].partition("The other processes continue")[0]
-    assert len(log.splitlines()) == limits.LOG_TAIL_LINES
+    assert len(log.splitlines()) == LOG_TAIL_LINES
     assert plain.end(signal.SIGTERM) == 0
 
 

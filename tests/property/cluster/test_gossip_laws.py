@@ -10,10 +10,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zmqim.bus.messages import Heartbeat, Load, Member, MemberState, Role
-from zmqim.gossip.membership import Membership
+from zmqim.gossip.membership import SUSPECT_TO_DOWN_MS, Membership
 from zmqim.gossip.table import merge
 from zmqim.ids import NodeName
-from zmqim.limits import SUSPECT_TO_DOWN_MS
 
 CLAIMS = st.builds(
     Member,

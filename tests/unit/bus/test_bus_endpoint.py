@@ -16,7 +16,7 @@ from helpers.real.bus_world import BusWorld, now_ms, topology_text
 
 from tools.ports import free_port
 from zmqim.bus.effects import Peer, Send, View
-from zmqim.bus.endpoint import Endpoint, ViewChanged, feed, perform_send
+from zmqim.bus.endpoint import ACK_DELAY_MS_MAX, Endpoint, ViewChanged, feed, perform_send
 from zmqim.bus.frames.codes import MESSAGE_CODES
 from zmqim.bus.frames.envelope import HEADER, PREFIX, Codec, append, seal
 from zmqim.bus.messages import (
@@ -36,7 +36,7 @@ from zmqim.bus.peers.link_events import PeerDown, PeerUp, Received
 from zmqim.bus.sockets import FromDialed, Sent
 from zmqim.errors import EXIT_REFUSED, PortInUse
 from zmqim.ids import ClusterId, Incarnation, Milliseconds, NodeName, NodeUuid, WallMilliseconds
-from zmqim.limits import ACK_DELAY_MS_MAX, LINK_SILENCE_MS_MAX, PEER_QUEUE_MESSAGES_MAX
+from zmqim.limits import LINK_SILENCE_MS_MAX, PEER_QUEUE_MESSAGES_MAX
 from zmqim.topology import parse
 
 EVERYONE = ("storage-1", "router-1", "gateway-1")

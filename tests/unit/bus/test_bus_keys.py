@@ -19,10 +19,10 @@ from tools.ports import free_port
 from zmqim.bus.frames.envelope import Codec
 from zmqim.bus.keys import NO_KEY, without_key
 from zmqim.bus.messages import DeliverAck, Hello, Propose, RoutedItem
-from zmqim.bus.sockets import KeyRefused, Sockets
+from zmqim.bus.peers.strangers import STRANGERS_MAX
+from zmqim.bus.sockets import BUS_KEY_ROUNDS, KeyRefused, Sockets
 from zmqim.errors import EXIT_REFUSED
 from zmqim.ids import Incarnation, NodeName, NodeUuid
-from zmqim.limits import BUS_KEY_ROUNDS, STRANGERS_MAX
 from zmqim.topology import parse
 
 ALL = ("storage-1", "router-1", "gateway-1")

@@ -36,16 +36,9 @@ from zmqim.bus.peers.link_events import (
     Transmit,
 )
 from zmqim.bus.peers.link_table import TRANSITIONS, Occurrence, State
-from zmqim.bus.peers.links import Links, dials
+from zmqim.bus.peers.links import HELLO_RETRY_MS, JOIN_GRACE_MS, JOIN_SETTLED_MS, Links, dials
 from zmqim.ids import Incarnation, Milliseconds, NodeName, NodeUuid
-from zmqim.limits import (
-    HELLO_RETRY_MS,
-    JOIN_GRACE_MS,
-    JOIN_SETTLED_MS,
-    LINK_PING_MS,
-    LINK_SILENCE_MS_MAX,
-    OUTSIDE_GATEWAYS_MAX,
-)
+from zmqim.limits import LINK_PING_MS, LINK_SILENCE_MS_MAX, OUTSIDE_GATEWAYS_MAX
 
 DATA = DeliverAck(1)
 ROLES = {

@@ -22,6 +22,8 @@ from tools.ports import free_port
 from zmqim.bus.frames.envelope import Codec
 from zmqim.bus.messages import Hello
 from zmqim.bus.sockets import (
+    BUS_RECEIVE_FRAMES_MAX,
+    TURN_BYTES_MAX,
     Arrival,
     Connected,
     FromAccepted,
@@ -36,12 +38,10 @@ from zmqim.errors import PortInUse, UsageError
 from zmqim.ids import ClusterId, Incarnation, NodeName, NodeUuid
 from zmqim.limits import (
     BUS_FRAME_BYTES_MAX,
-    BUS_RECEIVE_FRAMES_MAX,
     BUS_SEND_FRAMES_MAX,
     LINK_PING_MS,
     LINK_SILENCE_MS_MAX,
     PROCESSES_MAX,
-    TURN_BYTES_MAX,
     TURN_FRAMES_MAX,
 )
 

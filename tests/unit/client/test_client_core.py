@@ -8,6 +8,8 @@ import pytest
 from msgspec.structs import replace
 
 from zmqim.client.core import (
+    CLIENT_RETRY_MS_MAX,
+    CLIENT_RETRY_MS_MIN,
     ClientClosed,
     ClientCore,
     Deliver,
@@ -33,8 +35,6 @@ from zmqim.limits import (
     CLIENT_PING_MS,
     CLIENT_PONG_MS_MAX,
     CLIENT_RECENT_MAX,
-    CLIENT_RETRY_MS_MAX,
-    CLIENT_RETRY_MS_MIN,
     CLIENT_SENDACK_MS_MAX,
     CLIENT_WAITING_MAX,
     PAYLOAD_BYTES_MAX,

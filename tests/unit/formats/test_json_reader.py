@@ -9,8 +9,14 @@ import pytest
 from msgspec import Meta
 
 from zmqim.errors import WireError
-from zmqim.formats.json_reader import AMOUNT, BASE64, JsonObject, JsonReader, plain_text
-from zmqim.limits import HALF_PAIRS_MAX
+from zmqim.formats.json_reader import (
+    AMOUNT,
+    BASE64,
+    HALF_PAIRS_MAX,
+    JsonObject,
+    JsonReader,
+    plain_text,
+)
 
 
 class Header(JsonObject):

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from math import inf
 
-from zmqim.gossip.detector import Arrivals, LocalHealth, phi_of
-from zmqim.limits import HEARTBEAT_MS, LOCAL_HEALTH_MAX, PHI_WINDOW_COUNT
+from zmqim.gossip.detector import LOCAL_HEALTH_MAX, PHI_WINDOW_COUNT, Arrivals, LocalHealth, phi_of
+from zmqim.limits import HEARTBEAT_MS
 
 
 def test_phi_eight_lies_five_point_six_deviations_above_the_mean() -> None:

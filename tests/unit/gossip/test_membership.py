@@ -10,20 +10,22 @@ from msgspec.structs import replace
 
 from zmqim.bus.effects import View
 from zmqim.bus.messages import Heartbeat, Load, Member, MemberState, Role, Suspicion
-from zmqim.gossip.membership import CHECK_MS, TRANSITIONS, Evidence, Expected, Membership
-from zmqim.ids import NodeName
-from zmqim.layout import FEATURE_LEVEL
-from zmqim.limits import (
-    CENSUS_BUILDS_MAX,
-    HEARTBEAT_FRAME_BYTES_MAX,
-    HEARTBEAT_MS,
-    LINK_SILENCE_MS_MAX,
-    PROCESSES_MAX,
+from zmqim.bus.sockets import HEARTBEAT_FRAME_BYTES_MAX
+from zmqim.gossip.census import CENSUS_BUILDS_MAX
+from zmqim.gossip.membership import (
+    CHECK_MS,
     PUSH_PULL_MS,
     SEEDS_AGAIN_MS,
     SUSPECT_TO_DOWN_MS,
     SUSPICIONS_MAX,
+    TRANSITIONS,
+    Evidence,
+    Expected,
+    Membership,
 )
+from zmqim.ids import NodeName
+from zmqim.layout import FEATURE_LEVEL
+from zmqim.limits import HEARTBEAT_MS, LINK_SILENCE_MS_MAX, PROCESSES_MAX
 
 RING = b"ringhash"
 ROUTER, STORAGE, GATEWAY = NodeName("router-1"), NodeName("storage-1"), NodeName("gateway-1")

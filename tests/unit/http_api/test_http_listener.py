@@ -16,7 +16,6 @@ import pytest
 from helpers.cores.http_rig import KEY, HttpRig
 from helpers.machine.certificates import Authority
 
-from zmqim import limits
 from zmqim.gateway.listeners import entrance
 from zmqim.gateway.plugin import Answer
 from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
@@ -86,8 +85,8 @@ async def read_until_closed(reader: asyncio.StreamReader) -> bytes:
 def test_a_client_that_stops_sending_is_disconnected(
     parts: list[bytes], answers: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(limits, "HTTP_IDLE_MS_MAX", 1_000)
-    monkeypatch.setattr(limits, "HTTP_PAUSE_MS_MAX", 100)
+    monkeypatch.setattr("zmqim.http_api.http_server.HTTP_IDLE_MS_MAX", 1_000)
+    monkeypatch.setattr("zmqim.http_api.http_server.HTTP_PAUSE_MS_MAX", 100)
 
     async def received() -> bytes:
         async with connection(HttpRig()) as (reader, writer):
@@ -101,8 +100,8 @@ def test_a_client_that_stops_sending_is_disconnected(
 
 
 def test_a_call_may_take_longer_than_a_client_may_wait(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(limits, "HTTP_IDLE_MS_MAX", 1_000)
-    monkeypatch.setattr(limits, "HTTP_PAUSE_MS_MAX", 1_000)
+    monkeypatch.setattr("zmqim.http_api.http_server.HTTP_IDLE_MS_MAX", 1_000)
+    monkeypatch.setattr("zmqim.http_api.http_server.HTTP_PAUSE_MS_MAX", 1_000)
     rig = HttpRig()
     ask = rig.port.ask
 
@@ -266,7 +265,7 @@ async def connections_of(listener: HttpListener) -> set[Any]:
 
 
 def test_a_client_that_reads_nothing_is_disconnected(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(limits, "HTTP_PAUSE_MS_MAX", 200)
+    monkeypatch.setattr("zmqim.http_api.http_server.HTTP_PAUSE_MS_MAX", 200)
     monkeypatch.setattr(http_server, "make_app", lambda *_, **__: answer_at_length)
 
     async def received() -> bytes:

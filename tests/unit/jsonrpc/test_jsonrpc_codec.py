@@ -9,12 +9,12 @@ from typing import Any
 import pytest
 
 from zmqim.errors import WireError
+from zmqim.formats.json_reader import HALF_PAIRS_MAX
 from zmqim.jsonrpc.codec import ServerCodec, Taken
 from zmqim.jsonrpc.texts import received
 from zmqim.limits import (
     CONNECT_FRAME_BYTES_MAX,
     FRAME_BYTES_MAX,
-    HALF_PAIRS_MAX,
     JSONRPC_REQUESTS_OPEN_MAX,
     PAYLOAD_BYTES_MAX,
     STRING_BYTES_MAX,

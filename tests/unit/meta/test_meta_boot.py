@@ -9,8 +9,7 @@ from helpers.replication.meta_group import MetaGroup
 from zmqim.bus.effects import Send
 from zmqim.bus.replication import BootCode, BootRequest, BootResult
 from zmqim.ids import NodeName
-from zmqim.limits import BOOT_REPEAT_MS, VOTE_WITHOUT_GRANT_MS
-from zmqim.meta.boot import Boot, answered, requested
+from zmqim.meta.boot import BOOT_REPEAT_MS, VOTE_WITHOUT_GRANT_MS, Boot, answered, requested
 from zmqim.meta.operations import BootGrant, RegisterNode
 from zmqim.meta.rows import NodeState
 

@@ -11,7 +11,13 @@ import pytest
 from zmqim.bus.keys import NO_KEY
 from zmqim.errors import DeadlinePassed, UsageError
 from zmqim.node import bus_keys
-from zmqim.node.bus_keys import BusKeys, generation_of, new_bus_key, read_bus_keys, write_bus_keys
+from zmqim.node.bus_keys import (
+    BusKeys,
+    generation_of,
+    new_bus_key,
+    read_bus_keys,
+    write_bus_keys,
+)
 from zmqim.node.folders import DataFolder
 from zmqim.topology import load, shipped
 from zmqim.topology.values import Topology

@@ -14,9 +14,8 @@ from pathlib import Path
 import pytest
 from helpers.real.running_cluster import wait_for
 
-from zmqim import limits
 from zmqim.errors import DeadlinePassed, NotRunning
-from zmqim.node.control import ControlServer, ask
+from zmqim.node.control import CONTROL_CLIENTS_MAX, ControlServer, ask
 
 
 class Serving:
@@ -87,7 +86,7 @@ def test_silent_oversized_and_vanished_clients_do_not_disturb_others(
     with contextlib.ExitStack() as open_ones:
         idle = [
             open_ones.enter_context(connected(serving, monkeypatch))
-            for _ in range(limits.CONTROL_CLIENTS_MAX + 3)
+            for _ in range(CONTROL_CLIENTS_MAX + 3)
         ]
         assert ask(serving.folder, "router-1", "status")["sessions"] == 3
         wait_for(lambda: _is_closed(idle[0]), 5, "the oldest is closed")

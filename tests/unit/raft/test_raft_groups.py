@@ -20,8 +20,6 @@ from zmqim.bus.replication import (
     VoteRequest,
 )
 from zmqim.limits import (
-    ELECTION_FALLBACK_MS,
-    ELECTION_STAGGER_MS,
     HAND_HOME_MS,
     LEADER_LOST_MS,
     LEADER_SILENCE_MS,
@@ -30,7 +28,7 @@ from zmqim.limits import (
 )
 from zmqim.raft.config import CONF_UNKNOWN, GroupConfig, Place, Step, StepKind
 from zmqim.raft.core import RaftCore
-from zmqim.raft.groups import NEVER, MultiRaft
+from zmqim.raft.groups import ELECTION_FALLBACK_MS, ELECTION_STAGGER_MS, NEVER, MultiRaft
 from zmqim.raft.state import Role
 from zmqim.sim.explorer.replica import GROUP, PARTITION, birth_of, places
 

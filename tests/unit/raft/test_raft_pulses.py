@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from zmqim.bus.replication import LOG_VERSION, GroupPulse, NodeHeartbeat, NodeHeartbeatEcho
-from zmqim.limits import ROUNDS_OPEN_MAX
-from zmqim.raft.pulses import HeldPulses, ToldPulses, digest_of
+from zmqim.raft.pulses import ROUNDS_OPEN_MAX, HeldPulses, ToldPulses, digest_of
 
 GROUP = b"12345678"
 

@@ -54,11 +54,10 @@ from zmqim.limits import (
     LARGE_CHANNEL_UP_COUNT,
     NOT_LEADER_RETRY_MS,
     NOTICES_UNACKED_MAX,
-    PRESENCE_SETTLE_MS_MAX,
-    PRESENCE_SETTLE_MS_MIN,
     REQUEST_RETRY_MS,
 )
 from zmqim.router import members as members_module
+from zmqim.router.core import PRESENCE_SETTLE_MS_MAX, PRESENCE_SETTLE_MS_MIN
 from zmqim.router.members import MemberRead
 
 PARTITION = 3

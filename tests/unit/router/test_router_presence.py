@@ -37,14 +37,10 @@ from zmqim.bus.presence import entry_hash
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.notices import UserNotice
 from zmqim.ids import NodeName
-from zmqim.limits import (
-    GATEWAY_AWAY_MS_MAX,
-    PRESENCE_SETTLE_MS_MAX,
-    PRESENCE_SETTLE_MS_MIN,
-    PRESENCE_TTL_MS,
-)
+from zmqim.limits import GATEWAY_AWAY_MS_MAX
 from zmqim.ring.partitions import partition_of
-from zmqim.router.presence import CONFLICT_AGE_MS, FRESH_MS, KICK_TEXT
+from zmqim.router.core import PRESENCE_SETTLE_MS_MAX, PRESENCE_SETTLE_MS_MIN
+from zmqim.router.presence import CONFLICT_AGE_MS, FRESH_MS, KICK_TEXT, PRESENCE_TTL_MS
 
 
 def shard_of(uid: str) -> int:

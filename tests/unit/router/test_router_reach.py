@@ -18,7 +18,8 @@ from helpers.cores.router_rig import (
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import Announce, BlindSpell, NoticeAcks, PresenceDiffers
 from zmqim.ids import NodeName
-from zmqim.limits import LINK_SILENCE_MS_MAX, REACH_REPORT_MS, REACH_RISE_MS
+from zmqim.limits import LINK_SILENCE_MS_MAX
+from zmqim.router.reach import REACH_REPORT_MS, REACH_RISE_MS
 
 
 def reports(reach: int, *gateways: NodeName) -> list[Send]:

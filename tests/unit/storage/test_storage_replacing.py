@@ -47,21 +47,15 @@ from zmqim.chat.results import Sent
 from zmqim.errors import NotAdmitted
 from zmqim.ids import NodeName
 from zmqim.layout import Layout
-from zmqim.limits import (
-    BOOT_REQUESTS_MAX,
-    FOLLOWER_APPLY_MS,
-    LEADER_SILENCE_MS,
-    REPORT_MS,
-    SETTLED_MS,
-    VOTE_WITHOUT_GRANT_MS,
-)
+from zmqim.limits import FOLLOWER_APPLY_MS, LEADER_SILENCE_MS, REPORT_MS, SETTLED_MS
+from zmqim.meta.boot import VOTE_WITHOUT_GRANT_MS
 from zmqim.meta.operations import PublishLayout
 from zmqim.meta.rows import NodeState
 from zmqim.meta.state import MetaState
 from zmqim.raft.config import StepKind
 from zmqim.raft.log import LogExtent
 from zmqim.raft.replica_meta import ReplicaMeta, ReplicaStatus
-from zmqim.storage.cluster.meta_group import REFUSALS_MAX, proposal_id
+from zmqim.storage.cluster.meta_group import BOOT_REQUESTS_MAX, REFUSALS_MAX, proposal_id
 from zmqim.storage.sizes import Sizes
 from zmqim.store.memory import MemoryRowStore
 

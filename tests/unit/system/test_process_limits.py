@@ -8,8 +8,14 @@ import sys
 
 import pytest
 
-from zmqim.limits import CLIENT_LISTENERS_LINGERING_MAX, HTTP_CONNECTIONS_MAX, SESSIONS_MAX
-from zmqim.system.process_limits import FileShares, file_shares, files_for
+from zmqim.limits import SESSIONS_MAX
+from zmqim.system.process_limits import (
+    CLIENT_LISTENERS_LINGERING_MAX,
+    HTTP_CONNECTIONS_MAX,
+    FileShares,
+    file_shares,
+    files_for,
+)
 
 ASK = (
     "from zmqim.system.process_limits import *; "

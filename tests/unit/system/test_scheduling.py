@@ -9,7 +9,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from zmqim.limits import BACKGROUND_NICENESS, TIME_SLICE_US
+from zmqim.limits import BACKGROUND_NICENESS
+from zmqim.system.scheduling import TIME_SLICE_US
 
 PROCESS = """
 import ctypes, json, os, struct, sys, threading, plyvel, zmq

@@ -13,9 +13,8 @@ import pytest
 from prometheus_client import CollectorRegistry, ProcessCollector, generate_latest
 from prometheus_client.parser import text_string_to_metric_families
 
-from zmqim import limits
 from zmqim.telemetry.durations import Durations
-from zmqim.telemetry.logs import file_logger, readable, tail
+from zmqim.telemetry.logs import LOG_FILES_KEPT, file_logger, readable, tail
 from zmqim.telemetry.metrics import Metrics
 
 
@@ -85,12 +84,12 @@ def test_the_watcher_hears_warnings_and_errors_only(tmp_path: Path) -> None:
 
 
 def test_a_log_is_bounded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(limits, "LOG_FILE_BYTES_MAX", 2_000)
+    monkeypatch.setattr("zmqim.telemetry.logs.LOG_FILE_BYTES_MAX", 2_000)
     logger = file_logger(tmp_path / "a.log", "a")
     for number in range(200):
         logger.info("line", number=number)
     sizes = [path.stat().st_size for path in tmp_path.iterdir()]
-    assert len(sizes) == limits.LOG_FILES_KEPT
+    assert len(sizes) == LOG_FILES_KEPT
     assert max(sizes) <= 2_000
 
 

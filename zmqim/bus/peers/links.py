@@ -50,14 +50,16 @@ from zmqim.bus.peers.link_events import (
 )
 from zmqim.bus.peers.link_table import OCCURRENCES, TRANSITIONS, Action, Occurrence, State
 from zmqim.ids import Milliseconds, NodeName
-from zmqim.limits import (
-    HELLO_RETRY_MS,
-    JOIN_GRACE_MS,
-    JOIN_SETTLED_MS,
-    LINK_PING_MS,
-    LINK_SILENCE_MS_MAX,
-    OUTSIDE_GATEWAYS_MAX,
-)
+from zmqim.limits import LINK_PING_MS, LINK_SILENCE_MS_MAX, OUTSIDE_GATEWAYS_MAX
+
+HELLO_RETRY_MS = 100
+"""Pause before a Hello without an answer is repeated."""
+JOIN_GRACE_MS = 1_000
+"""Maximum time for which more processes may disagree with this process about the topology than
+agree. When reached: this process stops with exit code 8."""
+JOIN_SETTLED_MS = 10_000
+"""Time after which a process that agrees with others keeps running, even if processes with another
+topology appear."""
 
 LINKS_A_MS: Final = 16
 """Number of links for which `tick` waits one more millisecond, because it looks at all of them."""

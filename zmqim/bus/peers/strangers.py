@@ -16,7 +16,14 @@ from typing import Final
 from zmqim.bus.frames.envelope import PROTOCOL_VERSION
 from zmqim.bus.peers.admission import is_name
 from zmqim.ids import Milliseconds
-from zmqim.limits import STRANGER_MS, STRANGERS_GATHER_MS, STRANGERS_MAX
+from zmqim.limits import STRANGER_MS
+
+STRANGERS_MAX = 64
+"""Maximum number of strangers (STRANGER_MS) that a process remembers. When reached: neither log nor
+status names further ones."""
+STRANGERS_GATHER_MS = 500
+"""Time for which a process collects strangers (STRANGER_MS), so that one line of the log names them
+together."""
 
 ONE_VERSION: Final = (
     "run the same version of zmqim on all hosts, and restart all processes together"

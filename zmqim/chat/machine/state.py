@@ -78,12 +78,15 @@ from zmqim.chat.operations import (
 from zmqim.chat.results import Done, MessageRow, Rejected, Result, Sent, Strangers
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import HLC_COUNTER_BITS
-from zmqim.limits import DIGEST_ENTRIES, REQUEST_MEMORY_MS
+from zmqim.limits import DIGEST_ENTRIES
 from zmqim.replicated.applied import read_applied
 from zmqim.replicated.digest import DigestNotes, fold, fold_message
 from zmqim.replicated.view import RowView
 from zmqim.ring.partitions import partition_of
 from zmqim.segments.source import NO_SEGMENTS, SegmentSource
+
+REQUEST_MEMORY_MS = 3_600_000
+"""Time for which a repeated HTTP write with the same request id gets its first result."""
 
 _SUCCESS: Final = Reason.SUCCESS
 _RED_DOT: Final = int(MessageFlag.RED_DOT)

@@ -13,8 +13,10 @@ from pathlib import Path
 from zmqim.errors import DamagedData, UsageError
 from zmqim.http_api.named_keys import NamedKey, file_in, hash_of, read_keys, text_of
 from zmqim.http_api.scopes import Scope
-from zmqim.limits import NAMED_KEYS_MAX
 from zmqim.node.folders import DataFolder, write_whole
+
+NAMED_KEYS_MAX = 100
+"""Maximum number of API keys with names. When reached: `zmqim keys add` refuses."""
 
 
 def add_key(

@@ -13,7 +13,13 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from zmqim import limits
+WAVES_MAX = 2
+"""Maximum number of unanswered waves of SENDs per gateway. When reached: new SENDs gather for the
+next wave."""
+WAVE_SENDS_MIN = 8
+"""Number of unanswered SENDs from which a gateway counts its waves."""
+WAVE_MS_MAX = 20
+"""Maximum time for which an unanswered wave counts. When reached: the next wave leaves."""
 
 
 class Waves:
@@ -27,14 +33,14 @@ class Waves:
 
     def add(self, now: int, requests: list[int]) -> None:
         """Note that a wave leaves. `requests` has the last request number of each lane."""
-        if len(self._unanswered) >= limits.WAVE_SENDS_MIN:
-            self._open.append((now + limits.WAVE_MS_MAX, requests))
+        if len(self._unanswered) >= WAVE_SENDS_MIN:
+            self._open.append((now + WAVE_MS_MAX, requests))
 
     def held_until(self, now: int) -> int | None:
         """Return None if the next wave may leave now, and otherwise when it leaves at the
         latest."""
         self._open = [wave for wave in self._open if wave[0] > now and self._waits(wave[1])]
-        return self._open[0][0] if len(self._open) >= limits.WAVES_MAX else None
+        return self._open[0][0] if len(self._open) >= WAVES_MAX else None
 
     def _waits(self, requests: list[int]) -> bool:
         while requests and requests[-1] not in self._unanswered:

@@ -22,7 +22,11 @@ from zmqim.errors import WireError
 from zmqim.gateway.listeners.bounded_socket import AcceptedSocket, BoundedSocket, Places
 from zmqim.gateway.listeners.client_address import TrustedProxies, read_proxy_header
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.limits import PROXY_HEADER_BYTES_MAX, PROXY_HEADER_MS
+from zmqim.limits import PROXY_HEADER_BYTES_MAX
+
+PROXY_HEADER_MS = 5_000
+"""Maximum time from accepting a connection to its PROXY header or first byte, if the listener has
+`proxy_protocol`. When reached: the connection is closed."""
 
 LOG_PAUSE_SECONDS: Final = 60.0
 """Minimum time between two log lines of a listener about wrong headers."""

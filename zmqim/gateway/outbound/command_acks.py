@@ -21,6 +21,13 @@ from zmqim.gateway.sessions.sessions import Session
 from zmqim.gateway.wheel import Wheel
 from zmqim.wkproto.packets import Recv
 
+COMMAND_ACKS_DELAY_MS = 1_000
+"""Time for which a gateway collects a person's acknowledgements of commands before it stores
+them."""
+COMMAND_ACKS_WAITING_MAX = 65_536
+"""Maximum number of acknowledgements of commands per gateway that are not stored yet. When reached:
+others are dropped, and /message/sync shows their commands again."""
+
 _PLACES_MAX: Final = limits.COMMANDS_SHOWN_MAX
 
 
@@ -44,7 +51,7 @@ class CommandAcks:
         WuKongIM v2.2."""
         if session.device_level != MASTER:
             return
-        if self._waiting >= limits.COMMAND_ACKS_WAITING_MAX:
+        if self._waiting >= COMMAND_ACKS_WAITING_MAX:
             self._counters.count("command_acks_dropped")
             return
         uid = session.uid
@@ -55,7 +62,7 @@ class CommandAcks:
         gathered = self._gathered.get(uid)
         if gathered is None:
             gathered = self._gathered[uid] = []
-            self._wheel.add(now + limits.COMMAND_ACKS_DELAY_MS, self._write, uid)
+            self._wheel.add(now + COMMAND_ACKS_DELAY_MS, self._write, uid)
         gathered.append(place)
         self._waiting += 1
 
@@ -69,12 +76,12 @@ class CommandAcks:
         if gathered is None:
             return
         if self._asked >= limits.COMMAND_ACKS_ASKED_MAX:
-            self._wheel.add(now + limits.COMMAND_ACKS_DELAY_MS, self._write, uid)
+            self._wheel.add(now + COMMAND_ACKS_DELAY_MS, self._write, uid)
             return
         places, left = gathered[:_PLACES_MAX], gathered[_PLACES_MAX:]
         if left:
             self._gathered[uid] = left
-            self._wheel.add(now + limits.COMMAND_ACKS_DELAY_MS, self._write, uid)
+            self._wheel.add(now + COMMAND_ACKS_DELAY_MS, self._write, uid)
         else:
             del self._gathered[uid]
         self._asked += 1

@@ -41,6 +41,13 @@ from zmqim.gateway.wheel import Wheel
 from zmqim.ids import expiry_of, seconds_of
 from zmqim.wkproto.packets import Recv, Setting
 
+LAGGING_QUIET_MS_MAX = 10_000
+"""Maximum time without a RECVACK for a session that misses messages. When reached:
+LAGGING_MESSAGES_MAX applies to the next message."""
+LAGGING_UNWRITABLE_MS_MAX = 60_000
+"""Maximum time for which the write buffer of a client may stay full. When reached: the session is
+closed without a DISCONNECT."""
+
 PULLS_PER_SESSION_MAX: Final = 4
 """Maximum number of ranges that the gateway reads for one session at a time. When reached: the
 session's other channels wait."""
@@ -286,14 +293,14 @@ class Pusher:
             self.relieve(now, session)
         else:
             outbound.unwritable_at = now
-            self._wheel.add(now + limits.LAGGING_UNWRITABLE_MS_MAX, self._still_unwritable, session)
+            self._wheel.add(now + LAGGING_UNWRITABLE_MS_MAX, self._still_unwritable, session)
 
     def _still_unwritable(self, now: int, session: Session) -> None:
         outbound = session.outbound
         if (
             session.phase is not Phase.CLOSED
             and not outbound.writable
-            and now - outbound.unwritable_at >= limits.LAGGING_UNWRITABLE_MS_MAX
+            and now - outbound.unwritable_at >= LAGGING_UNWRITABLE_MS_MAX
         ):
             self._sessions.end(session, CloseReason.TOO_FAR_BEHIND)
 
@@ -499,7 +506,7 @@ def _may_catch_up(now: int, outbound: Outbound) -> bool:
     quiet_ms = now - max(outbound.acknowledged_at, outbound.fell_behind_at)
     return (
         outbound.writable
-        and quiet_ms < limits.LAGGING_QUIET_MS_MAX
+        and quiet_ms < LAGGING_QUIET_MS_MAX
         and outbound.behind_count <= limits.LAGGING_BURST_MAX
     )
 

@@ -20,7 +20,12 @@ from zmqim.chat.codes import MessageFlag
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.sessions.sessions import Phase, Session, Sessions
 from zmqim.gateway.wheel import Wheel
+from zmqim.limits import KB
 from zmqim.wkproto.packets import Recv
+
+REDELIVERY_BACKLOG_BYTES_MIN = 4 * KB
+"""Size of a session's RECVs without a RECVACK from which they may still wait on a slow link. When
+reached: each RECVACK starts the pauses of the later RECVs anew."""
 
 _PAUSES: Final = limits.REDELIVERY_PAUSES_MS
 _DUP: Final = int(MessageFlag.DUP)
@@ -60,7 +65,7 @@ class Redelivery:
         ):
             return
         next_due = 0
-        has_backlog = outbound.window_bytes >= limits.REDELIVERY_BACKLOG_BYTES_MIN
+        has_backlog = outbound.window_bytes >= REDELIVERY_BACKLOG_BYTES_MIN
         for message_id, unacked in list(outbound.window.items()):
             due = unacked.due
             if has_backlog and unacked.number > outbound.acknowledged_number:

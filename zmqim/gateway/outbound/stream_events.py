@@ -16,13 +16,17 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from zmqim import limits
 from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import PUBLIC, ChannelType, EventType, StreamStatus
 from zmqim.chat.notices import PushedEvent, PushedEvents
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.sessions.sessions import OPEN, Sessions
 from zmqim.wkproto.packets import Event
+
+EVENT_CURSORS_MAX = 256
+"""Maximum number of streams per session whose last pushed event a gateway remembers. When reached:
+the gateway forgets the stream that has been silent longest. After a fault, the session may then get
+events of this stream twice."""
 
 TYPE_NAMES: Final[dict[int, str]] = {one: f"stream.{one.name.lower()}" for one in EventType}
 """The name of an `EventType` in every protocol."""
@@ -105,7 +109,7 @@ def _advance_cursor(cursors: dict[int, int], event: PushedEvent) -> bool:
     if event.sequence <= cursors.get(event.message_id, 0):
         return False
     cursors.pop(event.message_id, None)  # The stream with the newest event comes last.
-    if len(cursors) >= limits.EVENT_CURSORS_MAX:
+    if len(cursors) >= EVENT_CURSORS_MAX:
         del cursors[next(iter(cursors))]
     cursors[event.message_id] = event.sequence
     return True

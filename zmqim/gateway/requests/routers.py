@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from zmqim import limits
 from zmqim.bus.effects import Send, View
 from zmqim.bus.frames.batches import runs_in_frames
 from zmqim.bus.messages import Item, Submit
@@ -13,6 +12,10 @@ from zmqim.ids import NodeName, PartitionId
 from zmqim.ring.document import RingDocument
 from zmqim.ring.partitions import partition_of
 from zmqim.ring.routers import Servants, far_reaching, owner_of
+
+ROUTER_TRIES = 2
+"""Maximum number of tries through one router without a result. When reached: the gateway tries the
+next router."""
 
 ITEM_OVERHEAD_BYTES: Final = 64
 """About the number of bytes that an item needs in a frame besides its body."""
@@ -93,7 +96,7 @@ class Routers:
         if routers is None:
             routers = self._servants.of(partition, self._preferred)
             self._by_partition[partition] = routers
-        return routers[tries // limits.ROUTER_TRIES % len(routers)] if routers else None
+        return routers[tries // ROUTER_TRIES % len(routers)] if routers else None
 
     def submit(self, router: NodeName, items: Sequence[Item], size: int) -> None:
         """Add items to this turn's `Submit` for a router. They travel in one frame, so that the

@@ -19,6 +19,9 @@ from zmqim.errors import WireError
 from zmqim.gateway.requests.requests import DONE, Requests
 from zmqim.gateway.wheel import Wheel
 
+SYSTEM_UIDS_READ_MS = 5_000
+"""Interval at which each gateway reads the system uids."""
+
 _KEY: Final = route_key_of_channel(*SYSTEM_UIDS)
 
 
@@ -60,7 +63,7 @@ class SystemUids:
             return
         self.uids = frozenset((SYSTEM_UID, *self._gathered))
         self.known = True
-        self._wheel.add(now + limits.SYSTEM_UIDS_READ_MS, self.read, None)
+        self._wheel.add(now + SYSTEM_UIDS_READ_MS, self.read, None)
 
 
 def _page_of(result: bytes) -> MembersPage | None:

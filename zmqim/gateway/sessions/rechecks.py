@@ -20,6 +20,12 @@ from zmqim.gateway.requests.requests import DONE, OnAnswer, Requests, user_row
 from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
 from zmqim.gateway.wheel import Wheel
 
+RECHECKS_AT_ONCE_MAX = 200
+"""Maximum number of unanswered reads with which a gateway checks open sessions again. When reached:
+the other sessions wait."""
+RECHECK_PAUSE_MS = 100
+"""Pause between two batches of these reads. So 50,000 sessions take 25 s."""
+
 
 def read_user(requests: Requests, now: int, session: Session, answer: OnAnswer) -> None:
     """Read the row of a session's user and device flag. `answer` gets the session too."""
@@ -77,13 +83,13 @@ class Rechecks:
 
     def _go_on(self, now: int, _: None) -> None:
         self._is_due = False
-        room = max(0, limits.RECHECKS_AT_ONCE_MAX - self._reading)
+        room = max(0, RECHECKS_AT_ONCE_MAX - self._reading)
         for number in list(islice(self._waiting, room)):
             del self._waiting[number]
             session = self._sessions.by_number.get(number)
             if session is not None:
                 self.check(now, session)
-        self._go_on_at(now + limits.RECHECK_PAUSE_MS)
+        self._go_on_at(now + RECHECK_PAUSE_MS)
 
     def _answered(self, now: int, session: Session, code: int, result: bytes) -> None:
         self._reading -= 1

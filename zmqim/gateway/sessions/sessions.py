@@ -16,8 +16,13 @@ from zmqim.gateway.effects import CloseClient, Effect, SetReading, ToClient
 from zmqim.gateway.inbound.lanes import Inbound
 from zmqim.gateway.outbound.window import Outbound
 from zmqim.gateway.plugin import CloseReason, SessionChanged
+from zmqim.limits import MB
 from zmqim.topology.values import Limits
 from zmqim.wkproto.packets import Connect, Disconnect, FromServer
+
+SESSION_SEND_BYTES_PENDING_MAX = 4 * MB
+"""Maximum size of all unanswered SENDs per session. When reached: as for
+SESSION_SENDS_PENDING_MAX."""
 
 
 class Phase(IntEnum):
@@ -224,7 +229,7 @@ class Sessions:
         on = (
             session.outbound.writable
             and pending * share <= limits.SESSION_SENDS_PENDING_MAX
-            and pending_bytes * share <= limits.SESSION_SEND_BYTES_PENDING_MAX
+            and pending_bytes * share <= SESSION_SEND_BYTES_PENDING_MAX
             and not self.draining
         )
         if on != session.reading and session.phase is not Phase.CLOSED:

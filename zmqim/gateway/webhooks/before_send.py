@@ -34,11 +34,15 @@ from zmqim.gateway.stored_message import HeaderAnswer
 from zmqim.gateway.webhooks.delivery import Reporter
 from zmqim.gateway.webhooks.http_post import Poster, Taken, Verdict
 from zmqim.gateway.webhooks.secret import secret_of
-from zmqim.limits import HOOK_ASKED_MAX, HOOK_WARNING_MS, PAYLOAD_BYTES_MAX
+from zmqim.limits import HOOK_ASKED_MAX, PAYLOAD_BYTES_MAX
 from zmqim.topology.webhook_settings import HookSettings
 
 if TYPE_CHECKING:
     from structlog.typing import FilteringBoundLogger
+
+HOOK_WARNING_MS = 10_000
+"""Minimum pause between two warnings in a gateway's log that the application did not answer
+[before_send]."""
 
 EVENT = "msg.before_send"
 FAILED = HookVerdict(

@@ -19,17 +19,20 @@ from typing import TYPE_CHECKING, Protocol
 from zmqim.errors import DiskError
 from zmqim.gateway.webhooks.http_post import Taken, Verdict
 from zmqim.gateway.webhooks.letters import DeadLetters, letter_of
-from zmqim.limits import (
-    DEAD_LETTERS_LOOK_MS,
-    WEBHOOK_RETRY_MS_MAX,
-    WEBHOOK_RETRY_MS_MIN,
-    WEBHOOK_STATUS_TRIES_MAX,
-    WEBHOOK_TRIES_MAX,
-)
+from zmqim.limits import WEBHOOK_RETRY_MS_MAX, WEBHOOK_RETRY_MS_MIN
 from zmqim.topology.webhook_settings import MESSAGE_OFFLINE
 
 if TYPE_CHECKING:
     from structlog.typing import FilteringBoundLogger
+
+WEBHOOK_TRIES_MAX = 64
+"""Maximum number of tries per event, which takes more than 9 minutes. When reached: the event
+becomes a dead letter. A try without a connection does not count."""
+WEBHOOK_STATUS_TRIES_MAX = 5
+"""Maximum number of tries per POST with user.onlinestatus events. When reached: the events are
+dropped and counted."""
+DEAD_LETTERS_LOOK_MS = 5_000
+"""Interval at which a gateway counts the dead letters for `zmqim status`."""
 
 Pause = Callable[[float], Awaitable[None]]
 """`asyncio.sleep`, or a replacement in a test."""

@@ -38,15 +38,23 @@ from zmqim.limits import (
     FOLLOWED_MESSAGES_MAX,
     READ_DEADLINE_MS,
     SEND_DEADLINE_MS,
-    WEBHOOK_ASIDE_MAX,
     WEBHOOK_BOOK_MS,
-    WEBHOOK_IDLE_ENTRIES_MAX,
     WEBHOOK_POLL_MS,
-    WEBHOOK_POLLS_PER_SECOND_MAX,
     WEBHOOK_POSTS_MAX,
 )
 from zmqim.ring.routers import owner_of
 from zmqim.topology.webhook_settings import GAP, MESSAGE_OFFLINE, MESSAGE_STORED, WebhookSettings
+
+WEBHOOK_POLLS_PER_SECOND_MAX = 250
+"""Maximum number of requests for new messages per second, webhook and gateway. When reached: each
+partition is asked less often."""
+WEBHOOK_ASIDE_MAX = 1_000
+"""Maximum number of refused events per webhook that are retried while the webhook continues with
+later events. When reached: another refused event gets one more try, and then becomes a dead
+letter."""
+WEBHOOK_IDLE_ENTRIES_MAX = 1_024
+"""Number of log entries without a message after which the webhook's position is stored all the
+same, so that the log can be cut."""
 
 _BEHIND_THE_LOG: Final = 1 << 60
 """A log index after which no log has entries. A page from there has only the stored position."""

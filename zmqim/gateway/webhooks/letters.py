@@ -19,9 +19,12 @@ from pathlib import Path
 import msgspec
 
 from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError
-from zmqim.limits import DEAD_LETTERS_BYTES_MAX, DEAD_LETTERS_MAX
+from zmqim.limits import DEAD_LETTERS_MAX, MB
 from zmqim.store.folder.files import FileLock, create_folder, disk_errors, sync_folder, write_file
 from zmqim.store.folder.names import TEMPORARY_SUFFIX
+
+DEAD_LETTERS_BYTES_MAX = 256 * MB
+"""Maximum size of the dead letters per webhook. When reached: as for DEAD_LETTERS_MAX."""
 
 FOLDER = "dead-letters"
 TAKEN_BY_ANOTHER = "another call is posting this dead letter"

@@ -15,12 +15,13 @@ from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import MembersPage, MessageRow, decode_answer
 from zmqim.errors import DeadlinePassed, WireError
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.limits import (
-    MEMBERS_PAGE_MAX,
-    READ_DEADLINE_MS,
-    WEBHOOK_OFFLINE_MEMBERS_MAX,
-    WEBHOOK_OFFLINE_UIDS_MAX,
-)
+from zmqim.limits import MEMBERS_PAGE_MAX, READ_DEADLINE_MS
+
+WEBHOOK_OFFLINE_MEMBERS_MAX = 10_000
+"""Maximum number of members of a channel for whose messages msg.offline is sent. When reached:
+there is no msg.offline, and `webhook_offline_too_many` counts these cases."""
+WEBHOOK_OFFLINE_UIDS_MAX = 1_000
+"""Maximum number of uids per msg.offline. When reached: the other uids follow in another one."""
 
 _Name = tuple[int, str]
 

@@ -6,9 +6,11 @@ import os
 
 from zmqim.errors import UsageError
 from zmqim.formats.saved_text import as_seen, read_saved_text
-from zmqim.limits import WEBHOOK_SECRET_CHARACTERS_MIN
 from zmqim.system.paths import absolute_path
 from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
+
+WEBHOOK_SECRET_CHARACTERS_MIN = 16
+"""Minimum length of a webhook's secret. A shorter secret is refused at the start."""
 
 
 def secret_of(settings: WebhookSettings | HookSettings) -> bytes:

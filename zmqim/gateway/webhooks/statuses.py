@@ -25,8 +25,11 @@ from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import SessionChanged
 from zmqim.gateway.webhooks.delivery import Delivery, Reporter
 from zmqim.gateway.webhooks.events import status_of, statuses_body
-from zmqim.limits import WEBHOOK_STATUSES_BATCH_MAX, WEBHOOK_STATUSES_MAX, WEBHOOK_STATUSES_MS
+from zmqim.limits import WEBHOOK_STATUSES_BATCH_MAX, WEBHOOK_STATUSES_MAX
 from zmqim.topology.webhook_settings import USER_ONLINE
+
+WEBHOOK_STATUSES_MS = 500
+"""Time for which user.onlinestatus events are collected for one POST."""
 
 FINISH_MS_MAX: Final = 2 * WEBHOOK_STATUSES_MS
 """Maximum time for which a gateway that stops posts its last changes, per webhook. When reached:

@@ -13,8 +13,11 @@ from zmqim.gateway.plugin import GatewayPort, TransientSent
 from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.events import offline_body
 from zmqim.gateway.webhooks.recipients import Unanswered, offline_of
-from zmqim.limits import WEBHOOK_TRANSIENTS_MAX
 from zmqim.topology.webhook_settings import MESSAGE_OFFLINE
+
+WEBHOOK_TRANSIENTS_MAX = 1_000
+"""Maximum number of messages with `no_persist` per webhook and gateway that wait for their
+msg.offline. When reached: another message gets none, and is counted."""
 
 
 class Transients:

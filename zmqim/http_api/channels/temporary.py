@@ -27,7 +27,10 @@ from zmqim.http_api.partitions.requests import (
     check_uids,
     write_together,
 )
-from zmqim.limits import CONVERSATIONS_PAGE_MAX, HTTP_SENDS_AT_ONCE_MAX, SEND_UIDS_MAX
+from zmqim.limits import CONVERSATIONS_PAGE_MAX, HTTP_SENDS_AT_ONCE_MAX
+
+SEND_UIDS_MAX = 10_000
+"""Maximum number of receivers in a message to a list of uids. When reached: HTTP 400."""
 
 TEMPORARY: Final = int(ChannelType.TEMPORARY)
 

@@ -25,7 +25,10 @@ from zmqim.http_api.cluster.shapes import (
     LetterRequest,
     LettersRequest,
 )
-from zmqim.limits import DEAD_LETTERS_SHOWN_MAX, GATEWAY_ANSWER_MS, WEBHOOK_TIMEOUT_MS_MAX
+from zmqim.limits import GATEWAY_ANSWER_MS, WEBHOOK_TIMEOUT_MS_MAX
+
+DEAD_LETTERS_SHOWN_MAX = 100
+"""Maximum number of dead letters in an answer. When reached: the answer has only their number."""
 
 _LIST = "/cluster/dead_letters"
 _REPLAY = "/cluster/dead_letters/replay"

@@ -16,11 +16,14 @@ import msgspec
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.cluster.sealed import SEALED_PATH, Seal, SealedCall, keys_for_calls
-from zmqim.limits import GATEWAY_ANSWER_BYTES_MAX, GATEWAY_ANSWER_MS
+from zmqim.limits import GATEWAY_ANSWER_MS, MB
 from zmqim.topology.values import ANY_ADDRESS, is_loopback
 
 if TYPE_CHECKING:
     import aiohttp
+
+GATEWAY_ANSWER_BYTES_MAX = 4 * MB
+"""Maximum size of such an answer. When reached: the gateway counts as silent."""
 
 _TOLD: Final = (400, 404)
 """Refusals that the caller should see. A 401 would tell the caller that the caller's key is

@@ -65,6 +65,13 @@ from zmqim.http_api.partitions.json_cache import (
 from zmqim.http_api.partitions.requests import channel_of, check_uid
 from zmqim.ids import HLC_COUNTER_BITS
 
+ACTIVATED_MAX = 1_000
+"""Maximum number of channels per call of /conversations/activate. When reached: the call is
+refused."""
+RECENTS_ASKED_MAX = 20_000
+"""Maximum number of newest messages of all conversations per answer. When reached: each
+conversation gets fewer, but at least one."""
+
 _ORDER: Final = attrgetter("order")
 _FIRST_VERSION: Final = 1 << HLC_COUNTER_BITS
 """Lowest version above 0. A list of the changes since 0 would have no `deletes`."""
@@ -276,9 +283,9 @@ async def conversation_retry(
 async def activate(data: ConversationRetryRequest, directory: GivenDirectory) -> Ok:
     """Add channels to a person's conversations, even if the person is not a member."""
     check_uid(data.uid)
-    if len(data.channels) > limits.ACTIVATED_MAX:
+    if len(data.channels) > ACTIVATED_MAX:
         raise bad_request(
-            f"the request has more than {limits.ACTIVATED_MAX} channels",
+            f"the request has more than {ACTIVATED_MAX} channels",
             "split them over several calls",
         )
     for channel_type, channel_id in [_channel_of(data.uid, key) for key in data.channels]:
@@ -300,7 +307,7 @@ async def _heads(
 
 
 def _recents_of_each(wanted: int, channels: int) -> int:
-    return min(wanted, max(1, limits.RECENTS_ASKED_MAX // max(1, channels)))
+    return min(wanted, max(1, RECENTS_ASKED_MAX // max(1, channels)))
 
 
 def _recents_wanted(one: KnownChannel, count: int, *, newest: bool) -> SyncItem:

@@ -11,7 +11,10 @@ from zmqim.formats.json_reader import AMOUNT, JsonObject
 from zmqim.gateway.stored_message import StoredMessage
 from zmqim.http_api.calls.shapes import Flag, SequenceNumber, Text, TypeNumber
 from zmqim.http_api.channels.shapes import ChannelKey
-from zmqim.limits import COMMANDS_SHOWN_MAX, CONVERSATIONS_SHOWN_MAX, RECENT_MESSAGES_MAX
+from zmqim.limits import COMMANDS_SHOWN_MAX, CONVERSATIONS_SHOWN_MAX
+
+RECENT_MESSAGES_MAX = 1_000
+"""Maximum number of newest messages that a call may request of each conversation."""
 
 MessageCount = Annotated[int, Meta(ge=0, le=RECENT_MESSAGES_MAX, extra=AMOUNT)]
 RecentCount = Annotated[int, Meta(ge=1, le=RECENT_MESSAGES_MAX, extra=AMOUNT)]

@@ -30,6 +30,11 @@ from zmqim.http_api.messages.shapes import (
 )
 from zmqim.http_api.partitions.json_cache import JsonCache, with_streams
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, channel_read_by
+from zmqim.limits import MB
+
+HTTP_ANSWER_BYTES_MAX = 16 * MB
+"""Maximum size of the messages in one answer about many channels. When reached: each of the other
+channels has an error that says so."""
 
 LIMIT_DEFAULT: Final = 50
 """Number of messages on a page whose limit is 0."""
@@ -93,7 +98,7 @@ class _BatchReader:
             item.channel_id, item.channel_type, item.start_message_seq, item.end_message_seq
         )
         async with self._slots:
-            if self._bytes > limits.HTTP_ANSWER_BYTES_MAX:
+            if self._bytes > HTTP_ANSWER_BYTES_MAX:
                 answer.more = 1
                 answer.error = "the answer is full: read this channel with another call"
                 return answer

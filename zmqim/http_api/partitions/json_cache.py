@@ -22,6 +22,10 @@ from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_me
 from zmqim.http_api.conversations.shapes import ConversationAnswer
 from zmqim.ids import expiry_of, is_over, seconds_of
 
+JSON_CACHE_ROW_BYTES_MAX = 768
+"""Maximum size of a stored row whose JSON is cached. When reached: the JSON is made for each
+answer."""
+
 T = TypeVar("T")
 
 _encode: Final = msgspec.json.Encoder().encode
@@ -159,7 +163,7 @@ class JsonCache:
 
     def message(self, packed: bytes, channel_id: str) -> ShownMessage:
         """Return the result of `shown_message`, from the cache if possible."""
-        if len(packed) > limits.JSON_CACHE_ROW_BYTES_MAX:
+        if len(packed) > JSON_CACHE_ROW_BYTES_MAX:
             return shown_message(packed, channel_id)
         return self._message(packed, channel_id)
 
@@ -167,7 +171,7 @@ class JsonCache:
         self, uid: str, row: bytes, head: bytes, count: int, above: int, wall_ms: int
     ) -> ShownConversation:
         """Return the result of `shown_conversation`, from the cache if possible."""
-        if len(row) + len(head) > limits.JSON_CACHE_ROW_BYTES_MAX:
+        if len(row) + len(head) > JSON_CACHE_ROW_BYTES_MAX:
             return shown_conversation(uid, row, head, count, above, wall_ms)
         found = self._shown(uid, row, head, count, above)
         if is_over(found.until_ms, wall_ms):

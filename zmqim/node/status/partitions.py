@@ -13,7 +13,10 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any
 
-from zmqim.limits import CAUGHT_UP_ENTRIES_MAX
+CAUGHT_UP_ENTRIES_MAX = 1_000
+"""Maximum number of entries that a voter may lack and still count as a complete copy. When reached:
+`zmqim status` says that it is catching up."""
+
 
 META = "meta"
 """The id of the meta group, which `status` shows like a partition."""

@@ -44,6 +44,9 @@ from zmqim.errors import (
 )
 from zmqim.ids import Milliseconds, NodeName
 
+STILL_WAITING_MS = 5_000
+"""Interval at which `zmqim up` names the processes that are not ready yet."""
+
 STOP_ORDER = (Role.GATEWAY, Role.ROUTER, Role.STORAGE)
 REFUSALS = frozenset({EXIT_USAGE, EXIT_DATA_DAMAGED, EXIT_REFUSED})
 """Exit codes after which a restart would not help."""
@@ -377,7 +380,7 @@ class Supervision:
             return []
         is_due = self._say_at is not None and now >= self._say_at
         if self._say_at is None or is_due:
-            self._say_at = now + limits.STILL_WAITING_MS
+            self._say_at = now + STILL_WAITING_MS
         if is_due and self._serves_in_part():
             return self._all_ready()
         return [StillWaiting(names)] if is_due else []

@@ -63,6 +63,9 @@ if TYPE_CHECKING:
 
     from zmqim.node.supervising.metrics_port import MetricsPort
 
+LOG_TAIL_LINES = 20
+"""Number of log lines that `zmqim up` prints of a process that it gave up."""
+
 SUPERVISOR = "supervisor"
 RESTART = "restart"
 RENEW = "renew"
@@ -545,8 +548,8 @@ class Supervisor:
         self._logger.error("refused to run", name=name, code=code)
 
     def _show_log(self, name: NodeName) -> None:
-        errors = tail(self._data.stderr(name), limits.LOG_TAIL_LINES // 2)
-        lines = tail(self._data.log(name), limits.LOG_TAIL_LINES - len(errors))
+        errors = tail(self._data.stderr(name), LOG_TAIL_LINES // 2)
+        lines = tail(self._data.log(name), LOG_TAIL_LINES - len(errors))
         for line in lines + errors:
             self._audience.say(f"    {line}")
 

@@ -18,7 +18,7 @@ from typing import Final
 import msgspec
 
 from zmqim.errors import DamagedData, DamagedRange, DiskError, RenewedFile, SegmentDamaged
-from zmqim.limits import AUDIT_PAUSE_MS, AUDIT_SAVE_MS
+from zmqim.limits import AUDIT_PAUSE_MS
 from zmqim.process import ProcessContext
 from zmqim.raft.groups import MultiRaft
 from zmqim.raft.peers import NEVER
@@ -43,6 +43,9 @@ from zmqim.store.folder.files import write_file
 from zmqim.store.folder.identity import read_birth
 from zmqim.store.folder.names import AUDIT_NAME
 from zmqim.store.interface import END_OF_KEYS
+
+AUDIT_SAVE_MS = 60_000
+"""Minimum pause between two writes of the auditor's progress."""
 
 _COUNTED: Final = ("audit_bytes", "audit_passes", "audit_damages")
 _CHAPTER: Final = 'See "A damaged disk" in docs/OPERATING.md.'

@@ -11,8 +11,12 @@ from collections import deque
 from collections.abc import Mapping
 from typing import Final
 
-from zmqim.limits import AUDIT_DAMAGES_MAX, AUDIT_PAUSE_MS
+from zmqim.limits import AUDIT_PAUSE_MS
 from zmqim.storage.audit.record import NOWHERE, AuditRecord, Damage, Place
+
+AUDIT_DAMAGES_MAX = 100
+"""Maximum number of damages that the auditor remembers. When reached: the oldest one is
+forgotten."""
 
 HASTE: Final = 4
 """Maximum speed of a late pass, as a multiple of the usual speed."""

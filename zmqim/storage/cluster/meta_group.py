@@ -30,15 +30,7 @@ from zmqim.bus.replication import (
 from zmqim.errors import NotAdmitted, WireError
 from zmqim.ids import NodeName
 from zmqim.layout import Layout, level_of, parted
-from zmqim.limits import (
-    BOOT_REQUESTS_MAX,
-    DRIVER_LOOK_MS,
-    LOOK_SOON_MS,
-    META_PROPOSAL_REPEAT_MS,
-    MINUTE_MS,
-    REPORT_MS,
-    SETTLED_MS,
-)
+from zmqim.limits import DRIVER_LOOK_MS, META_PROPOSAL_REPEAT_MS, MINUTE_MS, REPORT_MS, SETTLED_MS
 from zmqim.meta.boot import Boot, answered, founding, requested
 from zmqim.meta.driver import PlacementDriver, step_of
 from zmqim.meta.next_layout import with_replaced
@@ -63,6 +55,13 @@ from zmqim.raft.replica_meta import ReplicaMeta
 from zmqim.ring.document import RingDocument, StorageLike
 from zmqim.storage.partition.replica import Machine, Replica
 from zmqim.topology.values import Topology
+
+BOOT_REQUESTS_MAX = 64
+"""Maximum number of storages that wait for the meta group to grant their start. When reached:
+others ask again later."""
+LOOK_SOON_MS = 50
+"""Pause between news about a group and the next look of the meta group's leader, so that one look
+serves several reports and operations."""
 
 REFUSALS_MAX = 16
 """Maximum number of refused proposals that a storage keeps. When reached: it forgets the oldest."""

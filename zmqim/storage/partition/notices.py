@@ -17,12 +17,14 @@ from itertools import islice
 from zmqim.bus.frames.batches import in_frames
 from zmqim.bus.messages import NoticeItem, Notices
 from zmqim.ids import NodeName
-from zmqim.limits import (
-    NOTICE_REPEAT_MS,
-    NOTICES_UNACKED_BYTES_MAX,
-    NOTICES_UNACKED_MAX,
-)
+from zmqim.limits import MB, NOTICES_UNACKED_MAX
 from zmqim.raft.peers import NEVER
+
+NOTICES_UNACKED_BYTES_MAX = 16 * MB
+"""Maximum size of the unacknowledged notices per partition in a leader's memory. When reached: as
+for NOTICES_UNACKED_MAX."""
+NOTICE_REPEAT_MS = 1_000
+"""Time without an acknowledgement after which a leader repeats its notices."""
 
 
 class NoticeQueue:

@@ -20,13 +20,7 @@ from zmqim.chat.queries import FollowQuery, Query
 from zmqim.chat.results import FollowedPage, MessageRow
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import HLC_COUNTER_BITS, NodeName
-from zmqim.limits import (
-    FOLLOWED_ENTRIES_MAX,
-    FOLLOWED_MESSAGES_MAX,
-    FOLLOWED_PAGE_BYTES_MAX,
-    MB,
-    STAMP_AGE_MS_MAX,
-)
+from zmqim.limits import FOLLOWED_MESSAGES_MAX, FOLLOWED_PAGE_BYTES_MAX, MB
 from zmqim.raft.core import RaftCore
 from zmqim.raft.entry import CONFIG, OPERATION, Entry, decode_entry
 from zmqim.raft.replica_meta import ReplicaMeta
@@ -35,6 +29,13 @@ from zmqim.storage.partition.notices import NoticeQueue
 from zmqim.storage.partition.outbox import Outbox
 from zmqim.storage.partition.replica import Machine, Replica
 from zmqim.store.interface import JournalReader
+
+STAMP_AGE_MS_MAX = 5_000
+"""Maximum age of the newest entry in a partition's log when conversations are read. When reached:
+the leader logs an entry, so that the versions of conversations grow."""
+FOLLOWED_ENTRIES_MAX = 1_024
+"""Maximum number of log entries that a storage reads for one page for a follower such as a
+webhook."""
 
 _READ_BYTES: Final = 4 * MB
 _NOTICES_READ: Final = 512

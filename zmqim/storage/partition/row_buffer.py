@@ -15,11 +15,16 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from zmqim.limits import LEARNER_ROWS_MAX, STATE_ROWS_MAX
 from zmqim.raft.peers import NEVER
 from zmqim.replicated.view import RowView
 from zmqim.storage.partition.replica import Replica
 from zmqim.store.interface import Rows
+
+STATE_ROWS_MAX = 2_048
+"""Maximum number of applied rows in memory. When reached: they are written at once."""
+LEARNER_ROWS_MAX = 64
+"""The same limit while a new replica gets its entries. The storage then writes many rows, and other
+work should not wait long for any of these writes."""
 
 
 class RowBuffer:

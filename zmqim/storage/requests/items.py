@@ -45,10 +45,12 @@ from zmqim.limits import (
     HEADS_PER_QUERY_MAX,
     MEMBERS_PER_ENTRY_MAX,
     PAYLOAD_BYTES_MAX,
-    STREAM_NAME_BYTES_MAX,
     STRING_BYTES_MAX,
     UID_BYTES_MAX,
 )
+
+STREAM_NAME_BYTES_MAX = 512
+"""Maximum size of an event id and of an event key. When reached: the event is refused."""
 
 OCCURRED_AT_MAX: Final = 2**53
 """The largest time that JavaScript can represent exactly, in milliseconds since 1970."""

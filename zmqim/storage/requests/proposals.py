@@ -43,12 +43,7 @@ from zmqim.chat.queries import (
 from zmqim.chat.results import Done, Rejected, Sent, UserRow
 from zmqim.errors import SegmentDamaged, WireError
 from zmqim.ids import HLC_COUNTER_BITS, NodeName
-from zmqim.limits import (
-    DELETIONS_MAX,
-    READ_DEADLINE_MS,
-    UNCOMMITTED_BYTES_MAX,
-    UNCOMMITTED_PARTITION_BYTES_MAX,
-)
+from zmqim.limits import MB, READ_DEADLINE_MS
 from zmqim.raft.groups import MultiRaft
 from zmqim.storage.partition.bundles import Bundle, Part
 from zmqim.storage.partition.partition import Partition
@@ -59,6 +54,14 @@ from zmqim.storage.requests.repeats import NO_ORIGIN, Repeats
 from zmqim.storage.requests.route_keys import check_route
 from zmqim.store.interface import JournalReader
 from zmqim.telemetry.durations import Durations
+
+UNCOMMITTED_PARTITION_BYTES_MAX = 8 * MB
+"""Maximum size of proposed and not yet committed entries per partition. When reached: BUSY."""
+UNCOMMITTED_BYTES_MAX = 64 * MB
+"""Maximum size of proposed and not yet committed entries per storage. When reached: BUSY."""
+DELETIONS_MAX = 100_000
+"""Maximum number of deletions in a partition whose messages are still on the disk. When reached:
+further deletions are refused as busy."""
 
 _WRITE: Final = int(ItemKind.WRITE)
 _TRANSIENT: Final = int(ItemKind.TRANSIENT)

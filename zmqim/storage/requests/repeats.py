@@ -15,7 +15,10 @@ from typing import Final
 
 from zmqim.bus.messages import RoutedItem
 from zmqim.ids import NodeName
-from zmqim.limits import REPEATS_KNOWN_MAX
+
+REPEATS_KNOWN_MAX = 65_536
+"""Maximum number of recent writes per router that a storage remembers, to recognise repeats early.
+When reached: the oldest is forgotten."""
 
 NO_ORIGIN: Final = -1
 """The origin in the outcome of a dropped repeat. No router gives this number to a process."""

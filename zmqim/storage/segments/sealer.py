@@ -17,7 +17,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import Sealed
 from zmqim.errors import SegmentDamaged
-from zmqim.limits import KB, PARTITIONS_DEFAULT, SEAL_PAUSE_MS, SEAL_ROWS_MAX
+from zmqim.limits import KB, PARTITIONS_DEFAULT
 from zmqim.raft.groups import MultiRaft
 from zmqim.segments.layout import SegmentInfo, segment_name
 from zmqim.segments.segment import Segment
@@ -28,6 +28,11 @@ from zmqim.storage.segments.planner import Planner, in_turn
 from zmqim.storage.segments.seal_request import SealRequest
 from zmqim.storage.sizes import Sizes
 from zmqim.store.interface import RowStore
+
+SEAL_ROWS_MAX = 256
+"""Maximum number of rows that one turn reads for a segment. This takes 2 ms."""
+SEAL_PAUSE_MS = 20
+"""Pause between two turns that work on segments."""
 
 CLEANED_ROWS_MAX: Final = 1_024
 """Maximum number of rows that one step deletes. This takes 1 to 2 ms."""

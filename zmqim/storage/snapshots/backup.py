@@ -40,18 +40,17 @@ from zmqim.chat.machine.rows.message_body import stamp_in
 from zmqim.chat.machine.rows.row_structs import FollowerRow, Sealing
 from zmqim.errors import DamagedData, DiskError
 from zmqim.ids import HLC_COUNTER_BITS
-from zmqim.limits import (
-    BACKUP_SILENCE_MS,
-    SNAPSHOT_AGE_MS_MAX,
-    SNAPSHOT_CHUNK_BYTES,
-    SNAPSHOT_CHUNK_ROWS_MAX,
-)
+from zmqim.limits import SNAPSHOT_AGE_MS_MAX, SNAPSHOT_CHUNK_BYTES, SNAPSHOT_CHUNK_ROWS_MAX
 from zmqim.raft.entry import decode_entry
 from zmqim.raft.groups import MultiRaft
 from zmqim.raft.peers import NEVER
 from zmqim.segments.layout import segment_name
 from zmqim.storage.partition.partition import Partition
 from zmqim.store.interface import JournalReader, RowSnapshot, RowStore
+
+BACKUP_SILENCE_MS = 60_000
+"""Maximum time for which a storage keeps a backup open that nobody reads. When reached: `zmqim
+backup create` must begin anew."""
 
 TAGS: Final = b"CUBWSTNJYEXZLPRQM"
 """The tags of the rows in a backup, in the order of the rows. The heads `C` come first, because

@@ -13,9 +13,11 @@ from __future__ import annotations
 from collections import deque
 
 from zmqim.chat.machine.rows.keys import Keys, install_of
-from zmqim.limits import GARBAGE_PAUSE_MS
 from zmqim.raft.peers import NEVER
 from zmqim.replicated.view import RowView
+
+GARBAGE_PAUSE_MS = 25
+"""Pause between two turns that delete garbage rows."""
 
 
 class Garbage:

@@ -14,11 +14,15 @@ from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple
 
 from zmqim.ids import HLC_COUNTER_BITS
-from zmqim.limits import ARCHIVE_SILENCE_MS, CLOCK_JUMP_MS, FOLLOWED_PAGE_BYTES_MAX
+from zmqim.limits import CLOCK_JUMP_MS, FOLLOWED_PAGE_BYTES_MAX
 from zmqim.raft.groups import MultiRaft
 from zmqim.raft.peers import NEVER
 from zmqim.storage.partition.partition import Partition
 from zmqim.store.interface import JournalReader
+
+ARCHIVE_SILENCE_MS = 3_600_000
+"""Maximum time for which a storage keeps log entries for a `zmqim backup follow` that does not ask.
+When reached: the log is cut as usual."""
 
 LOG_QUESTION: Final = "log"
 LOG_PAGE_QUESTION: Final = "log-page"

@@ -19,7 +19,6 @@ from zmqim.chat.machine.rows.keys import PREFIX_BYTES, Keys
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import NodeName
 from zmqim.limits import (
-    MOVE_SLOWLY_MS,
     MOVED_ROW_BYTES,
     SNAPSHOT_AGE_MS_MAX,
     SNAPSHOT_BYTES_PER_SECOND,
@@ -39,6 +38,10 @@ from zmqim.store.interface import RowSnapshot, RowStore
 
 if TYPE_CHECKING:
     from zmqim.raft.leader import Lead
+
+MOVE_SLOWLY_MS = 600_000
+"""Maximum time for which the snapshot of a replica that only moves is slow. When reached: its rows
+count as SNAPSHOT_ROW_BYTES, so that a large snapshot ends before SNAPSHOT_AGE_MS_MAX."""
 
 
 UNFIT_MS: Final = 60_000

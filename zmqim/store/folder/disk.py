@@ -10,15 +10,12 @@ from enum import IntEnum
 from pathlib import Path
 from typing import Final
 
-from zmqim.limits import (
-    DISK_CHECK_MS,
-    DISK_FREE_MIN_BYTES,
-    DISK_FREE_WARN_BYTES,
-    MB,
-    RESERVE_FILE_BYTES,
-)
+from zmqim.limits import DISK_FREE_MIN_BYTES, DISK_FREE_WARN_BYTES, MB, RESERVE_FILE_BYTES
 from zmqim.store.folder.files import disk_errors, sync_folder
 from zmqim.store.folder.names import RESERVE_NAME
+
+DISK_CHECK_MS = 1_000
+"""Interval at which a storage looks at the free disk space."""
 
 CHECK_BYTES: Final = MB
 """Number of written bytes after which the free space is checked again."""

@@ -13,6 +13,7 @@ from zmqim.chat.codes import ChannelType, ListAction, ListName, MessageFlag, Rea
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.rows import keys as keys_module
 from zmqim.chat.machine.rows.messages import MESSAGE_ID_EPOCH_MS, TransientIds, next_message_id
+from zmqim.chat.machine.state import REQUEST_MEMORY_MS
 from zmqim.chat.notices import MembersNotice, MessageNotice, UserNotice
 from zmqim.chat.operations import (
     AddMembers,
@@ -39,7 +40,6 @@ from zmqim.chat.queries import (
 )
 from zmqim.chat.results import ChannelRow, Done, MembersPage, MessagesPage, Rejected, Sent, UserRow
 from zmqim.errors import DamagedData
-from zmqim.limits import REQUEST_MEMORY_MS
 
 GROUP, PERSON = ChannelType.GROUP, ChannelType.PERSON
 DENY, ALLOW = ListName.DENY, ListName.ALLOW

@@ -32,6 +32,7 @@ from zmqim.chat.results import Done, Rejected
 from zmqim.gateway.effects import SetReading, ToClient
 from zmqim.gateway.inbound.sender import LANES_MAX
 from zmqim.gateway.plugin import CloseReason
+from zmqim.gateway.requests.routers import ROUTER_TRIES
 from zmqim.ring.partitions import partition_of
 from zmqim.wkproto.packets import Sendack
 
@@ -373,14 +374,14 @@ class TestRetries:
         rig.up("router-2", answer_probes=False)
         asked: list[str] = []
         rig.send(1, "bob")
-        while len(asked) < 2 * limits.ROUTER_TRIES + 1:
+        while len(asked) < 2 * ROUTER_TRIES + 1:
             asked += [e.to for e in rig.advance(20) if submitted([e]) and isinstance(e, Send)]
             for item in rig.asked if code is not None else []:
                 rig.answer(item, None, code, source=asked[-1])
             rig.asked.clear()
-        first, second = asked[0], asked[limits.ROUTER_TRIES]
+        first, second = asked[0], asked[ROUTER_TRIES]
         assert {first, second} == {"router-1", "router-2"}
-        tries = limits.ROUTER_TRIES
+        tries = ROUTER_TRIES
         assert asked == [first] * tries + [second] * tries + [first]
 
     def test_without_a_router_sends_wait(self) -> None:
@@ -587,7 +588,7 @@ class TestBackpressure:
         assert rig.turn() == [SetReading(1, False)]
 
     def test_bytes_count_as_well(self, rig: Rig, monkeypatch: pytest.MonkeyPatch) -> None:
-        monkeypatch.setattr(limits, "SESSION_SEND_BYTES_PENDING_MAX", 1_000)
+        monkeypatch.setattr("zmqim.gateway.sessions.sessions.SESSION_SEND_BYTES_PENDING_MAX", 1_000)
         rig.send(1, "bob", b"x" * 1_000)
         assert SetReading(1, False) in rig.turn()
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from helpers.cores.gateway_rig import Rig, submitted
 
-from zmqim.limits import WAVE_MS_MAX, WAVE_SENDS_MIN, WAVES_MAX
+from zmqim.gateway.inbound.waves import WAVE_MS_MAX, WAVE_SENDS_MIN, WAVES_MAX
 
 
 @pytest.fixture

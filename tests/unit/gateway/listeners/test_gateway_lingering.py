@@ -9,7 +9,7 @@ import pytest
 from zmqim.gateway.listeners import server
 from zmqim.gateway.listeners.server import Connections
 from zmqim.gateway.plugin import CloseReason
-from zmqim.limits import CLIENT_LISTENERS_LINGERING_MAX
+from zmqim.system.process_limits import CLIENT_LISTENERS_LINGERING_MAX
 
 
 class Silent:

@@ -11,6 +11,7 @@ from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import MASTER, MessageFlag
 from zmqim.chat.operations import AcknowledgeCommands, CommandPlace, decode_operation
 from zmqim.chat.results import Done
+from zmqim.gateway.outbound.command_acks import COMMAND_ACKS_DELAY_MS
 
 COMMAND = int(MessageFlag.SYNC_ONCE)
 
@@ -44,7 +45,7 @@ def test_commands_that_a_master_acknowledged_are_stored_with_one_write(rig: Rig)
     push_commands(rig, 5, 6)
     assert (stored(rig), rig.core.in_flight) == ([], 1)
     push_commands(rig, 7)
-    rig.advance(limits.COMMAND_ACKS_DELAY_MS + 20)
+    rig.advance(COMMAND_ACKS_DELAY_MS + 20)
     ((item, operation),) = stored(rig)
     assert operation == AcknowledgeCommands("bob", 0, pushed=group(5, 6, 7))
     rig.answer(item, Done())
@@ -58,7 +59,7 @@ def test_a_private_command_is_of_the_channel_of_both(rig: Rig, sender: str) -> N
     body = {"channel_type": 1, "channel_id": channel, "from_uid": sender, "flags": COMMAND}
     rig.deliver(delivery(1, [1], **body))
     rig.acknowledge(1, *recvs(rig.turn(), 1))
-    rig.advance(limits.COMMAND_ACKS_DELAY_MS + 20)
+    rig.advance(COMMAND_ACKS_DELAY_MS + 20)
     ((_, operation),) = stored(rig)
     assert operation.pushed == [CommandPlace(1, channel, 1)]
 
@@ -68,13 +69,13 @@ def test_slaves_messages_and_unacknowledged_commands_store_nothing(rig: Rig) -> 
     push_commands(rig, 5, session=2)
     push_commands(rig, 9, flags=0)
     rig.deliver(delivery(6, [1], flags=COMMAND))
-    rig.advance(limits.COMMAND_ACKS_DELAY_MS + 20)
+    rig.advance(COMMAND_ACKS_DELAY_MS + 20)
     assert stored(rig) == []
 
 
 def test_acknowledgements_without_a_leader_are_dropped_and_counted(rig: Rig) -> None:
     push_commands(rig, 5, 6)
-    rig.advance(limits.COMMAND_ACKS_DELAY_MS + 20)
+    rig.advance(COMMAND_ACKS_DELAY_MS + 20)
     for _ in range(20):
         for item, _ in stored(rig):
             rig.answer(item, None, OutcomeCode.NOT_LEADER)
@@ -86,9 +87,9 @@ def test_acknowledgements_without_a_leader_are_dropped_and_counted(rig: Rig) -> 
 def test_acknowledgements_above_the_limit_are_dropped_and_counted(
     rig: Rig, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(limits, "COMMAND_ACKS_WAITING_MAX", 2)
+    monkeypatch.setattr("zmqim.gateway.outbound.command_acks.COMMAND_ACKS_WAITING_MAX", 2)
     push_commands(rig, 5, 6, 7)
-    rig.advance(limits.COMMAND_ACKS_DELAY_MS + 20)
+    rig.advance(COMMAND_ACKS_DELAY_MS + 20)
     ((_, operation),) = stored(rig)
     assert operation.pushed == group(5, 6)
     assert rig.core.counters.read()["command_acks_dropped"] == 1
@@ -99,10 +100,10 @@ def test_writes_for_too_many_persons_wait(rig: Rig, monkeypatch: pytest.MonkeyPa
     rig.open_session(2, "cid", device_level=MASTER)
     push_commands(rig, 5)
     push_commands(rig, 5, session=2)
-    rig.advance(limits.COMMAND_ACKS_DELAY_MS + 20)
+    rig.advance(COMMAND_ACKS_DELAY_MS + 20)
     ((item, first),) = stored(rig)
     rig.answer(item, Done())
-    rig.advance(limits.COMMAND_ACKS_DELAY_MS + 20)
+    rig.advance(COMMAND_ACKS_DELAY_MS + 20)
     ((_, second),) = stored(rig)
     assert [first.uid, second.uid] == ["bob", "cid"]
 

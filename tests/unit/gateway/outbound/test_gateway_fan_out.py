@@ -39,6 +39,7 @@ from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import MessageRow, MessagesPage, Rejected
 from zmqim.gateway.effects import ToClient
 from zmqim.gateway.outbound import pusher
+from zmqim.gateway.outbound.pusher import LAGGING_QUIET_MS_MAX
 from zmqim.gateway.plugin import CloseReason
 from zmqim.wkproto.packets import Ping, Recv, Recvack
 
@@ -459,7 +460,7 @@ class TestLagging:
             rig.push(sequence, [1, 2])
         effects = rig.turn()
         assert closed(effects) == {}
-        rig.advance(limits.LAGGING_QUIET_MS_MAX)
+        rig.advance(LAGGING_QUIET_MS_MAX)
         rig.acknowledge(1, recvs(effects, 1)[0])
         last = limits.UNACKED_PUSHES_MAX + limits.LAGGING_BURST_MAX
         rig.push(last, [1, 2])

@@ -8,7 +8,6 @@ import pytest
 from helpers.cores.gateway_rig import Rig, delivery, to_client
 from msgspec.structs import replace
 
-from zmqim import limits
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import DeliverAck, Delivery, Plan
 from zmqim.chat.channels import person_channel_id
@@ -16,7 +15,7 @@ from zmqim.chat.codes import EventType, StreamStatus
 from zmqim.chat.encoding import encode
 from zmqim.chat.notices import PushedEvent, PushedEvents
 from zmqim.gateway.effects import Effect
-from zmqim.gateway.outbound.stream_events import STATUS_NAMES, TYPE_NAMES
+from zmqim.gateway.outbound.stream_events import EVENT_CURSORS_MAX, STATUS_NAMES, TYPE_NAMES
 from zmqim.wkproto.packets import Event
 
 
@@ -112,7 +111,7 @@ def test_each_stream_has_a_cursor_of_its_own(rig: Rig) -> None:
 
 
 def test_a_session_forgets_the_stream_that_has_been_silent_longest(rig: Rig) -> None:
-    streams = range(1, limits.EVENT_CURSORS_MAX + 1)
+    streams = range(1, EVENT_CURSORS_MAX + 1)
     rig.deliver(of_channel([1], *(pushed(1, message_id=one) for one in streams)))
     rig.deliver(of_channel([1], pushed(2, message_id=1), pushed(1, message_id=streams.stop)))
     rig.turn()

@@ -20,6 +20,7 @@ from zmqim.chat.operations import SendMessage
 from zmqim.chat.queries import Probe, UserQuery
 from zmqim.chat.results import Done
 from zmqim.gateway.effects import Answered, Effect, OnlineFound
+from zmqim.gateway.requests.routers import ROUTER_TRIES
 
 KEY = b"\x00ada"
 READ = encode(UserQuery("ada", 0))
@@ -192,7 +193,7 @@ def test_a_question_goes_to_another_router_when_the_first_cannot_reach_the_leade
     rig.up("router-2")
     ask(rig)
     asked = []
-    while len(asked) < limits.ROUTER_TRIES + 1:
+    while len(asked) < ROUTER_TRIES + 1:
         asked += [e.to for e in rig.advance(20) if submitted([e]) and isinstance(e, Send)]
         for item in list(rig.asked):
             rig.answer(item, None, OutcomeCode.NOT_LEADER)

@@ -11,6 +11,7 @@ from zmqim.chat.channels import SYSTEM_UID, SYSTEM_UIDS, route_key_of_channel, r
 from zmqim.chat.encoding import encode
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import Done, MembersPage
+from zmqim.gateway.requests.system_uids import SYSTEM_UIDS_READ_MS
 from zmqim.ring.partitions import partition_of
 
 
@@ -59,7 +60,7 @@ def test_the_system_uids_are_read_page_by_page(rig: Rig) -> None:
 
 def test_a_change_is_known_after_the_pause_between_two_readings(rig: Rig) -> None:
     rig.answer(own(rig)[0], page("bot"))
-    rig.advance(limits.SYSTEM_UIDS_READ_MS - 100)
+    rig.advance(SYSTEM_UIDS_READ_MS - 100)
     assert own(rig) == []
     rig.advance(200)
     rig.answer(own(rig)[0], page("other"))
@@ -73,10 +74,10 @@ def test_known_system_uids_stay_valid_while_a_read_fails(rig: Rig) -> None:
         (Done(), OutcomeCode.DONE),
         (None, OutcomeCode.NOT_LEADER),
     ):
-        rig.advance(limits.SYSTEM_UIDS_READ_MS + limits.REQUEST_RETRY_MS)
+        rig.advance(SYSTEM_UIDS_READ_MS + limits.REQUEST_RETRY_MS)
         rig.answer(own(rig)[0], answer, code)
         assert rig.core.system_uids == {"bot", SYSTEM_UID}
-    rig.advance(limits.SYSTEM_UIDS_READ_MS + limits.READ_DEADLINE_MS)
+    rig.advance(SYSTEM_UIDS_READ_MS + limits.READ_DEADLINE_MS)
     assert own(rig)
     assert rig.core.ready
 
@@ -87,6 +88,6 @@ def test_messages_of_a_system_uid_are_privileged(rig: Rig) -> None:
     rig.open_session(1, "bot")
     rig.packets(1, send_packet("g", channel_type=2, seq=1))
     assert [message.privileged for message in submitted(rig.turn())] == [False]
-    rig.advance(limits.SYSTEM_UIDS_READ_MS + 100)
+    rig.advance(SYSTEM_UIDS_READ_MS + 100)
     rig.packets(1, send_packet("h", channel_type=2, seq=2))
     assert [message.privileged for message in submitted(rig.turn())] == [True]

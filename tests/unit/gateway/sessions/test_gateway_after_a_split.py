@@ -14,6 +14,7 @@ from zmqim.chat.queries import Probe, UserQuery, decode_query
 from zmqim.chat.results import Done, UserRow
 from zmqim.gateway.effects import CloseClient, Effect
 from zmqim.gateway.plugin import CloseReason
+from zmqim.gateway.sessions.rechecks import RECHECK_PAUSE_MS
 from zmqim.wkproto.packets import Disconnect
 
 pytestmark = pytest.mark.promise("P14")
@@ -63,7 +64,7 @@ def test_a_new_link_brings_the_changes_that_no_router_reported(
     rig: Rig, row: UserRow, reason: int | None
 ) -> None:
     rig.up("router-3")
-    rig.advance(limits.RECHECK_PAUSE_MS)
+    rig.advance(RECHECK_PAUSE_MS)
     (item,) = asked(rig, UserQuery)
     rig.answer(item, row)
     told = [packet.reason for packet in to_client(rig.turn(), 1) if isinstance(packet, Disconnect)]
@@ -73,13 +74,13 @@ def test_a_new_link_brings_the_changes_that_no_router_reported(
 def test_many_sessions_are_checked_a_few_at_a_time(
     rig: Rig, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(limits, "RECHECKS_AT_ONCE_MAX", 2)
+    monkeypatch.setattr("zmqim.gateway.sessions.rechecks.RECHECKS_AT_ONCE_MAX", 2)
     for number in range(2, 6):
         rig.open_session(number, f"user-{number}")
     rig.up("router-3")
     batches = []
     for _ in range(4):
-        rig.advance(3 * limits.RECHECK_PAUSE_MS)
+        rig.advance(3 * RECHECK_PAUSE_MS)
         batches.append(asked(rig, UserQuery))
         for item in batches[-1]:
             rig.answer(item, user_row("anybody"))

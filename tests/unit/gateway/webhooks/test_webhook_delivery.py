@@ -21,7 +21,7 @@ from zmqim.chat.operations import SendMessage
 from zmqim.chat.results import MessageRow
 from zmqim.errors import DamagedData, DeadlinePassed, UsageError
 from zmqim.gateway.plugin import SessionChanged
-from zmqim.gateway.webhooks.delivery import Delivery
+from zmqim.gateway.webhooks.delivery import WEBHOOK_STATUS_TRIES_MAX, WEBHOOK_TRIES_MAX, Delivery
 from zmqim.gateway.webhooks.events import (
     gap_body,
     offline_body,
@@ -36,10 +36,8 @@ from zmqim.gateway.webhooks.statuses import Statuses
 from zmqim.limits import (
     WEBHOOK_RETRY_MS_MAX,
     WEBHOOK_RETRY_MS_MIN,
-    WEBHOOK_STATUS_TRIES_MAX,
     WEBHOOK_STATUSES_BATCH_MAX,
     WEBHOOK_STATUSES_MAX,
-    WEBHOOK_TRIES_MAX,
 )
 from zmqim.topology.webhook_settings import WebhookSettings
 

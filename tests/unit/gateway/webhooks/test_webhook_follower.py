@@ -19,17 +19,12 @@ from zmqim.chat.queries import FollowQuery, MembersQuery, decode_query
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import Answer, GatewayPort, TransientSent
 from zmqim.gateway.webhooks.delivery import Delivery
+from zmqim.gateway.webhooks.follower import WEBHOOK_IDLE_ENTRIES_MAX
 from zmqim.gateway.webhooks.http_post import judge
-from zmqim.gateway.webhooks.transients import Transients
+from zmqim.gateway.webhooks.recipients import WEBHOOK_OFFLINE_UIDS_MAX
+from zmqim.gateway.webhooks.transients import WEBHOOK_TRANSIENTS_MAX, Transients
 from zmqim.ids import NodeName
-from zmqim.limits import (
-    FOLLOWED_MESSAGES_MAX,
-    WEBHOOK_BOOK_MS,
-    WEBHOOK_IDLE_ENTRIES_MAX,
-    WEBHOOK_OFFLINE_UIDS_MAX,
-    WEBHOOK_POSTS_MAX,
-    WEBHOOK_TRANSIENTS_MAX,
-)
+from zmqim.limits import FOLLOWED_MESSAGES_MAX, WEBHOOK_BOOK_MS, WEBHOOK_POSTS_MAX
 from zmqim.raft.entry import decode_entry
 
 PARTITIONS = 4

@@ -14,6 +14,7 @@ from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.machine import look_up as partition_look_up
 from zmqim.http_api.messages import look_up
+from zmqim.http_api.messages.shapes import SYNC_BATCH_ITEMS_MAX
 
 BOTH = person_channel_id("ada", "bob")
 ELSEWHERE = person_channel_id("cid", "dan")
@@ -191,7 +192,7 @@ def test_a_batch_answers_each_channel_separately_in_the_order_of_the_request(rig
 def test_a_batch_says_which_channels_no_longer_fit_into_the_answer(
     rig: HttpRig, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(limits, "HTTP_ANSWER_BYTES_MAX", 0)
+    monkeypatch.setattr("zmqim.http_api.messages.history.HTTP_ANSWER_BYTES_MAX", 0)
     monkeypatch.setattr(limits, "HTTP_ASKS_AT_ONCE_MAX", 1)
     items = [{"channel_id": "g", "channel_type": 2}] * 2
     pages = rig.done("/channel/messagesyncbatch", login_uid="bob", items=items)["items"]
@@ -227,6 +228,6 @@ def test_bad_lists_are_refused_with_a_sentence(
 
 
 def test_a_batch_with_too_many_channels_is_refused(rig: HttpRig) -> None:
-    items = [{"channel_id": "g", "channel_type": 2}] * (limits.SYNC_BATCH_ITEMS_MAX + 1)
+    items = [{"channel_id": "g", "channel_type": 2}] * (SYNC_BATCH_ITEMS_MAX + 1)
     status, answer = rig.post("/channel/messagesyncbatch", login_uid="bob", items=items)
     assert (status, answer["code"]) == (400, "bad_request")

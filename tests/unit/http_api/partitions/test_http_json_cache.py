@@ -29,6 +29,7 @@ from zmqim.http_api.conversations.shapes import ConversationSyncRequest
 from zmqim.http_api.messages import history
 from zmqim.http_api.messages.shapes import MessageSyncRequest
 from zmqim.http_api.partitions.json_cache import (
+    JSON_CACHE_ROW_BYTES_MAX,
     JsonCache,
     ShownConversation,
     shown_conversation,
@@ -149,13 +150,13 @@ def test_the_cache_is_bounded_and_drops_the_least_recently_used_entry(
 
 def test_long_rows_are_not_cached() -> None:
     json_cache = JsonCache()
-    fits = limits.JSON_CACHE_ROW_BYTES_MAX - len(encode(message(1, payload=b"x" * 300))) + 300
+    fits = JSON_CACHE_ROW_BYTES_MAX - len(encode(message(1, payload=b"x" * 300))) + 300
     for length in (fits, fits + 1):
         body = encode(message(1, payload=b"x" * length))
         is_kept = json_cache.message(body, "bob") is json_cache.message(body, "bob")
         assert is_kept is (length == fits)
         assert json_cache.message(body, "bob") == shown_message(body, "bob")
-    row, head = packed(message(1, payload=b"x" * limits.JSON_CACHE_ROW_BYTES_MAX))
+    row, head = packed(message(1, payload=b"x" * JSON_CACHE_ROW_BYTES_MAX))
     one = json_cache.conversation("ann", row, head, 1, 0, WALL_MS)
     assert one == json_cache.conversation("ann", row, head, 1, 0, WALL_MS)
     assert one is not json_cache.conversation("ann", row, head, 1, 0, WALL_MS)

@@ -12,6 +12,7 @@ from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_DISK, EXIT_REFUSED
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.node.supervising.supervision import (
+    STILL_WAITING_MS,
     AllGone,
     AllReady,
     Condition,
@@ -62,9 +63,9 @@ def test_everything_is_started_at_once_in_the_given_order() -> None:
 def test_while_processes_are_not_ready_there_are_reminders() -> None:
     core = started()
     core.ready(at(1), R)
-    assert core.next_wake() == limits.STILL_WAITING_MS
-    assert core.wake(at(limits.STILL_WAITING_MS)) == [StillWaiting((S, G, G2))]
-    assert core.next_wake() == 2 * limits.STILL_WAITING_MS
+    assert core.next_wake() == STILL_WAITING_MS
+    assert core.wake(at(STILL_WAITING_MS)) == [StillWaiting((S, G, G2))]
+    assert core.next_wake() == 2 * STILL_WAITING_MS
     for name in (S, G, G2):
         core.ready(at(6_000), name)
     assert core.next_wake() is None
@@ -252,9 +253,9 @@ def test_gateways_that_wait_for_a_failed_storage_serve_in_part() -> None:
     core = started([(S, Role.STORAGE), (other, Role.STORAGE), (R, Role.ROUTER), (G, Role.GATEWAY)])
     core.ended(at(1), other, 6)
     core.ready(at(1), S)
-    assert core.wake(at(limits.STILL_WAITING_MS)) == [StillWaiting((R, G))]
-    core.ready(at(limits.STILL_WAITING_MS), R)
-    assert core.wake(at(2 * limits.STILL_WAITING_MS)) == [AllReady((other,))]
+    assert core.wake(at(STILL_WAITING_MS)) == [StillWaiting((R, G))]
+    core.ready(at(STILL_WAITING_MS), R)
+    assert core.wake(at(2 * STILL_WAITING_MS)) == [AllReady((other,))]
     assert core.wake(at(60_000)) == []
 
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from zmqim.limits import AUDIT_DAMAGES_MAX, AUDIT_PAUSE_MS, KB, MB
-from zmqim.storage.audit.plan import HASTE, AuditPlan
+from zmqim.limits import AUDIT_PAUSE_MS, KB, MB
+from zmqim.storage.audit.plan import AUDIT_DAMAGES_MAX, HASTE, AuditPlan
 from zmqim.storage.audit.record import (
     JOURNAL,
     ROWS,

@@ -44,9 +44,11 @@ from zmqim.chat.operations import DeleteMessages, RemoveMembers, decode_send
 from zmqim.chat.queries import ConversationsQuery, OutboxQuery
 from zmqim.chat.results import ConversationsPage, Done, Rejected, Sent
 from zmqim.ids import HLC_COUNTER_BITS, NodeName
-from zmqim.limits import NOTICE_REPEAT_MS, REQUEST_RETRY_MS, STAMP_AGE_MS_MAX
+from zmqim.limits import REQUEST_RETRY_MS
 from zmqim.raft.peers import NEVER
 from zmqim.storage.outbound.dispatcher import RECORD_MS
+from zmqim.storage.partition.notices import NOTICE_REPEAT_MS
+from zmqim.storage.partition.partition import STAMP_AGE_MS_MAX
 
 
 @pytest.mark.promise("P4")

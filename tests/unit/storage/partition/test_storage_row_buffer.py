@@ -7,10 +7,9 @@ from typing import Any, cast
 
 import pytest
 
-from zmqim.limits import LEARNER_ROWS_MAX, STATE_ROWS_MAX
 from zmqim.replicated.view import RowView
 from zmqim.storage.partition.opening import NoRows
-from zmqim.storage.partition.row_buffer import RowBuffer
+from zmqim.storage.partition.row_buffer import LEARNER_ROWS_MAX, STATE_ROWS_MAX, RowBuffer
 
 WAIT_MS = 100
 

@@ -40,11 +40,11 @@ from zmqim.limits import (
     DAY_MS,
     FOLLOWER_APPLY_MS,
     NODE_HEARTBEAT_MS,
-    NOTICE_REPEAT_MS,
     QUORUM_SILENCE_MS,
     READ_DEADLINE_MS,
 )
 from zmqim.storage.effects import WriteJournal
+from zmqim.storage.partition.notices import NOTICE_REPEAT_MS
 from zmqim.storage.requests.repeats import NO_ORIGIN, Repeats
 
 

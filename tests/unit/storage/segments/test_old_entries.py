@@ -11,10 +11,10 @@ from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.operations import STREAM_SETTING, AppendEvent, Follow, FollowerMoved, SendMessage
 from zmqim.chat.queries import FollowQuery
 from zmqim.chat.results import EventAppended, FollowedPage
-from zmqim.limits import FOLLOWED_ENTRIES_MAX, GARBAGE_ROWS_MAX
 from zmqim.raft.entry import decode_entry
+from zmqim.storage.partition.partition import FOLLOWED_ENTRIES_MAX
 from zmqim.storage.segments.full_seal import FullSeal, Step
-from zmqim.storage.sizes import Sizes
+from zmqim.storage.sizes import GARBAGE_ROWS_MAX, Sizes
 from zmqim.storage.snapshots.log_source import ArchivedLog
 
 KEY = user_key("alice")

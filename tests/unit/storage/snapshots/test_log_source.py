@@ -6,11 +6,10 @@ import pytest
 from helpers.cores.storage_trio import ONE, THREE, TWO, Trio
 from helpers.cores.storage_world import StorageWorld, ack_of, message, ring
 
-from zmqim.limits import ARCHIVE_SILENCE_MS
 from zmqim.raft.entry import decode_entry, follows
 from zmqim.storage.outbound.dispatcher import RECORD_MS
 from zmqim.storage.sizes import Sizes
-from zmqim.storage.snapshots.log_source import DOUBT_MS, ArchivedLog, LogState
+from zmqim.storage.snapshots.log_source import ARCHIVE_SILENCE_MS, DOUBT_MS, ArchivedLog, LogState
 
 
 def world_with(count: int, entries_kept: int = 10) -> StorageWorld:

@@ -29,7 +29,6 @@ from zmqim.errors import DamagedData
 from zmqim.ids import NodeName
 from zmqim.limits import (
     APPEND_RETRY_MS,
-    GARBAGE_ROWS_MAX,
     SNAPSHOT_BYTES_PER_SECOND,
     SNAPSHOT_CHUNK_BYTES,
     SNAPSHOT_SILENCE_MS,
@@ -41,7 +40,7 @@ from zmqim.replicated.view import RowView
 from zmqim.storage.effects import Effect, WriteJournal, WriteState
 from zmqim.storage.outbound.dispatcher import RECORD_MS
 from zmqim.storage.partition.opening import open_group
-from zmqim.storage.sizes import Sizes
+from zmqim.storage.sizes import GARBAGE_ROWS_MAX, Sizes
 
 KEPT = 4
 SIZES = Sizes(entries_kept=KEPT, chunk_bytes=400, chunk_rows=5, rows_wait_ms=0)

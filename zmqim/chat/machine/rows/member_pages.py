@@ -13,6 +13,13 @@ from typing import Final, NamedTuple
 
 from zmqim import limits
 
+SPARSE_TOMBSTONES_MIN = 1_000
+"""Number of former members from which a replica keeps the present members of a channel in memory,
+once it has read them. The channel must have more former members than present ones."""
+SPARSE_UIDS_MAX = 30_000
+"""Maximum number of such members in memory, per partition. When reached: the replica forgets the
+channel whose members it has not read for the longest time."""
+
 ReadRows = Callable[[str, int], list[tuple[str, bool]]]
 """Returns up to a number of a set's rows after a uid, each as (uid, present)."""
 _READS_MAX: Final = 80
@@ -90,8 +97,8 @@ class MemberPages:
         while len(stretch.uids) < end and not stretch.is_whole and not 0 < rows_max <= rows:
             stretch.read_on(read, step)
             rows += step
-        is_sparse = stretch.tombstones >= max(limits.SPARSE_TOMBSTONES_MIN, len(stretch.uids))
-        if is_beginning and is_sparse and len(stretch.uids) < limits.SPARSE_UIDS_MAX - _SET_SIZE:
+        is_sparse = stretch.tombstones >= max(SPARSE_TOMBSTONES_MIN, len(stretch.uids))
+        if is_beginning and is_sparse and len(stretch.uids) < SPARSE_UIDS_MAX - _SET_SIZE:
             self._sparse[name] = stretch
             self._grow(_SET_SIZE + len(stretch.uids))
         uids = stretch.uids[first:end]
@@ -125,5 +132,5 @@ class MemberPages:
 
     def _grow(self, count: int) -> None:
         self._size += count
-        while self._size > limits.SPARSE_UIDS_MAX:
+        while self._size > SPARSE_UIDS_MAX:
             self._forget(next(iter(self._sparse)))

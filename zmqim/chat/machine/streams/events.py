@@ -43,15 +43,16 @@ from zmqim.chat.notices import EventNotice, PushedEvent, PushedEvents, decode_no
 from zmqim.chat.operations import DELETED_FLAG, AppendEvent, SendMessage, decode_send
 from zmqim.chat.results import EventAppended, EventRefused, Rejected
 from zmqim.ids import HLC_COUNTER_BITS
-from zmqim.limits import (
-    OPEN_STREAMS_MAX,
-    STREAM_BYTES_MAX,
-    STREAM_EVENTS_MAX,
-    STREAM_FOLD_EVENTS,
-    STREAM_LANES_MAX,
-    STREAMS_ENDED_MAX,
-)
+from zmqim.limits import STREAM_BYTES_MAX, STREAM_EVENTS_MAX, STREAM_FOLD_EVENTS
 from zmqim.replicated.view import RowView
+
+STREAM_LANES_MAX = 16
+"""Maximum number of event keys per message. When reached: a new key is refused."""
+OPEN_STREAMS_MAX = 64
+"""Maximum number of open streams per channel. Opening a stream reads all of them. When reached: the
+new stream is refused."""
+STREAMS_ENDED_MAX = 4
+"""Maximum number of broken streams that one event ends in addition to its own."""
 
 _FIRST: Final = struct.Struct(">QQB")
 """Body of a row `E i`: number of the event, digest of its content, and

@@ -6,7 +6,9 @@ senders of messages that it sent or read.
 
 from __future__ import annotations
 
-from zmqim import limits
+STREAM_SENDERS_MAX = 10_000
+"""Maximum number of streams whose sender a gateway remembers, for events without `from_uid`. When
+reached: the oldest is forgotten, and the channel's partition is asked."""
 
 _Name = tuple[int, str, str]
 """Channel type, channel id as the backend wrote it, and client_msg_no."""
@@ -21,7 +23,7 @@ class StreamSenders:
     def note(self, channel_type: int, channel_id: str, client_msg_no: str, sender: str) -> None:
         """Remember the sender of a message."""
         senders = self._senders
-        if len(senders) >= limits.STREAM_SENDERS_MAX:
+        if len(senders) >= STREAM_SENDERS_MAX:
             del senders[next(iter(senders))]
         senders[channel_type, channel_id, client_msg_no] = sender
 

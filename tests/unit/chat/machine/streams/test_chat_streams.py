@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from zmqim.chat.channels import person_channel_id, route_key_of_channel
 from zmqim.chat.codes import EventType, Reason, StreamStatus
 from zmqim.chat.encoding import encode
+from zmqim.chat.machine.streams.events import OPEN_STREAMS_MAX, STREAM_LANES_MAX, STREAMS_ENDED_MAX
 from zmqim.chat.machine.streams.rows import BROKEN
 from zmqim.chat.notices import EventNotice, PushedEvents, decode_pushed
 from zmqim.chat.operations import (
@@ -41,14 +42,11 @@ from zmqim.chat.results import (
 )
 from zmqim.errors import WireError
 from zmqim.limits import (
-    OPEN_STREAMS_MAX,
     PULL_BYTES_MAX,
     STREAM_BYTES_MAX,
     STREAM_EVENTS_MAX,
     STREAM_FOLD_EVENTS,
-    STREAM_LANES_MAX,
     STREAM_SILENCE_MS_MAX,
-    STREAMS_ENDED_MAX,
 )
 from zmqim.storage.requests.items import check_change
 
