@@ -1,5 +1,5 @@
 # The image of zmqim: `docker build -t zmqim .`, then `docker run --network host -v
-# zmqim-data:/srv/zmqim-data zmqim`. docs/DEPLOYING.md says how to run it in production.
+# zmqim-data:/srv/zmqim-data zmqim`. docs/operate/deploy.md says how to run it in production.
 
 FROM debian:12-slim AS build
 RUN apt-get update -qq \

@@ -1,4 +1,4 @@
-"""Build zmqim, and compile some of its packages if ZMQIM_COMPILE=1 (docs/adr/0008). The name, the
+"""Build zmqim, and compile some of its packages if ZMQIM_COMPILE=1 (ADR 0008). The name, the
 requirements and the other settings of the package are in setup.cfg.
 
 mypyc translates the packages that work for each message to C, and a C compiler builds them. If a

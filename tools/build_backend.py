@@ -1,6 +1,6 @@
 """Build zmqim for `pip install .` and `python -m build`: setuptools, which compiles if it can.
 
-A wheel has the compiled packages (docs/adr/0008) if there is a C compiler with the headers of
+A wheel has the compiled packages (ADR 0008) if there is a C compiler with the headers of
 Python. If there is none, or if compiling fails, the wheel has only the plain source, which does the
 same with fewer messages per second. Installations with `pip install --editable` are always plain.
 

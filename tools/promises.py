@@ -3,7 +3,7 @@
 Usage:
   promises.py [--check]
 
-A test that shows a promise of docs/ARCHITECTURE.md section 1 carries `@pytest.mark.promise("P2")`.
+A test that shows a promise of docs/reference/guarantees.md carries `@pytest.mark.promise("P2")`.
 With --check the tool prints only how many tests each promise has. Both forms fail if a mark names
 an unknown promise, or if a promise that is made since a version (0.1, 0.2) has no test.
 """
@@ -20,7 +20,7 @@ _PROMISE = re.compile(r"^\| (P\d+) \| (.+?) \| (.+?) \|$", re.MULTILINE)
 
 
 def main() -> int:
-    promises = promises_of((ROOT / "docs/ARCHITECTURE.md").read_text())
+    promises = promises_of((ROOT / "docs/reference/guarantees.md").read_text())
     tests = tests_by_promise(ROOT)
     print(listing(promises, tests, with_names="--check" not in sys.argv[1:]))
     faults = faults_of(promises, tests)
@@ -31,7 +31,7 @@ def main() -> int:
 
 def promises_of(text: str) -> dict[str, tuple[str, str]]:
     """Return the sentence and the version of each promise, by its number. `text` is
-    docs/ARCHITECTURE.md."""
+    docs/reference/guarantees.md."""
     return {number: (sentence, since) for number, sentence, since in _PROMISE.findall(text)}
 
 

@@ -1,7 +1,7 @@
 """Errors that the operator, the machine or another program causes. A bug of zmqim is an
 `AssertionError`.
 
-docs/OPERATING.md and ``zmqim --help`` list the exit codes.
+docs/reference/commands.md and ``zmqim --help`` list the exit codes.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The version of zmqim, and whether its most used packages are compiled (docs/adr/0008).
+"""The version of zmqim, and whether its most used packages are compiled (ADR 0008).
 
 Between two releases the version stays the same while the source changes. So a *build* also has a
 digest of the source, for example ``0.1.0+3f2a9c1d``.

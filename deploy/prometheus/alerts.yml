@@ -1,4 +1,4 @@
-# Alert rules for zmqim. docs/OPERATING.md, "Alerts", says how to use them.
+# Alert rules for zmqim. docs/operate/monitor.md says how to use them.
 # They expect the job name `zmqim` and the port `metrics` of the topology.
 groups:
   - name: zmqim
@@ -40,7 +40,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node }} has damaged data that it cannot repair"
-          description: "`zmqim status` names the file. docs/OPERATING.md, \"Damage that the auditor finds\", says what to do. Check the disk."
+          description: "`zmqim status` names the file. docs/operate/damage.md says what to do. Check the disk."
 
       - alert: ZmqimDiskNearlyFull
         expr: zmqim_storage_disk_free_bytes < zmqim_storage_disk_free_warn_bytes
@@ -92,4 +92,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "`zmqim status` shows {{ $value }} problems on {{ $labels.instance }}"
-          description: "Run `zmqim status` there. docs/OPERATING.md, \"Problems\", explains each one."
+          description: "Run `zmqim status` there. docs/operate/troubleshooting.md explains each one."

@@ -1,4 +1,4 @@
-"""The backend of a web chat. docs/WEB_CHAT.md leads through it.
+"""The backend of a web chat. docs/start/web-chat.md leads through it.
 
 It knows who is logged in, and only it has the API key. The page gets a token for its own user.
 """

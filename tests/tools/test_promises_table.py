@@ -63,7 +63,7 @@ def test_a_promise_of_this_version_without_a_test_is_a_fault(tool: ModuleType) -
 
 
 def test_the_promises_of_the_architecture_are_read(tool: ModuleType) -> None:
-    promises = tool.promises_of((ROOT / "docs" / "ARCHITECTURE.md").read_text())
+    promises = tool.promises_of((ROOT / "docs/reference/guarantees.md").read_text())
     assert {"P1", "P2", "P6", "P12"} <= set(promises)
     assert promises["P2"][1] == "0.1"
 

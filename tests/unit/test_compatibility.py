@@ -1,5 +1,5 @@
-"""docs/COMPATIBILITY.md is right: the tests that it relies on exist, and the HTTP API serves
-exactly the calls that it should."""
+"""docs/reference/compatibility.md is right: the tests that it relies on exist, and the HTTP API
+serves exactly the calls that it should."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ import pytest
 from helpers.cores.http_rig import HttpRig
 from helpers.repository import ROOT, TESTS
 
-DOCUMENT = (ROOT / "docs" / "COMPATIBILITY.md").read_text()
+DOCUMENT = (ROOT / "docs/reference/compatibility.md").read_text()
 CALL = re.compile(r"`(GET|POST) (/[^`]*)`")
 SHOWN_BY: dict[str, list[str]] = tomllib.loads((TESTS / "compatibility.toml").read_text())
 UNLISTED = {"/docs", "/docs/openapi.json"}

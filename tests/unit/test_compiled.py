@@ -1,4 +1,4 @@
-"""The modules that can be compiled, and those that are (setup.py, docs/adr/0008)."""
+"""The modules that can be compiled, and those that are (setup.py, ADR 0008)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The source follows the rules of docs/STYLE.md."""
+"""The source follows the rules of CONTRIBUTING.md."""
 
 from __future__ import annotations
 

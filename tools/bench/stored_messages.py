@@ -52,7 +52,8 @@ PAGE = 50
 def chat_texts() -> Callable[[], bytes]:
     """Return a function that makes the payload of a chat message."""
     random = Random(1)
-    text = (Path(__file__).parents[2] / "docs" / "PROTOCOL.md").read_text()
+    pages = sorted((Path(__file__).parents[2] / "docs/internals").glob("bus*.md"))
+    text = "".join(page.read_text() for page in pages)
     words = re.findall(r"[A-Za-z']+", text)
 
     def payload() -> bytes:

@@ -256,7 +256,7 @@ class Cluster:
             return None
 
     def is_compiled(self) -> bool:
-        """Return True if the first host runs compiled packages (docs/adr/0008)."""
+        """Return True if the first host runs compiled packages (ADR 0008)."""
         details = (self.status() or {"details": {}})["details"]
         return any(one.get("compiled", False) for one in details.values())
 

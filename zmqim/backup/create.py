@@ -68,7 +68,7 @@ KEEP_SECONDS: Final = 5.0
 """Time between two requests that ask the storages to keep their snapshots or segment files."""
 _REPAIR: Final = (
     "Run `zmqim segment repair`, then `zmqim backup create` again. If no storage has a good copy,"
-    " see docs/OPERATING.md."
+    " see docs/operate/damage.md."
 )
 _LOOK_SECONDS: Final = 0.05
 _decode_rows: Final = msgspec.msgpack.Decoder(list[Row]).decode

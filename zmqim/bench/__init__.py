@@ -1,1 +1,1 @@
-"""The load generator behind `zmqim bench`. docs/PERFORMANCE.md has results."""
+"""The load generator behind `zmqim bench`. docs/reference/performance.md has results."""

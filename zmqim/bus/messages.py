@@ -1,8 +1,8 @@
 """The typed messages of the bus: the body of each frame between two processes.
 
 Each message is a msgpack array of its fields, in order. The `type` byte in the frame says which
-message it is (`zmqim.bus.frames.codes`). New fields are only added at the end. docs/PROTOCOL.md
-describes the messages for gateways written in other languages.
+message it is (`zmqim.bus.frames.codes`). New fields are only added at the end.
+docs/internals/bus-messages.md describes the messages for gateways written in other languages.
 
 The senders and receivers:
 

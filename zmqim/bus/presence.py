@@ -1,7 +1,7 @@
 """The hash of a presence entry. Gateways and routers must compute the same hash.
 
 A digest is the number of entries and the XOR of their hashes. So adding or removing an entry
-updates the digest without reading the other entries (docs/adr/0001).
+updates the digest without reading the other entries (ADR 0001).
 """
 
 from __future__ import annotations

@@ -1,5 +1,5 @@
-"""The messages between storages, which replicate one log per partition (docs/REPLICATION.md section
-4).
+"""The messages between storages, which replicate one log per partition
+(docs/internals/replication.md section 4).
 
 Each message of a group names the partition, the group's history (`group`, the first 8 bytes of the
 group uuid) and the replica ids of both ends. So nobody takes a removed replica, or a replica of

@@ -7,7 +7,7 @@ from typing import Final
 
 
 class ChannelType(IntEnum):
-    """Types of channels in WuKongIM v2.2. docs/CHANNELS.md describes the types."""
+    """Types of channels in WuKongIM v2.2. docs/build/channels.md describes the types."""
 
     PERSON = 1
     GROUP = 2
@@ -74,7 +74,7 @@ class MessageFlag(IntFlag):
 
 class Stranger(IntEnum):
     """Values of `SendMessage.stranger`. Strangers are two people who never exchanged a message
-    (docs/adr/0010)."""
+    (ADR 0010)."""
 
     UNSAID = 0
     """The message passes without a check. Old messages have this value."""

@@ -2,7 +2,7 @@
 Types that occur only inside of others have no tag.
 
 Other versions and stored data use this encoding. So new fields go at the end, and a tag is never
-used again (docs/PROTOCOL.md, docs/STORAGE.md).
+used again (docs/internals/bus.md, docs/internals/storage.md).
 """
 
 from __future__ import annotations

@@ -76,7 +76,7 @@ class SetUser(Value, tag=12, frozen=True):
     """Set a person's bans.
 
     `ban` rejects CONNECT with reason 19, and `send_ban` rejects SEND with reason 25.
-    `allow_stranger` says whether strangers may write to this person (docs/adr/0010).
+    `allow_stranger` says whether strangers may write to this person (ADR 0010).
     """
 
     uid: str

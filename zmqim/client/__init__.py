@@ -1,5 +1,5 @@
-"""The Python SDK (docs/CLIENT.md): `Client` is a user's session. `Backend` makes the calls of your
-server program."""
+"""The Python SDK (docs/build/python-sdk.md): `Client` is a user's session. `Backend` makes the
+calls of your server program."""
 
 from zmqim.client.backend import (
     ALL_DEVICES,

@@ -142,7 +142,7 @@ def _host_and_port(address: str) -> tuple[str, int]:
 
 
 def is_compiled(cluster: Running) -> bool:
-    """Return True if all processes of this host run compiled packages (docs/adr/0008)."""
+    """Return True if all processes of this host run compiled packages (ADR 0008)."""
     return all(status.get("compiled", False) for status in cluster.statuses())
 
 

@@ -147,7 +147,7 @@ def _newest(answers: Mapping[NodeName, Introduction]) -> Introduction:
     if newest.error:
         raise ZmqimError(
             f"No host can join with a token: {newest.error}",
-            hint="docs/OPERATING.md, section “The bus key”, says how to encrypt the bus.",
+            hint="docs/operate/secure.md says how to encrypt the bus.",
         )
     return newest
 

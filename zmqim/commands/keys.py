@@ -21,8 +21,8 @@ first give the backends keys with names. If the topology has `api_key_file`, cha
 file yourself. Backends send the key in the header `token`, or as `Authorization: Bearer …`.
 
 `add` makes a key with a name, and prints it once, because only a hash of it is stored. The key
-can make the calls of its scopes (docs/HTTP.md). `add` and `revoke` take effect at once, also in a
-running cluster. The other hosts of a cluster need a copy of the file that these commands name.
+can make the calls of its scopes (docs/build/http.md). `add` and `revoke` take effect at once, also
+in a running cluster. The other hosts of a cluster need a copy of the file that these commands name.
 
 `link` prints a link that opens the pages in a browser on this machine, and logs it in. The key in
 the link may do everything, and is valid for one hour.

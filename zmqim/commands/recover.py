@@ -137,7 +137,7 @@ def _check_need(remains: Remains, topology: Topology) -> None:
         raise UsageError(
             "A majority of the storages is here, so nothing is lost.",
             hint="Start the cluster with `zmqim up`. If that fails because data is damaged, see"
-            ' "A damaged disk" in docs/OPERATING.md. --force recovers it anyway.',
+            ' "A damaged disk" in docs/operate/damage.md. --force recovers it anyway.',
         )
     if running := answering(topology):
         raise UsageError(

@@ -11,7 +11,7 @@ Options:
 TOPOLOGY is a path, or the name of a topology that comes with zmqim. The files have no secrets. Each
 host of the topology becomes one service, container or pod, which runs all processes of the host.
 
-docs/DEPLOYING.md says how to install the files, and how to change and upgrade the cluster.
+docs/operate/deploy.md says how to install the files, and how to change and upgrade the cluster.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ def run(arguments: Mapping[str, Any]) -> int:
         print(f"Note: {note}.")
     if variables := variables_of(topology):
         print(f"The cluster needs these secrets: {', '.join(variables)}.")
-    print("docs/DEPLOYING.md says how to go on.")
+    print("docs/operate/deploy.md says how to go on.")
     return EXIT_OK
 
 

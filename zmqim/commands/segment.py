@@ -55,7 +55,7 @@ partition can begin the work. So the command names the leaders whose partitions 
 A person channel has both uids as its name: ann@bob. The commands (sync_once) of a channel have the
 name of the channel with ____cmd at its end. If a uid ends with ____cmd, write this uid first.
 
-The exit code is 6 if something is damaged or could not be read. docs/STORAGE.md, section 10, has
+The exit code is 6 if something is damaged or could not be read. docs/internals/segments.md has
 more.
 """
 
@@ -349,7 +349,7 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
             raise DiskError(
                 f"{full[0]} cannot seal, because its disk is nearly full.",
                 hint='Make room, then run this command again. See "A full disk" in'
-                " docs/OPERATING.md.",
+                " docs/operate/damage.md.",
             )
         if left and monotonic() >= shown_at:
             shown_at += SEAL_SHOWN_SECONDS
@@ -424,7 +424,7 @@ def _blocking_damage(data: DataFolder, name: str, partitions_left: int) -> list[
             path=one["file"],
             hint="The content of deleted messages can stay in this file. Stop the storage, and"
             ' replace the file. Then start it, and run this command again. See "A damaged disk" in'
-            " docs/OPERATING.md.",
+            " docs/operate/damage.md.",
         )
         for one in damages
         if one.get("repair") == Repair.NONE and one["file"].endswith(SUFFIX)

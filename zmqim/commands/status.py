@@ -27,7 +27,7 @@ stores new entries and lacks fewer than 1,000 old ones. The command also asks th
 hosts. If one does not answer, a note names the partitions of which this host knows too little.
 Gateways and routers report their problems only on their own host, so run --check on every host.
 
-docs/OPERATING.md explains each problem and what to do.
+docs/operate/troubleshooting.md explains each problem and what to do.
 
 The exit code is 0 even if there are problems, except with --check. It is 3 if no cluster runs on
 the data folder.

@@ -28,7 +28,7 @@ webhook from the topology, and the gateways of all hosts have restarted. A gatew
 with the webhook stores the position again.
 
 The exit code is 8 if an application did not accept an event, or if another replay is posting it.
-docs/WEBHOOKS.md has more.
+docs/build/webhooks.md has more.
 """
 
 from __future__ import annotations

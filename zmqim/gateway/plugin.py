@@ -1,5 +1,5 @@
-"""The contract between a gateway and its listeners, which are plug-ins. docs/GATEWAYS.md has a
-complete listener in 60 lines.
+"""The contract between a gateway and its listeners, which are plug-ins. docs/build/plug-ins.md has
+a complete listener in 60 lines.
 
 An entry point of the group ``zmqim.gateways`` names the class of a listener. The entry point's name
 is the URL scheme in a topology (``wkproto://127.0.0.1:5100``). Listener and gateway exchange the

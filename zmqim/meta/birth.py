@@ -1,8 +1,8 @@
 """The birth of a cluster, and the check whether the cluster exists already.
 
-docs/REPLICATION.md, section 2, describes the steps. Each storage writes and syncs the birth record
-before it tells the others that it has the record. Once all storages are known to have the record,
-the record is marked as `complete` on disk. After that a restart waits for nobody.
+docs/internals/replication.md, section 2, describes the steps. Each storage writes and syncs the
+birth record before it tells the others that it has the record. Once all storages are known to have
+the record, the record is marked as `complete` on disk. After that a restart waits for nobody.
 
 **Why there is never a second birth.** The founder needs the answer "empty" from every other
 storage, over links of its present life. If disks are lost in the middle of a birth, there may be

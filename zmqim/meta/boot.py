@@ -2,7 +2,7 @@
 
 A storage's replicas of partitions vote once the life is granted, or after VOTE_WITHOUT_GRANT_MS.
 Replicas of the meta group never wait, because otherwise the meta group could never start
-(docs/REPLICATION.md, section 2). If the meta group refuses the life, the process ends.
+(docs/internals/replication.md, section 2). If the meta group refuses the life, the process ends.
 
 The leader of the meta group proposes the operations from `requested`. Once they are applied, the
 leader sends the answer from `answered`.

@@ -1,6 +1,6 @@
 """Chooses the next step that brings a group to the voters that it should have.
 
-One step is taken at a time, in this order (docs/REPLICATION.md, section 7):
+One step is taken at a time, in this order (docs/internals/replication.md, section 7):
 
 1. Remove a learner that is not wanted.
 2. Make a learner a voter once it has nearly every entry.

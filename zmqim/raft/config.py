@@ -1,7 +1,7 @@
 """The configuration of a group: which replicas it has, and which of them vote.
 
 Each change is an entry in the group's own log, and is in force as soon as the entry is appended.
-The ring merely says where replicas should be (docs/REPLICATION.md 7).
+The ring merely says where replicas should be (docs/internals/replication.md 7).
 
 The id of a configuration is the index of its entry; the first configuration has the id 0.
 If a leader replaces the entry, the previous configuration is in force again. One step

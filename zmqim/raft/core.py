@@ -1,8 +1,8 @@
 """One replica of a group: its term, vote, role and log, and how far the log is committed.
 
-docs/REPLICATION.md describes the rules, and section 5 also replicas that are damaged or without
-rows. This module is pure: it neither writes nor sends. `unsaved` returns what the process must
-write before it sends anything that depends on it. A turn of the process has this order:
+docs/internals/replication.md describes the rules, and section 5 also replicas that are damaged or
+without rows. This module is pure: it neither writes nor sends. `unsaved` returns what the process
+must write before it sends anything that depends on it. A turn of the process has this order:
 
     receive, propose, tick
     take_early         Appends for the followers: they are sent before the write
@@ -181,7 +181,7 @@ class RaftCore:
         """Append the configuration after `step` and return the index of its entry.
 
         `live` has the replicas that were heard lately. Raise `StepRefused` if the step is not
-        allowed now (docs/REPLICATION.md 7).
+        allowed now (docs/internals/replication.md 7).
         """
         if self.lead is None or not self.may_change:
             raise StepRefused("the partition has just got a new leader")

@@ -1,4 +1,4 @@
-"""Log entries and their encoding (docs/REPLICATION.md 3).
+"""Log entries and their encoding (docs/internals/replication.md 3).
 
 The bytes of an entry are ``chain | term | index | hlc | kind | payload``. The chain is the xxh3_64
 hash of the previous chain and of all bytes after the chain. So two logs with the same chain at an

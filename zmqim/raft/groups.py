@@ -1,8 +1,8 @@
 """All groups of one storage: elections, heartbeats, and which messages a core gets.
 
 A `RaftCore` knows replica ids and no processes. This module translates the ids into names of
-storages, and drops messages that do not fit the group or the sender's disk. docs/REPLICATION.md
-describes heartbeats and reads (section 4), and elections (section 5).
+storages, and drops messages that do not fit the group or the sender's disk.
+docs/internals/replication.md describes heartbeats and reads (section 4), and elections (section 5).
 """
 
 from __future__ import annotations

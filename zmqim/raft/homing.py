@@ -2,7 +2,7 @@
 
 Each group has a home: the storage that should lead it. A leader elsewhere hands the group back. A
 full disk hands over all groups that it can, and a leader without rows hands over to a replica with
-rows (docs/REPLICATION.md, section 5).
+rows (docs/internals/replication.md, section 5).
 """
 
 from __future__ import annotations

@@ -43,7 +43,7 @@ def _compose(
     mounts = "".join(f"      - {volume}\n" for volume in volumes).replace("$", "$$")
     capability = "    cap_add: [NET_BIND_SERVICE]\n" if needs.has_low_ports else ""
     return f"""\
-# `zmqim render compose` wrote this file. docs/DEPLOYING.md says how to use it.
+# `zmqim render compose` wrote this file. docs/operate/deploy.md says how to use it.
 
 name: {json.dumps(cluster)}
 

@@ -23,7 +23,7 @@ USER = 10_001
 """The user of the image."""
 REQUESTED_SHARE = 4
 """A pod requests this part of its maximum memory."""
-HEAD = "# `zmqim render kubernetes` wrote this file. docs/DEPLOYING.md says how to use it.\n"
+HEAD = "# `zmqim render kubernetes` wrote this file. docs/operate/deploy.md says how to use it.\n"
 
 
 def files_for_kubernetes(given: Topology, image: str) -> dict[str, str]:

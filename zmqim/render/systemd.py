@@ -45,7 +45,7 @@ def _check_files(topology: Topology) -> None:
 def _service(cluster: str, words: str, needs: HostNeeds) -> str:
     capability = "CAP_NET_BIND_SERVICE" if needs.has_low_ports else ""
     return f"""\
-# `zmqim render systemd` wrote this file. docs/DEPLOYING.md says how to install it.
+# `zmqim render systemd` wrote this file. docs/operate/deploy.md says how to install it.
 
 [Unit]
 Description=zmqim, cluster {cluster}

@@ -144,7 +144,7 @@ class Repairer:
         if all(isinstance(part, Gap) for part in parts):
             text = (
                 "No storage has a good copy, and no message can be read. A backup may have the"
-                ' file. See "A damaged disk" in docs/OPERATING.md.'
+                ' file. See "A damaged disk" in docs/operate/damage.md.'
             )
             return Repair(damage, Outcome.LEFT, text)
         target = damage.path.with_name(damage.path.name + SALVAGED_SUFFIX)

@@ -1,6 +1,7 @@
 """Reads the rows of a stopped storage, also if some of them are damaged.
 
-A storage can have rows of one partition under several install numbers (docs/STORAGE.md, section 5).
+A storage can have rows of one partition under several install numbers (docs/internals/storage.md,
+section 5).
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 up` and `zmqim check`.
 
 An acknowledged message is on the disks of a majority of the replicas. So the sentences follow from
-the number of replicas and of replicas in the same zone (docs/REPLICATION.md 1).
+the number of replicas and of replicas in the same zone (docs/internals/replication.md 1).
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Find the partition of a key: the upper bits of the key's hash.
 
 The number of partitions is fixed when the cluster is created, so the partition of a key never
-changes. Gateways in other languages compute the same partition (docs/PROTOCOL.md).
+changes. Gateways in other languages compute the same partition (docs/internals/bus-gateways.md).
 """
 
 from __future__ import annotations

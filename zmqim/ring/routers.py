@@ -5,7 +5,7 @@ partitions that it takes or leaves change their owner (rendezvous hashing).
 
 The *servant* gets the gateways' requests to the partition, and the notices of its leader. Any
 router can do that. Partitions with the same home leader mostly have the same servant, so a router
-talks to few storages, in few and full frames (docs/adr/0017).
+talks to few storages, in few and full frames (ADR 0017).
 
 Notices and questions about online users go only to the routers that reach the most gateways.
 """

@@ -1,4 +1,4 @@
-"""Fan-out lists of large channels: for each gateway the sessions of members (docs/adr/0002).
+"""Fan-out lists of large channels: for each gateway the sessions of members (ADR 0002).
 
 The router updates a list when a session opens or closes and when a member is added or removed. The
 gateway gets the list as a `Plan` before the next message that uses the list: first the whole list,

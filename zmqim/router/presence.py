@@ -1,4 +1,4 @@
-"""Presence: all sessions of all gateways, as this router knows them (docs/adr/0001).
+"""Presence: all sessions of all gateways, as this router knows them (ADR 0001).
 
 Each gateway announces its sessions to every router. Every PRESENCE_DIGEST_MS it also sends a digest
 of its sessions for each partition of uids. If a digest differs from the router's own, the router

@@ -29,9 +29,7 @@ BLOCKS_CACHED_MAX: Final = 64
 was used longest ago is dropped."""
 _PAGES_CHECKED: Final = 32
 """Number of pages of the number index that `check_parts` checks in one step, about 50 KB."""
-_HINT: Final = (
-    'The file was not changed, and its data is not used. See "A damaged disk" in docs/OPERATING.md.'
-)
+_HINT: Final = "The file was not changed, and its data is not used. See docs/operate/damage.md."
 
 
 class BlockCache:

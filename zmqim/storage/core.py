@@ -1,7 +1,7 @@
 """Everything that a storage decides, as a pure core: messages in, effects out.
 
 `zmqim.bus.effects` has the contract of a core. One call of `StorageCore.turn` handles everything
-that arrived since the previous turn, in five phases (docs/REPLICATION.md, section 6):
+that arrived since the previous turn, in five phases (docs/internals/replication.md, section 6):
 
 1. Receive the messages of other storages.
 2. Propose: append the proposals to the logs, and send new entries to the followers. So the
@@ -410,7 +410,7 @@ class StorageCore:
         )
         return None if wake == NEVER else wake
 
-    # ---- the turn (docs/REPLICATION.md, section 6) -----------------------------------------------
+    # ---- the turn (docs/internals/replication.md, section 6) -------------------------------------
 
     def turn(self, now: int, wall_ms: int) -> list[Effect]:
         """Do the work that arrived since the last turn, and return its effects.

@@ -1,7 +1,7 @@
 """Handles damaged data: sets it aside if other storages have copies, or refuses to run.
 
 After `SetAside` the supervisor starts the process again. The loss depends on the damaged file
-(docs/STORAGE.md, section 8):
+(docs/internals/storage.md, section 8):
 
 - In ``state/``: the groups with rows in the damaged blocks lose their rows. All groups lose their
   rows if the other rows cannot be copied.
@@ -53,7 +53,7 @@ CONFIG_INDEX_BYTES: Final = 8
 Loaded = Mapping[int, LoadedPartition]
 SHORT_HINT: Final = (
     "Nothing was set aside. Copy the storage's folder elsewhere before the next start, and check"
-    ' the disk (`dmesg`, SMART). See "A damaged disk" in docs/OPERATING.md.'
+    ' the disk (`dmesg`, SMART). See "A damaged disk" in docs/operate/damage.md.'
 )
 
 

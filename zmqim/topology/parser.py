@@ -1,7 +1,7 @@
 """Read the topology file, which describes a whole cluster, into values that never change.
 
 Every process of a cluster reads the same file and computes the same addresses, placement and limits
-from it. docs/TOPOLOGY.md describes each key, and topology/*.toml are examples.
+from it. docs/reference/topology.md describes each key, and topology/*.toml are examples.
 
 Two rules:
 

@@ -1,5 +1,5 @@
 """The settings of a webhook: an application that gateways tell of messages over HTTP.
-docs/WEBHOOKS.md describes each key.
+docs/build/webhooks.md describes each key.
 
 A webhook stands in the gateway's list of listeners, but connects to the application instead of
 listening:

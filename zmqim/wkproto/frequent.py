@@ -1,7 +1,7 @@
 """The packets that every message needs: SEND, SENDACK, RECV and RECVACK.
 
 The packets are plain classes in a module without Structs, because compiled code makes and reads
-them at a fraction of a Struct's cost (docs/adr/0008). Never change a packet after its creation.
+them at a fraction of a Struct's cost (ADR 0008). Never change a packet after its creation.
 """
 
 from __future__ import annotations

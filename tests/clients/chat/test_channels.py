@@ -1,4 +1,5 @@
-"""Every type of channel on a real cluster: who may write, and who hears it (docs/CHANNELS.md)."""
+"""Every type of channel on a real cluster: who may write, and who hears it
+(docs/build/channels.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The example of docs/STREAMS.md works as it stands there."""
+"""The example of docs/build/streams.md works as it stands there."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from helpers.repository import ROOT
 
 from zmqim.wkproto.packets import Event, Recv
 
-PAGE = ROOT / "docs" / "STREAMS.md"
+PAGE = ROOT / "docs/build/streams.md"
 ANSWER = "An answer that grows."
 
 

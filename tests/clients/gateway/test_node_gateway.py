@@ -1,4 +1,5 @@
-"""A gateway written in another language joins a running cluster after docs/PROTOCOL.md alone."""
+"""A gateway written in another language joins a running cluster after
+docs/internals/bus-gateways.md alone."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-// A gateway in another language, after docs/PROTOCOL.md: it joins one router as "node-1", logs two users in,
+// A gateway in another language, after docs/internals/bus-gateways.md: it joins one router as "node-1", logs two users in,
 // sends a message from the first to the second, and prints what it hears as JSON lines.
 //
 //   node node_gateway.mjs <router address> <cluster id, hex> <first uid> <second uid>

@@ -1,4 +1,4 @@
-"""The conversation on docs/JSONRPC.md, played against a real cluster."""
+"""The conversation on docs/build/json-rpc.md, played against a real cluster."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from helpers.clients.raw_client import WEB
 from helpers.repository import ROOT
 from websockets.sync.client import connect
 
-PAGE = ROOT / "docs" / "JSONRPC.md"
+PAGE = ROOT / "docs/build/json-rpc.md"
 DEADLINE_SECONDS = 10.0
 ALICE, BOB = "alice-of-the-page", "bob-of-the-page"
 DRAWN = ("messageId", "message_id", "timestamp", "timeDiff", "time_diff", "nodeId", "node_id")

@@ -1,4 +1,4 @@
-"""The bot of the README works as it stands there."""
+"""The bot of docs/start/bot.md works as it stands there."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from helpers.repository import ROOT
 
 from zmqim.client import Client
 
-README = ROOT / "README.md"
+PAGE = ROOT / "docs/start/bot.md"
 
 
 def bot_source() -> str:
-    found = re.search(r"```python\n(.*?)```", README.read_text(), re.DOTALL)
+    found = re.search(r"```python\n(.*?)```", PAGE.read_text(), re.DOTALL)
     assert found
     return found.group(1)
 

@@ -2,8 +2,8 @@
 requests arrive late or twice.
 
 Each group is only a model: its committed configuration, and at most one later one in its log. Its
-leader follows docs/REPLICATION.md 7: it changes the configuration only if no other change is open,
-the request names the present configuration, and enough voters live.
+leader follows docs/internals/replication.md 7: it changes the configuration only if no other change
+is open, the request names the present configuration, and enough voters live.
 
 The meta group has the real state machine. Its leaders change, and a leader that was replaced may go
 on for a while with old knowledge.

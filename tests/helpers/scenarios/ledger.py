@@ -19,7 +19,7 @@ from helpers.real.running_cluster import wait_for
 PERSON, GROUP = 1, 2
 UNLISTED = (5, 9)
 """Types of channels that do not appear in lists of conversations by themselves: topics and live
-channels (docs/CHANNELS.md)."""
+channels (docs/build/channels.md)."""
 PAGE = 100
 
 
@@ -85,8 +85,8 @@ class Ledger:
         self.read[uid, chat] = sequence
 
     def unread(self, uid: str, chat: Chat) -> int:
-        """Return the unread count by the formula of docs/HTTP.md: the messages with a red dot after
-        the last message that the person read or sent."""
+        """Return the unread count by the formula of docs/build/conversations.md: the messages with
+        a red dot after the last message that the person read or sent."""
         rows = self.chats[chat]
         own = max((number for number, row in rows.items() if row.sender == uid), default=0)
         seen = max(own, self.read.get((uid, chat), 0))

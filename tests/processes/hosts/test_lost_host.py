@@ -1,4 +1,4 @@
-"""An operator replaces a lost host with the commands of docs/OPERATING.md, while people chat.
+"""An operator replaces a lost host with the commands of docs/operate/hosts.md, while people chat.
 
 Each host is a network namespace. The bus is encrypted, and the clients use TLS.
 """
@@ -20,7 +20,7 @@ from helpers.repository import ROOT
 
 from tools.chaos.network import Net
 
-DOCUMENT = ROOT / "docs" / "OPERATING.md"
+DOCUMENT = ROOT / "docs/operate/hosts.md"
 HOSTS = ("host-1", "host-2", "host-3", "host-4")
 PROCESSES = {
     "host-1": ("gateway", "router", "storage"),
@@ -141,7 +141,7 @@ def test_a_lost_host_is_replaced_while_people_chat(tmp_path: Path) -> None:
         file = tmp_path / "host-1" / "topology.toml"
         running = {}
 
-        # A new cluster, as in docs/TOPOLOGY.md.
+        # A new cluster, as in docs/operate/hosts.md.
         operator.run("host-1", "keys", "bus", "new")
         operator.run("host-1", "keys", "new")
         text = topology_of(net, HOSTS[:3], certificate)

@@ -173,7 +173,7 @@ def test_a_pod_may_come_back_with_another_address(pods: Pods) -> None:
 @pytest.mark.needs_iptables
 @pytest.mark.timeout(300)
 def test_a_pod_joins_a_running_cluster(pods: Pods) -> None:
-    """The steps are those of docs/DEPLOYING.md."""
+    """The steps are those of docs/operate/deploy.md."""
     more = """
 [[host]]
 name = "host-4"

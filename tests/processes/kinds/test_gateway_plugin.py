@@ -1,4 +1,4 @@
-"""The plug-in of docs/GATEWAYS.md, installed as anybody would, serves clients."""
+"""The plug-in of docs/build/plug-ins.md, installed as anybody would, serves clients."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ COPIES = {
     ),
 }
 FAULT = "a plug-in raised an exception"
-PAGE = ROOT / "docs" / "GATEWAYS.md"
+PAGE = ROOT / "docs/build/plug-ins.md"
 ClusterMaker = Callable[..., RunningCluster]
 
 

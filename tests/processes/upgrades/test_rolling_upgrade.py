@@ -13,7 +13,7 @@ from helpers.real.two_builds import Installed, NoHistory, commit_before, export
 from helpers.repository import ROOT
 
 OLDEST = "ed8725639a"
-"""The oldest commit from which docs/OPERATING.md promises this."""
+"""The oldest commit from which docs/operate/upgrade.md promises this."""
 
 
 def restart(cluster: RunningCluster, *words: str) -> str:

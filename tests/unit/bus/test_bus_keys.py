@@ -324,7 +324,7 @@ def test_the_public_key_of_a_port_is_not_enough_to_connect(world: BusWorld) -> N
 
 
 def test_a_gateway_in_another_language_computes_its_keys_as_the_page_says(world: BusWorld) -> None:
-    """See docs/PROTOCOL.md, Encryption."""
+    """See docs/internals/bus.md, Encryption."""
     text = topology_text(free_port())
     for name in ("router-1", "storage-1"):
         world.start(name, text, Keys(OLD))

@@ -1,4 +1,4 @@
-"""docs/PROTOCOL.md lists every message, operation, query, result and code that the source has.
+"""The pages about the bus list every message, operation, query, result and code of the source.
 
 ``PYTHONPATH=tests python tests/unit/bus/test_bus_protocol_document.py`` prints the tables again.
 """
@@ -25,7 +25,7 @@ from zmqim.meta.operations import FoundingNode, MetaReason
 from zmqim.meta.record import BirthRecord, Genesis
 from zmqim.raft.config import GroupConfig, Place
 
-DOCUMENT = ROOT / "docs" / "PROTOCOL.md"
+PAGES = sorted((ROOT / "docs/internals").glob("bus*.md"))
 WORDS = {int: "int", str: "str", bytes: "bin", bool: "bool", type(None): "nil"}
 
 
@@ -118,7 +118,7 @@ TABLES = {
 
 @pytest.mark.parametrize("name", TABLES)
 def test_the_protocol_document_matches_the_source(name: str) -> None:
-    text = DOCUMENT.read_text()
+    text = "".join(page.read_text() for page in PAGES)
     assert [row for row in TABLES[name]() if row.removesuffix(" |") not in text] == []
 
 

@@ -169,7 +169,7 @@ def test_a_wrong_command_says_what_is_wrong(
 
 
 def test_the_page_about_the_api_lists_the_calls_of_each_scope() -> None:
-    page = (ROOT / "docs" / "HTTP.md").read_text()
+    page = (ROOT / "docs/build/http.md").read_text()
     [rows] = re.findall(r"\| scope \| calls \|\n\|---\|---\|\n((?:\|.*\n)+)", page)
     listed = {}
     for row in rows.splitlines():

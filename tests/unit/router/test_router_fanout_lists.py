@@ -1,4 +1,4 @@
-"""Large channels: the gateway gets a list once, and afterwards only changes (docs/adr/0002)."""
+"""Large channels: the gateway gets a list once, and afterwards only changes (ADR 0002)."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 """Frames of the bus: bytes on the wire ↔ typed messages.
 
-A frame is one ZeroMQ frame (docs/PROTOCOL.md). It has a fixed header, one or more messages, and a
-CRC-32 over everything. The header names the cluster and the lives of sender and receiver. Each
-message has its type, its length and a msgpack body (`zmqim.bus.messages`).
+A frame is one ZeroMQ frame (docs/internals/bus.md). It has a fixed header, one or more messages,
+and a CRC-32 over everything. The header names the cluster and the lives of sender and receiver.
+Each message has its type, its length and a msgpack body (`zmqim.bus.messages`).
 
 All bytes from other processes enter here. An invalid frame raises a `FrameError`, which the
 endpoint counts by its `kind`. The frame has a checksum, because ZeroMQ has none and the

@@ -1,4 +1,4 @@
-"""The rules that decide whether a message may go to a channel (docs/CHANNELS.md).
+"""The rules that decide whether a message may go to a channel (docs/build/channels.md).
 
 The first rule that applies decides. The gateway checks the sender's own bans, because it
 knows them from the session.

@@ -4,8 +4,8 @@ The results follow only from the entries and the earlier rows, never from a cloc
 or the order of a set. So all replicas that apply the same log have the same rows. After a crash, a
 storage applies some entries again, with the same result.
 
-A message is checked in the order of docs/REPLICATION.md 6: first whether it is a repeat, then
-whether the sender has permission. A refused message gets no sequence, no id and no row.
+A message is checked in the order of docs/internals/replication.md 6: first whether it is a repeat,
+then whether the sender has permission. A refused message gets no sequence, no id and no row.
 """
 
 from __future__ import annotations

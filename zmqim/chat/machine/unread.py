@@ -1,8 +1,9 @@
 """Counts the unread messages of a channel for a person, when somebody asks.
 
-The formula is ``red(last) - red(floor)`` (docs/HTTP.md). `red(s)` is the number of red-dot messages
-up to the sequence s, which each message row stores. `floor` is the highest of four sequences: the
-last message that the person read, deleted or sent, and the last one before the person joined.
+The formula is ``red(last) - red(floor)`` (docs/build/conversations.md). `red(s)` is the number of
+red-dot messages up to the sequence s, which each message row stores. `floor` is the highest of four
+sequences: the last message that the person read, deleted or sent, and the last one before the
+person joined.
 """
 
 from __future__ import annotations

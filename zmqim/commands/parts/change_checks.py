@@ -46,7 +46,7 @@ def _check_listeners(running: Running, gateways: Sequence[Gateway]) -> None:
             raise UsageError(
                 f"The user of `zmqim up` may not listen on the port {listener.port}.",
                 hint='Use a higher port, or see "When the service must change" in'
-                " docs/DEPLOYING.md.",
+                " docs/operate/deploy.md.",
             )
 
 

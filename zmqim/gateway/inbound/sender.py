@@ -2,8 +2,8 @@
 
 The SENDs from one session to one channel wait in a *lane*, and only one batch of a lane is in
 flight. With two batches, a retry of the first one could arrive after the second one and change the
-order (docs/REPLICATION.md, section 8). A batch travels in one frame, so that a leader accepts the
-whole batch or nothing.
+order (docs/internals/replication.md, section 8). A batch travels in one frame, so that a leader
+accepts the whole batch or nothing.
 
 After SEND_DEADLINE_MS the gateway closes the session without a SENDACK, because an SDK repeats only
 unanswered SENDs.
@@ -14,7 +14,7 @@ the client may send again.
 
 If two users never exchanged a message, the partition answers `Strangers`. Then the gateway reads
 whether the receiver accepts messages of strangers, and sends the SENDs again with this answer
-(docs/adr/0010).
+(ADR 0010).
 """
 
 from __future__ import annotations

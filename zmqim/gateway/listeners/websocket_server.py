@@ -1,5 +1,5 @@
 """The server of a WebSocket listener, and its connections. It runs the library picows
-(docs/adr/0003-websocket-library.md).
+(ADR 0003).
 
 The first byte from the client decides the protocol. A brace, a bracket, white space or a byte-order
 mark starts JSON. A WKProto client begins with a CONNECT, which never starts with such a byte.

@@ -6,7 +6,7 @@ sessions of the users in one partition. The owner ends older sessions that a new
 
 The SDKs never reconnect after a CONNACK with a refusal. So if a later try may succeed, for example
 because a leader is missing, the gateway closes the connection without a CONNACK
-(docs/REPLICATION.md, section 8).
+(docs/internals/replication.md, section 8).
 """
 
 from __future__ import annotations

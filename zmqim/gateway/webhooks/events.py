@@ -1,6 +1,6 @@
 """The JSON bodies of events for an application. Events that WuKongIM also has use its field names.
 
-docs/WEBHOOKS.md shows an example of each event.
+docs/build/webhooks.md shows an example of each event.
 """
 
 from __future__ import annotations

@@ -2,8 +2,8 @@
 
     {"msg": "…", "status": 400, "code": "not_subscriber", "reason": 3, "hint": "…"}
 
-`code` never changes between versions. docs/HTTP.md lists all codes. `reason` is a reason code of
-WKProto, if there is one.
+`code` never changes between versions. docs/build/http.md lists all codes. `reason` is a reason code
+of WKProto, if there is one.
 """
 
 from __future__ import annotations
@@ -49,12 +49,15 @@ REFUSALS: Final[dict[int, tuple[str, str]]] = {
     ),
     Reason.NOT_IN_WHITELIST: ("not_in_whitelist", "add the sender with /channel/whitelist_add"),
     Reason.SYSTEM_ERROR: ("system_error", "try again later"),
-    Reason.CHANNEL_ID_ERROR: ("bad_channel_id", "docs/CHANNELS.md lists the ids of each type"),
+    Reason.CHANNEL_ID_ERROR: (
+        "bad_channel_id",
+        "docs/build/channels.md lists the ids of each type",
+    ),
     Reason.BANNED: ("banned", "/channel/info with ban 0 ends the ban"),
     Reason.RATE_LIMITED: ("busy", "try again"),
     Reason.CHANNEL_TYPE_NOT_SUPPORTED: (
         "channel_type_not_supported",
-        "docs/CHANNELS.md lists the types",
+        "docs/build/channels.md lists the types",
     ),
     Reason.DISBANDED: ("disbanded", "/channel/info with disband 0 opens it again"),
     Reason.SEND_BANNED: (

@@ -34,7 +34,9 @@ ChannelId = Annotated[
 ]
 TypeOfChannel = Annotated[
     int,
-    Meta(ge=1, le=255, description="1 person, 2 group. docs/CHANNELS.md lists the other types."),
+    Meta(
+        ge=1, le=255, description="1 person, 2 group. docs/build/channels.md lists the other types."
+    ),
 ]
 LoginUid = Annotated[
     str,

@@ -20,7 +20,7 @@ FIELD_WORDS: Final = {
     "answered_age_ms": "Milliseconds since the gateway answered the SEND.",
     "answered_ms": "Time at which the gateway answered the SEND.",
     "api_url": "Address of the gateway's HTTP API.",
-    "as_client": "1: apply the rules for clients to the sender (docs/CHANNELS.md).",
+    "as_client": "1: apply the rules for clients to the sender (docs/build/channels.md).",
     "at_ms": "Time at which the gateway gave the event up, in milliseconds since 1970.",
     "ban": "1: the channel is banned, and clients cannot send to it. For a user (channel_type 1): "
     "the user cannot log in or send.",
@@ -36,15 +36,15 @@ FIELD_WORDS: Final = {
     "channel_runtime_snapshot": "Always false: zmqim does not count loaded channels.",
     "channel_subscriber_removals_batch": "True: /bench/v1/channels/subscribers/remove exists.",
     "channel_subscribers_batch": "True: /bench/v1/channels/subscribers exists.",
-    "channel_type": "1 person, 2 group. docs/CHANNELS.md lists the other types.",
+    "channel_type": "1 person, 2 group. docs/build/channels.md lists the other types.",
     "channel_types": "Types of channels that the load driver can use.",
     "channels": "List of channels.",
     "channels_batch": "True: /bench/v1/channels exists.",
     "client_msg_no": "The sender's own number of the message. A repeat with the same number is not "
     "sent again. If it is empty, the server chooses a number.",
     "client_msg_nos": "Find messages by their client_msg_no.",
-    "code": "Name of the refusal, for programs. It never changes between versions. docs/HTTP.md "
-    "lists all codes.",
+    "code": "Name of the refusal, for programs. It never changes between versions. "
+    "docs/build/http.md lists all codes.",
     "completed": "True: the stream is finished and gets no more events.",
     "completed_coverage": "`coverage` of the last page of an earlier list. The answer then has "
     "only the changes since that list.",

@@ -1,7 +1,7 @@
 """Sends the requests of HTTP calls to partitions.
 
 If nobody knows whether a request was done, the caller gets 503 with ``unknown_outcome``
-(docs/REPLICATION.md 8).
+(docs/internals/replication.md 8).
 """
 
 from __future__ import annotations
@@ -193,7 +193,7 @@ def check_group(channel_type: int, channel_id: str) -> bytes:
         )
     fault = fault_of_name(channel_type, channel_id)
     if fault:
-        raise bad_request(fault, "docs/CHANNELS.md lists the ids of each type")
+        raise bad_request(fault, "docs/build/channels.md lists the ids of each type")
     return route_key_of_channel(channel_type, channel_id)
 
 

@@ -1,4 +1,4 @@
-"""The calls under /bench/v1, for WuKongIM's load driver wkbench (docs/BENCH.md).
+"""The calls under /bench/v1, for WuKongIM's load driver wkbench (docs/reference/wkbench.md).
 
 The first refusal stops all items of the batch that have not begun. The driver can then send the
 same batch again.

@@ -1,4 +1,5 @@
-"""Sentences of `zmqim status` about replicas. docs/OPERATING.md says what to do about each.
+"""Sentences of `zmqim status` about replicas. docs/operate/troubleshooting.md says what to do about
+each.
 
 *Problems* need attention. *Notes* only say what this host cannot know. Partitions with the same
 problem share a sentence, so that 64 partitions do not flood the terminal.

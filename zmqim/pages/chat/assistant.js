@@ -1,5 +1,5 @@
 // A demo of an AI answer: the page writes in the name of the assistant, one word after the other.
-// A backend with a real model makes the same calls (docs/STREAMS.md).
+// A backend with a real model makes the same calls (docs/build/streams.md).
 
 import { language } from "../words.js";
 import { ASSISTANT, randomDigits } from "./person.js";

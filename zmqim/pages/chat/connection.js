@@ -1,4 +1,4 @@
-// A client for the JSON-RPC protocol over WebSocket (docs/JSONRPC.md). It connects again by itself.
+// A client for the JSON-RPC protocol over WebSocket (docs/build/json-rpc.md). It connects again by itself.
 //
 //     const connection = new Connection(person, address);
 //     connection.addEventListener("recv", (event) => event.detail);     also "event" for streams

@@ -1,4 +1,4 @@
-"""Checks the rules of docs/HTTP.md for changes that failed (I-32)."""
+"""Checks the rules of docs/build/http.md for changes that failed (I-32)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Checks the rules of docs/CHANNELS.md for lists, strangers and a group's flags (I-27)."""
+"""Checks the rules of docs/build/channels.md for lists, strangers and a group's flags (I-27)."""
 
 from __future__ import annotations
 
@@ -29,7 +29,8 @@ def _wrong_outcome(owner: ListOwner, send: RuledSend) -> Iterator[str]:
         if not is_stored:
             yield f"{send} to {owner.name} was accepted, and is not stored"
     elif is_stored:
-        # Another copy may arrive late, when the rules accept the message (docs/REPLICATION.md 8).
+        # Another copy may arrive late, when the rules accept the message
+        # (docs/internals/replication.md 8).
         may_be_late = send.copies > 1 and Reason.SUCCESS in _reasons(owner, send, None)
         if not may_be_late:
             yield f"{send} to {owner.name} was refused, and is stored"

@@ -1,4 +1,4 @@
-"""Checks the guarantees of docs/WEBHOOKS.md for stored messages (I-26)."""
+"""Checks the guarantees of docs/build/webhooks.md for stored messages (I-26)."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 """The simulated operator who runs `zmqim segment seal`.
 
 During the faults the operator asks some storages at random times, and waits for no answer. After
-the faults the operator asks all storages, as docs/OPERATING.md says for a user who wants to be
-forgotten. A storage that then reports no open work must have no deleted content.
+the faults the operator asks all storages, as docs/operate/erase-and-retain.md says for a user who
+wants to be forgotten. A storage that then reports no open work must have no deleted content.
 """
 
 from __future__ import annotations

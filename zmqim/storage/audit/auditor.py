@@ -3,8 +3,8 @@
 The auditor does one short step at a time, between two turns of the storage. Each time that it reads
 all data is a *pass*. The storage repairs some damage while it runs. If other storages can replace
 the other damaged data now, the auditor raises `DamagedData`, and the storage sets the data aside
-(`zmqim.storage.recovery`). Otherwise the auditor tries again once a minute (docs/STORAGE.md,
-section 8).
+(`zmqim.storage.recovery`). Otherwise the auditor tries again once a minute
+(docs/internals/storage.md, section 8).
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ AUDIT_SAVE_MS = 60_000
 """Minimum pause between two writes of the auditor's progress."""
 
 _COUNTED: Final = ("audit_bytes", "audit_passes", "audit_damages")
-_CHAPTER: Final = 'See "A damaged disk" in docs/OPERATING.md.'
+_CHAPTER: Final = 'See "A damaged disk" in docs/operate/damage.md.'
 _REPAIRS: Final = {
     Repair.SET_ASIDE: "got the data from other storages",
     Repair.MENDED: "got the damaged part from another storage",

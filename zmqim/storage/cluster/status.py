@@ -106,7 +106,7 @@ def stamp_problems(multi_raft: MultiRaft, now: int, wall_ms: int) -> list[str]:
         f"The time of partitions {ranges(sorted(ahead))} is up to {_duration(max(ahead.values()))}"
         " ahead of the clock, because a clock was ahead or is behind now. Until the clock catches"
         " up, new messages there get a time in the future and do not expire. Check the clocks, and"
-        ' see "Partitions ahead of the clock" in docs/OPERATING.md.'
+        ' see "Partitions ahead of the clock" in docs/operate/troubleshooting.md.'
     ]
 
 

@@ -253,5 +253,5 @@ def _damaged(partition: int, what: str, kind: type[DamagedData] = DamagedData) -
         f"partition {partition}: {what}",
         path="raft",
         hint="The journal or the rows are damaged or come from another storage."
-        ' See "A damaged disk" in docs/OPERATING.md.',
+        ' See "A damaged disk" in docs/operate/damage.md.',
     )

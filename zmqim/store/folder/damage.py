@@ -9,7 +9,7 @@ from zmqim.errors import DamagedData
 
 HINT: Final = (
     "The file was not changed, and its data is not used. Move the storage's folder aside as it is,"
-    ' and check the disk. See "A damaged disk" in docs/OPERATING.md.'
+    ' and check the disk. See "A damaged disk" in docs/operate/damage.md.'
 )
 
 

@@ -1,4 +1,5 @@
-"""Names of the files and folders in a storage's data folder. docs/STORAGE.md describes each."""
+"""Names of the files and folders in a storage's data folder. docs/internals/storage.md describes
+each."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """One LevelDB folder, used so that no data is lost without an error.
 
-With their default settings, LevelDB and plyvel lose data without an error (docs/STORAGE.md has the
-measurements). This module prevents that:
+With their default settings, LevelDB and plyvel lose data without an error
+(docs/internals/storage.md has the measurements). This module prevents that:
 
 - Every value has a frame with its own checksum over key and body. Reads also verify the checksums
   of LevelDB.

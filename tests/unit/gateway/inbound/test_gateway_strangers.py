@@ -1,5 +1,5 @@
 """The first message between two persons: the gateway reads the receiver's choice and sends the
-message again with it (docs/adr/0010)."""
+message again with it (ADR 0010)."""
 
 from __future__ import annotations
 

@@ -114,7 +114,7 @@ def test_each_http_status_has_its_verdict(status: int, taken: Taken) -> None:
 def test_the_signature_is_as_documented() -> None:
     wanted = hmac.new(b"secret", b'1764209000.{"a":1}', hashlib.sha256).hexdigest()
     assert signature(b"secret", "1764209000", b'{"a":1}') == wanted
-    page = (ROOT / "docs" / "WEBHOOKS.md").read_text()
+    page = (ROOT / "docs/build/webhooks.md").read_text()
     code = page.split("```python\n")[1].split("```")[0]
     assert len(code.strip().splitlines()) <= 10
     names: dict[str, object] = {}

@@ -47,7 +47,7 @@ def test_a_call_that_is_not_built_explains_what_to_use_instead(
     for status, answer in (rig.get(path), rig.post(path, {})):
         assert (status, answer["code"], answer["status"]) == (404, "not_built", 404)
         assert words in answer["msg"]
-        assert "docs/COMPATIBILITY.md" in answer["hint"]
+        assert "compatibility.md" in answer["hint"].lower()
 
 
 @pytest.mark.promise("P9")
@@ -62,7 +62,7 @@ def test_the_table_of_codes_has_every_code() -> None:
     given = {code for code, _ in REFUSALS.values()} | {problems.OTHER}
     for module in (ROOT / "zmqim" / "http_api").rglob("*.py"):
         given |= set(re.findall(r'Problem\(\s*\d+,\s*"([a-z_]+)"', module.read_text()))
-    table = (ROOT / "docs" / "HTTP.md").read_text()
+    table = (ROOT / "docs/build/http.md").read_text()
     assert {code for code in given if f"`{code}`" not in table} == set()
     assert {"busy", "disk_full", "not_built", "no_key", "other_gateway"} <= given
 

@@ -20,7 +20,7 @@ from zmqim.node.status import partition_problems
 from zmqim.node.status.partition_problems import Surroundings, named
 from zmqim.node.status.partitions import partitions_of
 
-MANUAL = ROOT / "docs" / "OPERATING.md"
+MANUAL = ROOT / "docs/operate/troubleshooting.md"
 ALIVE = dict.fromkeys(NAMES, "alive")
 
 

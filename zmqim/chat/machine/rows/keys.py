@@ -1,4 +1,4 @@
-"""Keys of the rows of one partition (docs/STORAGE.md).
+"""Keys of the rows of one partition (docs/internals/storage.md).
 
 Every key is ``partition u16 | install u32 | tag | ...`` in big-endian, so that ranges sort:
 

@@ -1,5 +1,5 @@
 """Calls about the stream of a stored message: add an event, and read events that a client missed
-(docs/STREAMS.md)."""
+(docs/build/streams.md)."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ _HINTS: Final = {
     "stream_full": "end the stream with stream.close, which is always accepted",
     "too_many_streams": "end a stream; streams without an event for 30 minutes end by themselves",
     "event_id_conflict": "use a new event_id for a new event",
-    "bad_payload": "see docs/STREAMS.md",
+    "bad_payload": "see docs/build/streams.md",
 }
 _decode_object: Final = msgspec.json.Decoder(dict[str, Any]).decode
 _encode: Final = msgspec.json.Encoder().encode

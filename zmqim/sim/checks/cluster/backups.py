@@ -1,4 +1,4 @@
-"""Checks the guarantees of docs/OPERATING.md for backups and the archived log (I-28)."""
+"""Checks the guarantees of docs/operate/backup.md for backups and the archived log (I-28)."""
 
 from __future__ import annotations
 

@@ -4,7 +4,7 @@
 - While a zone is away, each group with a majority in the other zones has a leader there.
 - No move takes this majority away, once the storages have noticed the failure.
 
-A group in the middle of a move may lack the majority (docs/REPLICATION.md, section 7).
+A group in the middle of a move may lack the majority (docs/internals/replication.md, section 7).
 """
 
 from __future__ import annotations
