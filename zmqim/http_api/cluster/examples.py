@@ -65,13 +65,13 @@ EXAMPLES: Final[dict[str, Example]] = {
         "The load of each process.",
     ),
     "POST /cluster/connections": Example(
-        {"uid": "ada", "limit": 50},
+        {"uid": "demo-alice", "limit": 50},
         {
             "connections": [
                 {
                     "gateway": "gateway-1",
                     "conn_id": 7,
-                    "uid": "ada",
+                    "uid": "demo-alice",
                     "device_flag": 1,
                     "device_level": 1,
                     "device_id": "browser",
@@ -89,13 +89,13 @@ EXAMPLES: Final[dict[str, Example]] = {
         "The connections, newest first.",
     ),
     "POST /cluster/message": Example(
-        {"client_msg_no": "n-1", "channel_id": "team", "channel_type": 2},
+        {"client_msg_no": "n-1", "channel_id": "demo-team", "channel_type": 2},
         {
             "message_idstr": "268435456000001024",
             "client_msg_no": "n-1",
-            "channel_id": "team",
+            "channel_id": "demo-team",
             "channel_type": 2,
-            "from_uid": "ada",
+            "from_uid": "demo-alice",
             "message_seq": 1,
             "stored_ms": _NOON,
             "is_deleted": 0,
@@ -107,7 +107,7 @@ EXAMPLES: Final[dict[str, Example]] = {
             "sends": [
                 {
                     "gateway": "gateway-1",
-                    "uid": "ada",
+                    "uid": "demo-alice",
                     "device_flag": 0,
                     "received_ms": _NOON,
                     "answered_ms": _NOON + 4,
@@ -118,7 +118,7 @@ EXAMPLES: Final[dict[str, Example]] = {
             "pushes": [
                 {
                     "gateway": "gateway-2",
-                    "uid": "bob",
+                    "uid": "demo-bob",
                     "device_flag": 1,
                     "state": "acknowledged",
                     "repeated": 0,
@@ -139,12 +139,12 @@ EXAMPLES: Final[dict[str, Example]] = {
         "The sessions of this gateway that sent or got the message.",
     ),
     "POST /cluster/user": Example(
-        {"uid": "ada"},
-        {"uid": "ada", "exists": 1, "ban": 0, "send_ban": 0, "allow_stranger": 1},
+        {"uid": "demo-alice"},
+        {"uid": "demo-alice", "exists": 1, "ban": 0, "send_ban": 0, "allow_stranger": 1},
         "The bans of the user.",
     ),
     "POST /cluster/channel": Example(
-        {"channel_id": "team", "channel_type": 2},
+        {"channel_id": "demo-team", "channel_type": 2},
         {
             "exists": 1,
             "large": 0,
@@ -154,7 +154,7 @@ EXAMPLES: Final[dict[str, Example]] = {
             "allow_stranger": 1,
             "last_message_seq": 1,
             "members_total": 2,
-            "members": ["ada", "bob"],
+            "members": ["demo-alice", "demo-bob"],
             "more": 0,
         },
         "The channel and its first members.",

@@ -6,8 +6,8 @@ from typing import Final
 
 from zmqim.http_api.document.example import DONE, MESSAGE, TEAM, Example
 
-_ADA: Final = {"uid": "ada"}
-_IN_TEAM: Final = {**_ADA, **TEAM}
+_ALICE: Final = {"uid": "demo-alice"}
+_IN_TEAM: Final = {**_ALICE, **TEAM}
 
 
 _CONVERSATION: Final = {
@@ -31,7 +31,7 @@ _LISTED: Final = {
         "message_id": MESSAGE["message_id"],
         "message_idstr": MESSAGE["message_idstr"],
         "message_seq": 1,
-        "from_uid": "bob",
+        "from_uid": "demo-bob",
         "client_msg_no": "n-1",
         "server_timestamp_ms": 1767225600123,
         "payload": MESSAGE["payload"],
@@ -47,7 +47,7 @@ _PAGE: Final = {
     "tombstones_retained_since": 0,
     "reset_required": False,
 }
-_CHANNELS: Final = {**_ADA, "channels": [TEAM]}
+_CHANNELS: Final = {**_ALICE, "channels": [TEAM]}
 EXAMPLES: Final[dict[str, Example]] = {
     "POST /conversations/clearUnread": Example(_IN_TEAM, DONE, "No message is unread."),
     "POST /conversations/setUnread": Example(
@@ -59,7 +59,7 @@ EXAMPLES: Final[dict[str, Example]] = {
         _IN_TEAM, DONE, "The conversation is hidden until a new message comes."
     ),
     "POST /conversation/sync": Example(
-        {**_ADA, "version": 0, "msg_count": 1},
+        {**_ALICE, "version": 0, "msg_count": 1},
         [_CONVERSATION],
         "The conversations that changed since `version`.",
     ),
@@ -69,13 +69,13 @@ EXAMPLES: Final[dict[str, Example]] = {
         "One row for each channel.",
     ),
     "POST /conversation/syncMessages": Example(
-        {**_ADA, "channels": [{**TEAM, "last_msg_seq": 0}], "msg_count": 15},
+        {**_ALICE, "channels": [{**TEAM, "last_msg_seq": 0}], "msg_count": 15},
         [{**TEAM, "messages": [MESSAGE], "user_last_msg_seq": 0}],
         "Messages of each channel.",
     ),
-    "POST /conversation/channels": Example(_ADA, [TEAM], "The channels of all conversations."),
+    "POST /conversation/channels": Example(_ALICE, [TEAM], "The channels of all conversations."),
     "POST /conversation/list": Example(
-        {**_ADA, "limit": 100},
+        {**_ALICE, "limit": 100},
         _PAGE,
         "A page of conversations. `done` marks the last page.",
     ),
@@ -86,12 +86,12 @@ EXAMPLES: Final[dict[str, Example]] = {
         _CHANNELS, DONE, "The channels are among the person's conversations."
     ),
     "POST /message/sync": Example(
-        {**_ADA, "limit": 100},
+        {**_ALICE, "limit": 100},
         [{**MESSAGE, "header": {"no_persist": 0, "red_dot": 0, "sync_once": 1}}],
         "The oldest commands that the person has not acknowledged.",
     ),
     "POST /message/syncack": Example(
-        {**_ADA, "last_message_seq": 1}, DONE, "The commands are acknowledged."
+        {**_ALICE, "last_message_seq": 1}, DONE, "The commands are acknowledged."
     ),
     "POST /message/cmd/bind": Example(
         _IN_TEAM, DONE, "The person gets new commands of the channel."

@@ -13,16 +13,16 @@ MESSAGE: Final = {
     "message_idstr": "268435456000001024",
     "client_msg_no": "n-1",
     "message_seq": 1,
-    "from_uid": "ada",
-    "channel_id": "team",
+    "from_uid": "demo-alice",
+    "channel_id": "demo-team",
     "channel_type": 2,
     "topic": "",
     "expire": 0,
     "timestamp": 1767225600,
     "payload": PAYLOAD,
 }
-TEAM: Final = {"channel_id": "team", "channel_type": 2}
-SEEN_BY_ADA: Final = {**TEAM, "login_uid": "ada"}
+TEAM: Final = {"channel_id": "demo-team", "channel_type": 2}
+SEEN_BY_ALICE: Final = {**TEAM, "login_uid": "demo-alice"}
 
 
 class Example(NamedTuple):

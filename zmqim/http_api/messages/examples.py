@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.http_api.document.example import DONE, MESSAGE, PAYLOAD, SEEN_BY_ADA, TEAM, Example
+from zmqim.http_api.document.example import DONE, MESSAGE, PAYLOAD, SEEN_BY_ALICE, TEAM, Example
 
 EXAMPLES: Final[dict[str, Example]] = {
     "POST /message/send": Example(
         {
-            "from_uid": "ada",
-            "channel_id": "bob",
+            "from_uid": "demo-alice",
+            "channel_id": "demo-bob",
             "channel_type": 1,
             "client_msg_no": "n-1",
             "header": {"red_dot": 1},
@@ -29,17 +29,20 @@ EXAMPLES: Final[dict[str, Example]] = {
         "The message is committed.",
     ),
     "POST /message/sendbatch": Example(
-        {"from_uid": "ada", "subscribers": ["bob", "cid"], "payload": PAYLOAD},
-        {"fail_uids": ["cid"], "reason": ["this client_msg_no was used for another payload"]},
+        {"from_uid": "demo-alice", "subscribers": ["demo-bob", "demo-carol"], "payload": PAYLOAD},
+        {
+            "fail_uids": ["demo-carol"],
+            "reason": ["this client_msg_no was used for another payload"],
+        },
         "All users have the message, except those in fail_uids.",
     ),
     "POST /channel/messagesync": Example(
-        {**SEEN_BY_ADA, "limit": 20},
+        {**SEEN_BY_ALICE, "limit": 20},
         {"start_message_seq": 0, "end_message_seq": 0, "more": 0, "messages": [MESSAGE]},
         "A page of messages in ascending order.",
     ),
     "POST /channel/messagesyncbatch": Example(
-        {"login_uid": "ada", "items": [{**TEAM, "limit": 20}]},
+        {"login_uid": "demo-alice", "items": [{**TEAM, "limit": 20}]},
         {
             "items": [
                 {
@@ -55,18 +58,18 @@ EXAMPLES: Final[dict[str, Example]] = {
         "For each channel a page of messages, or an error.",
     ),
     "GET /channel/max_message_seq": Example(
-        SEEN_BY_ADA, {"message_seq": 1}, "The last sequence. 0: the channel has no messages."
+        SEEN_BY_ALICE, {"message_seq": 1}, "The last sequence. 0: the channel has no messages."
     ),
     "GET /channel/last_message": Example(
-        SEEN_BY_ADA, MESSAGE, "The message. With status 404 there is none."
+        SEEN_BY_ALICE, MESSAGE, "The message. With status 404 there is none."
     ),
     "POST /messages": Example(
-        {**SEEN_BY_ADA, "message_seqs": [1], "client_msg_nos": ["n-1"]},
+        {**SEEN_BY_ALICE, "message_seqs": [1], "client_msg_nos": ["n-1"]},
         {"start_message_seq": 0, "end_message_seq": 0, "more": 0, "messages": [MESSAGE]},
         "The messages that exist, in ascending order.",
     ),
     "POST /message": Example(
-        {**SEEN_BY_ADA, "client_msg_no": "n-1"},
+        {**SEEN_BY_ALICE, "client_msg_no": "n-1"},
         MESSAGE,
         "The message. With status 404 it does not exist.",
     ),
@@ -80,10 +83,10 @@ EXAMPLES: Final[dict[str, Example]] = {
         {**TEAM, "message_seq": 17}, DONE, "All messages up to there are deleted."
     ),
     "POST /user/erase": Example(
-        {"uid": "former-user"}, DONE, "The user's messages and data are deleted."
+        {"uid": "demo-former-user"}, DONE, "The user's messages and data are deleted."
     ),
     "GET /user/erase": Example(
-        {"uid": "former-user"},
+        {"uid": "demo-former-user"},
         {"is_erased": 1, "is_complete": 1, "partitions_left": 0},
         "Whether the content has left the disks.",
     ),

@@ -8,7 +8,7 @@ from zmqim.http_api.document.example import DONE, Example
 
 _CONNECTION: Final = {
     "id": 7,
-    "uid": "ada",
+    "uid": "demo-alice",
     "ip": "203.0.113.9",
     "port": 40312,
     "last_activity": "2026-01-01T00:00:00Z",
@@ -39,10 +39,10 @@ EXAMPLES: Final[dict[str, Example]] = {
         {"status": 200, "was_known": True},
         "The cluster stores nothing more for this webhook.",
     ),
-    "GET /route": Example({"uid": "ada"}, _ROUTE, "The addresses for this user."),
+    "GET /route": Example({"uid": "demo-alice"}, _ROUTE, "The addresses for this user."),
     "POST /route/batch": Example(
-        ["ada", "bob"],
-        [{**_ROUTE, "uids": ["ada", "bob"]}],
+        ["demo-alice", "demo-bob"],
+        [{**_ROUTE, "uids": ["demo-alice", "demo-bob"]}],
         "The addresses for these users, one row for each gateway.",
     ),
     "GET /health": Example(None, {"status": "ok"}, "The gateway serves."),
@@ -65,9 +65,13 @@ EXAMPLES: Final[dict[str, Example]] = {
         "The connections of this gateway.",
     ),
     "POST /conn/kick": Example(
-        {"uid": "ada", "conn_id": 7}, DONE, "The client is told, and the connection is closed."
+        {"uid": "demo-alice", "conn_id": 7},
+        DONE,
+        "The client is told, and the connection is closed.",
     ),
-    "POST /conn/remove": Example({"uid": "ada", "conn_id": 7}, DONE, "The connection is closed."),
+    "POST /conn/remove": Example(
+        {"uid": "demo-alice", "conn_id": 7}, DONE, "The connection is closed."
+    ),
     "GET /varz": Example(
         {"show": "conn", "conn_limit": 1},
         {

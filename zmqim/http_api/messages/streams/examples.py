@@ -6,15 +6,15 @@ from typing import Final
 
 from zmqim.http_api.document.example import TEAM, Example
 
-_OF_ADA: Final = {**TEAM, "from_uid": "ada", "client_msg_no": "n-1"}
+_OF_ALICE: Final = {**TEAM, "from_uid": "demo-alice", "client_msg_no": "n-1"}
 _DELTA: Final = {"kind": "text", "delta": "Hello"}
 
 EVENT_EXAMPLES: Final[dict[str, Example]] = {
     "POST /message/event": Example(
-        {**_OF_ADA, "event_id": "e-1", "event_type": "stream.delta", "payload": _DELTA},
+        {**_OF_ALICE, "event_id": "e-1", "event_type": "stream.delta", "payload": _DELTA},
         {
             "data": {
-                **_OF_ADA,
+                **_OF_ALICE,
                 "event_key": "main",
                 "event_id": "e-1",
                 "msg_event_seq": 1,
@@ -25,7 +25,7 @@ EVENT_EXAMPLES: Final[dict[str, Example]] = {
         "The event is committed.",
     ),
     "POST /message/eventsync": Example(
-        {**_OF_ADA, "from_msg_event_seq": 0},
+        {**_OF_ALICE, "from_msg_event_seq": 0},
         {
             "data": {
                 "client_msg_no": "n-1",
