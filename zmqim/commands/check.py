@@ -35,7 +35,7 @@ from zmqim.topology import (
     given_api_key,
     load,
 )
-from zmqim.topology.values import ANY_ADDRESS
+from zmqim.topology.values import is_any_address
 
 
 def run(arguments: Mapping[str, str]) -> int:
@@ -74,7 +74,7 @@ def _about_certificates(topology: Topology) -> Iterator[str]:
                 if problem := certificate.problem(datetime.now(UTC)):
                     yield f"the certificate of {name} {problem}"
                 host = urlsplit(f"//{listener.advertise.rpartition('//')[2]}").hostname or ""
-                if host not in ANY_ADDRESS and not certificate.is_for(host):
+                if not is_any_address(host) and not certificate.is_for(host):
                     known = ", ".join(certificate.names) or "no address"
                     yield (
                         f"the certificate of {name} is for {known}. Clients connect to {host} and "

@@ -455,13 +455,12 @@ def _addresses(gateway: Gateway) -> dict[str, str]:
     the gateway has no address of this kind without TLS."""
     found = {"name": str(gateway.name), "tcp": "", "ws": "", "http": ""}
     for listener in sorted(gateway.listeners, key=lambda one: not one.has_tls):
-        host = "127.0.0.1" if listener.host == "0.0.0.0" else listener.host
         if listener.scheme == "wkproto":
-            found["tcp"] = f"{host}:{listener.port}"
+            found["tcp"] = listener.local_address
         elif listener.plain_scheme == "wkproto":
-            found["tcp"] = f"{listener.scheme}://{host}:{listener.port}"
+            found["tcp"] = f"{listener.scheme}://{listener.local_address}"
         elif listener.plain_scheme in found:
-            found[listener.plain_scheme] = f"{listener.scheme}://{host}:{listener.port}"
+            found[listener.plain_scheme] = f"{listener.scheme}://{listener.local_address}"
     return found
 
 

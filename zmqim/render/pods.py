@@ -16,7 +16,7 @@ from typing import Any
 from zmqim.errors import UsageError
 from zmqim.layout import joined, parted
 from zmqim.topology import Topology, is_loopback, parse
-from zmqim.topology.values import ANY_ADDRESS
+from zmqim.topology.values import is_any_address
 from zmqim.topology.webhook_settings import SCHEME as WEBHOOK_SCHEME
 
 NAME_CHARACTERS_MAX = 28
@@ -72,7 +72,7 @@ def _opened_url(url: str) -> str:
     if found is None or found[1] == WEBHOOK_SCHEME:
         return url
     scheme, host, port = found.groups()
-    if host.strip("[]") in ANY_ADDRESS:
+    if is_any_address(host):
         return url
     if not is_loopback(host.strip("[]")):
         raise UsageError(

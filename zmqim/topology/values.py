@@ -4,6 +4,7 @@ from a file."""
 from __future__ import annotations
 
 import ipaddress
+import re
 from dataclasses import dataclass, field
 from hashlib import blake2b
 from typing import Final
@@ -17,9 +18,8 @@ from zmqim.ids import ClusterId, NodeName
 from zmqim.layout import FIRST_VERSION, Layout
 from zmqim.topology import webhook_settings
 
-ANY_ADDRESS = ("0.0.0.0", "::")
-"""A socket bound to one of these accepts connections at every address of the machine."""
-
+_ANY_IPV4: Final = re.compile(r"(0x)?0+(\.(0x)?0+){0,3}", re.IGNORECASE)
+"""The forms that the C library reads as 0.0.0.0."""
 
 TLS_SCHEMES: Final = {"wkproto+tls": "wkproto", "wss": "ws", "https": "http"}
 """URL schemes with TLS, and the scheme of the same plug-in without TLS."""
@@ -52,6 +52,20 @@ class Listener:
         """The URL in the topology. Only the URL of a webhook has a path."""
         host = f"[{self.host}]" if ":" in self.host else self.host
         return f"{self.scheme}://{host}:{self.port}{self.path}"
+
+    @property
+    def advertised_host(self) -> str:
+        """The host in `advertise`. Empty if `advertise` is not an address."""
+        try:
+            return urlsplit(f"//{self.advertise.split('//', 1)[-1]}").hostname or ""
+        except ValueError:
+            return ""
+
+    @property
+    def local_address(self) -> str:
+        """The ``host:port`` at which programs on the same machine reach the listener."""
+        host = "127.0.0.1" if is_any_address(self.host) else self.host
+        return f"[{host}]:{self.port}" if ":" in host else f"{host}:{self.port}"
 
     @property
     def plain_scheme(self) -> str:
@@ -238,11 +252,9 @@ class Topology:
         for gateway in self.gateways:
             found += [
                 f"{one.url} of {gateway.name} has no advertise: clients that ask for an address "
-                f"get {one.host}, which they cannot reach"
+                f"get {one.advertised_host}, which they cannot reach"
                 for one in gateway.listeners
-                if one.plain_scheme != "http"
-                and one.host in ANY_ADDRESS
-                and one.advertise == one.url
+                if one.plain_scheme != "http" and is_any_address(one.advertised_host)
             ]
             found += [
                 f"{one.url} of {gateway.name} advertises {one.advertise!r}: browsers need an "
@@ -269,6 +281,18 @@ class Topology:
                 "or keep it on a private network"
             )
         return tuple(found)
+
+
+def is_any_address(host: str) -> bool:
+    """Return True if a socket that is bound to `host` accepts connections at every address of the
+    machine. Examples: ``0.0.0.0``, ``0``, ``*``, ``::`` and ``[::0]``."""
+    if host == "*" or _ANY_IPV4.fullmatch(host):
+        return True
+    try:
+        address = ipaddress.IPv6Address(host.strip("[]"))
+    except ValueError:
+        return False
+    return (address.ipv4_mapped or address).is_unspecified
 
 
 def is_loopback(host: str) -> bool:

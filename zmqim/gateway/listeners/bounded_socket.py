@@ -13,31 +13,14 @@ import socket
 from collections.abc import Callable
 from typing import Any, Final
 
+from zmqim.system.listening import listening_sockets
+
 _OUT_OF_RESOURCES: Final = (errno.EMFILE, errno.ENFILE, errno.ENOBUFS, errno.ENOMEM)
-_NOT_HERE: Final = (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
-"""The errors for ::1 on a machine without IPv6."""
 
 
 async def bound_sockets(host: str, port: int, backlog: int) -> list[socket.socket]:
-    """Return a listening socket for each address of a host name. Leave out addresses that this
-    machine does not have. Raise OSError if it has none of them, or if another program uses the
-    port."""
-    loop = asyncio.get_running_loop()
-    found = await loop.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE)
-    sockets: list[socket.socket] = []
-    missing: OSError | None = None
-    for family, _, _, _, address in dict.fromkeys(found):
-        try:
-            sockets.append(socket.create_server(address, family=family, backlog=backlog))
-        except OSError as error:
-            if error.errno not in _NOT_HERE:
-                for one in sockets:
-                    one.close()
-                raise
-            missing = error
-    if missing is not None and not sockets:
-        raise missing
-    return sockets
+    """Return the result of `listening_sockets`. The event loop does not wait for the DNS."""
+    return await asyncio.to_thread(listening_sockets, host, port, backlog)
 
 
 class Places:

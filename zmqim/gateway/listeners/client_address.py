@@ -118,7 +118,7 @@ class TrustedProxies:
         `headers` are those of the HTTP request. Each proxy adds the address from which it got the
         request at the end. So the client is the last address that is not itself a trusted proxy.
         """
-        found = peer
+        found = (plain_host(str(peer[0])), *peer[1:])
         for hop in reversed(_hops_in(headers)):
             if str(found[0]) not in self:
                 break
@@ -166,6 +166,11 @@ def _address_of(host: str, port: int) -> Address | None:
     except ValueError:
         return None
     return str(_plain(address)), port if port < 65_536 else 0
+
+
+def plain_host(host: str) -> str:
+    """Return the host of a socket's peer, but ``::ffff:10.0.0.7`` as ``10.0.0.7``."""
+    return host.removeprefix("::ffff:") if "." in host else host
 
 
 def _plain(address: IPv4Address | IPv6Address) -> IPv4Address | IPv6Address:

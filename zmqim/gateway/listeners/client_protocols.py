@@ -14,6 +14,7 @@ from typing import Final
 
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.errors import WireError
+from zmqim.gateway.listeners.client_address import plain_host
 from zmqim.gateway.plugin import Connection, GatewayPort
 from zmqim.jsonrpc.codec import ServerCodec as JsonCodec
 from zmqim.jsonrpc.texts import received
@@ -80,7 +81,7 @@ class Client:
 
     def open(self, connection: Connection, peer: tuple[object, ...] | None) -> bool:
         """Open the session. Return False if the gateway accepts no more sessions."""
-        address = f"{peer[0]}:{peer[1]}" if peer else ""
+        address = f"{plain_host(str(peer[0]))}:{peer[1]}" if peer else ""
         self.session = self._port.open_session(connection, address) or 0
         return bool(self.session)
 

@@ -17,7 +17,7 @@ from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.cluster.sealed import SEALED_PATH, Seal, SealedCall, keys_for_calls
 from zmqim.limits import GATEWAY_ANSWER_MS, MB
-from zmqim.topology.values import ANY_ADDRESS, is_loopback
+from zmqim.topology.values import is_any_address, is_loopback
 
 if TYPE_CHECKING:
     import aiohttp
@@ -60,7 +60,7 @@ def address_of(port: GatewayPort, name: str) -> str:
         for listener in sorted(gateway.listeners, key=lambda one: one.has_tls):
             if listener.plain_scheme != "http" or "proxy_protocol" in dict(listener.settings):
                 continue
-            if listener.host in ANY_ADDRESS:
+            if is_any_address(listener.host):
                 return f"{listener.scheme}://{gateway.bus_host}:{listener.port}"
             if gateway.host == here or not is_loopback(listener.host):
                 return listener.url

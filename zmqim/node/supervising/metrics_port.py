@@ -8,11 +8,14 @@ clients. This thread answers one request, and then closes the connection.
 
 from __future__ import annotations
 
+import selectors
 import signal
+import socket
 import sys
 import time
 from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 from functools import partial
 from http.server import BaseHTTPRequestHandler
 from socketserver import ThreadingTCPServer
@@ -31,6 +34,7 @@ from zmqim.node.folders import DataFolder
 from zmqim.node.handover import SIGNALS
 from zmqim.node.status.load_problems import loads_of
 from zmqim.node.status.partitions import META
+from zmqim.system.listening import listening_sockets
 from zmqim.telemetry.names import HELP
 
 if TYPE_CHECKING:
@@ -76,7 +80,7 @@ class MetricsPort:
                 continue
             host, _, port = address.rpartition(":")
             try:
-                server = _Server((host, int(port)), partial(_Request, self._data, Lock()))
+                sockets = listening_sockets(host, int(port), CLIENTS_MAX)
             except OSError as error:
                 if fault != str(error):
                     fault = str(error)
@@ -84,23 +88,32 @@ class MetricsPort:
                 time.sleep(LOOK_S)
                 continue
             self._logger.info("serving metrics", address=address)
-            server.timeout = LOOK_S
-            with server:
-                while address == self._address:
-                    server.handle_request()
+            self._accept(address, sockets)
+
+    def _accept(self, address: str, sockets: list[socket.socket]) -> None:
+        """Serve on the sockets until the topology has another address. Then close them."""
+        handler, places = partial(_Request, self._data, Lock()), Semaphore(CLIENTS_MAX)
+        with ExitStack() as opened, selectors.DefaultSelector() as waiting:
+            for one in sockets:
+                server = opened.enter_context(_Server(one, handler, places))
+                waiting.register(one, selectors.EVENT_READ, server)
+            while address == self._address:
+                for ready, _ in waiting.select(LOOK_S):
+                    ready.data.handle_request()
 
 
 class _Server(ThreadingTCPServer):
     """Unlike `HTTPServer`, this server does not ask the DNS for the name of its address. A DNS
     that does not answer would keep the port closed for seconds."""
 
-    allow_reuse_address = True
     daemon_threads = True
-    request_queue_size = CLIENTS_MAX
+    timeout = LOOK_S
 
-    def __init__(self, *arguments: Any) -> None:
-        super().__init__(*arguments)
-        self._places = Semaphore(CLIENTS_MAX)
+    def __init__(self, listening: socket.socket, handler: Any, places: Semaphore) -> None:
+        super().__init__(listening.getsockname(), handler, bind_and_activate=False)
+        self.socket.close()
+        self.socket = listening
+        self._places = places
 
     def process_request(self, request: Any, client_address: Any) -> None:
         """Wait for a free place, and start the thread of a connection."""

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Sequence
 
 from zmqim.bus.messages import Role
 from zmqim.errors import PortInUse
+from zmqim.system.listening import listening_sockets
 from zmqim.topology import Gateway, Process
 
 PRIVILEGED_PORTS = 1_024
@@ -37,7 +38,8 @@ def check_ports(
             else:
                 why = _why_not(host, 0)  # The port will be free, but the address may be wrong.
             if why:
-                faults.append(f"  {host}:{number} ({process.name}, {what}): {why}")
+                shown = f"[{host}]" if ":" in host else host
+                faults.append(f"  {shown}:{number} ({process.name}, {what}): {why}")
                 port = port or number
     host, _, number_text = metrics.rpartition(":")
     if metrics and (why := _why_not(host, int(number_text))):
@@ -69,13 +71,8 @@ def _addresses(process: Process) -> list[tuple[str, str, int]]:
 def _why_not(host: str, port: int) -> str:
     """Return why this address cannot be bound, or an empty string."""
     try:
-        family, kind, protocol, _, address = socket.getaddrinfo(
-            host, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE
-        )[0]
-        with socket.socket(family, kind, protocol) as probe:
-            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            probe.bind(address)
-            probe.listen(1)
+        for probe in listening_sockets(host, port, 1):
+            probe.close()
     except socket.gaierror as error:
         return f"the host name is unknown ({error.strerror})"
     except OSError as error:

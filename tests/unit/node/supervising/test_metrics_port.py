@@ -98,3 +98,9 @@ def test_signals_are_left_to_the_main_thread(metrics: MetricsPort) -> None:
     blocked = int(status.partition("SigBlk:")[2].split()[0], 16)
     assert blocked & 1 << signal.SIGTERM - 1
     assert not signal.pthread_sigmask(signal.SIG_BLOCK, ())
+
+
+def test_the_any_address_of_ipv6_serves_ipv4_too(metrics: MetricsPort) -> None:
+    port = free_port()
+    metrics.listen(f"[::]:{port}")
+    wait_for(lambda: _status_of(port) == NO_CLUSTER, 10, "the port answers")

@@ -1,0 +1,65 @@
+"""Bind the address of a listener. All listeners, the metrics port and the check of the ports use
+this module, so an address means the same everywhere.
+
+``::`` serves IPv6 and IPv4, whatever the machine's default is. ``0.0.0.0`` serves only IPv4. A host
+name serves each of its addresses that this machine has.
+"""
+
+from __future__ import annotations
+
+import errno
+import socket
+from contextlib import ExitStack
+from typing import Any, Final
+
+_NOT_HERE: Final = (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
+"""The errors for ::1 on a machine without IPv6."""
+
+
+def listening_sockets(host: str, port: int, backlog: int) -> list[socket.socket]:
+    """Return a listening socket for each address of `host`. This may wait for the DNS.
+
+    Raise OSError if this machine has none of the addresses, or if another program uses the port.
+    """
+    sockets: list[socket.socket] = []
+    missing: OSError | None = None
+    with ExitStack() as opened:
+        for family, address in _addresses_of(host, port):
+            try:
+                sockets.append(opened.enter_context(_listening(family, address, backlog)))
+            except OSError as error:
+                if error.errno not in _NOT_HERE:
+                    raise
+                missing = error
+        if missing is not None and not sockets:
+            raise missing
+        opened.pop_all()
+    return sockets
+
+
+def _addresses_of(host: str, port: int) -> list[tuple[int, tuple[Any, ...]]]:
+    try:
+        found = socket.getaddrinfo(
+            host.strip("[]"), port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE
+        )
+    except UnicodeError:  # For example `chat..example`.
+        raise socket.gaierror(socket.EAI_NONAME, "Invalid host name") from None
+    if all(address[0] != "::" for *_, address in found):
+        return [(family, address) for family, *_, address in dict.fromkeys(found)]
+    if socket.has_dualstack_ipv6():
+        return [(socket.AF_INET6, ("::", port))]
+    return [(socket.AF_INET, ("0.0.0.0", port))]
+
+
+def _listening(family: int, address: tuple[Any, ...], backlog: int) -> socket.socket:
+    listening = socket.socket(family, socket.SOCK_STREAM)
+    try:
+        listening.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        if family == socket.AF_INET6:
+            listening.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
+        listening.bind(address)
+        listening.listen(backlog)  # Several sockets can be bound to a port. One can listen.
+    except OSError:
+        listening.close()
+        raise
+    return listening
