@@ -8,21 +8,21 @@ from __future__ import annotations
 
 import logging
 import sys
-from collections.abc import Callable, Mapping, MutableMapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from datetime import UTC, datetime
+from functools import partial
 from logging.handlers import RotatingFileHandler
 from pathlib import Path
-from traceback import format_exception
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any
 
 import orjson
+import structlog
+from structlog.processors import add_log_level, format_exc_info
+from structlog.typing import EventDict, FilteringBoundLogger
 
 from zmqim.limits import MB
 from zmqim.telemetry.json_line import json_line
-
-if TYPE_CHECKING:
-    from structlog.typing import FilteringBoundLogger
 
 LOG_FILE_BYTES_MAX = 8 * MB
 """Maximum size of a process's log file. When reached: it is renamed to `.1`, and a new file
@@ -43,75 +43,29 @@ _MARKS = {"warning": "warning: ", "error": "error: ", "critical": "error: "}
 def file_logger(path: Path, process: str, watcher: Watcher | None = None) -> FilteringBoundLogger:
     """Return a logger that appends to `path`. Warnings and errors of all libraries go there too."""
     path.parent.mkdir(parents=True, exist_ok=True)
-    logger = _Logger(_LogFile(path, process), process, watcher)
+    to_file = logging.Logger(process)
+    to_file.addHandler(_LogFile(path, process))
+    logger: FilteringBoundLogger = structlog.wrap_logger(
+        to_file,
+        processors=[add_log_level, format_exc_info, partial(_rendered, watcher)],
+        wrapper_class=structlog.make_filtering_bound_logger(logging.INFO),
+        context_class=dict,
+    ).bind(process=process)
     root = logging.getLogger()
     root.handlers = [_FromLibraries(logger)]
     root.setLevel(logging.WARNING)
-    return cast("FilteringBoundLogger", logger)  # `_Logger.__getattr__` has the other methods.
+    return logger
 
 
-class _Logger:
-    """The logger of one process.
-
-    Its methods are those of structlog's loggers. A plug-in may call any of them, but zmqim itself
-    calls only a few, which this class has. structlog takes 15 MB of memory, so it is imported only
-    for the others.
-    """
-
-    def __init__(self, file: _LogFile, process: str, watcher: Watcher | None) -> None:
-        self._file = file
-        self._process = process
-        self._watcher = watcher
-
-    def info(self, event: str, *values: object, **facts: Any) -> None:
-        self._write("info", _filled(event, values), facts)
-
-    def warning(self, event: str, *values: object, **facts: Any) -> None:
-        self._write("warning", _filled(event, values), facts)
-
-    def error(self, event: str, *values: object, **facts: Any) -> None:
-        self._write("error", _filled(event, values), facts)
-
-    def __getattr__(self, name: str) -> Any:
-        if name.startswith("_"):
-            raise AttributeError(name)
-        import structlog
-
-        def write(_logger: object, level: str, event: MutableMapping[str, Any]) -> str:
-            self._write(level, event.pop("event", ""), event)
-            raise structlog.DropEvent
-
-        wrapper = structlog.make_filtering_bound_logger(logging.INFO)
-        return getattr(structlog.wrap_logger(None, [write], wrapper), name)
-
-    def _write(self, level: str, event: str, facts: MutableMapping[str, Any]) -> None:
-        trace = _trace_of(facts.pop("exc_info", None))
-        record = {"process": self._process, **facts, "event": event, "level": level, "time": _now()}
-        if trace:
-            record["exception"] = trace
-        for name in record:
-            if name.lower() in _HIDDEN:  # Do not rely on this: never pass a secret to a logger.
-                record[name] = "(hidden)"
-        if self._watcher is not None and level in _LOUD:
-            self._watcher(level, dict(record))
-        self._file.handle(_line(record))
-
-
-def _filled(event: str, values: tuple[object, ...]) -> str:
-    """Put `values` into the text `event`. As in `logging`, a single mapping gives named values."""
-    if len(values) == 1 and isinstance(values[0], Mapping) and values[0]:
-        return event % values[0]
-    return event % values if values else event
-
-
-def _trace_of(fault: object) -> str:
-    """Return the traceback of an exception. `fault` has one of the forms that `exc_info` of
-    `logging` may have."""
-    if isinstance(fault, tuple):
-        fault = fault[1]
-    elif fault and not isinstance(fault, BaseException):
-        fault = sys.exc_info()[1]
-    return "".join(format_exception(fault)).rstrip() if isinstance(fault, BaseException) else ""
+def _rendered(watcher: Watcher | None, _logger: object, _method: str, record: EventDict) -> str:
+    """Return a record as one line of JSON, and show a warning or an error to the watcher."""
+    record["time"] = _now()
+    for name in record:
+        if name.lower() in _HIDDEN:  # Do not rely on this: never pass a secret to a logger.
+            record[name] = "(hidden)"
+    if watcher is not None and record["level"] in _LOUD:
+        watcher(record["level"], dict(record))
+    return json_line(record).decode()
 
 
 def _now() -> str:
@@ -212,7 +166,7 @@ class _LogFile(RotatingFileHandler):
 
 
 class _FromLibraries(logging.Handler):
-    def __init__(self, logger: _Logger) -> None:
+    def __init__(self, logger: FilteringBoundLogger) -> None:
         super().__init__(logging.WARNING)
         self._logger = logger
 

@@ -16,14 +16,21 @@ import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from itertools import accumulate
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+from prometheus_client import (
+    CollectorRegistry,
+    Counter,
+    Gauge,
+    Histogram,
+    Metric,
+    generate_latest,
+)
+from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, HistogramMetricFamily
 
 from zmqim.telemetry.durations import BOUNDS_MS, Durations
 from zmqim.telemetry.memory import resident_bytes, virtual_bytes
 from zmqim.telemetry.names import HELP
-
-if TYPE_CHECKING:
-    from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, Metric
 
 Reader = Callable[[], Mapping[str, float]]
 """A function that returns values by name, for example ``{"frames_dropped": 3}``."""
@@ -35,45 +42,27 @@ class Metrics:
     """The metrics of one process."""
 
     def __init__(self) -> None:
-        self._readers: list[Callable[[], Iterable[str]]] = []
-        """Each returns the text of some metrics."""
-        self._registry: CollectorRegistry | None = None
-
-    @property
-    def registry(self) -> CollectorRegistry:
-        """The registry for plug-ins. It has all metrics of the process."""
-        if self._registry is None:
-            # The library takes 4 MB of memory, and most processes have no such metrics.
-            from prometheus_client import CollectorRegistry
-
-            self._registry = CollectorRegistry()
-            self._registry.register(self)
-        return self._registry
+        self._readers: list[Callable[[], Iterable[Metric]]] = []
+        self.registry = CollectorRegistry(auto_describe=False)
+        """All metrics of the process. Plug-ins may add their own."""
+        self.registry.register(self)
 
     def collect(self) -> Iterable[Metric]:
-        """Return the metrics of the readers. The registry calls this method."""
-        from prometheus_client.parser import text_string_to_metric_families
-
-        return text_string_to_metric_families(self._text())
+        """Return the metrics of the cores. The registry calls this method."""
+        return [metric for read in self._readers for metric in read()]
 
     def counter(self, name: str, text: str, labels: Sequence[str] = ()) -> Counter:
         """Return a counter for rare events."""
-        from prometheus_client import Counter
-
         return Counter(f"zmqim_{name}", text, labels, registry=self.registry)
 
     def gauge(self, name: str, text: str, labels: Sequence[str] = ()) -> Gauge:
         """Return a gauge for a value that changes rarely."""
-        from prometheus_client import Gauge
-
         return Gauge(f"zmqim_{name}", text, labels, registry=self.registry)
 
     def histogram(
         self, name: str, text: str, buckets: Sequence[float], labels: Sequence[str] = ()
     ) -> Histogram:
         """Return a histogram of durations or sizes. `buckets` are in seconds or bytes."""
-        from prometheus_client import Histogram
-
         return Histogram(f"zmqim_{name}", text, labels, buckets=buckets, registry=self.registry)
 
     def counters(self, prefix: str, text: str, read: Reader) -> None:
@@ -81,54 +70,46 @@ class Metrics:
 
         `text` is the help of the metrics that `zmqim.telemetry.names` does not know.
         """
-        self._readers.append(partial(_texts_of, "counter", "_total", prefix, text, read))
+        self._readers.append(partial(_families, CounterMetricFamily, prefix, text, read))
 
     def gauges(self, prefix: str, text: str, read: Reader) -> None:
         """Publish the sizes of a core: ``zmqim_<prefix>_<key>`` for each key of `read()`."""
-        self._readers.append(partial(_texts_of, "gauge", "", prefix, text, read))
+        self._readers.append(partial(_families, GaugeMetricFamily, prefix, text, read))
 
     def durations(self, name: str, durations: Durations) -> None:
         """Publish a histogram of a core, whose name ends with ``_seconds``."""
 
-        def texts() -> Iterable[str]:
-            counts = list(accumulate(durations.counts))
-            buckets = zip(_BOUNDS_S, counts, strict=True)
-            samples: dict[str, float] = {
-                f'_bucket{{le="{bound}"}}': count for bound, count in buckets
-            }
-            samples |= {"_count": counts[-1], "_sum": durations.total_ms / 1000}
-            yield _text_of("histogram", f"zmqim_{name}", HELP[name], samples)
+        def families() -> Iterable[Metric]:
+            buckets = list(zip(_BOUNDS_S, accumulate(durations.counts), strict=True))
+            yield HistogramMetricFamily(
+                f"zmqim_{name}", HELP[name], buckets=buckets, sum_value=durations.total_ms / 1000
+            )
 
-        self._readers.append(texts)
+        self._readers.append(families)
 
     def about_process(self, build: str, *, compiled: bool) -> None:
         """Publish the build, and the memory, processor time and open files of this process."""
-        labels = f'{{compiled="{"yes" if compiled else "no"}",version="{build}"}}'
-        about_build = _text_of("gauge", "zmqim_build_info", HELP["build_info"], {labels: 1})
-        started = time.time()
-        self._readers.append(lambda: [about_build, *_process_texts(started)])
+        about_build = self.gauge("build_info", HELP["build_info"], ("compiled", "version"))
+        about_build.labels("yes" if compiled else "no", build).set(1)
+        self._readers.append(partial(_process_families, time.time()))
 
     def exposition(self) -> bytes:
         """Return all metrics in the text format of Prometheus."""
-        if self._registry is None:
-            return self._text().encode()
-        from prometheus_client import generate_latest
-
-        return generate_latest(self._registry)
-
-    def _text(self) -> str:
-        return "".join([text for read in self._readers for text in read()])
+        return generate_latest(self.registry)
 
 
-def _texts_of(kind: str, end: str, prefix: str, text: str, read: Reader) -> Iterable[str]:
+def _families(
+    kind: type[CounterMetricFamily | GaugeMetricFamily], prefix: str, text: str, read: Reader
+) -> Iterable[Metric]:
     for key, value in read().items():
         # A plug-in chooses its own names, and one bad name would make the whole page unreadable.
-        name = _NOT_IN_NAMES.sub("_", f"{prefix}_{key}").removesuffix(end)
-        yield _text_of(kind, f"zmqim_{name}{end}", HELP.get(name, text), {"": value})
+        name = _NOT_IN_NAMES.sub("_", f"{prefix}_{key}")
+        yield kind(f"zmqim_{name}", HELP.get(name.removesuffix("_total"), text), value=value)
 
 
-def _process_texts(started: float) -> Iterable[str]:
-    """Return the metrics that Prometheus expects of every process."""
+def _process_families(started: float) -> Iterable[Metric]:
+    """Return the metrics that Prometheus expects of every process. The library's own collector
+    shows nothing when all descriptors are in use, which is when an operator needs these figures."""
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
     try:
         files = len(os.listdir("/proc/self/fd"))
@@ -142,13 +123,6 @@ def _process_texts(started: float) -> Iterable[str]:
         "max_fds": ("Maximum number of open files.", files_max),
     }
     for name, (text, value) in gauges.items():
-        yield _text_of("gauge", f"process_{name}", text, {"": value})
+        yield GaugeMetricFamily(f"process_{name}", text, value=value)
     text = "User and system processor time in seconds."
-    yield _text_of("counter", "process_cpu_seconds_total", text, {"": time.process_time()})
-
-
-def _text_of(kind: str, name: str, text: str, samples: Mapping[str, float]) -> str:
-    """Return one metric. The keys of `samples` follow the name, such as ``_count``."""
-    shown = text.replace("\\", r"\\").replace("\n", r"\n")
-    lines = [f"{name}{end} {float(value)}\n" for end, value in samples.items()]
-    return f"# HELP {name} {shown}\n# TYPE {name} {kind}\n{''.join(lines)}"
+    yield CounterMetricFamily("process_cpu_seconds_total", text, value=time.process_time())
