@@ -17,8 +17,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, Protocol
 
-from msgspec.structs import astuple
-
 from zmqim.bus.effects import Peer, Send
 from zmqim.bus.frames.batches import in_frames, runs_in_frames
 from zmqim.bus.messages import (
@@ -44,9 +42,6 @@ PARTITION_CACHE_MAX = 65_536
 set this value, so it is not `Final`."""
 
 _NOT_LEADER: Final = int(OutcomeCode.NOT_LEADER)
-_fields_of: Final = astuple
-"""Returns all fields of a struct. In compiled code each access by name costs as much as this
-call."""
 
 
 class Ring(Protocol):
@@ -186,12 +181,12 @@ class Routing:
         targets = self._targets
         parts: dict[NodeName, list[RoutedItem]] = {}
         for item in items:
-            request, key, kind, body = _fields_of(item)
+            key = item.key
             partition = partitions.get(key)
             if partition is None:
                 partition = self._remember(key)
             storage = targets[partition]
-            routed = RoutedItem(origin, request, partition, kind, body)
+            routed = RoutedItem(origin, item.request, partition, item.kind, item.body)
             if storage is None:
                 self._refuse(routed, OutcomeCode.UNAVAILABLE)
                 continue
@@ -233,13 +228,13 @@ class Routing:
         """Pass a storage's outcomes to the processes that asked. NOT_LEADER changes the target."""
         self._count_as_done(source, len(items))
         for item in items:
-            origin, request, partition, code, result = _fields_of(item)
+            origin, code = item.origin, item.code
             if code == _NOT_LEADER:
-                self._change_target(source, partition, result)
+                self._change_target(source, item.partition, item.result)
             if origin == self.own_origin:
                 self._own_outcomes.append(item)
             else:
-                self._answer(origin, request, code, result)
+                self._answer(origin, item.request, code, item.result)
 
     def _answer(self, origin: int, request: int, code: int, result: bytes) -> None:
         name = self._names.get(origin)

@@ -18,8 +18,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from msgspec.structs import astuple
-
 from zmqim import limits
 from zmqim.bus.messages import DirtyChannel, ItemKind
 from zmqim.chat.channels import peer_of, route_key_of_channel, shown_sender
@@ -103,18 +101,16 @@ class Message:
         self.hlc = hlc
         self.member_version = 0
         """As in the router's `Delivery`; 0 if it is unknown."""
-        # In compiled code, one call costs as little as reading a single field of the struct.
-        fields = astuple(operation)
-        self.channel_type: int = fields[0]
-        self.channel_id: str = fields[1]
-        self.from_uid: str = fields[2]
-        self.client_msg_no: str = fields[3]
-        self.payload: bytes = fields[4]
-        self.setting: int = fields[5]
-        self.flags: int = fields[6]
-        self.expire: int = fields[7]
-        self.topic: str = fields[8]
-        self.origin: int = fields[9]
+        self.channel_type: int = operation.channel_type
+        self.channel_id: str = operation.channel_id
+        self.from_uid: str = operation.from_uid
+        self.client_msg_no: str = operation.client_msg_no
+        self.payload: bytes = operation.payload
+        self.setting: int = operation.setting
+        self.flags: int = operation.flags
+        self.expire: int = operation.expire
+        self.topic: str = operation.topic
+        self.origin: int = operation.origin
         self.expires_at = expiry_of(hlc, self.expire)
         self.key: ChannelKey = (self.channel_type, self.channel_id, self.flags & _SYNC_ONCE != 0)
         self.size = len(self.payload) + PUSH_OVERHEAD_BYTES

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from msgspec.structs import astuple
-
 from zmqim.bus.frames.batches import in_frames
 from zmqim.bus.messages import Item, Outcome, Outcomes, Submit
 from zmqim.chat.channels import CHANNEL_TYPE_MAX
@@ -63,30 +61,21 @@ _SHORT_CHARACTERS: Final = STRING_BYTES_MAX // 4
 _FORBIDDEN_FLAGS: Final = ~0xFF | DELETED_FLAG
 """The flags of a message are one byte, and only a deletion sets DELETED_FLAG."""
 _PAYLOAD_BYTES_MAX: Final = PAYLOAD_BYTES_MAX
-_fields_of: Final = astuple
-"""Copies of imported names, because compiled code looks up an imported name at each use."""
+"""A copy of an imported name, because compiled code looks up an imported name at each use."""
 
 
 def check_message(message: SendMessage) -> None:
     """Raise `WireError` for a message that does not fit into a RECV of WKProto."""
-    # In compiled code, one call costs as little as reading a single field of the struct.
-    fields = _fields_of(message)
-    channel_id: str = fields[1]
-    from_uid: str = fields[2]
-    client_msg_no: str = fields[3]
-    payload: bytes = fields[4]
-    flags: int = fields[6]
-    expire: int = fields[7]
-    topic: str = fields[8]
+    flags, expire = message.flags, message.expire
     if flags & _FORBIDDEN_FLAGS:
         raise WireError(f"flags is {flags}: use 1 NO_PERSIST, 2 RED_DOT and 4 SYNC_ONCE")
-    if len(payload) > _PAYLOAD_BYTES_MAX:
+    if len(message.payload) > _PAYLOAD_BYTES_MAX:
         raise WireError(f"the payload is above {PAYLOAD_BYTES_MAX} bytes")
-    if len(channel_id) > ID_CHARACTERS_MAX or len(from_uid) > ID_CHARACTERS_MAX:
+    if len(message.channel_id) > ID_CHARACTERS_MAX or len(message.from_uid) > ID_CHARACTERS_MAX:
         raise WireError(f"channel_id or from_uid has more than {ID_CHARACTERS_MAX} characters")
     if expire and not 0 < expire <= EXPIRE_SECONDS_MAX:
         raise WireError(f"expire is not between 0 and {EXPIRE_SECONDS_MAX}")
-    if _is_too_long(client_msg_no) or _is_too_long(topic):
+    if _is_too_long(message.client_msg_no) or _is_too_long(message.topic):
         raise WireError(f"client_msg_no or topic has more than {STRING_BYTES_MAX} bytes")
 
 
