@@ -4,10 +4,10 @@ The gateway repeats a message up to five times, after pauses of 5, 10, 20, 40 an
 client has to read the message over HTTP. Messages with NO_PERSIST and events of streams are never
 repeated.
 
-A client on a slow link has no RECVACK for a message because the message is still on its way.
-Example: at 8 KB a second, a window of 256 KB takes 32 s. Repetitions would queue behind the window
-and delay the next messages, which would then be repeated too. So while a client works through a
-backlog, the pause of each message that the client has not reached begins anew with each RECVACK.
+A RECVACK can be late although nothing is lost. At 8 KB a second, a window of 256 KB takes 32 s. The
+Android SDK sends one RECVACK each 100 ms, so it needs 10 s for 100 messages. Repetitions would only
+delay such a client further, and its app would get commands twice. So each RECVACK restarts the
+pause of all messages that the client has not reached.
 """
 
 from __future__ import annotations
@@ -18,14 +18,17 @@ from typing import Final
 from zmqim import limits
 from zmqim.chat.codes import MessageFlag
 from zmqim.gateway.counters import Counters
+from zmqim.gateway.outbound.window import Outbound, Unacked
 from zmqim.gateway.sessions.sessions import Phase, Session, Sessions
 from zmqim.gateway.wheel import Wheel
-from zmqim.limits import KB
 from zmqim.wkproto.packets import Recv
 
-REDELIVERY_BACKLOG_BYTES_MIN = 4 * KB
-"""Size of a session's RECVs without a RECVACK from which they may still wait on a slow link. When
-reached: each RECVACK starts the pauses of the later RECVs anew."""
+POSTPONED_MS_MAX: Final = 300_000
+"""Maximum time by which the RECVACKs of other messages delay a repetition. When reached: the
+gateway repeats the message."""
+OVERTAKEN_MS_MAX: Final = 1_000
+"""Maximum extra wait for a RECVACK after that of a later message. The Android SDK acknowledges a
+command before the messages that came with it. When reached: the gateway repeats the message."""
 
 _PAUSES: Final = limits.REDELIVERY_PAUSES_MS
 _DUP: Final = int(MessageFlag.DUP)
@@ -65,11 +68,8 @@ class Redelivery:
         ):
             return
         next_due = 0
-        has_backlog = outbound.window_bytes >= REDELIVERY_BACKLOG_BYTES_MIN
         for message_id, unacked in list(outbound.window.items()):
-            due = unacked.due
-            if has_backlog and unacked.number > outbound.acknowledged_number:
-                due = max(due, outbound.acknowledged_at + _PAUSES[unacked.tries])
+            due = _due(outbound, unacked)
             if due <= now and self._is_over(now, unacked.expires_at):
                 del outbound.window[message_id]
                 outbound.push_bytes_done += unacked.size
@@ -94,6 +94,17 @@ class Redelivery:
             self.schedule(session, next_due)
         if outbound.lagging:
             self._relieve(now, session)
+
+
+def _due(outbound: Outbound, unacked: Unacked) -> int:
+    """Return the time of a message's next repetition. An overtaken message gets its extra wait."""
+    if unacked.number > outbound.acknowledged_number:
+        restarted = outbound.acknowledged_at + _PAUSES[unacked.tries]
+        return max(unacked.due, min(restarted, unacked.due + POSTPONED_MS_MAX))
+    if not unacked.is_overtaken:
+        unacked.is_overtaken = True
+        unacked.due = max(unacked.due, outbound.acknowledged_at + OVERTAKEN_MS_MAX)
+    return unacked.due
 
 
 def _with_dup(recv: Recv) -> Recv:

@@ -17,7 +17,7 @@ their own."""
 class Unacked:
     """A push that waits for its RECVACK."""
 
-    __slots__ = ("due", "expires_at", "number", "recv", "size", "tries")
+    __slots__ = ("due", "expires_at", "is_overtaken", "number", "recv", "size", "tries")
 
     def __init__(self, recv: Recv, due: int, size: int, expires_at: int, number: int) -> None:
         self.recv = recv
@@ -27,6 +27,8 @@ class Unacked:
         self.due = due
         self.size = size
         self.tries = 0
+        self.is_overtaken = False
+        """True once `Redelivery` has seen the RECVACK of a later push."""
 
 
 class Hole(NamedTuple):
