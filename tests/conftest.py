@@ -16,7 +16,7 @@ from typing import Any
 import litestar.exceptions
 import pytest
 from coverage import Coverage
-from helpers.hooks import dealing, left_out
+from helpers.hooks import dealing, left_out, surroundings
 from helpers.hooks.measuring import Measuring
 from helpers.real.chromium import Chromium
 from helpers.real.running_cluster import RunningCluster
@@ -39,6 +39,7 @@ os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 
 
 def pytest_configure(config: pytest.Config) -> None:
+    surroundings.reset()
     gc.set_threshold(*GC_THRESHOLDS)
     # litestar 2.23 and later warn about names that have no replacement in the lowest version that
     # setup.cfg allows. That version does not know the warning.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 import subprocess
 import sys
 import zipfile
@@ -13,22 +14,19 @@ from helpers.repository import ROOT
 
 from zmqim.topology import shipped, shipped_names
 
+FILES = ("LICENSE", "MANIFEST.in", "README.md", "pyproject.toml", "setup.cfg", "setup.py")
+FOLDERS = ("tests", "tools", "topology", "zmqim")
+
 
 @pytest.fixture(scope="module")
 def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Built from a clean copy: what lies in the working folder must not matter."""
     source = tmp_path_factory.mktemp("source")
-    listed = subprocess.run(
-        ["git", "ls-files", "-z"], cwd=ROOT, capture_output=True, check=True
-    ).stdout
-    files = [name for name in listed.decode().split("\0") if name and (ROOT / name).exists()]
-    for name in files:
-        target = source / name
-        target.parent.mkdir(parents=True, exist_ok=True)
-        if (ROOT / name).is_symlink():
-            target.symlink_to((ROOT / name).readlink())
-        else:
-            target.write_bytes((ROOT / name).read_bytes())
+    for name in FILES:
+        shutil.copy(ROOT / name, source)
+    left_out = shutil.ignore_patterns("__pycache__", "node_modules", "results")
+    for name in FOLDERS:
+        shutil.copytree(ROOT / name, source / name, symlinks=True, ignore=left_out)
     out = tmp_path_factory.mktemp("wheel")
     done = subprocess.run(
         [
@@ -73,6 +71,6 @@ def test_an_installed_zmqim_finds_quickstart(wheel: Path, tmp_path: Path) -> Non
     assert done.stdout == "quickstart\n", done.stderr
 
 
-def test_a_checkout_uses_the_one_copy_in_the_folder_topology() -> None:
-    for name in shipped_names():
-        assert shipped(name).resolve() == ROOT / "topology" / name
+def test_the_shipped_topologies_are_those_of_the_folder_topology() -> None:
+    expected = {path.name: path.read_text() for path in (ROOT / "topology").glob("*.toml")}
+    assert {name: shipped(name).read_text() for name in shipped_names()} == expected

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 import subprocess
 import time
 from collections import Counter, defaultdict
@@ -146,6 +147,8 @@ def _seconds(microseconds: int) -> float:
 
 
 def _commit() -> str:
+    if shutil.which("git") is None:
+        return "unknown"
     words = ["git", "rev-parse", "--short", "HEAD"]
     done = subprocess.run(
         words, capture_output=True, text=True, cwd=Path(__file__).parent, check=False

@@ -2,19 +2,26 @@
 
 from __future__ import annotations
 
-import os
+import ctypes
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-NOBODY = 65_534
+_VERSION_3 = 0x20080522
 
 
 @contextmanager
 def ordinary_user() -> Iterator[None]:
-    """Run the block without the rights of root."""
-    before = os.geteuid()
-    os.seteuid(before or NOBODY)
+    """Take the capabilities of root from this thread inside the block.
+
+    The user stays the same, because another user may be unable to read the source.
+    """
+    libc = ctypes.CDLL(None)
+    header, sets = (ctypes.c_uint32 * 2)(_VERSION_3, 0), (ctypes.c_uint32 * 6)()
+    assert libc.capget(header, sets) == 0
+    effective, sets[0] = sets[0], 0
+    assert libc.capset(header, sets) == 0
     try:
         yield
     finally:
-        os.seteuid(before)
+        sets[0] = effective
+        assert libc.capset(header, sets) == 0

@@ -1,0 +1,29 @@
+"""Keeps the settings of the user's shell away from the tests and from the processes that they
+start. A test that needs a variable or a umask sets it itself."""
+
+from __future__ import annotations
+
+import os
+
+TEST_SETTINGS = (
+    "ZMQIM_COMPILED",
+    "ZMQIM_DAMAGES",
+    "ZMQIM_EXAMPLES",
+    "ZMQIM_EXPLORER_STATES",
+    "ZMQIM_FUZZ_FRAMES",
+    "ZMQIM_HTTP_REQUESTS",
+    "ZMQIM_NOTHING_LEFT_OUT",
+    "ZMQIM_POWER_CUTS",
+)
+"""The only variables of zmqim that stay. They are meant for the tests."""
+TERMINAL = ("COLUMNS", "LINES", "FORCE_COLOR", "NO_COLOR", "TTY_COMPATIBLE", "TTY_INTERACTIVE")
+SYSTEMD = ("NOTIFY_SOCKET",)
+
+
+def reset() -> None:
+    """Set the usual umask, and remove the variables that change how zmqim or a client behaves."""
+    os.umask(0o022)
+    for name in list(os.environ):
+        is_for_zmqim = name.startswith("ZMQIM_") and name not in TEST_SETTINGS
+        if is_for_zmqim or name.lower().endswith("_proxy") or name in (*TERMINAL, *SYSTEMD):
+            del os.environ[name]
