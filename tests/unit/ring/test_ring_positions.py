@@ -88,7 +88,7 @@ def test_known_placements_stay() -> None:
 
 def test_a_known_placement_with_seven_replicas_stays() -> None:
     """The last zone forces new replicas in the other zones. So `spares_old_owners` would change the
-    result. The released version gave this placement."""
+    result. Release 0.1 gave this placement."""
     storages = enumerate(zip("acbbaacbcd", (10, 1, 3, 10, 3, 10, 1, 10, 1, 2), strict=True), 1)
     shares = [Share(NodeName(f"storage-{n}"), zone, weight) for n, (zone, weight) in storages]
     owners = [[4, 10, 6, 1, 2, 8, 9], [1, 10, 6, 4, 2, 7, 8]]
@@ -96,7 +96,7 @@ def test_a_known_placement_with_seven_replicas_stays() -> None:
 
 
 def test_a_known_placement_of_many_storages_stays() -> None:
-    """This placement needs chains of transfers. The checksum comes from the released version."""
+    """This placement needs chains of transfers. The checksum comes from release 0.1."""
     shares = [Share(NodeName(f"storage-{n}"), f"z{n % 7}", 1 + n % 3) for n in range(1, 61)]
     assert zlib.crc32(repr(placed(64, 3, shares)).encode()) == 2914900051
 
