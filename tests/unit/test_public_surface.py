@@ -1,0 +1,48 @@
+"""A program or a topology that was written for a release keeps working."""
+
+from __future__ import annotations
+
+import pkgutil
+
+import pytest
+from helpers.public_surface import HttpFacts, breaks, surface
+from helpers.repository import TESTS
+
+from zmqim.http_api.listener import HttpListener
+from zmqim.topology import load
+
+RELEASED = TESTS / "data" / "surface"
+
+
+def test_no_route_field_command_or_python_name_of_0_2_is_lost_or_has_another_type():
+    released = set((RELEASED / "0.2.txt").read_text().splitlines())
+    found = breaks(released, surface())
+    assert not found, "\n".join(found)
+
+
+def test_a_topology_with_every_key_of_0_2_loads():
+    assert load(RELEASED / "0.2.toml").cluster == "every-key"
+
+
+def test_the_http_listener_has_its_import_path_of_0_1():
+    assert pkgutil.resolve_name("zmqim.gateway.http.listener:HttpListener") is HttpListener
+
+
+def facts_of_a_call(required=(), **types):
+    fields = {name: {"type": kind} for name, kind in types.items()}
+    schema = {"type": "object", "properties": fields, "required": required}
+    call = {"requestBody": {"content": {"application/json": {"schema": schema}}}, "responses": {}}
+    return set(HttpFacts({"paths": {"/a": {"post": call}}, "components": {"schemas": {}}}))
+
+
+@pytest.mark.parametrize(
+    ("later", "expected"),
+    [
+        ({"uid": ["string", "null"], "limit": "integer"}, []),
+        ({}, ["lost: POST /a body.uid: string"]),
+        ({"uid": "integer"}, ["lost: POST /a body.uid: string"]),
+        ({"uid": "string", "required": ["uid"]}, ["new: POST /a body needs uid"]),
+    ],
+)
+def test_only_a_change_that_breaks_a_caller_counts(later, expected):
+    assert breaks(facts_of_a_call(uid="string"), facts_of_a_call(**later)) == expected
