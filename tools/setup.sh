@@ -11,6 +11,11 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 wanted=$1
 
+if [[ $OSTYPE != linux* ]]; then
+    echo "zmqim runs only on Linux. Run it in Docker, in a virtual machine, or in WSL 2." >&2
+    exit 1
+fi
+
 # Prints the first Python that is new enough, or nothing. Set PYTHON to choose another one.
 #
 # The Python of a distribution comes first, because it was optimized with a profile. pyenv compiles

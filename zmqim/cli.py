@@ -55,6 +55,7 @@ from typing import Any, TextIO
 
 from docopt import DocoptExit, docopt
 
+from zmqim.commands.output.escaping import escaped_lines, escaping_output
 from zmqim.commands.output.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_DISK, EXIT_INTERRUPTED, EXIT_OK, EXIT_USAGE, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
@@ -85,6 +86,8 @@ COMMANDS = (
 )
 _ENDLESS = ("up", "top", "chat", "tail")
 """Commands that print until they are stopped, and must notice that nobody reads their output."""
+_PORTABLE = ("chat", "send", "tail", "check", "render")
+"""Commands that need no cluster on this machine, so that another Unix may run them."""
 _HIDDEN = "\0"
 """Hides a dash from docopt. No word of a command line can have this character."""
 _OPTION = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
@@ -99,7 +102,7 @@ def main(argv: Sequence[str] | None = None) -> int:
         _escape_missing_characters()
         # A user who may write to the data folder could replace the keys and the modules in it.
         os.umask(os.umask(0o077) | stat.S_IWOTH)
-    if argv is None and words[:1] == ["apply"]:
+    if argv is None and words[:1] == ["apply"] and sys.platform == "linux":
         os.nice(BACKGROUND_NICENESS)  # Lower the priority before the slow imports.
     try:
         return _run(words)
@@ -148,7 +151,7 @@ def _fault_of_path(error: OSError) -> str:
 def _complain(line: str) -> None:
     """Print a line to the standard error. If that fails, only the exit code tells the reason."""
     try:
-        print(line, file=sys.stderr)
+        print(escaped_lines(line), file=sys.stderr)
     except OSError:
         _drop_output(sys.stderr)
 
@@ -197,12 +200,26 @@ def _dispatch(words: list[str]) -> int:
         )
     version = f"zmqim {version_text()}"
     found = _parsed(__doc__ or "", words, version=version, options_first=True)
+    _check_system(found["COMMAND"])
     command = importlib.import_module(f"zmqim.commands.{found['COMMAND']}")
     arguments = _arguments(command.__doc__ or "", words)
-    with nullcontext() if found["COMMAND"] in _ENDLESS else dropping_unread_output():
+    unread = nullcontext() if found["COMMAND"] in _ENDLESS else dropping_unread_output()
+    with unread, escaping_output():
         code = command.run(arguments)
     assert isinstance(code, int), "a command returns its exit code"
     return code
+
+
+def _check_system(command: str) -> None:
+    """Raise ZmqimError if the command cannot run on this operating system."""
+    system: str = sys.platform
+    if system == "linux" or (system != "win32" and command in _PORTABLE):
+        return
+    name = {"darwin": "macOS", "win32": "Windows"}.get(system, system)
+    raise ZmqimError(
+        f"`zmqim {command}` runs only on Linux, and this system is {name}.",
+        hint="Run zmqim in Docker, in a virtual machine, or in WSL 2.",
+    )
 
 
 def _arguments(doc: str, words: list[str]) -> dict[str, Any]:

@@ -38,15 +38,15 @@ from __future__ import annotations
 
 import asyncio
 import secrets
+import sys
 from pathlib import Path
 from typing import Any
-
-from rich.console import Console
 
 from zmqim.bench.plan import Plan, Shape
 from zmqim.bench.report import show
 from zmqim.bench.run import measure
 from zmqim.commands.output.json_output import print_json
+from zmqim.commands.output.tables import console_of, stdout_console
 from zmqim.errors import EXIT_FAILED, EXIT_OK, NotRunning, UsageError
 from zmqim.node.cluster import Running, running_cluster
 
@@ -67,7 +67,7 @@ def run(arguments: dict[str, Any]) -> int:
         raise NotRunning(
             "`zmqim bench` needs a gateway on this host, with the listeners wkproto:// and http://."
         )
-    console = Console(stderr=True)
+    console = console_of(sys.stderr)
     report = asyncio.run(
         measure(
             plan,
@@ -85,7 +85,7 @@ def run(arguments: dict[str, Any]) -> int:
     if arguments["--json"]:
         print_json(report)
     else:
-        show(report, Console())
+        show(report, stdout_console())
     bad = report["refused"] or report["unanswered"] or report["corrupt"]
     return EXIT_FAILED if bad or report["lost_connections"] else EXIT_OK
 

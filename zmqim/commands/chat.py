@@ -36,6 +36,7 @@ from typing import Any, TextIO
 
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.client import Client, Message, text_payload
+from zmqim.commands.output.escaping import unescaped
 from zmqim.commands.output.line_editor import LineEditor
 from zmqim.commands.parts.access import Access, access_of
 from zmqim.commands.parts.encodings import check_words
@@ -289,5 +290,5 @@ def _is_terminal() -> bool:
 
 
 def _write(text: str) -> None:
-    sys.stdout.write(text)
+    unescaped(sys.stdout).write(text)
     sys.stdout.flush()

@@ -74,8 +74,8 @@ from typing import Any, Final
 
 import msgspec
 from rich.table import Table
-from rich.text import Text
 
+from zmqim.commands.output.escaping import escaped
 from zmqim.commands.output.json_output import print_json
 from zmqim.commands.output.progress import ProgressLine
 from zmqim.commands.output.tables import print_table
@@ -480,9 +480,9 @@ def _print_messages(records: Iterable[Record]) -> None:
         table.add_row(
             str(row.sequence),
             _when(row.hlc >> HLC_COUNTER_BITS),
-            Text(send.from_uid),
-            Text(send.client_msg_no),
-            Text(shown + ("…" if len(payload) > len(shown.encode()) else "")),
+            send.from_uid,
+            send.client_msg_no,
+            shown + ("…" if len(payload) > len(shown.encode()) else ""),
         )
     print_table(table)
 
@@ -500,7 +500,8 @@ def _export(places: list[Place], arguments: Mapping[str, Any]) -> int:
         is_empty = True
         for partition, record in records:
             is_empty = False
-            write(_encode(messages.shown(partition, record)) + b"\n")
+            text = _encode(messages.shown(partition, record)).decode()
+            write(escaped(text).encode() + b"\n")
             line.add(len(record.body))
         line.clear()
         elsewhere = _elsewhere(places, arguments)

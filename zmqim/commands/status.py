@@ -1,12 +1,13 @@
-"""Show which processes of a cluster run, how its partitions are replicated, and any problems.
+"""Say whether a cluster works: its processes, its partitions, and any problems.
 
 Usage:
-  zmqim status [--data DIR] [--partitions] [--json | --watch]
+  zmqim status [--data DIR] [--details] [--partitions] [--json | --watch]
   zmqim status --check [--data DIR]
 
 Options:
   --data DIR    The data folder of the cluster [default: zmqim-data].
-  --partitions  Show every partition with its leader, its term, and the state of each replica.
+  --details     Show tables of all processes and storages, and each problem and note.
+  --partitions  Show the details, and every partition with its leader, term and replicas.
   --check       Print only the problems, and end with exit code 1 if there is one. A problem that
                 ends within 5 seconds, such as an election, does not count.
   --watch       Show everything again each second, until Ctrl-C.
@@ -35,18 +36,20 @@ the data folder.
 
 from __future__ import annotations
 
+import shutil
 import sys
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from rich.console import Console, Group
+from rich.console import Group
 from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
 from zmqim.commands.output.json_output import print_json
-from zmqim.commands.output.tables import print_table
+from zmqim.commands.output.status_sentences import overview
+from zmqim.commands.output.tables import print_table, stdout_console
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.limits import LEADERLESS_MS
 from zmqim.node.cluster import Running, ask_all, running_cluster
@@ -89,16 +92,15 @@ _ONLY_FOR_MACHINES = (
 def run(arguments: Mapping[str, Any]) -> int:
     """Ask the processes of this host, and print their answers together."""
     cluster = running_cluster(arguments["--data"])
-    every_partition = bool(arguments["--partitions"])
     if arguments["--watch"]:
-        return _watch(cluster, every_partition)
+        return _watch(cluster, arguments)
     if arguments["--check"]:
         return _check(cluster)
     found = settled(cluster)
     if arguments["--json"]:
         print_json(found)
         return EXIT_OK
-    for part in shown(found, every_partition):
+    for part in _asked_for(found, arguments):
         if isinstance(part, Table):
             print_table(part)
         else:
@@ -133,19 +135,23 @@ def _check(cluster: Running) -> int:
     return EXIT_OK
 
 
-def _watch(cluster: Running, every_partition: bool) -> int:
+def _watch(cluster: Running, arguments: Mapping[str, Any]) -> int:
     if not sys.stdout.isatty():
         raise UsageError("--watch needs a terminal.", hint="For programs use --json.")
-    with Live(console=Console(highlight=False), auto_refresh=False, screen=True) as live:
+    with Live(console=stdout_console(), auto_refresh=False, screen=True) as live:
         while True:
-            parts = shown(settled(cluster), every_partition)
-            rows = [Text(part) if isinstance(part, str) else part for part in parts]
-            live.update(Group(*rows), refresh=True)
+            live.update(Group(*_asked_for(settled(cluster), arguments)), refresh=True)
             time.sleep(WATCH_PAUSE_S)
 
 
+def _asked_for(found: Mapping[str, Any], arguments: Mapping[str, Any]) -> Sequence[Table | str]:
+    if arguments["--details"] or arguments["--partitions"]:
+        return shown(found, bool(arguments["--partitions"]))
+    return overview(found, shutil.get_terminal_size() if sys.stdout.isatty() else None)
+
+
 def shown(found: Mapping[str, Any], every_partition: bool) -> list[Table | str]:
-    """Return tables and lines for people, made from what `--json` prints."""
+    """Return the details as tables and lines, made from what `--json` prints."""
     parts: list[Table | str] = [_processes(found)]
     if found["partitions"]:
         parts += ["", _storages(found["storages"])]
@@ -190,21 +196,21 @@ def _partitions(partitions: Iterable[Mapping[str, Any]]) -> Table:
     table = _table("partition", "leader", "term", "whole", "replicas")
     for one in partitions:
         replicas = [_replica(replica) for replica in one["voters"]]
-        replicas += [f"{_replica(replica)} (learner)" for replica in one["learners"]]
+        replicas += [_replica(replica) + " (learner)" for replica in one["learners"]]
         table.add_row(
             str(one["id"]),
-            one["leader"] or "[red]none[/red]" if one["known_by"] != "nobody" else "?",
+            one["leader"] or Text("none", "red") if one["known_by"] != "nobody" else "?",
             "?" if one["term"] is None else str(one["term"]),
-            {True: "yes", False: "[red]no[/red]", None: "?"}[one["fully_replicated"]],
-            "  ".join(replicas),
+            {True: Text("yes"), False: Text("no", "red"), None: Text("?")}[one["fully_replicated"]],
+            Text("  ").join(replicas),
         )
     return table
 
 
-def _replica(replica: Mapping[str, Any]) -> str:
+def _replica(replica: Mapping[str, Any]) -> Text:
     lag = replica["match_lag"]
     behind = f" -{lag:,}" if lag else ""
-    return f"{replica['name']} {_coloured(replica['state'])}{behind}"
+    return Text.assemble(replica["name"], " ", _coloured(replica["state"]), behind)
 
 
 def summary(found: Mapping[str, Any]) -> list[str]:
@@ -248,9 +254,8 @@ def _table(*headings: str) -> Table:
     return table
 
 
-def _coloured(state: str) -> str:
-    colour = _COLOURS.get(state)
-    return f"[{colour}]{state}[/{colour}]" if colour else state
+def _coloured(state: str) -> Text:
+    return Text(state, _COLOURS.get(state, ""))
 
 
 def _more(answer: Mapping[str, Any]) -> str:

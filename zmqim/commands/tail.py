@@ -34,7 +34,7 @@ from typing import Any
 
 from zmqim.chat.codes import ChannelType
 from zmqim.client import Message
-from zmqim.commands.output.line_editor import CONTROL
+from zmqim.commands.output.escaping import CONTROL, unescaped
 from zmqim.commands.parts.access import Access, access_of
 from zmqim.commands.parts.encodings import check_words
 from zmqim.errors import EXIT_OK, UsageError
@@ -80,8 +80,9 @@ async def _follow(
 
 def replace_missing_characters() -> None:
     """Make the output show `?` for a character that its encoding lacks. GBK has no emoji."""
-    if isinstance(sys.stdout, TextIOWrapper):
-        sys.stdout.reconfigure(errors="replace")
+    output = unescaped(sys.stdout)
+    if isinstance(output, TextIOWrapper):
+        output.reconfigure(errors="replace")
 
 
 def line_of(message: Message) -> str:

@@ -31,7 +31,7 @@ from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Final
 
-from rich.console import Console, Group
+from rich.console import Group
 from rich.live import Live
 from rich.table import Table
 from rich.text import Text
@@ -65,7 +65,7 @@ def run(arguments: Mapping[str, Any]) -> int:
         return EXIT_OK
     if not sys.stdout.isatty():
         raise UsageError("`zmqim top` needs a terminal.", hint="Without one, use --once or --json.")
-    console = Console(highlight=False)
+    console = stdout_console()
     with Live(Text("Measuring ..."), console=console, auto_refresh=False, screen=True) as live:
         while True:
             time.sleep(PAUSE_S)

@@ -330,7 +330,7 @@ class Terminal:
             stored = str(self._data.bus_key)
             rows.append(("bus key", f"from {BUS_KEY_VARIABLE}" if given_bus_key() else stored))
         if serves_clients:
-            words = f"{quote(_own_command())} chat --as alice --with bob"
+            words = f"{_own_command()} chat --as demo-bob --with demo-alice"
             rows.append(("try", words + self._data_option()))
             rows += self._browser()
         width = max(len(name) for name, _ in rows)
@@ -465,8 +465,10 @@ def _addresses(gateway: Gateway) -> dict[str, str]:
 
 
 def _own_command() -> str:
-    """Return `zmqim`, or its path if the shell would not find it."""
+    """Return `zmqim`, or the words that started it if the shell would not find it."""
     command = sys.argv[0]
+    if command.endswith("__main__.py"):
+        return f"{quote(sys.executable)} -m zmqim"
     if shutil.which("zmqim") or not command.endswith("zmqim"):
         return "zmqim"
-    return command
+    return quote(command)

@@ -87,6 +87,7 @@ def readable(event: dict[str, Any]) -> str:
     words = [_local_time(time), process, _MARKS.get(level, "") + sentence]
     words += [f"{name}={value}" for name, value in facts.items()]
     line = "  ".join(word for word in words if word)
+    line = line.replace("\n", "\\n")  # A client's text must not look like another record.
     return f"{line}\n{trace}" if trace else line
 
 

@@ -39,7 +39,7 @@ def test_up_prints_addresses_guarantee_key_and_what_to_try(cluster: RunningClust
         assert listener.url in shown
     assert guarantee(load(cluster.topology)) in shown
     assert str(cluster.data / "secrets" / "api_key") in shown
-    assert f"chat --as alice --with bob --data {cluster.data}" in shown
+    assert f"chat --as demo-bob --with demo-alice --data {cluster.data}" in shown
     assert cluster.api_key not in shown
 
 
@@ -65,7 +65,9 @@ def test_status_shows_every_process_with_pid_and_state(cluster: RunningCluster) 
     for row in found["processes"]:
         assert row["pid"] == cluster.pid(row["name"])
     assert found["problems"] == []
-    table = zmqim("status", "--data", str(cluster.data)).stdout
+    sentences = zmqim("status", "--data", str(cluster.data)).stdout
+    assert sentences.startswith("Nothing is wrong with test.\nAll 3 processes are alive")
+    table = zmqim("status", "--details", "--data", str(cluster.data)).stdout
     assert all(name in table for name in ("storage-1", "router-1", "gateway-1", "alive"))
     checked = zmqim("status", "--check", "--data", str(cluster.data))
     assert (checked.returncode, checked.stdout) == (0, "Nothing is wrong with test.\n")

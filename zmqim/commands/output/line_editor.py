@@ -12,11 +12,8 @@ from collections.abc import Callable
 
 from rich.cells import cell_len
 
-CONTROL = re.compile(
-    r"[\x00-\x08\x0a-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]"
-)
-"""A character that controls a terminal, ends a line or changes the direction of text, or half of a
-surrogate pair. `str.isprintable` also rejects Chinese spaces, joiners and new emoji."""
+from zmqim.commands.output.escaping import CONTROL, escaped_lines
+
 _SEQUENCE = re.compile(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|O.|.)?", re.DOTALL)
 """A key that sends several characters, such as an arrow."""
 _LAST_WORD = re.compile(r"\S*\s*$")
@@ -68,7 +65,7 @@ class LineEditor:
 
     def show(self, line: str) -> None:
         """Print a line above the typed text."""
-        self._write(f"{self._erasing()}{line}\n")
+        self._write(f"{self._erasing()}{escaped_lines(line)}\n")
         self._drawn = ""
         self._draw()
 

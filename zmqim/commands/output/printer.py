@@ -14,6 +14,7 @@ from contextlib import suppress
 from threading import Condition, Thread
 from typing import Final
 
+from zmqim.commands.output.escaping import escaped_lines
 from zmqim.node.handover import SIGNALS
 
 LINES_MAX: Final = 1_000
@@ -75,7 +76,7 @@ class Printer:
 def _write(line: str) -> None:
     """Write a line. Drop it if the reader is gone or the disk is full."""
     output = sys.stdout
-    rest = f"{line}\n".encode(output.encoding, "backslashreplace")
+    rest = f"{escaped_lines(line)}\n".encode(output.encoding, "backslashreplace")
     # A blocked `print` would hold the lock of `sys.stdout`, which Python needs for its exit.
     with suppress(OSError):
         while rest:

@@ -8,10 +8,17 @@ from contextlib import contextmanager
 from time import monotonic
 from typing import Final
 
+from zmqim.commands.output.escaping import escaped, unescaped
+
 _TERMINAL_SECONDS: Final = 0.2
 _LOG_SECONDS: Final = 5.0
 _STATUS_SECONDS: Final = 60.0
 _MB: Final = 1_000_000
+
+
+def redraw_line(text: str) -> None:
+    """Replace the last line of the terminal on stderr."""
+    print(f"\r{escaped(text)}\x1b[K", end="", file=unescaped(sys.stderr), flush=True)
 
 
 class ProgressLine:
@@ -37,7 +44,7 @@ class ProgressLine:
         text = f"{self._verb} {self.done / _MB:,.1f}{of} MB"
         if self._is_terminal:
             self._is_shown = True
-            print(f"\r{text}\x1b[K", end="", file=sys.stderr, flush=True)
+            redraw_line(text)
         else:
             print(text, file=sys.stderr, flush=True)
 
@@ -45,7 +52,7 @@ class ProgressLine:
         """Remove the line from a terminal, before something else is printed."""
         if self._is_shown:
             self._is_shown = False
-            print("\r\x1b[K", end="", file=sys.stderr, flush=True)
+            redraw_line("")
 
 
 @contextmanager
@@ -70,7 +77,7 @@ class StatusLine:
         """Show the present sentence. Outside of a terminal, print at most one sentence a
         minute."""
         if self._is_terminal:
-            print(f"\r{text}\x1b[K", end="", file=sys.stderr, flush=True)
+            redraw_line(text)
         elif monotonic() >= self._next:
             self._next = monotonic() + _STATUS_SECONDS
             print(text, file=sys.stderr, flush=True)
@@ -78,4 +85,4 @@ class StatusLine:
     def clear(self) -> None:
         """Remove the line from a terminal, before something else is printed."""
         if self._is_terminal:
-            print("\r\x1b[K", end="", file=sys.stderr, flush=True)
+            redraw_line("")

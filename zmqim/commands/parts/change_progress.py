@@ -10,6 +10,7 @@ from functools import cached_property
 from itertools import count
 from typing import Any
 
+from zmqim.commands.output.progress import redraw_line
 from zmqim.errors import NotRunning, ZmqimError
 from zmqim.limits import HOST_TURN_MS
 from zmqim.node.bus_client import BusClient
@@ -175,10 +176,10 @@ class ChangeProgress:
             return
         self._said = text
         if self._is_terminal:
-            print(f"\r{text}\x1b[K", end="", file=sys.stderr, flush=True)
+            redraw_line(text)
         else:
             print(text, file=sys.stderr, flush=True)
 
     def _clear(self) -> None:
         if self._is_terminal and self._said:
-            print("\r\x1b[K", end="", file=sys.stderr, flush=True)
+            redraw_line("")

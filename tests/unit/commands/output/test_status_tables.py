@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import sys
+import textwrap
 from typing import Any
 
 import pytest
@@ -11,6 +13,7 @@ from rich.console import Console
 from rich.table import Table
 
 from zmqim.commands import status
+from zmqim.commands.output.status_sentences import overview
 from zmqim.errors import UsageError
 from zmqim.node.cluster import Running
 from zmqim.node.folders import DataFolder
@@ -141,3 +144,37 @@ def test_news_that_is_still_going_round_is_waited_for(monkeypatch: pytest.Monkey
     monkeypatch.setattr(status, "ask_all", lambda _: next(looks))
     running = Running(DataFolder("nowhere"), "test", "", (), "")
     assert status.settled(running) == {"problems": []}
+
+
+def test_a_healthy_cluster_is_a_few_sentences() -> None:
+    assert overview(together(cluster()), None)[:3] == [
+        "Nothing is wrong with three-storages.",
+        "All 7 processes are alive: 2 gateways, 2 routers and 3 storages.",
+        f"All {COUNT} partitions serve and are fully replicated, with 3 replicas each.",
+    ]
+
+
+def test_the_sentences_name_a_dead_storage() -> None:
+    lines = overview(together(cluster(down="storage-2"), "storage-2"), None)
+    assert lines[:3] == [
+        "three-storages has 2 problems.",
+        "6 of 7 processes are alive, but not storage-2 (down).",
+        f"Of {COUNT} partitions, {COUNT} serve and 0 are fully replicated.",
+    ]
+    assert "Problem: storage-2 is down." in lines
+
+
+def test_the_sentences_do_not_guess_the_state_of_partitions() -> None:
+    assert f"This host knows too little about {COUNT} partitions." in overview(together({}), None)
+
+
+def test_many_problems_fit_a_screen_and_a_pipe_gets_all() -> None:
+    found = together(cluster())
+    found["processes"] = [{**found["processes"][0], "state": "down"}] * 300
+    found["problems"] = ["Something is wrong here. " * 5] * 300
+    lines = overview(found, os.terminal_size((80, 24)))
+    assert sum(len(textwrap.wrap(line, 80)) or 1 for line in lines) < 24
+    count = sum(line.startswith("Problem:") for line in lines)
+    assert count > 3
+    assert f"{300 - count} more" in lines[-1]
+    assert sum(line.startswith("Problem:") for line in overview(found, None)) == 300

@@ -1,0 +1,93 @@
+"""The state of a cluster in a few sentences, made from what `zmqim status --json` prints."""
+
+from __future__ import annotations
+
+import os
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from math import ceil
+from typing import Any, Final
+
+from rich.cells import cell_len
+
+from zmqim.formats.words import listed
+from zmqim.node.status.partitions import META
+from zmqim.node.status.summary import reservation
+
+NAMES_MAX: Final = 3
+"""Maximum number of processes that a sentence names. When reached: it counts the others."""
+_OTHER_ROWS: Final = 5
+"""Rows of the screen for the command, two empty lines, the last sentence and the next prompt."""
+
+
+def overview(found: Mapping[str, Any], screen: os.terminal_size | None) -> list[str]:
+    """Return the lines. Leave out the problems and notes for which `screen` has no room."""
+    lines = [_verdict(found), _processes(found["processes"]), *_partitions(found["partitions"])]
+    findings = [f"Problem: {problem}" for problem in found["problems"]]
+    findings += [f"Note: {note}" for note in found["notes"]]
+    count = len(findings)
+    if screen is not None:
+        count = max(1, _fitting([*lines, *findings], screen) - len(lines))
+    if findings:
+        lines += ["", *findings[:count]]
+    rest = len(findings[count:])
+    more = f"{rest:,} more of these" if rest else "each process"
+    return [*lines, "", f"Add --details to see {more}."]
+
+
+def _fitting(lines: Sequence[str], screen: os.terminal_size) -> int:
+    """Return how many of the lines have room."""
+    room = screen.lines - _OTHER_ROWS
+    for count, line in enumerate(lines):
+        room -= ceil(cell_len(line) / screen.columns)
+        if room < 0:
+            return count
+    return len(lines)
+
+
+def _verdict(found: Mapping[str, Any]) -> str:
+    if found["problems"]:
+        return f"{found['cluster']} has {_counted(len(found['problems']), 'problem')}."
+    return f"Nothing is wrong with {found['cluster']}{reservation(found)}."
+
+
+def _processes(rows: Sequence[Mapping[str, Any]]) -> str:
+    others = [f"{row['name']} ({row['state']})" for row in rows if row["state"] != "alive"]
+    if not others:
+        roles = sorted(Counter(row["role"] for row in rows).items())
+        kinds = listed([_counted(count, role) for role, count in roles])
+        return f"All {len(rows):,} processes are alive: {kinds}."
+    alive = len(rows) - len(others)
+    if len(others) > NAMES_MAX:
+        others[NAMES_MAX:] = [_counted(len(others) - NAMES_MAX, "other")]
+    return f"{alive:,} of {len(rows):,} processes {_are(alive)} alive, but not {listed(others)}."
+
+
+def _partitions(groups: Sequence[Mapping[str, Any]]) -> list[str]:
+    partitions = [one for one in groups if one["id"] != META]
+    known = [one for one in partitions if one["fully_replicated"] is not None]
+    serving = sum(bool(one["serving"]) for one in known)
+    whole = sum(one["fully_replicated"] for one in known)
+    lines = []
+    if serving == whole == len(partitions) > 1:
+        replicas = _counted(min(one["replicas_wanted"] for one in known), "replica")
+        lines.append(
+            f"All {whole:,} partitions serve and are fully replicated, with {replicas} each."
+        )
+    elif known:
+        serve = "serves" if serving == 1 else "serve"
+        lines.append(
+            f"Of {_counted(len(partitions), 'partition')}, {serving:,} {serve}"
+            f" and {whole:,} {_are(whole)} fully replicated."
+        )
+    if unknown := len(partitions) - len(known):
+        lines.append(f"This host knows too little about {_counted(unknown, 'partition')}.")
+    return lines
+
+
+def _counted(count: int, noun: str) -> str:
+    return f"{count:,} {noun}{'' if count == 1 else 's'}"
+
+
+def _are(count: int) -> str:
+    return "is" if count == 1 else "are"
