@@ -11,6 +11,7 @@ from zmqim import limits
 from zmqim.bus.messages import Item
 from zmqim.gateway.requests.routers import ITEM_OVERHEAD_BYTES
 from zmqim.ids import NodeName
+from zmqim.wkproto.packets import Send
 
 
 class Waiting:
@@ -20,6 +21,7 @@ class Waiting:
         "client_msg_no",
         "client_seq",
         "doubtful",
+        "flags",
         "item",
         "lane",
         "proposed",
@@ -28,11 +30,13 @@ class Waiting:
     )
 
     def __init__(
-        self, item: Item, lane: Lane, client_seq: int, client_msg_no: str, since: int, size: int
+        self, item: Item, lane: Lane, packet: Send, client_msg_no: str, since: int, size: int
     ) -> None:
         self.item = item
         self.lane = lane
-        self.client_seq = client_seq
+        self.client_seq = packet.client_seq
+        self.flags = packet.flags
+        """The flags of the SEND, which its SENDACK repeats."""
         self.client_msg_no = client_msg_no
         self.since = since
         self.size = size

@@ -180,7 +180,7 @@ class Sender:
         request = self._numbers.take()
         size = len(body)
         waiting = Waiting(
-            Item(request, lane.key, kind, body), lane, packet.client_seq, client_msg_no, now, size
+            Item(request, lane.key, kind, body), lane, packet, client_msg_no, now, size
         )
         self._waiting[request] = waiting
         lane.queue.append(waiting)
@@ -209,7 +209,8 @@ class Sender:
     def refuse(self, session: Session, packet: Send | BadSend, reason: int) -> None:
         """Answer a SEND with a refusal."""
         self._counters.sends_refused += 1
-        self._sessions.tell(session, Sendack(0, packet.client_seq, 0, reason, packet.client_msg_no))
+        answer = Sendack(0, packet.client_seq, 0, reason, packet.client_msg_no, packet.flags)
+        self._sessions.tell(session, answer)
 
     def _lane(self, session: Session, channel_type: int, wire_id: str) -> Lane:
         # The lane may exist under another name: in a person channel the client can write the uid of
@@ -400,7 +401,14 @@ class Sender:
         self._trail.note_send(now, session, waiting, message_id, sequence, reason)
         self._sessions.tell(
             session,
-            Sendack(message_id, waiting.client_seq, sequence, reason, waiting.client_msg_no),
+            Sendack(
+                message_id,
+                waiting.client_seq,
+                sequence,
+                reason,
+                waiting.client_msg_no,
+                waiting.flags,
+            ),
         )
         lane.open_count -= 1
         if lane.open_count == 0:

@@ -154,9 +154,8 @@ class WkprotoClient(Client):
         """Return the frames in place of a packet whose sequence needs version 6."""
         if type(packet) is Sendack:
             reason = int(Reason.PROTOCOL_UPGRADE_REQUIRED)
-            return [
-                self._codec.encode_one(Sendack(packet.message_id, packet.client_seq, 0, reason))
-            ]
+            refusal = Sendack(packet.message_id, packet.client_seq, 0, reason, flags=packet.flags)
+            return [self._codec.encode_one(refusal)]
         if type(packet) is Recv and packet.message_seq > SEQUENCE_U32_MAX and self.session:
             # Otherwise such messages fill the session's window, and stop all other channels.
             self._port.packets(self.session, (Recvack(packet.message_id, packet.message_seq),))

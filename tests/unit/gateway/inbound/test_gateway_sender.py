@@ -73,14 +73,14 @@ class TestOneSend:
         request = effect.message.items[0].request
         assert effect.message == Submit([Item(request, key, ItemKind.WRITE, encode(operation))])
         rig.sent(rig.asked[0], 41, 9_000)
-        assert rig.turn() == [ToClient(1, [Sendack(9_000, 7, 41, 1, "no-7")])]
+        assert rig.turn() == [ToClient(1, [Sendack(9_000, 7, 41, 1, "no-7", 10)])]
 
     def test_no_persist_is_transient_and_has_no_sequence(self, rig: Rig) -> None:
         rig.packets(1, send_packet("bob", flags=1))
         rig.turn()
         assert rig.asked[0].kind == ItemKind.TRANSIENT
         rig.sent(rig.asked[0], 0, 77)
-        assert to_client(rig.turn(), 1) == [Sendack(77, 1, 0, 1, "no-1")]
+        assert to_client(rig.turn(), 1) == [Sendack(77, 1, 0, 1, "no-1", 1)]
 
     def test_an_empty_client_msg_no_is_replaced_by_a_random_one(self, rig: Rig) -> None:
         rig.packets(1, send_packet("bob", seq=1, client_msg_no=""))
@@ -611,3 +611,13 @@ class TestBackpressure:
         assert rig.core.in_flight == 0
         rig.packets(1, send_packet("bob"))
         assert submitted(rig.advance(20_000)) == []
+
+
+@pytest.mark.parametrize("flags", [0, 1, 2, 4, 15])
+def test_a_sendack_repeats_the_flags_of_its_send(rig: Rig, flags: int) -> None:
+    rig.packets(1, send_packet("g", channel_type=2, flags=flags))
+    rig.turn()
+    rig.sent(rig.asked[-1], 1)
+    rig.packets(1, send_packet("no#name", seq=2, channel_type=2, flags=flags))
+    answers = to_client(rig.turn(), 1)
+    assert [(one.reason, one.flags) for one in answers] == [(1, flags), (16, flags)]
