@@ -289,7 +289,7 @@ class GatewayCore:
         if session.phase is Phase.NEW and isinstance(packet, Connect):
             self._logins.connect(now, session, packet)
         else:
-            self._sessions.end(session, CloseReason.WRONG_ORDER)
+            self._logins.early_packet(session)
 
     def _rare(self, session: Session, packet: FromClient) -> None:
         match packet:

@@ -152,6 +152,8 @@ class FanOut:
                 continue
             if message.version >= session.ban_version:
                 session.send_ban, session.ban_version = message.send_ban, message.version
+            if session.ignores_close and session.phase is Phase.READING and message.version:
+                continue  # `Logins` accepts no row that is older than this change.
             if message.ban:
                 self.end(session, Reason.BANNED, "the user is banned")
             elif flag is not None and flag in (EVERY_FLAG, session.device_flag):

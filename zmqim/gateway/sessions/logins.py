@@ -7,6 +7,9 @@ sessions of the users in one partition. The owner ends older sessions that a new
 The SDKs never reconnect after a CONNACK with a refusal. So if a later try may succeed, for example
 because a leader is missing, the gateway closes the connection without a CONNACK
 (docs/internals/replication.md, section 8).
+
+The Flutter SDK does not notice such a close, and has no timeout. So its login waits until the
+cluster is back. If the gateway must give up, it sends CONNACK 15, which the SDK reports to the app.
 """
 
 from __future__ import annotations
@@ -20,6 +23,7 @@ from zmqim.bus.effects import Send
 from zmqim.bus.messages import Login, LoginAck, PresenceEntry
 from zmqim.chat.channels import is_valid_uid, route_key_of_user
 from zmqim.chat.codes import Reason
+from zmqim.chat.results import UserRow
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.plugin import CloseReason
 from zmqim.gateway.requests.requests import DONE, Numbers, Requests, user_row
@@ -32,6 +36,10 @@ from zmqim.gateway.wheel import Wheel
 from zmqim.ids import NodeName
 from zmqim.wkproto.packets import Connack, Connect
 
+LOGIN_WAIT_MS_MAX: Final = 600_000
+"""Maximum time for the login of a client that ignores a close. When reached: CONNACK 15."""
+EARLY_PACKETS_MAX: Final = 1_000
+"""Maximum number of packets from such a client before its CONNACK. When reached: CONNACK 15."""
 _TIME_DIFF_MS_MAX: Final = 2**63 - 1
 """Maximum difference of the clocks that fits into a CONNACK. When reached: the CONNACK has this
 value."""
@@ -101,16 +109,34 @@ class Logins:
         if not packet.key_usable:
             self._refuse(now, session, packet, Reason.CLIENT_KEY_EMPTY)
             return
+        self._sessions.name(session, packet)
         if self._sessions.draining:
             self._sessions.end(session, CloseReason.DRAINING)
             return
-        self._sessions.name(session, packet)
         session.phase = Phase.READING
         self._wheel.add(now + limits.CONNACK_DEADLINE_MS, self._connack_overdue, session)
-        read_user(self._requests, now, session, self._user_read)
+        self._read_user(now, session)
+
+    def early_packet(self, session: Session) -> None:
+        """End a session whose client did not wait for the CONNACK, unless it ignores a close."""
+        # The Flutter SDK sends a message as soon as the user writes it, and again after the login.
+        if not session.ignores_close or session.packets_in > EARLY_PACKETS_MAX:
+            self._sessions.end(session, CloseReason.WRONG_ORDER)
+
+    def _read_user(self, now: int, session: Session) -> None:
+        if session.phase is Phase.READING:
+            read_user(self._requests, now, session, self._user_read)
 
     def _connack_overdue(self, now: int, session: Session) -> None:
-        if session.phase in (Phase.READING, Phase.ADMITTING):
+        if session.phase not in (Phase.READING, Phase.ADMITTING):
+            return
+        # Logins that wait for one partition must leave room for the users of the others.
+        may_wait = session.ignores_close and not self._sessions.is_crowded
+        deadline = session.opened_at + LOGIN_WAIT_MS_MAX
+        if may_wait and now < deadline:
+            due = min(now + limits.CONNACK_DEADLINE_MS, deadline)
+            self._wheel.add(due, self._connack_overdue, session)
+        else:
             self._sessions.end(session, CloseReason.UNAVAILABLE)
 
     def _refuse(self, now: int, session: Session, packet: Connect, reason: int) -> None:
@@ -127,7 +153,9 @@ class Logins:
         if session.phase is not Phase.READING or packet is None:
             return
         row = user_row(result) if code == DONE else None
-        if row is None:
+        if session.ignores_close and (row is None or _is_outdated(row, session)):
+            self._wheel.add(now + limits.REQUEST_RETRY_MS, self._read_user, session)
+        elif row is None:
             self._sessions.end(session, CloseReason.UNAVAILABLE)
         elif not token_is_right(packet.token, row.salt, row.token_hash):
             self._refuse(now, session, packet, Reason.AUTH_FAILED)
@@ -221,3 +249,8 @@ class Logins:
         """Return this turn's `Login` messages."""
         sends, self._sends = self._sends, []
         return sends
+
+
+def _is_outdated(row: UserRow, session: Session) -> bool:
+    """Return True if the row has a token, and a router has reported a newer version of the row."""
+    return bool(row.salt) and row.version < session.ban_version

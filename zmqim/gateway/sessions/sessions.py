@@ -12,13 +12,14 @@ from hashlib import blake2b
 from typing import Final
 
 from zmqim import limits
+from zmqim.chat.codes import Reason
 from zmqim.gateway.effects import CloseClient, Effect, SetReading, ToClient
 from zmqim.gateway.inbound.lanes import Inbound
 from zmqim.gateway.outbound.window import Outbound
 from zmqim.gateway.plugin import CloseReason, SessionChanged
 from zmqim.limits import MB
 from zmqim.topology.values import Limits
-from zmqim.wkproto.packets import Connect, Disconnect, FromServer
+from zmqim.wkproto.packets import Connack, Connect, Disconnect, FromServer
 
 SESSION_SEND_BYTES_PENDING_MAX = 4 * MB
 """Maximum size of all unanswered SENDs per session. When reached: as for
@@ -55,6 +56,7 @@ class Session:
         "device_flag",
         "device_id",
         "device_level",
+        "ignores_close",
         "inbound",
         "number",
         "opened_at",
@@ -99,6 +101,8 @@ class Session:
         """Salt of the token with which the client logged in. Each new token has another salt."""
         self.takes_events = False
         """False if the client's protocol version has no EVENT."""
+        self.ignores_close = False
+        """True if the client would not notice a close before the CONNACK."""
         self.out: list[FromServer] = []
         self.packets_in = 0
         self.packets_out = 0
@@ -139,6 +143,11 @@ class Sessions:
             self._bounds.connects_pending_max - self.connecting,
         )
 
+    @property
+    def is_crowded(self) -> bool:
+        """True if more than half of the places for logins are taken."""
+        return 2 * self.connecting > self._bounds.connects_pending_max
+
     def open(self, now: int, number: int, peer_address: str) -> Session:
         """Add a session in phase NEW."""
         # With XOR, numbers beyond 32 bits also get different origins.
@@ -156,6 +165,7 @@ class Sessions:
         session.device_id = _short(connect.device_id)
         session.version = connect.version
         session.takes_events = not 0 < connect.version < EVENTS_VERSION
+        session.ignores_close = _is_flutter(connect)
         self._by_uid.setdefault(connect.uid, []).append(session)
 
     def opened(self, session: Session) -> None:
@@ -185,6 +195,9 @@ class Sessions:
     def end(self, session: Session, reason: CloseReason) -> None:
         """Forget a session and close its connection."""
         if session.phase is not Phase.CLOSED:
+            has_connack = session.phase is OPEN or reason is CloseReason.REFUSED
+            if session.ignores_close and not has_connack:
+                self.tell(session, Connack(int(Reason.SYSTEM_ERROR)))
             self._forget(session)
             self._count(f"closed_{reason}")
             self._effects.append(CloseClient(session.number, reason))
@@ -255,6 +268,16 @@ class Sessions:
             effects += self._effects
             self._effects = []
         return effects
+
+
+def _is_flutter(connect: Connect) -> bool:
+    """Return True for the CONNECT of WuKongIM's Flutter SDK.
+
+    Each SDK appends its mark to a random device id: "F" for Flutter, "ad", "ios" or "W" for others.
+    A UUID in capitals can end with "F" too.
+    """
+    name, mark = connect.device_id[:-1], connect.device_id[-1:]
+    return mark == "F" and name == name.lower() and 0 < connect.version < EVENTS_VERSION
 
 
 def _short(device_id: str) -> str:
