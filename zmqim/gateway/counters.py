@@ -22,6 +22,7 @@ FIELDS: Final = (
 _WATCHED: Final = (
     "backend_sends",
     "connections_turned_away",
+    "http_turned_away",
     "webhook_dead_letters",
     "webhook_posts",
     "webhook_posts_failed",

@@ -1,26 +1,33 @@
-"""The listener for `http://HOST:PORT` and `https://HOST:PORT`.
-
-Without TLS, its server starts when the first client connects. Until then the gateway needs 10 MB
-less memory.
-"""
+"""The listener for `http://HOST:PORT` and `https://HOST:PORT`."""
 
 from __future__ import annotations
 
 import asyncio
-import socket
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final
+from functools import partial
+from typing import Any, Final
 from urllib.parse import urlsplit
 
-from zmqim.errors import PortInUse
-from zmqim.gateway.listeners.entrance import LateServer, Server, needs_entrance
-from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.page_files import page_files
+import aiofastnet
 
-if TYPE_CHECKING:
-    from zmqim.http_api.http_server import HttpServer
+from zmqim.errors import PortInUse
+from zmqim.gateway.listeners.bounded_socket import BoundedSocket, Places, bound_sockets
+from zmqim.gateway.listeners.entrance import Entrance, Server
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
+from zmqim.http_api.app import make_app
+from zmqim.http_api.page_files import page_files
+from zmqim.http_api.wire.connection import HTTP_PAUSE_MS_MAX, Connections, HttpConnection
+from zmqim.system.process_limits import file_shares
 
 BACKLOG: Final = 2_048
+DRAIN_SECONDS: Final = 5
+"""Maximum time for open calls after `stop_accepting`. When reached: they answer 503."""
+LAST_SECONDS: Final = CLOSE_SECONDS_MAX - 0.5
+"""Maximum time for open calls in `close`, which must end before the gateway goes on without this
+listener. When reached: they answer 503."""
+ABORT_SECONDS: Final = 0.2
+"""Maximum time for clients to read these last answers. When reached: the connections are closed."""
 
 
 class HttpListener:
@@ -31,8 +38,17 @@ class HttpListener:
         self._port = port
         self._settings = settings
         self._bound = ""
-        self._accepting: Server | None = None
-        self._server: HttpServer | None = None
+        self._entrance: Entrance | None = None
+        self._places_max = file_shares(0).http
+        self._places = Places(self._has_room, partial(port.count, "http_turned_away"))
+        app = make_app(
+            port,
+            bench_is_on=bool(settings.get("bench")),
+            needs_key=settings.get("key") != "no",
+            has_pages=settings.get("pages") != "no",
+        )
+        # Some places stay free of calls, so that further callers can get their refusals.
+        self._connections = Connections(app, self._places_max - self._places_max // 8, port.count)
 
     @property
     def bound(self) -> str:
@@ -43,63 +59,50 @@ class HttpListener:
         """Bind the address and accept connections. Raise PortInUse if the address cannot be bound,
         and UsageError if the certificate cannot be used."""
         page_files()  # Read the pages before the operator can install another build.
-        if needs_entrance(self._settings):
-            self._server = _server_class()(self._url, self._port, self._settings)
-        listening = _bind(self._url)
-        host, number = listening.getsockname()[:2]
+        self._entrance = Entrance(self._url, self._port, self._settings, self._serve_on)
+        parts = urlsplit(self._url)
+        try:
+            bound = await bound_sockets(parts.hostname or "127.0.0.1", parts.port or 0, BACKLOG)
+        except OSError as error:
+            raise PortInUse(
+                f"{self._url} cannot be bound: {error.strerror}",
+                hint="stop what listens there, or change the listener in the topology",
+            ) from error
+        host, number = bound[0].getsockname()[:2]
         self._bound = f"{host}:{number}"
-        if self._server is None:
-            self._accepting = LateServer(listening, self._serve)
-        else:
-            await self._server.start(listening)
-            self._accepting = self._server
+        await self._entrance.open(bound, self._places)
 
-    async def _serve(self, listening: socket.socket) -> Server:
-        # The import takes a thread, so that clients notice nothing.
-        server = await asyncio.to_thread(_server_class)
-        self._server = server(self._url, self._port, self._settings)
-        await self._server.start(listening)
-        return self._server
+    def _has_room(self) -> bool:
+        return self._places.taken < self._places_max or self._connections.make_room()
+
+    async def _serve_on(self, listening: BoundedSocket, **tls: Any) -> Server:
+        if tls:  # This time begins when the client may still have to read a large answer.
+            tls["ssl_shutdown_timeout"] = HTTP_PAUSE_MS_MAX / 1_000
+        connection = partial(HttpConnection, self._connections, "https" if tls else "http")
+        return await aiofastnet.create_server(
+            asyncio.get_running_loop(), connection, sock=listening, backlog=BACKLOG, **tls
+        )
 
     def stop_accepting(self) -> None:
         """Accept no new connections. Open requests continue."""
-        if self._accepting is not None:
-            self._accepting.close()
+        if self._entrance is None or self._connections.is_stopping:
+            return
+        self._entrance.close()
+        self._connections.stop()
+        asyncio.get_running_loop().call_later(DRAIN_SECONDS, self._connections.cancel_calls)
 
     async def close(self) -> None:
         """Wait a few seconds until open requests have their answers."""
         self.stop_accepting()
-        if self._server is not None:
-            await self._server.wait_closed()
+        await self._wait_for_answers(LAST_SECONDS)
+        self._connections.cancel_calls()
+        await self._wait_for_answers(ABORT_SECONDS)
+        for connection in list(self._connections.open):
+            connection.abort()
+        await asyncio.sleep(0)  # The transports close their sockets.
 
-
-def _server_class() -> type[HttpServer]:
-    from zmqim.http_api.http_server import HttpServer  # Imports uvicorn and all calls: 10 MB.
-
-    return HttpServer
-
-
-def _family_of(host: str) -> socket.AddressFamily:
-    """Return IPv6 for a host that has only such addresses, and otherwise IPv4."""
-    try:
-        families = {found[0] for found in socket.getaddrinfo(host, 0, type=socket.SOCK_STREAM)}
-    except OSError:
-        return socket.AF_INET  # The bind then fails, and names the reason.
-    return socket.AF_INET6 if families == {socket.AF_INET6} else socket.AF_INET
-
-
-def _bind(url: str) -> socket.socket:
-    parts = urlsplit(url)
-    host = parts.hostname or "127.0.0.1"
-    listening = socket.socket(_family_of(host), socket.SOCK_STREAM)
-    listening.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    try:
-        listening.bind((host, parts.port or 0))
-        listening.listen(BACKLOG)  # Several sockets can be bound to a port. One can listen.
-    except OSError as error:
-        listening.close()
-        raise PortInUse(
-            f"{url} cannot be bound: {error.strerror}",
-            hint="stop what listens there, or change the listener in the topology",
-        ) from error
-    return listening
+    async def _wait_for_answers(self, seconds: float) -> None:
+        loop = asyncio.get_running_loop()
+        deadline = loop.time() + seconds
+        while (self._connections.calls or self._connections.open) and loop.time() < deadline:
+            await asyncio.sleep(0.01)

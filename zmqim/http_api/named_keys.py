@@ -13,7 +13,7 @@ import asyncio
 import hmac
 import os
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from hashlib import sha256
 from pathlib import Path
 from typing import Final
@@ -24,14 +24,15 @@ from zmqim.errors import UsageError
 from zmqim.formats.saved_text import read_saved_text
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.wire.exchange import (
+    Headers,
+)
 from zmqim.process import NAMED_KEYS_FILE
 
 PROBLEM_SOURCE: Final = "named API keys"
 LOOK_S: Final = 1.0
 """Interval at which a gateway looks whether somebody has repaired a file that it cannot read."""
 _FILE: Final = "The file with the named keys"
-
-Headers = Iterable[tuple[bytes, bytes]]
 
 
 class NamedKey(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -28,9 +28,7 @@ NOT_BUILT: Final = {
 def instead_of(path: str) -> str | None:
     """Return an explanation for the caller if WuKongIM has the call `path` and zmqim does not.
     Otherwise return None."""
-    parts = path.rstrip("/").split("/")
-    for end in range(len(parts), 1, -1):
-        found = NOT_BUILT.get("/".join(parts[:end]))
-        if found is not None:
-            return found
+    for start, instead in NOT_BUILT.items():
+        if path == start or path.startswith(f"{start}/"):
+            return instead
     return None

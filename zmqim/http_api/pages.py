@@ -7,15 +7,17 @@ they show comes from calls with a key.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, NamedTuple, cast
+from typing import Final
 
 import xxhash
 
-from zmqim.http_api.calls.body import Headers, header
 from zmqim.http_api.page_files import page_files
-
-if TYPE_CHECKING:
-    from litestar.types import ASGIApp, HTTPScope, Receive, Scope, Send
+from zmqim.http_api.wire.exchange import (
+    Application,
+    Request,
+    Response,
+    header,
+)
 
 HOME: Final = "/home/"
 _TYPES: Final = {
@@ -32,16 +34,7 @@ CONTENT_POLICY: Final = (
 `ws` listener, which has another port or host."""
 
 
-class Page(NamedTuple):
-    """An answer that never changes while the gateway runs."""
-
-    status: int
-    headers: tuple[tuple[bytes, bytes], ...]
-    body: bytes
-    etag: bytes
-
-
-def read_pages() -> dict[str, Page]:
+def read_pages() -> dict[str, Response]:
     """Return the pages by URL path, for example ``/chat/``."""
     pages = {}
     for file, content in page_files().items():
@@ -51,14 +44,14 @@ def read_pages() -> dict[str, Page]:
             pages[f"{folder}/"] = _page(content, ending)
             # The files of a page have relative addresses, which need the slash.
             location = folder.rpartition("/")[2].encode() + b"/"
-            pages[folder] = Page(308, ((b"location", location),), b"", b"")
+            pages[folder] = Response(308, ((b"location", location),))
         elif ending in _TYPES:
             pages[f"/{file}"] = _page(content, ending)
     pages["/"] = pages.pop(HOME)
     return pages
 
 
-def _page(body: bytes, ending: str) -> Page:
+def _page(body: bytes, ending: str) -> Response:
     etag = b'"%s"' % xxhash.xxh3_64_hexdigest(body).encode()
     headers = (
         (b"content-type", _TYPES[ending]),
@@ -68,31 +61,21 @@ def _page(body: bytes, ending: str) -> Page:
         (b"cache-control", b"no-cache"),  # The browser asks each time whether the ETag changed.
         (b"etag", etag),
     )
-    return Page(200, headers, body, etag)
+    return Response(200, headers, body)
 
 
 class WithPages:
-    """An ASGI application that answers GETs of pages, and passes all other requests to `app`."""
+    """An application that answers GETs of pages, and passes all other requests to `app`."""
 
-    def __init__(self, app: ASGIApp) -> None:
+    def __init__(self, app: Application) -> None:
         self._app = app
         self._pages = read_pages()
 
-    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+    async def __call__(self, request: Request) -> Response:
         """Serve one request."""
-        kind: str = scope["type"]
-        if kind == "http" and cast("HTTPScope", scope)["method"] in ("GET", "HEAD"):
-            page = self._pages.get(scope["path"])
-            if page is not None:
-                await _answer(page, scope["headers"], send)
-                return
-        await self._app(scope, receive, send)
-
-
-async def _answer(page: Page, headers: Headers, send: Send) -> None:
-    is_known = page.etag and page.etag in header(headers, b"if-none-match")
-    status, body = (304, b"") if is_known else (page.status, page.body)
-    length = () if is_known else ((b"content-length", b"%d" % len(body)),)
-    answered = [*page.headers, *length]
-    await send({"type": "http.response.start", "status": status, "headers": answered})
-    await send({"type": "http.response.body", "body": body, "more_body": False})
+        page = self._pages.get(request.path)
+        if page is None or request.method not in ("GET", "HEAD"):
+            return await self._app(request)
+        etag = header(page.headers, b"etag")
+        is_known = etag and etag in header(request.headers, b"if-none-match")
+        return Response(304, page.headers) if is_known else page

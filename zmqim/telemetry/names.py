@@ -62,6 +62,7 @@ HELP: Final = {
     "gateway_command_acks_dropped": "Acknowledgements of commands that were not stored.",
     "gateway_connection_faults": "Connections closed because the code of the gateway or of a "
     "plug-in failed.",
+    "gateway_http_turned_away": "HTTP connections and calls refused because the listener was full.",
     "gateway_connections_turned_away": "Connections refused because all client connections were "
     "taken.",
     "gateway_connects": "Logins that succeeded.",

@@ -118,7 +118,8 @@ def test_a_head_without_an_end_is_refused(
     status, text = answers(connection, 1)[0]
     if status == 401:  # The trailer comes after this answer.
         status, text = answers(connection, 1)[0]
-    assert (status, text) == (400, b"The head of the request is longer than 131072 bytes.")
+    assert status == 400
+    assert json.loads(text)["msg"] == "the head of the request is longer than 131072 bytes"
 
 
 def test_the_bound_of_a_head_counts_no_body_and_no_earlier_head(
@@ -154,7 +155,6 @@ def errors_after_leaving(cluster: Any, connection: socket.socket, text: bytes) -
     connection.sendall(text)
     connection.close()
     api = Api(cluster.http, cluster.api_key)
-    api.call("GET", "/no-such-call")  # Waits until Litestar has started.
     for _ in range(2):  # These writes end after the writes in `text`.
         api.done("/user/token", **json.loads(BODY))
     return [one for one in cluster.log("gateway-1")[known:] if one["level"] == "error"]

@@ -12,16 +12,16 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Mapping, Sequence
+from contextlib import ExitStack, nullcontext
 from pathlib import Path
 from types import SimpleNamespace, TracebackType
 from typing import Any, cast
 
+import httpx
 import structlog
+from anyio.from_thread import BlockingPortal, start_blocking_portal
 from helpers.cores.chat_partition import HLC, Partition
 from helpers.cores.gateway_rig import Rig
-from httpx import Response
-from litestar.testing import TestClient
-from litestar.types import Receive, Scope, Send
 
 from zmqim.bus.effects import ProcessSeen, View
 from zmqim.bus.keys import without_key
@@ -44,11 +44,13 @@ from zmqim.gateway.plugin import (
     TracedMessage,
 )
 from zmqim.http_api.app import make_app
+from zmqim.http_api.wire.exchange import Body, Origin, Request
 from zmqim.storage.requests.items import check_change
 from zmqim.telemetry.metrics import Metrics
 from zmqim.topology import parse
 
 KEY = "k" * 32
+ORIGIN = Origin(("10.0.0.1", 5), "http", "127.0.0.1:5001")
 TOPOLOGY = """
 cluster = "http"
 [[gateway]]
@@ -202,22 +204,27 @@ class HttpRig:
         self.gateway.up()
         self.port = HttpPort(self.gateway, data)
         self.gateway_port = cast(GatewayPort, self.port)
-        self.entrance = make_app(self.gateway_port, bench_is_on=bench_is_on, needs_key=needs_key)
-        self.client = TestClient(self._serve)
+        self.app = make_app(self.gateway_port, bench_is_on=bench_is_on, needs_key=needs_key)
+        self.client = httpx.Client(
+            transport=httpx.MockTransport(self._serve),
+            base_url="http://testserver.local",
+            trust_env=False,
+        )
+        self._stack = ExitStack()
+        self._loop: BlockingPortal | None = None
+        """Within `with`, all requests share one event loop."""
 
-    async def _serve(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """Pass only requests to the application, as the gateway's server does. A lifespan event
-        would build the framework's application, which most tests do not need."""
-        if scope["type"] in ("http", "websocket"):
-            await self.entrance(scope, receive, send)
-            return
-        await receive()
-        await send({"type": "lifespan.startup.complete"})
-        await receive()
-        await send({"type": "lifespan.shutdown.complete"})
+    def _serve(self, sent: httpx.Request) -> httpx.Response:
+        headers = [(name.lower(), value) for name, value in sent.headers.raw]
+        body = Body.of(sent.content)
+        request = Request(sent.method, sent.url.path, sent.url.query, headers, body, ORIGIN)
+        with nullcontext(self._loop) if self._loop else start_blocking_portal() as loop:
+            response = loop.call(self.app, request)
+        content = b"" if sent.method == "HEAD" else response.body
+        return httpx.Response(response.status, headers=response.headers, content=content)
 
     def __enter__(self) -> HttpRig:
-        self.client.__enter__()
+        self._loop = self._stack.enter_context(start_blocking_portal())
         return self
 
     def __exit__(
@@ -226,7 +233,8 @@ class HttpRig:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        self.client.__exit__(kind, error, trace)
+        self._loop = None
+        self._stack.close()
 
     def get(self, path: str, **query: object) -> tuple[int, Any]:
         """Send a GET. Return (status, JSON)."""
@@ -237,7 +245,7 @@ class HttpRig:
         """Send a GET whose answer need not be JSON. Return the status."""
         return self._get(path, query).status_code
 
-    def _get(self, path: str, query: dict[str, object]) -> Response:
+    def _get(self, path: str, query: dict[str, object]) -> httpx.Response:
         return self.client.get(path, params=cast(Any, query), headers={"token": KEY})
 
     def post(self, path: str, body: object = None, **fields: object) -> tuple[int, Any]:

@@ -6,8 +6,9 @@ import asyncio
 import json
 import socket
 import struct
-from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager, suppress
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, closing, suppress
+from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 
@@ -19,8 +20,14 @@ from helpers.machine.certificates import Authority
 from zmqim.gateway.listeners import entrance
 from zmqim.gateway.plugin import Answer
 from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
-from zmqim.http_api import http_server
-from zmqim.http_api.listener import HttpListener, _family_of
+from zmqim.http_api import listener as http_listener
+from zmqim.http_api.listener import HttpListener
+from zmqim.http_api.wire import connection as wire
+from zmqim.http_api.wire.exchange import (
+    Request,
+    Response,
+)
+from zmqim.system.process_limits import FileShares
 
 DEADLINE_SECONDS = 30
 BODY = json.dumps({"uid": "ada", "token": "choose-a-long-one", "device_flag": 0}).encode()
@@ -34,10 +41,10 @@ ANSWER = b'{"status":200}'
 
 @asynccontextmanager
 async def connection(
-    rig: HttpRig, port: int = 0
+    rig: HttpRig,
 ) -> AsyncIterator[tuple[asyncio.StreamReader, asyncio.StreamWriter]]:
     """Open a connection to a new listener."""
-    listener = HttpListener(f"http://127.0.0.1:{port}", rig.gateway_port, {})
+    listener = HttpListener("http://127.0.0.1:0", rig.gateway_port, {})
     await listener.start()
     host, number = listener.bound.split(":")
     reader, writer = await asyncio.open_connection(host, int(number))
@@ -85,8 +92,8 @@ async def read_until_closed(reader: asyncio.StreamReader) -> bytes:
 def test_a_client_that_stops_sending_is_disconnected(
     parts: list[bytes], answers: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("zmqim.http_api.http_server.HTTP_IDLE_MS_MAX", 1_000)
-    monkeypatch.setattr("zmqim.http_api.http_server.HTTP_PAUSE_MS_MAX", 100)
+    monkeypatch.setattr(wire, "HTTP_IDLE_MS_MAX", 1_000)
+    monkeypatch.setattr(wire, "HTTP_PAUSE_MS_MAX", 100)
 
     async def received() -> bytes:
         async with connection(HttpRig()) as (reader, writer):
@@ -100,8 +107,8 @@ def test_a_client_that_stops_sending_is_disconnected(
 
 
 def test_a_call_may_take_longer_than_a_client_may_wait(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("zmqim.http_api.http_server.HTTP_IDLE_MS_MAX", 1_000)
-    monkeypatch.setattr("zmqim.http_api.http_server.HTTP_PAUSE_MS_MAX", 1_000)
+    monkeypatch.setattr(wire, "HTTP_IDLE_MS_MAX", 1_000)
+    monkeypatch.setattr(wire, "HTTP_PAUSE_MS_MAX", 1_000)
     rig = HttpRig()
     ask = rig.port.ask
 
@@ -127,7 +134,7 @@ def test_a_call_may_take_longer_than_a_client_may_wait(monkeypatch: pytest.Monke
 def test_calls_that_a_stop_ends_say_how_to_repeat_them(
     limit: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(http_server, limit, 0.01)
+    monkeypatch.setattr(http_listener, limit, 0.01)
     rig = HttpRig()
     waiting = asyncio.Semaphore(0)
     message = {"from_uid": "ada", "client_msg_no": "n1", "payload": "aGk="}
@@ -171,7 +178,7 @@ def test_calls_that_a_stop_ends_say_how_to_repeat_them(
 def test_no_waiting_request_begins_behind_a_call_that_a_stop_ends(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(http_server, "LAST_SECONDS", 0.01)
+    monkeypatch.setattr(http_listener, "LAST_SECONDS", 0.01)
     rig = HttpRig()
     ask, is_asked = rig.port.ask, asyncio.Event()
 
@@ -197,44 +204,20 @@ def test_no_waiting_request_begins_behind_a_call_that_a_stop_ends(
     assert [one[:3] for one in asyncio.run(received()).split(b"HTTP/1.1 ")[1:]] == [b"503"]
 
 
-def test_a_port_that_another_program_has_bound_is_served() -> None:
-    """Two programs can bind a port, but only one can listen."""
-    with socket.socket() as other:
-        other.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        other.bind(("127.0.0.1", 0))
-
-        def listen() -> None:
-            with suppress(OSError):
-                other.listen()
-
-        async def received() -> bytes:
-            # The other program listens as soon as the listener waits for the first time.
-            asyncio.get_running_loop().call_soon(listen)
-            async with connection(HttpRig(), other.getsockname()[1]) as (reader, writer):
-                writer.write(REQUEST)
-                return await reader.readuntil(ANSWER)
-
-        assert asyncio.run(received()).startswith(b"HTTP/1.1 200 OK")
-
-
 LARGE = 30_000_000
 """Size of an answer that does not fit into the buffers of the kernel."""
 
 
-async def answer_at_length(
-    scope: object, receive: object, send: Callable[[dict[str, Any]], Awaitable[None]]
-) -> None:
+async def answer_at_length(request: Request) -> Response:
     """Give a large answer to any request."""
-    length = (b"content-length", str(LARGE).encode())
-    await send({"type": "http.response.start", "status": 200, "headers": [length]})
-    await send({"type": "http.response.body", "body": bytes(LARGE)})
+    return Response(200, (), bytes(LARGE))
 
 
 def test_a_client_with_tls_has_time_to_read_a_large_answer(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(entrance, "CLOSE_GRACE_SECONDS", 0.1)
-    monkeypatch.setattr(http_server, "make_app", lambda *_, **__: answer_at_length)
+    monkeypatch.setattr(http_listener, "make_app", lambda *_, **__: answer_at_length)
     authority = Authority(tmp_path)
     cert, key = authority.issue("server")
 
@@ -257,16 +240,9 @@ def test_a_client_with_tls_has_time_to_read_a_large_answer(
     assert len(asyncio.run(received()).partition(b"\r\n\r\n")[2]) == LARGE
 
 
-async def connections_of(listener: HttpListener) -> set[Any]:
-    """Return the open connections of a listener that a client has connected to."""
-    while listener._server is None:
-        await asyncio.sleep(0.01)
-    return listener._server._server.server_state.connections
-
-
 def test_a_client_that_reads_nothing_is_disconnected(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("zmqim.http_api.http_server.HTTP_PAUSE_MS_MAX", 200)
-    monkeypatch.setattr(http_server, "make_app", lambda *_, **__: answer_at_length)
+    monkeypatch.setattr(wire, "HTTP_PAUSE_MS_MAX", 200)
+    monkeypatch.setattr(http_listener, "make_app", lambda *_, **__: answer_at_length)
 
     async def received() -> bytes:
         listener = HttpListener("http://127.0.0.1:0", HttpRig().gateway_port, {})
@@ -276,7 +252,7 @@ def test_a_client_that_reads_nothing_is_disconnected(monkeypatch: pytest.MonkeyP
         writer.write(b"GET /large HTTP/1.1\r\nconnection: close\r\n\r\n")
         found = b""
         async with asyncio.timeout(DEADLINE_SECONDS):
-            connections = await connections_of(listener)
+            connections = listener._connections.open
             while not connections:
                 await asyncio.sleep(0.01)
             while connections:
@@ -294,9 +270,9 @@ def test_a_client_that_reads_nothing_is_disconnected(monkeypatch: pytest.MonkeyP
 def test_a_client_that_reads_nothing_does_not_delay_a_stop(
     requests: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(http_server, "LAST_SECONDS", 0.01)
-    monkeypatch.setattr(http_server, "DRAIN_SECONDS", 2 * DEADLINE_SECONDS)
-    monkeypatch.setattr(http_server, "make_app", lambda *_, **__: answer_at_length)
+    monkeypatch.setattr(http_listener, "LAST_SECONDS", 0.01)
+    monkeypatch.setattr(http_listener, "DRAIN_SECONDS", 2 * DEADLINE_SECONDS)
+    monkeypatch.setattr(http_listener, "make_app", lambda *_, **__: answer_at_length)
 
     async def left_open() -> set[Any]:
         listener = HttpListener("http://127.0.0.1:0", HttpRig().gateway_port, {})
@@ -305,8 +281,8 @@ def test_a_client_that_reads_nothing_does_not_delay_a_stop(
         with socket.create_connection((host, int(number))) as client:
             client.sendall(b"GET /large HTTP/1.1\r\n\r\n" * requests)
             async with asyncio.timeout(DEADLINE_SECONDS):
-                connections = await connections_of(listener)
-                while not any(one.transport.get_write_buffer_size() for one in connections):
+                connections = listener._connections.open
+                while not any(one._transport.get_write_buffer_size() for one in connections):
                     await asyncio.sleep(0.01)
                 await listener.close()
             return set(connections)
@@ -321,7 +297,7 @@ def test_nothing_is_left_of_a_connection_that_was_reset() -> None:
         host, number = listener.bound.split(":")
         with socket.create_connection((host, int(number))) as client:
             async with asyncio.timeout(DEADLINE_SECONDS):
-                connections = await connections_of(listener)
+                connections = listener._connections.open
                 while not connections:
                     await asyncio.sleep(0.01)
                 [served] = connections
@@ -330,18 +306,88 @@ def test_nothing_is_left_of_a_connection_that_was_reset() -> None:
                 while connections:
                     await asyncio.sleep(0.01)
         await listener.close()
-        return served.timeout_keep_alive_task  # type: ignore[union-attr]
+        return served._timer
 
     assert asyncio.run(timer()) is None
 
 
-@pytest.mark.parametrize(
-    ("addresses", "family"),
-    [(["::1"], socket.AF_INET6), (["::1", "127.0.0.1"], socket.AF_INET), ([], socket.AF_INET)],
-)
-def test_a_host_name_with_only_ipv6_addresses_is_bound_with_ipv6(
-    monkeypatch: pytest.MonkeyPatch, addresses: list[str], family: socket.AddressFamily
-) -> None:
-    found = [socket.getaddrinfo(one, 0, type=socket.SOCK_STREAM)[0] for one in addresses]
-    monkeypatch.setattr(socket, "getaddrinfo", lambda *_, **__: found)
-    assert _family_of("localhost") == family
+@pytest.mark.parametrize("sent", [b"", b"POST /us", b"GET /healthz HTTP/1.1\r\n\r\n"])
+def test_the_oldest_idle_connection_makes_room(sent, monkeypatch):
+    monkeypatch.setattr(http_listener, "file_shares", lambda _: FileShares(1, 8, 1))
+    rig = HttpRig()
+
+    async def run():
+        async with connection(rig) as (reader, writer):
+            idle = []
+            for _ in range(30):
+                idle.append(await asyncio.open_connection(*writer.get_extra_info("peername")))
+                idle[-1][1].write(sent)
+                writer.write(REQUEST)  # A connection in use keeps its place.
+                await reader.readuntil(ANSWER)
+            await read_until_closed(idle[0][0])
+            assert not idle[-1][0].at_eof()
+            for _, one in idle:
+                one.close()
+
+    asyncio.run(run())
+    assert rig.port.counters()["http_turned_away"] == 0
+
+
+def test_a_call_above_the_bound_of_open_calls_is_refused_with_a_code(monkeypatch):
+    monkeypatch.setattr(http_listener, "file_shares", lambda _: FileShares(1, 8, 1))
+    rig = HttpRig()
+
+    async def received():
+        async with connection(rig) as (reader, writer):
+            address = writer.get_extra_info("peername")
+            busy = [await asyncio.open_connection(*address) for _ in range(7)]
+            for answers, requests in busy:
+                requests.write(HEAD[:-2] + b"expect: 100-continue\r\n\r\n")
+                await answers.readuntil(b"100 Continue")
+            writer.write(REQUEST)
+            found = await reader.read()
+            for answers, requests in busy:
+                requests.write(BODY)
+                await answers.readuntil(ANSWER)
+                requests.close()
+            return json.loads(found.partition(b"\r\n\r\n")[2])
+
+    answer = asyncio.run(received())
+    assert (answer["status"], answer["code"]) == (503, "unavailable")
+    assert rig.port.counters()["http_turned_away"] == 1
+
+
+@pytest.mark.parametrize("ending", ["close", "keep-alive"])
+@pytest.mark.parametrize(("key", "code"), [(KEY, "too_large"), ("wrong", "no_key")])
+def test_a_refusal_reaches_a_client_that_sends_its_whole_body_first(ending, key, code):
+    def post(address):
+        with closing(HTTPConnection(*address)) as client:
+            client.request("POST", "/channel", bytes(LARGE), {"token": key, "connection": ending})
+            return json.load(client.getresponse())
+
+    async def received():
+        async with connection(HttpRig()) as (_, writer):
+            return await asyncio.to_thread(post, writer.get_extra_info("peername"))
+
+    assert asyncio.run(received())["code"] == code
+
+
+@pytest.mark.parametrize("has_tls", [False, True])
+def test_a_connection_goes_on_after_a_large_answer(has_tls, tmp_path, monkeypatch):
+    monkeypatch.setattr(http_listener, "make_app", lambda *_, **__: answer_at_length)
+    authority = Authority(tmp_path)
+    cert, key = authority.issue("server")
+    files = {"tls_cert": str(cert), "tls_key": str(key)} if has_tls else {}
+    tls = authority.client_context() if has_tls else None
+
+    async def received():
+        listener = HttpListener("http://127.0.0.1:0", HttpRig().gateway_port, files)
+        await listener.start()
+        reader, writer = await asyncio.open_connection(*listener.bound.split(":"), ssl=tls)
+        writer.write(b"GET /large HTTP/1.1\r\n\r\nHEAD /large HTTP/1.0\r\n\r\n")
+        found = await asyncio.wait_for(reader.read(), DEADLINE_SECONDS)
+        writer.close()
+        await listener.close()
+        return found
+
+    assert asyncio.run(received()).count(b"200 OK") == 2

@@ -8,22 +8,22 @@ from pathlib import Path
 
 import pytest
 from helpers.cores.http_rig import KEY, HttpRig
-from litestar.testing import TestClient
+from httpx import Client
 
 import zmqim
-from zmqim.http_api.pages import WithPages, read_pages
+from zmqim.http_api.pages import read_pages
 
 FOLDER = Path(zmqim.__file__).parent / "pages"
 
 
 @pytest.fixture
-def client() -> Iterator[TestClient[WithPages]]:
-    with TestClient(WithPages(HttpRig().entrance)) as client:
-        yield client
+def client() -> Iterator[Client]:
+    with HttpRig() as rig:
+        yield rig.client
 
 
 def test_pages_need_no_key_and_may_load_only_files_of_the_gateway(
-    client: TestClient[WithPages],
+    client: Client,
 ) -> None:
     answer = client.get("/")
     assert (answer.status_code, answer.text) == (200, (FOLDER / "home/index.html").read_text())
@@ -32,14 +32,14 @@ def test_pages_need_no_key_and_may_load_only_files_of_the_gateway(
     assert "default-src 'none'; script-src 'self'" in answer.headers["content-security-policy"]
 
 
-def test_a_browser_loads_a_file_again_only_if_it_changed(client: TestClient[WithPages]) -> None:
+def test_a_browser_loads_a_file_again_only_if_it_changed(client: Client) -> None:
     etag = client.get("/look.css").headers["etag"]
     again = client.get("/look.css", headers={"if-none-match": f"W/{etag}"})
     assert (again.status_code, again.content) == (304, b"")
     assert client.get("/look.css", headers={"if-none-match": '"old"'}).status_code == 200
 
 
-def test_all_other_requests_reach_the_api(client: TestClient[WithPages]) -> None:
+def test_all_other_requests_reach_the_api(client: Client) -> None:
     assert client.get("/health").json() == {"status": "ok"}
     assert client.get("/route").status_code == 401
     assert client.get("/route", headers={"token": KEY}).status_code == 200

@@ -1,7 +1,7 @@
 """Count the errors of clients that libraries report, and keep them out of the log. Otherwise a
 stranger who sends random bytes could fill the log and hide what an operator must see.
 
-picows and uvicorn log each message that they cannot read. A listener gives them the logger that
+picows logs each message that it cannot read. A listener gives it the logger that
 `library_log` makes. That logger recognises records about clients by their first words. It passes
 all other records on, for example an internal error with its traceback.
 """

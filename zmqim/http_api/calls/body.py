@@ -1,23 +1,21 @@
-"""Read, unpack and decode the body of a request."""
+"""Unpack and decode the body of a request."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from zmqim.errors import WireError
 from zmqim.formats.json_reader import JsonReader
 from zmqim.formats.packed_bytes import GZIP_START, Damaged, Incomplete, TooLarge, unpack
 from zmqim.http_api.calls.problems import bad_request, too_large
+from zmqim.http_api.wire.exchange import (
+    Headers,
+    header,
+)
 from zmqim.limits import HTTP_BODY_BYTES_MAX
-
-if TYPE_CHECKING:
-    from litestar.types import Receive
 
 _UNPACKED: Final = frozenset({b"", b"identity", b"gzip", b"x-gzip"})
 """Values of `Content-Encoding` that the API supports."""
-
-Headers = Iterable[tuple[bytes, bytes]]
 
 
 class BodyReader:
@@ -40,32 +38,6 @@ class BodyReader:
                     f"the body is packed with {name!r}", "send it unpacked, or with gzip"
                 ) from None
             raise bad_request(str(error), "see /docs") from None
-
-
-def header(headers: Headers, name: bytes) -> bytes:
-    """Return the value of a header, or b"" if the request does not have it."""
-    return next((value for key, value in headers if key == name), b"")
-
-
-async def bytes_of(receive: Receive, headers: Headers) -> bytes | None:
-    """Return the whole body, or None if the caller closed the connection first. Raise `Problem` if
-    the body is larger than HTTP_BODY_BYTES_MAX."""
-    length = header(headers, b"content-length").lstrip(b"0")  # `int` refuses very many digits.
-    if length.isdigit() and int(length) > HTTP_BODY_BYTES_MAX:
-        raise too_large()
-    parts: list[bytes] = []
-    size = 0
-    while True:
-        message = await receive()
-        if message["type"] != "http.request":
-            return None
-        part = message["body"]
-        size += len(part)
-        if size > HTTP_BODY_BYTES_MAX:
-            raise too_large()
-        parts.append(part)
-        if not message["more_body"]:
-            return parts[0] if len(parts) == 1 else b"".join(parts)
 
 
 def unpacked(body: bytes) -> bytes:

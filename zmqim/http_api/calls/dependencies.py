@@ -1,4 +1,4 @@
-"""Types of the objects that handlers get beside the request. Litestar and the fast path pass them
+"""Types of the objects that handlers get beside the request. The dispatcher passes them
 by parameter name (`app.make_app`)."""
 
 from __future__ import annotations

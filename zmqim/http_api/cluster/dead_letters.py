@@ -14,6 +14,7 @@ import msgspec
 from zmqim.errors import ZmqimError
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.webhooks.letters import TAKEN_BY_ANOTHER, DeadLetters, all_letters
+from zmqim.gateway.webhooks.replay import replay
 from zmqim.http_api.calls.dependencies import GivenPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
@@ -59,8 +60,6 @@ async def dead_letters(data: LettersRequest, port: GivenPort) -> DeadLettersAnsw
 async def replay_dead_letter(data: LetterRequest, port: GivenPort) -> LetterAnswer:
     """Post the event of a dead letter once more. If the application accepts the event, the dead
     letter is dropped."""
-    from zmqim.gateway.webhooks.replay import replay  # Only webhooks need an HTTP client.
-
     if data.gateway != port.name:
         gateway, body = _known(port, data.gateway), _body_of(data)
         answer = await ask_one(port, gateway, _REPLAY, body, ms=_REPLAY_MS)

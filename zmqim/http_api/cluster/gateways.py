@@ -8,9 +8,9 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Mapping
 from contextlib import suppress
-from importlib import import_module
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
+import aiohttp
 import msgspec
 
 from zmqim.gateway.plugin import GatewayPort
@@ -18,9 +18,6 @@ from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.cluster.sealed import SEALED_PATH, Seal, SealedCall, keys_for_calls
 from zmqim.limits import GATEWAY_ANSWER_MS, MB
 from zmqim.topology.values import is_any_address, is_loopback
-
-if TYPE_CHECKING:
-    import aiohttp
 
 GATEWAY_ANSWER_BYTES_MAX = 4 * MB
 """Maximum size of such an answer. When reached: the gateway counts as silent."""
@@ -67,22 +64,14 @@ def address_of(port: GatewayPort, name: str) -> str:
     return ""
 
 
-async def _new_session(ms: int) -> aiohttp.ClientSession:
-    """Return a session whose requests may take `ms`.
-
-    Only the console needs aiohttp. The import takes a thread, so that clients notice nothing.
-    """
-    library = await asyncio.to_thread(import_module, "aiohttp")
-    session: aiohttp.ClientSession = library.ClientSession(
-        timeout=library.ClientTimeout(total=ms / 1_000)
-    )
-    return session
+def _new_session(ms: int) -> aiohttp.ClientSession:
+    return aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=ms / 1_000))
 
 
 async def ask_others(port: GatewayPort, path: str, body: Mapping[str, Any]) -> Answered:
     """POST `body` to `path` at every other gateway of the topology."""
     names = [one.name for one in port.context.topology.gateways if one.name != port.name]
-    async with await _new_session(GATEWAY_ANSWER_MS) as session:
+    async with _new_session(GATEWAY_ANSWER_MS) as session:
         found = await asyncio.gather(*(_ask(session, port, name, path, body) for name in names))
     answers = dict(zip(names, found, strict=True))
     return Answered(
@@ -96,7 +85,7 @@ async def ask_one(
 ) -> Any:
     """POST `body` to `path` at the gateway `name`, and return its answer. Raise `Problem` if the
     gateway refuses the call, or does not answer within `ms`."""
-    async with await _new_session(ms) as session:
+    async with _new_session(ms) as session:
         status, answer = await _post(session, port, name, path, body)
     if status == 200:
         return answer
@@ -124,8 +113,6 @@ async def _post(
     session: aiohttp.ClientSession, port: GatewayPort, name: str, path: str, body: Mapping[str, Any]
 ) -> tuple[int, Any]:
     """Return the status and the JSON that a gateway answers. The status is 0 without an answer."""
-    import aiohttp
-
     address = address_of(port, name)
     if not address:
         return 0, None

@@ -15,17 +15,23 @@ from __future__ import annotations
 
 import os
 from base64 import b64encode
-from typing import TYPE_CHECKING, Final, cast
+from typing import Final
 
 import msgspec
+from cryptography.exceptions import InvalidTag
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from zmqim.bus.keys import NO_KEY, call_secret
 from zmqim.formats.base64_text import base64_bytes
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.named_keys import shown_key
-
-if TYPE_CHECKING:
-    from litestar.types import ASGIApp, HTTPRequestEvent, HTTPScope, Message, Receive, Scope, Send
+from zmqim.http_api.wire.exchange import (
+    Application,
+    Body,
+    Origin,
+    Request,
+    Response,
+)
 
 SEALED_PATH: Final = "/cluster/sealed"
 _NONCE_BYTES: Final = 12
@@ -51,8 +57,6 @@ class Seal:
     """Encrypts one call and its answer."""
 
     def __init__(self, key: str) -> None:
-        from cryptography.hazmat.primitives.ciphers.aead import AESGCM  # Takes 6 MB of memory.
-
         self._cipher = AESGCM(call_secret(key))
         self._call = b""
         """The nonce of the call. An answer is valid only for this call."""
@@ -85,8 +89,6 @@ class Seal:
         return None if content is None else msgspec.msgpack.decode(content, type=SealedAnswer)
 
     def _opened(self, sealed: bytes, about: bytes | None) -> bytes | None:
-        from cryptography.exceptions import InvalidTag
-
         try:
             return self._cipher.decrypt(sealed[:_NONCE_BYTES], sealed[_NONCE_BYTES:], about)
         except (InvalidTag, ValueError):  # ValueError: too short.
@@ -100,57 +102,28 @@ def keys_for_calls(port: GatewayPort) -> tuple[str, ...]:
 
 
 class WithSealedCalls:
-    """An ASGI application that decrypts the calls of other gateways for `app`, and encrypts the
+    """An application that decrypts the calls of other gateways for `app`, and encrypts the
     answers. It passes all other requests to `app` as they are."""
 
-    def __init__(self, app: ASGIApp, port: GatewayPort) -> None:
+    def __init__(self, app: Application, port: GatewayPort) -> None:
         self._app = app
         self._port = port
 
-    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+    async def __call__(self, request: Request) -> Response:
         """Serve one request."""
-        if scope.get("path") == SEALED_PATH:
-            text = shown_key(scope["headers"])
+        if request.path == SEALED_PATH:
+            text = shown_key(request.headers)
             for key in keys_for_calls(self._port) if text else ():
                 seal = Seal(key)
                 call = seal.open_call(text)
                 if call is not None and call.gateway == self._port.name:
-                    answer = await self._answer_to(call, cast("HTTPScope", scope))
-                    await _respond(send, seal.close_answer(answer))
-                    return
-        await self._app(scope, receive, send)
+                    answer = seal.close_answer(await self._answer_to(call, request.origin))
+                    return Response(200, [(b"content-type", b"application/octet-stream")], answer)
+        return await self._app(request)
 
-    async def _answer_to(self, call: SealedCall, scope: HTTPScope) -> SealedAnswer:
+    async def _answer_to(self, call: SealedCall, origin: Origin) -> SealedAnswer:
         """Let `app` serve a call, as if the caller had shown the API key."""
-        status = 0
-        body = bytearray()
-
-        async def receive() -> HTTPRequestEvent:
-            return {"type": "http.request", "body": call.body, "more_body": False}
-
-        async def send(message: Message) -> None:
-            nonlocal status
-            if message["type"] == "http.response.start":
-                status = message["status"]
-            elif message["type"] == "http.response.body":
-                body.extend(message["body"])
-
-        plain = {
-            **scope,
-            "method": "POST",
-            "path": call.path,
-            "raw_path": call.path.encode(),
-            "query_string": b"",
-            "headers": [(b"token", self._port.context.api_key.encode())],
-        }
-        await self._app(cast("HTTPScope", plain), receive, send)
-        return SealedAnswer(status, bytes(body))
-
-
-async def _respond(send: Send, body: bytes) -> None:
-    headers = [
-        (b"content-type", b"application/octet-stream"),
-        (b"content-length", b"%d" % len(body)),
-    ]
-    await send({"type": "http.response.start", "status": 200, "headers": headers})
-    await send({"type": "http.response.body", "body": body, "more_body": False})
+        headers = [(b"token", self._port.context.api_key.encode())]
+        plain = Request("POST", call.path, b"", headers, Body.of(call.body), origin)
+        response = await self._app(plain)
+        return SealedAnswer(response.status, response.body)

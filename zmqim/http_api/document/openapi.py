@@ -1,30 +1,34 @@
-"""The OpenAPI document. This module adds descriptions of fields, examples and refusals to the
-document that Litestar derives from the handlers."""
+"""The OpenAPI document. msgspec derives the schemas from the types of the handlers. This module
+adds descriptions of fields, examples and refusals."""
 
 from __future__ import annotations
 
-import json
-from collections.abc import Iterator
+import re
+from collections.abc import Iterator, Sequence
 from copy import deepcopy
+from functools import cached_property
 from typing import Any, Final
 
-from litestar import MediaType, Request
-from litestar.openapi import OpenAPIConfig
-from litestar.openapi.plugins import JsonRenderPlugin, OpenAPIRenderPlugin
-from litestar.openapi.spec import Components, SecurityScheme
-from msgspec import Struct
+import msgspec
 
 import zmqim
-from zmqim.http_api.calls.route import OPEN_PATHS
+from zmqim.http_api.calls.route import OPEN_PATHS, Route
+from zmqim.http_api.calls.signature import signature_of
 from zmqim.http_api.document.examples import EXAMPLES
 from zmqim.http_api.document.field_words import FIELD_WORDS
 from zmqim.http_api.document.reference_page import reference_page, scope_sentence
 from zmqim.http_api.scopes import scope_of
+from zmqim.http_api.wire.exchange import (
+    Request,
+    Response,
+    header,
+)
 
 Json = dict[str, Any]
 
+DOCUMENT_PATHS: Final = ("/docs", "/docs/openapi.json")
 _JSON: Final = "application/json"
-_PACKAGE: Final = "zmqim."
+_HOST: Final = re.compile(r"[\w.:\[\]-]{1,260}")
 _PROBLEM: Final = {"$ref": "#/components/schemas/Problem"}
 _PROBLEM_SCHEMA: Final = {
     "title": "Problem",
@@ -82,66 +86,115 @@ _ASKS_NOBODY: Final = _ABOUT_ONE_GATEWAY | {
 """Calls that the gateway answers without requests to other processes."""
 
 
-def openapi_config() -> OpenAPIConfig:
-    """Return title, security schemes and path of the OpenAPI document."""
-    return OpenAPIConfig(
-        title="zmqim HTTP API",
-        version=zmqim.__version__,
-        description="An API for backends: users, channels, messages and conversations. Send the "
-        "API key in the header `token`, or as `Authorization: Bearer`. Only /health, /healthz, "
-        "/readyz and /docs need no key.",
-        path="/docs",
-        render_plugins=[_Page(), _Document(path="/openapi.json")],
-        components=Components(
-            security_schemes={
-                "key": SecurityScheme(type="apiKey", name="token", security_scheme_in="header"),
-                "bearer": SecurityScheme(type="http", scheme="bearer"),
-            }
-        ),
-        security=[{"key": []}, {"bearer": []}],
-        use_handler_docstrings=True,
+class Document:
+    """Serves the document as a page and as JSON. The first request builds it."""
+
+    def __init__(self, routes: Sequence[Route]) -> None:
+        self._routes = routes
+
+    @cached_property
+    def _content(self) -> Json:
+        return document_of(self._routes)
+
+    def response_to(self, path: str, request: Request) -> Response:
+        """Return the response to a GET of one of DOCUMENT_PATHS."""
+        if path.endswith(".json"):
+            kind = b"application/vnd.oai.openapi+json"
+            return Response(200, [(b"content-type", kind)], msgspec.json.encode(self._content))
+        host = header(request.headers, b"host").decode("latin-1")
+        if not _HOST.fullmatch(host):  # The page repeats it in each command.
+            host = request.origin.listener
+        page = reference_page(self._content, f"{request.origin.scheme}://{host}/", _REFUSALS)
+        return Response(200, [(b"content-type", b"text/html; charset=utf-8")], page.encode())
+
+
+def document_of(routes: Sequence[Route]) -> Json:
+    """Return the OpenAPI document of these calls."""
+    signatures = [signature_of(route.fn) for route in routes]
+    found, shapes = msgspec.json.schema_components(
+        [kind for one in signatures for kind in (one.body, *one.answers)],
+        ref_template="#/components/schemas/{name}",
     )
+    shapes["Problem"] = deepcopy(_PROBLEM_SCHEMA)
+    for shape in shapes.values():
+        _complete_shape(shape)
+    paths: Json = {}
+    schemas = iter(found)
+    for route, types in zip(routes, signatures, strict=True):
+        body, answers = next(schemas), [next(schemas) for _ in types.answers]
+        answer = answers[0] if len(answers) == 1 else {"anyOf": answers}
+        call = _call_of(route, body, answer)
+        _complete_call(route.method, route.path, call)
+        paths.setdefault(route.path, {})[route.method.lower()] = call
+    return {
+        "openapi": "3.1.0",
+        "info": {
+            "title": "zmqim HTTP API",
+            "version": zmqim.__version__,
+            "description": "An API for backends: users, channels, messages and conversations. Send "
+            "the API key in the header `token`, or as `Authorization: Bearer`. Only /health, "
+            "/healthz, /readyz and /docs need no key.",
+        },
+        "servers": [{"url": "/"}],
+        "paths": paths,
+        "components": {
+            "schemas": shapes,
+            "securitySchemes": {
+                "key": {"type": "apiKey", "name": "token", "in": "header"},
+                "bearer": {"type": "http", "scheme": "bearer"},
+            },
+        },
+        "security": [{"key": []}, {"bearer": []}],
+    }
 
 
-class _Page(OpenAPIRenderPlugin):
-    """The HTML page with all calls, at /docs."""
-
-    def __init__(self) -> None:
-        super().__init__(path="/", media_type=MediaType.HTML)
-
-    def render(self, request: Request[Any, Any, Any], openapi_schema: Json) -> bytes:
-        address = str(request.base_url)
-        return reference_page(completed(openapi_schema), address, _REFUSALS).encode()
+def _complete_shape(shape: Json) -> None:
+    shape["description"] = " ".join(shape.get("description", "").split())
+    _name_type(shape)
+    shape.pop("additionalProperties", None)  # `JsonReader` leaves out unknown fields.
+    for field, described in shape.get("properties", {}).items():
+        _describe(described, field)
+        _name_type(described)
 
 
-class _Document(JsonRenderPlugin):
-    """The OpenAPI document as JSON, at /docs/openapi.json."""
-
-    def render(self, request: Request[Any, Any, Any], openapi_schema: Json) -> bytes:
-        return json.dumps(completed(openapi_schema)).encode()
-
-
-def completed(found: Json) -> Json:
-    """Return a copy of Litestar's document with the missing parts added."""
-    document = deepcopy(found)
-    schemas: Json = document["components"]["schemas"]
-    schemas["Problem"] = deepcopy(_PROBLEM_SCHEMA)
-    words = dict(_docstrings_of_shapes(Struct))
-    for name, schema in schemas.items():
-        schema.setdefault("description", words.get(name, ""))
-        for field, described in schema.get("properties", {}).items():
-            _describe(described, field)
-    for path, methods in document["paths"].items():
-        for method, call in methods.items():
-            _complete_call(method.upper(), path, call)
-    return document
+def _name_type(schema: Json) -> None:
+    """Add the type to a choice of values. Generators of clients need it."""
+    if "enum" in schema:
+        schema["type"] = "string" if isinstance(schema["enum"][0], str) else "integer"
 
 
-def _docstrings_of_shapes(kind: type[Struct]) -> Iterator[tuple[str, str]]:
-    for shape in kind.__subclasses__():
-        if shape.__module__.startswith(_PACKAGE):
-            yield shape.__name__, " ".join((shape.__doc__ or "").split())
-        yield from _docstrings_of_shapes(shape)
+def _call_of(route: Route, body: Json, answer: Json) -> Json:
+    """Return the parts of a call that its handler declares. `body` and `answer` are schemas."""
+    types = signature_of(route.fn)
+    description = " ".join(route.options.get("description", route.fn.__doc__).split())
+    is_text = types.answers == (bytes,)
+    content = (
+        {"text/plain": {"schema": {"type": "string"}}} if is_text else {_JSON: {"schema": answer}}
+    )
+    call: Json = {
+        "tags": route.options.get("tags", ["bench"]),
+        "summary": description.partition(". ")[0].removesuffix("."),
+        "description": description,
+        # Generated clients name their methods after this id.
+        "operationId": re.sub(r"[\W_]", "", f"{route.path} {route.fn.__name__}".title()),
+        "responses": {"200": {"content": content}},
+    }
+    if types.query is not None:
+        call["parameters"] = list(_parameters_of(types.query))
+    if types.body is not None:
+        call["requestBody"] = {"required": True, "content": {_JSON: {"schema": body}}}
+    return call
+
+
+def _parameters_of(query: type[msgspec.Struct]) -> Iterator[Json]:
+    shape = msgspec.json.schema(query)["$defs"][query.__name__]
+    for name, schema in shape["properties"].items():
+        _name_type(schema)
+        is_required = name in shape["required"]
+        parameter = {"name": name, "in": "query", "required": is_required, "schema": schema}
+        if "description" in schema:
+            parameter["description"] = schema["description"]
+        yield parameter
 
 
 def _describe(described: Json, field: str) -> None:
@@ -152,9 +205,6 @@ def _describe(described: Json, field: str) -> None:
 
 def _complete_call(method: str, path: str, call: Json) -> None:
     example = EXAMPLES.get(f"{method} {path}")
-    description = " ".join((call.get("description") or call["summary"]).split())
-    call["description"] = description
-    call["summary"] = description.partition(". ")[0].removesuffix(".")
     query = example.request if example and isinstance(example.request, dict) else {}
     for parameter in call.get("parameters", []):
         _describe(parameter, parameter["name"])
@@ -168,11 +218,6 @@ def _complete_call(method: str, path: str, call: Json) -> None:
     if example is not None:
         answers["200"]["description"] = example.says
         _put_example(answers["200"], example.answer)
-    for content in answers["200"].get("content", {}).values():
-        schema = content["schema"]
-        # An answer can match several of the shapes, because fields with defaults are not required.
-        if "oneOf" in schema:
-            schema["anyOf"] = schema.pop("oneOf")
     for status in _refusal_statuses(path, call):
         is_switch = status == "404" and path.startswith(_BENCH)
         says, problem = _BENCH_OFF if is_switch else _REFUSALS[status]

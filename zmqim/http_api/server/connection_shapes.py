@@ -63,7 +63,7 @@ class ConnectionAnswer(Struct):
     uid: str
     ip: str
     port: int
-    last_activity: datetime
+    last_activity: Annotated[datetime, Meta(tz=True)]
     uptime: str
     idle: str
     pending_bytes: int
@@ -84,7 +84,7 @@ class ConnectionsAnswer(Struct):
     """Answer of /connz."""
 
     connections: list[ConnectionAnswer]
-    now: datetime
+    now: Annotated[datetime, Meta(tz=True)]
     total: int
     offset: int
     limit: int

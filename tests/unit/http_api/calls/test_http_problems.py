@@ -29,7 +29,7 @@ BELOW = {
 CALLS = [
     (path + end, words)
     for path, words in NOT_BUILT.items()
-    for end in ("", "/", *BELOW.get(path, ()))
+    for end in ("", "/nothing", *BELOW.get(path, ()))
 ]
 
 
@@ -76,6 +76,14 @@ def test_the_refusal_of_a_large_body_names_the_limit(rig: HttpRig) -> None:
 
 
 def test_an_unknown_path_is_a_plain_404(rig: HttpRig) -> None:
-    for path in ("/", "/nowhere", "/tagged", "/user", "/user/update", "/manager", "/clusters/x"):
+    for path in (
+        "/nothing",
+        "/nowhere",
+        "/tagged",
+        "/user",
+        "/user/update",
+        "/manager",
+        "/clusters/x",
+    ):
         status, answer = rig.get(path)
         assert (status, answer["code"]) == (404, "not_found")

@@ -13,8 +13,11 @@ import pytest
 from helpers.cores.http_rig import KEY, HttpRig
 
 from zmqim.formats.packed_bytes import MEMBERS_MAX
+from zmqim.http_api.app import ROUTES
 from zmqim.http_api.calls.body import BodyReader
+from zmqim.http_api.calls.signature import signature_of
 from zmqim.http_api.document.examples import EXAMPLES
+from zmqim.http_api.server.bench import BENCH_ROUTES
 from zmqim.limits import HTTP_BODY_BYTES_MAX, PAYLOAD_BYTES_MAX
 
 MESSAGE = {"from_uid": "ada", "channel_id": "bob", "channel_type": 1, "payload": "aGk="}
@@ -34,15 +37,15 @@ def raw(rig: HttpRig, path: str, body: bytes, **headers: str) -> tuple[int, Any]
     return answer.status_code, answer.json()
 
 
-def body_readers(rig: HttpRig) -> dict[str, BodyReader]:
+def body_readers() -> dict[str, BodyReader]:
     """Return the reader of each POST by path."""
-    calls = rig.entrance._calls.items()
-    return {path: one.reader for (_, path), one in calls if isinstance(one.reader, BodyReader)}
+    bodies = {one.path: signature_of(one.fn).body for one in (*ROUTES, *BENCH_ROUTES)}
+    return {path: BodyReader(kind) for path, kind in bodies.items() if kind is not None}
 
 
 def test_null_in_an_optional_field_counts_as_left_out_in_every_call(rig: HttpRig) -> None:
     found = 0
-    for path, reader in body_readers(rig).items():
+    for path, reader in body_readers().items():
         example = cast(Any, EXAMPLES[f"POST {path}"].request)
         plain = reader.value_of(json.dumps(example).encode(), [])
         if not isinstance(plain, msgspec.Struct):
@@ -59,7 +62,7 @@ def test_null_in_an_optional_field_counts_as_left_out_in_every_call(rig: HttpRig
 
 
 def test_capitals_in_names_do_not_matter_in_any_call(rig: HttpRig) -> None:
-    for path, reader in body_readers(rig).items():
+    for path, reader in body_readers().items():
         example = EXAMPLES[f"POST {path}"].request
         expected = reader.value_of(json.dumps(example).encode(), [])
         for spelled in (str.title, str.upper):

@@ -1,0 +1,1 @@
+"""HTTP/1.1 on a connection: requests and responses, their parser, and the time limits."""

@@ -1,0 +1,279 @@
+"""The connections of an HTTP listener. Each serves its requests one after the other, and waits for
+its client only for a limited time."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections import OrderedDict
+from collections.abc import Callable
+from contextlib import suppress
+from email.utils import formatdate
+from enum import Enum, auto
+from functools import lru_cache, partial
+from http import HTTPStatus
+from typing import Final, cast
+
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.wire.exchange import Application, Origin, Request, Response, refusal
+from zmqim.http_api.wire.request_reader import RequestReader
+
+HTTP_IDLE_MS_MAX: Final = 120_000
+"""Maximum time without a request per connection. Go's clients close idle connections after 90 s. If
+the server closes a connection earlier, Go may be sending the next request on it, and then reports
+an error. When reached: the connection is closed."""
+HTTP_PAUSE_MS_MAX: Final = 60_000
+"""Maximum time for the head of a request, between two parts of its body, and between two reads of
+the response, as in nginx. When reached: the connection is closed."""
+
+_STATUS_LINES: Final = {
+    status.value: f"HTTP/1.1 {status.value} {status.phrase}\r\n".encode() for status in HTTPStatus
+}
+_WITHOUT_LENGTH: Final = (204, 304)
+_CONTINUE: Final = b"HTTP/1.1 100 Continue\r\n\r\n"
+
+
+class _Wait(Enum):
+    """The thing for which a connection waits."""
+
+    REQUEST = auto()
+    HEAD = auto()
+    """The rest of a head."""
+    BODY = auto()
+    CALL = auto()
+    """The response of the application."""
+    READING = auto()
+    """The client must read a response."""
+    LEFTOVER = auto()
+    """The rest of a refused request, or the end of the connection."""
+
+
+_IDLE: Final = (_Wait.REQUEST, _Wait.HEAD, _Wait.LEFTOVER)
+
+
+class Connections:
+    """The connections of one listener, and their open calls."""
+
+    def __init__(self, app: Application, calls_max: int, count: Callable[[str], None]) -> None:
+        """`count` increases a counter of the gateway."""
+        self.app = app
+        self.calls_max = calls_max
+        self.count = count
+        self.open: set[HttpConnection] = set()
+        self.idle: OrderedDict[HttpConnection, None] = OrderedDict()
+        """The connections without a call. The first has been idle for the longest time."""
+        self.calls: set[asyncio.Task[None]] = set()
+        """A call goes on when its client leaves."""
+        self.is_stopping = False
+
+    def make_room(self) -> bool:
+        """Close the connection that has been idle for the longest time. Return False if no
+        connection is idle."""
+        if not self.idle:
+            return False
+        self.idle.popitem(last=False)[0].abort()
+        return True
+
+    def stop(self) -> None:
+        """Close the idle connections now, and the others after their responses."""
+        self.is_stopping = True
+        for connection in list(self.idle):
+            connection.close()
+
+    def cancel_calls(self) -> None:
+        """End the open calls. They answer 503."""
+        for call in self.calls:
+            call.cancel()
+
+
+class HttpConnection(asyncio.Protocol):
+    """The connection of one client."""
+
+    _transport: asyncio.Transport
+    _reader: RequestReader
+
+    def __init__(self, connections: Connections, scheme: str) -> None:
+        self._connections = connections
+        self._scheme = scheme
+        self._loop = asyncio.get_running_loop()
+        self._served: Request | None = None
+        self._is_ending = False
+        """True if no more responses follow."""
+        self._may_write = True
+        self._is_reading = True
+        self._wait: _Wait | None = None
+        self._timer: asyncio.TimerHandle | None = None
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        """Wait for the first request."""
+        self._transport = cast(asyncio.Transport, transport)
+        peer = transport.get_extra_info("peername") or ("", 0)
+        host, number = (transport.get_extra_info("sockname") or ("", 0))[:2]
+        listener = f"[{host}]:{number}" if ":" in host else f"{host}:{number}"
+        origin = Origin((peer[0], peer[1]), self._scheme, listener)
+        self._reader = RequestReader(origin, partial(_invite, self._transport))
+        self._transport.set_write_buffer_limits(0)  # `resume_writing` then means: all is written.
+        self._connections.open.add(self)
+        self._advance()
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        """Forget the requests that have not begun."""
+        self._end()
+        self._connections.open.discard(self)
+        self._stop_waiting()
+
+    def data_received(self, data: bytes) -> None:
+        """Take the next bytes of the client."""
+        self._reader.feed(data)
+        self._advance()
+
+    def pause_writing(self) -> None:
+        """Begin no request while the client has a response to read."""
+        self._may_write = False
+
+    def resume_writing(self) -> None:
+        """Go on, because the client has read its response."""
+        self._may_write = True
+        self._loop.call_soon(self._advance)
+
+    def close(self) -> None:
+        """Close the connection after everything is written."""
+        self._end()
+        self._transport.close()
+
+    def abort(self) -> None:
+        """Close the connection now."""
+        self._end()
+        self._transport.abort()
+
+    def _end(self) -> None:
+        self._is_ending = True
+        self._reader.close()
+        self._reader.requests.clear()
+
+    def _advance(self) -> None:
+        """Begin the next request if it is its turn, and limit the time of the next wait."""
+        reader, connections = self._reader, self._connections
+        if self not in connections.open:
+            return
+        if self._served is None and self._may_write and not self._is_ending:
+            if connections.is_stopping:
+                self.close()
+            elif reader.requests:
+                self._begin(reader.requests.popleft())
+            elif reader.fault:
+                connections.count("wire_errors")
+                self._write(refusal(bad_request(reader.fault)), is_last=True)
+        wants_more = not reader.requests
+        if wants_more != self._is_reading and not self._transport.is_closing():
+            self._is_reading = wants_more
+            if wants_more:
+                self._transport.resume_reading()
+            else:
+                self._transport.pause_reading()
+        wait = self._next_wait()
+        if wait is not self._wait or wait is _Wait.BODY:  # Each part of a body renews its time.
+            self._start_waiting(wait)
+
+    def _begin(self, request: Request) -> None:
+        connections = self._connections
+        if len(connections.calls) >= connections.calls_max:
+            connections.count("http_turned_away")
+            msg = f"the gateway has {connections.calls_max} open calls; nothing was done"
+            request.is_last = True
+            self._respond(request, refusal(Problem(503, "unavailable", msg, hint="try again")))
+            return
+        self._served = request
+        call = self._loop.create_task(self._serve(request))
+        connections.calls.add(call)
+        call.add_done_callback(connections.calls.discard)
+
+    async def _serve(self, request: Request) -> None:
+        try:
+            self._respond(request, await self._connections.app(request))
+        except BaseException:
+            self.abort()
+            raise
+        self._served = None
+        self._advance()
+
+    def _respond(self, request: Request, response: Response) -> None:
+        body = request.body
+        body.drop()
+        # A client that got no invitation may send its body or not.
+        lacks_end = not body.is_complete and bool(body.invite or self._reader.fault)
+        is_last = request.is_last or lacks_end or self._connections.is_stopping
+        self._write(response, is_last=is_last, with_body=request.method != "HEAD")
+
+    def _write(self, response: Response, *, is_last: bool, with_body: bool = True) -> None:
+        transport, reader = self._transport, self._reader
+        if transport.is_closing():
+            self._end()
+            return
+        transport.writelines((_head_of(response, is_last), response.body if with_body else b""))
+        if not is_last:
+            return
+        if reader.open_body is None and not reader.fault and not reader.requests:
+            self.close()
+            return
+        # The client is still sending. If the socket closed now, the kernel would reset the
+        # connection, and the client would lose the response (RFC 9112, 9.6).
+        self._end()
+        if transport.can_write_eof():
+            with suppress(OSError):  # The client has left.
+                transport.write_eof()
+
+    def _next_wait(self) -> _Wait:
+        if self._served is not None:
+            return _Wait.CALL if self._served.body.is_complete else _Wait.BODY
+        if not self._may_write:
+            return _Wait.READING
+        if self._is_ending or self._reader.open_body is not None:
+            return _Wait.LEFTOVER
+        return _Wait.HEAD if self._reader.is_in_head else _Wait.REQUEST
+
+    def _start_waiting(self, wait: _Wait) -> None:
+        self._stop_waiting()
+        self._wait = wait
+        if wait is _Wait.CALL:
+            return
+        if wait in _IDLE:
+            self._connections.idle[self] = None
+        ms = HTTP_IDLE_MS_MAX if wait is _Wait.REQUEST else HTTP_PAUSE_MS_MAX
+        unread = self._transport.get_write_buffer_size() if wait is _Wait.READING else 0
+        self._timer = self._loop.call_later(ms / 1_000, self._time_out, unread)
+
+    def _stop_waiting(self) -> None:
+        self._connections.idle.pop(self, None)
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
+
+    def _time_out(self, unread_before: int) -> None:
+        """Close the connection, unless the client has read a part of its response meanwhile."""
+        unread = self._transport.get_write_buffer_size()
+        if unread < unread_before:
+            self._start_waiting(_Wait.READING)
+        elif unread:
+            self.abort()
+        else:
+            self.close()
+
+
+def _invite(transport: asyncio.Transport) -> None:
+    if not transport.is_closing():
+        transport.write(_CONTINUE)
+
+
+def _head_of(response: Response, is_last: bool) -> bytes:
+    lines = [_STATUS_LINES[response.status], _date_line(int(time.time()))]
+    lines += [b"%b: %b\r\n" % one for one in response.headers]
+    if response.status not in _WITHOUT_LENGTH:
+        lines.append(b"content-length: %d\r\n" % len(response.body))
+    lines.append(b"connection: close\r\n\r\n" if is_last else b"\r\n")
+    return b"".join(lines)
+
+
+@lru_cache(maxsize=1)
+def _date_line(second: int) -> bytes:
+    return f"date: {formatdate(second, usegmt=True)}\r\n".encode()

@@ -1,0 +1,128 @@
+"""Turns the bytes of a connection into requests. The library httptools parses them."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable
+from typing import Final
+from urllib.parse import unquote
+
+from httptools import HttpParserError, HttpParserUpgrade, HttpRequestParser, parse_url
+
+from zmqim.http_api.wire.exchange import Body, Origin, Request
+from zmqim.limits import KB
+
+HEAD_BYTES_MAX: Final = 128 * KB
+"""Maximum size of the head of a request, and of the trailers behind its body. The first read of a
+request does not count, because it may have earlier requests too. When reached: status 400, and the
+connection is closed."""
+
+
+class RequestReader:
+    """Reads the requests of one connection. The parser calls the methods that begin with `on_`."""
+
+    def __init__(self, origin: Origin, invite: Callable[[], None]) -> None:
+        """`invite` tells a client with `Expect: 100-continue` to send its body."""
+        self.requests: deque[Request] = deque()
+        """Requests whose heads have come, until the connection takes them."""
+        self.open_body: Body | None = None
+        """The body that is on its way."""
+        self.is_in_head = False
+        self.fault = ""
+        """Says why the bytes behind `requests` cannot be read."""
+        self._origin = origin
+        self._invite = invite
+        self._parser: HttpRequestParser | None = HttpRequestParser(self)
+        self._url = b""
+        self._headers: list[tuple[bytes, bytes]] = []
+        self._head_size = 0
+
+    def feed(self, data: bytes) -> None:
+        """Take the next bytes of the client."""
+        if self._parser is None:
+            return
+        self._head_size += len(data)
+        try:
+            while data:
+                data = self._parse(self._parser, data)
+        except HttpParserError:
+            self.fault = "the request is not valid HTTP/1.1"
+        else:
+            if self._head_size > HEAD_BYTES_MAX:
+                self.fault = f"the head of the request is longer than {HEAD_BYTES_MAX} bytes"
+        if self.fault:
+            self.close()
+
+    def close(self) -> None:
+        """Ignore all further bytes."""
+        self._parser = None  # The parser refers to this object.
+        self._url, self._headers = b"", []
+        if self.open_body is not None:
+            self.open_body.drop()
+
+    def _parse(self, parser: HttpRequestParser, data: bytes) -> bytes:
+        """Parse `data`. Return the bytes to parse next, or b"" if there are none.
+
+        Java's HttpClient offers HTTP/2 (`Upgrade: h2c`) with its requests. A server may ignore the
+        offer (RFC 9110, 7.8), but the parser stops after the head and loses the body. So a new
+        parser gets the head again, without the offer.
+        """
+        try:
+            parser.feed_data(data)
+        except HttpParserUpgrade as offer:
+            method = parser.get_method()
+            if method == b"CONNECT":
+                raise HttpParserError("this is no proxy") from None
+            head = [b"%b %b HTTP/%b" % (method, self._url, parser.get_http_version().encode())]
+            head += [name + b": " + value for name, value in self._headers if name != b"upgrade"]
+            self._parser = HttpRequestParser(self)
+            return b"\r\n".join([*head, b"", data[offer.args[0] :]])
+        return b""
+
+    def on_message_begin(self) -> None:
+        """Begin a request."""
+        self.is_in_head = True
+        self._url, self._headers, self._head_size = b"", [], 0
+
+    def on_url(self, url: bytes) -> None:
+        """Take a part of the path and query."""
+        self._url += url
+
+    def on_header(self, name: bytes, value: bytes) -> None:
+        """Take a header. Ignore a trailer."""
+        if self.is_in_head:
+            self._headers.append((name.lower(), value.rstrip(b" \t")))
+
+    def on_headers_complete(self) -> None:
+        """Add the request to `requests`."""
+        parser = self._parser
+        assert parser is not None, "only the parser calls this"
+        if parser.should_upgrade():
+            return
+        url = parse_url(self._url)
+        path = unquote((url.path or b"/").decode("ascii"))
+        headers = self._headers
+        named = dict(headers)
+        # `int` refuses very many digits.
+        body = Body(int(named.get(b"content-length", b"").lstrip(b"0") or 0))
+        if named.get(b"expect", b"").lower() == b"100-continue":
+            body.invite = self._invite
+        is_last = parser.get_http_version() == "1.0" or not parser.should_keep_alive()
+        method = parser.get_method().decode()
+        self.requests.append(
+            Request(method, path, url.query or b"", headers, body, self._origin, is_last)
+        )
+        self.open_body, self.is_in_head = body, False
+        self._url, self._headers = b"", []
+
+    def on_body(self, body: bytes) -> None:
+        """Take a part of the body."""
+        assert self.open_body is not None, "a body follows its head"
+        self._head_size = 0
+        self.open_body.add(body)
+
+    def on_message_complete(self) -> None:
+        """End a request."""
+        if self.open_body is not None:
+            self.open_body.complete()
+            self.open_body = None
