@@ -58,6 +58,7 @@ from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import read_bus_keys
 from zmqim.node.changes.change_sentences import plan_of
 from zmqim.node.cluster import Running, running_cluster
+from zmqim.render.pods import has_pods
 from zmqim.ring.document import ring_of
 from zmqim.store.folder.names import ROWS_NAME, SEGMENTS_NAME
 from zmqim.system.file_sizes import size_of_folder
@@ -112,7 +113,7 @@ def run(arguments: Mapping[str, Any]) -> int:
             print("No further replica moves until `zmqim apply --resume`.")
         new = _new_hosts(present, wanted)
         if new:
-            _show_next_step(new, is_quiet=is_json)
+            _show_next_step(wanted, new, is_quiet=is_json)
         elif not (arguments["--no-wait"] or arguments["--pause"]):
             ChangeProgress(running, bus, wanted.version, is_quiet=is_json).watch()
     return EXIT_OK
@@ -181,17 +182,20 @@ def _show_rest(running: Running, present: Topology, *, is_quiet: bool) -> None:
         silent = bus.silent(one.name for one in present.storages if one.host in new)
         absent = sorted({one.host for one in present.storages if one.name in silent})
         if absent:
-            _show_next_step(absent, is_quiet=is_quiet)
+            _show_next_step(present, absent, is_quiet=is_quiet)
         elif not is_paused:
             progress.watch()
 
 
-def _show_next_step(hosts: Sequence[str], *, is_quiet: bool) -> None:
+def _show_next_step(topology: Topology, hosts: Sequence[str], *, is_quiet: bool) -> None:
     """Say how new hosts join. Until then the cluster cannot finish the change."""
     if is_quiet:
         return
     for host in hosts:
-        print(f"{host} can join now. `zmqim join --make-token {host}` prints its token.")
+        if has_pods(topology):
+            print(f"{host} can join now. `kubectl apply` starts it.")
+        else:
+            print(f"{host} can join now. `zmqim join --make-token {host}` prints its token.")
     print("The rest of the change follows by itself. `zmqim status` shows it.")
 
 

@@ -47,6 +47,8 @@ def run(arguments: Mapping[str, Any]) -> int:
     print(f"\nGuarantee: {guarantee(topology)}.")
     for note in (*warnings(topology), *quick_zone_warnings(topology), *topology.notes()):
         print(f"Note: {note}.")
+    if target == "kubernetes" and len(topology.hosts) > 1:
+        print(f"`kubectl apply` restarts no pod. Run `sh {folder / 'rollout.sh'}` after it.")
     if variables := variables_of(topology):
         print(f"The cluster needs these secrets: {', '.join(variables)}.")
     print("docs/operate/deploy.md says how to go on.")

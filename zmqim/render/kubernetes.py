@@ -1,7 +1,7 @@
 """Manifests for Kubernetes: each host of the topology becomes a pod of one StatefulSet.
 
-A single StatefulSet updates its pods one after the other. All pods start at the same time, because
-storages wait for each other.
+All pods start at the same time, because storages wait for each other. The script of
+`zmqim.render.rollout` updates them one after the other.
 """
 
 from __future__ import annotations
@@ -11,10 +11,10 @@ import re
 from collections.abc import Mapping, Sequence
 from textwrap import indent
 
-from zmqim.limits import HOST_TURN_MS
 from zmqim.node.supervising.ports import PRIVILEGED_PORTS
 from zmqim.render.needs import STOP_SECONDS, file_folders, needs_of, variables_of
 from zmqim.render.pods import cluster_name, pod_topology
+from zmqim.render.rollout import rollout_script
 from zmqim.topology import Topology, is_loopback
 
 DATA = "/srv/zmqim-data"
@@ -27,7 +27,7 @@ HEAD = "# `zmqim render kubernetes` wrote this file. docs/operate/deploy.md says
 
 
 def files_for_kubernetes(given: Topology, image: str) -> dict[str, str]:
-    """Return the manifests, and the topology in which the hosts are pods."""
+    """Return the manifests, the script for updates, and the topology with pods as hosts."""
     topology = pod_topology(given)
     name = cluster_name(given)
     parts = [
@@ -37,7 +37,11 @@ def files_for_kubernetes(given: Topology, image: str) -> dict[str, str]:
         _disruption_budget(name),
         _stateful_set(name, topology, image),
     ]
-    return {"zmqim.yaml": HEAD + "---\n".join(parts), "topology.toml": topology.text}
+    return {
+        "zmqim.yaml": HEAD + "---\n".join(parts),
+        "rollout.sh": rollout_script(name),
+        "topology.toml": topology.text,
+    }
 
 
 def secret_name(name: str, number: int = 0) -> str:
@@ -135,7 +139,7 @@ spec:
   serviceName: {name}
   replicas: {len(topology.hosts)}
   podManagementPolicy: Parallel
-  minReadySeconds: {HOST_TURN_MS // 1_000}
+{_update_strategy(topology)}\
   selector:
     matchLabels: {{app: {name}}}
   template:
@@ -164,13 +168,7 @@ spec:
       containers:
         - name: zmqim
           image: {image}
-          # The name of a new pod is known a moment after its start.
-          command:
-            - sh
-            - -c
-            - >-
-              until getent hosts $POD.{name} > /dev/null; do sleep 0.5; done;
-              exec zmqim up {TOPOLOGY}/topology.toml --host $POD
+          command: [zmqim, up, {TOPOLOGY}/topology.toml, --host, $(POD)]
           env:
             - name: POD
               valueFrom:
@@ -214,6 +212,15 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: {{storage: 20Gi}}
+"""
+
+
+def _update_strategy(topology: Topology) -> str:
+    if len(topology.hosts) == 1:
+        return "  updateStrategy: {type: RollingUpdate}\n"
+    return """\
+  # rollout.sh replaces the pods. Kubernetes would stop a pod while another pod is down.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
 """
 
 

@@ -35,6 +35,15 @@ def cluster_name(topology: Topology) -> str:
     return name[:NAME_CHARACTERS_MAX].rstrip("-")
 
 
+def has_pods(topology: Topology) -> bool:
+    """Return True if the hosts have the names and addresses that `pod_topology` gives them."""
+    name = cluster_name(topology)
+    return all(
+        (host.name, host.address) == (f"{name}-{number}", f"{name}-{number}.{name}")
+        for number, host in enumerate(topology.hosts)
+    )
+
+
 def pod_topology(topology: Topology) -> Topology:
     """Return the topology with a pod for each host.
 

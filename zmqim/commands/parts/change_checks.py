@@ -8,13 +8,17 @@ from typing import Any
 from zmqim.commands.parts.start_checks import check_hook_secrets, hooks_of
 from zmqim.errors import DeadlinePassed, UsageError
 from zmqim.gateway.listeners.certificate import check_certificates
+from zmqim.node.bus_keys import BUS_KEY_VARIABLE
 from zmqim.node.cluster import Running
 from zmqim.node.folders import read_api_key
 from zmqim.node.supervising.ports import PRIVILEGED_PORTS, check_ports
 from zmqim.node.supervising.supervisor import FILE, PORT, VARIABLE
+from zmqim.render.kubernetes import secret_name
+from zmqim.render.needs import variables_of
+from zmqim.render.pods import cluster_name, has_pods
 from zmqim.ring.document import ring_of
 from zmqim.system.paths import absolute_path
-from zmqim.topology import Gateway, Topology
+from zmqim.topology import API_KEY_VARIABLE, Gateway, Topology
 from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
 
 
@@ -105,6 +109,26 @@ def check_hosts(running: Running, present: Topology, wanted: Topology) -> None:
             hint=f"Run `zmqim down`, and `zmqim up` with --host {first.name}. Then run this again."
             if first in wanted.hosts
             else "Restore a backup into a topology with several hosts.",
+        )
+    if len(present.hosts) == 1 and has_pods(wanted):
+        _check_keys_of_pod(running, wanted)
+
+
+def _check_keys_of_pod(running: Running, wanted: Topology) -> None:
+    """Raise UsageError if a single pod has made its own keys. New pods get those of the Secret."""
+    files = {API_KEY_VARIABLE: running.folder.api_key, BUS_KEY_VARIABLE: running.folder.bus_key}
+    options = [
+        f'--from-literal={name}="$(kubectl exec {running.host} -- cat {files[name]})"'
+        for name in variables_of(wanted)
+        if name in files and _answer(running, f"{VARIABLE} {name}").get("characters") == 0
+    ]
+    if options:
+        secret = secret_name(cluster_name(wanted))
+        raise UsageError(
+            f"The keys of {running.host} are only on its volume, so new pods could not join it.",
+            hint=f"Put the keys into the Secret {secret}, restart the pod, and run this again:\n"
+            f"  kubectl create secret generic {secret} {' '.join(options)}\n"
+            f"  kubectl delete pod {running.host}",
         )
 
 

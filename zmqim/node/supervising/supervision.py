@@ -18,7 +18,7 @@ zmqim/node/supervising/supervisor.py performs in order. The rules:
 - **Changes.** Processes whose settings changed restart one after the other: the next one waits
   until all others are ready. If a process fails with the new settings, the others keep their old
   settings until that process is ready. Hosts wait in turn, so that they do not restart at the same
-  time.
+  time. With three replicas, no storage restarts while another storage of the cluster is down.
 - **Stopping.** The order is gateways, routers, storages. Each kind gets SIGTERM when the previous
   one has ended, and SIGKILL after `limits.DRAIN_MS_MAX`.
 """
@@ -47,6 +47,10 @@ from zmqim.ids import Milliseconds, NodeName
 STILL_WAITING_MS = 5_000
 """Interval at which `zmqim up` names the processes that are not ready yet."""
 
+LOOK_AGAIN_MS = 1_000
+"""Interval at which a storage that must restart looks whether the other storages are back."""
+CATCH_UP_MS = 10_000
+"""Time that a storage gets after its return, before another storage restarts for new settings."""
 STOP_ORDER = (Role.GATEWAY, Role.ROUTER, Role.STORAGE)
 REFUSALS = frozenset({EXIT_USAGE, EXIT_DATA_DAMAGED, EXIT_REFUSED})
 """Exit codes after which a restart would not help."""
@@ -70,6 +74,12 @@ class Terminate(NamedTuple):
 
 class Kill(NamedTuple):
     """End this process now: SIGKILL."""
+
+    name: NodeName
+
+
+class FindDownStorages(NamedTuple):
+    """Ask this storage which storages are down, and call `Supervision.storages_found`."""
 
     name: NodeName
 
@@ -110,7 +120,18 @@ class AllGone(NamedTuple):
     """Nothing runs, and nothing will start. The supervisor ends."""
 
 
-Effect = Spawn | Terminate | Kill | GiveUp | Refused | Removed | StillWaiting | AllReady | AllGone
+Effect = (
+    Spawn
+    | Terminate
+    | Kill
+    | FindDownStorages
+    | GiveUp
+    | Refused
+    | Removed
+    | StillWaiting
+    | AllReady
+    | AllGone
+)
 
 
 class Condition(StrEnum):
@@ -170,6 +191,9 @@ class Supervision:
         """The process that restarts with new settings, until it is ready."""
         self._renew_at: int | None = None
         """Time at which the first of the renewals may begin, or None if it may begin now."""
+        self._turn_ms = 0
+        """Time that the hosts before this one need for their renewals."""
+        self._down: Sequence[NodeName] = ()
         for name, role in processes:
             self._add(name, role)
         self._needed = {role for _, role in processes} - elsewhere
@@ -201,6 +225,11 @@ class Supervision:
     def renewed(self) -> NodeName | None:
         """The process that got new settings last and is not ready with them, or None."""
         return self._renewed
+
+    @property
+    def awaited(self) -> list[NodeName]:
+        """The storages that are down, and for which the renewals wait."""
+        return list(self._down) if self._renewals else []
 
     @property
     def exit_code(self) -> int:
@@ -329,11 +358,29 @@ class Supervision:
     def renew(self, now: Milliseconds, names: Sequence[NodeName], wait_ms: int = 0) -> list[Effect]:
         """Restart these processes one after the other, the first one after `wait_ms`."""
         self._renewals += [name for name in names if name not in self._renewals]
+        if names:
+            self._turn_ms = wait_ms
         if names and wait_ms:
             self._renew_at = now + wait_ms
         return self._renew(now)
 
-    def _renew(self, now: Milliseconds) -> list[Effect]:
+    def storages_found(self, now: Milliseconds, down: Sequence[NodeName]) -> list[Effect]:
+        """Take the answer to `FindDownStorages`."""
+        has_waited, self._down = bool(self._down), down
+        if down:
+            self._renewals.sort(key=self._needs_other_storages)  # The other processes go first.
+            self._renew_at = now + LOOK_AGAIN_MS
+        elif has_waited:
+            # All hosts see the return at the same time, so they wait for their turns again.
+            self._renew_at = now + CATCH_UP_MS + self._turn_ms
+        return self._renew(now, are_storages_up=True)
+
+    def _needs_other_storages(self, name: NodeName) -> bool:
+        """Return True if a restart of this process takes a replica from its partitions."""
+        child = self._children[name]
+        return self._is_replicated and child.role is Role.STORAGE and child.runs
+
+    def _renew(self, now: Milliseconds, *, are_storages_up: bool = False) -> list[Effect]:
         if self._stopping or self._over or self._renew_at is not None:
             return []
         self._renewals = [name for name in self._renewals if name in self._children]
@@ -350,10 +397,16 @@ class Supervision:
         if not first:
             return []
         name = first[0]
+        if self._needs_other_storages(name) and not are_storages_up:
+            return [FindDownStorages(name)]
         self._renewals.remove(name)
         if self._children[name].condition is not Condition.FAILED:
             self._renewed = name  # If it had failed before, the new settings are not the cause.
         return self.restart(now, name)
+
+    def set_replicated(self, is_replicated: bool) -> None:
+        """Follow a change of the number of replicas."""
+        self._is_replicated = is_replicated
 
     def go_on(self) -> None:
         """Begin with processes that all serve already."""

@@ -33,7 +33,7 @@ from zmqim.ids import Milliseconds, NodeName
 from zmqim.node.build_copy import remove_copy
 from zmqim.node.bus_keys import read_bus_keys
 from zmqim.node.changes.process_changes import host_changes, hosts_before
-from zmqim.node.control import ControlServer
+from zmqim.node.control import ControlServer, ask
 from zmqim.node.folders import DataFolder, api_key_path, read_api_key, write_whole
 from zmqim.node.handover import SIGNALS, Adopted, Handover, can_hand_over, hand_over
 from zmqim.node.learned_topology import RETRY_MS
@@ -45,6 +45,7 @@ from zmqim.node.supervising.supervision import (
     AllReady,
     Condition,
     Effect,
+    FindDownStorages,
     GiveUp,
     Kill,
     Refused,
@@ -78,6 +79,9 @@ PORT = "port"
 """The question whether the processes may listen on a port."""
 STDERR_BYTES_MAX = limits.MB
 """Size of a process's stderr file above which the next restart of the process empties the file."""
+REPLICAS_TO_GO_ON = 3
+"""Minimum number of replicas with which a partition still has a majority when one storage is
+missing."""
 SAFE_PYTHON = (sys.executable, "-P")
 """The command for Python. With -P, Python does not import modules from the current folder."""
 Command = Callable[[Process], list[str]]
@@ -315,6 +319,8 @@ class Supervisor:
                 case Kill(name):
                     self._logger.warning("killing", name=name)
                     self._children[name].process.kill()
+                case FindDownStorages(name):
+                    self._find_down_storages(name)
                 case GiveUp(name):
                     self._show_failure(name)
                 case Refused(name, code):
@@ -329,6 +335,20 @@ class Supervisor:
                     self._over = True
                 case _:
                     assert_never(effect)
+
+    def _find_down_storages(self, name: NodeName) -> None:
+        assert self._topology is not None
+        try:
+            members = ask(self._data.run, name, "status").get("members", [])
+        except ZmqimError:
+            down = [name]
+        else:
+            assert isinstance(members, list)
+            alive = {one["name"] for one in members if one["state"] == "alive"}
+            down = [one.name for one in self._topology.storages if one.name not in alive]
+        if down and down != self._core.awaited:
+            self._audience.say(f"The restart of {name} waits for {', '.join(down)}.")
+        self._perform(self._core.storages_found(_now(), down))
 
     def _spawn(self, name: NodeName) -> None:
         process = self._processes[name]
@@ -433,6 +453,7 @@ class Supervisor:
             return
         self._topology = topology
         self._serve_metrics()
+        self._core.set_replicated(topology.replicas >= REPLICAS_TO_GO_ON)
         changes = host_changes(before, topology, self._host)
         self._logger.info(
             "following a changed topology",
@@ -558,6 +579,7 @@ class Supervisor:
         return {
             "stopping": self._core.stopping,
             "renewals": self._core.renewals,
+            "awaited": self._core.awaited,
             "renewed": self._core.renewed,
             "version": self._version,
             "key_problems": self._key_problems(),

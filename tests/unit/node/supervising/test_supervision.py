@@ -12,10 +12,13 @@ from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_DISK, EXIT_REFUSED
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.node.supervising.supervision import (
+    CATCH_UP_MS,
+    LOOK_AGAIN_MS,
     STILL_WAITING_MS,
     AllGone,
     AllReady,
     Condition,
+    FindDownStorages,
     GiveUp,
     Kill,
     Refused,
@@ -52,6 +55,24 @@ def serving() -> Supervision:
     for name, _ in EVERYONE:
         core.ready(at(1), name)
     return core
+
+
+def test_new_settings_restart_no_storage_while_another_one_is_down() -> None:
+    core, other, turn = Supervision(EVERYONE, is_replicated=True), NodeName("storage-2"), 30_000
+    core.go_on()
+    assert core.renew(at(0), [S, G], turn) == []
+    assert core.wake(at(turn)) == [FindDownStorages(S)]
+    assert core.storages_found(at(turn), [other]) == []
+    assert core.awaited == [other]
+    assert core.wake(at(turn + LOOK_AGAIN_MS)) == [Terminate(G)]
+    core.ended(at(40_000), G, 0)
+    assert spawned(core, 50_000) == [G]
+    assert core.ready(at(50_000), G) == [FindDownStorages(S)]
+    assert core.storages_found(at(50_000), []) == []
+    later = at(50_000 + CATCH_UP_MS + turn)
+    assert core.next_wake() == later
+    assert core.wake(later) == [FindDownStorages(S)]
+    assert core.storages_found(later, []) == [Terminate(S)]
 
 
 def test_everything_is_started_at_once_in_the_given_order() -> None:

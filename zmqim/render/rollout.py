@@ -1,0 +1,88 @@
+"""The script that replaces the outdated pods of a StatefulSet, one at a time.
+
+The pods must start in parallel, because storages wait for each other. The rolling update of such a
+StatefulSet deletes the last pod even while the first one is down, and it ignores the disruption
+budget. So the StatefulSet leaves its updates to this script.
+
+The script asks the pods only questions that zmqim 0.2 can answer too.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+_SCRIPT: Final = r"""#!/bin/sh
+# `zmqim render kubernetes` wrote this file. Run it after `kubectl apply`: it replaces each outdated
+# pod, but never while another pod is down. You may interrupt it and run it again.
+# The arguments go to kubectl, for example: sh rollout.sh --namespace chat
+set -eu
+name=@NAME@
+wait_seconds=${WAIT_SECONDS:-900}
+
+# Sets $outdated, $down and $all to lists of pods. Fails if Kubernetes has no current answer.
+look() {
+    fields='{.metadata.generation} {.status.observedGeneration} {.spec.replicas}'
+    state=$(kubectl "$@" get statefulset "$name" -o jsonpath="$fields {.status.updateRevision}") ||
+        exit 1
+    read -r generation observed replicas revision <<END
+$state
+END
+    [ "$generation" = "$observed" ] && [ -n "$revision" ] || return 1
+    outdated='' down='' all=''
+    for number in $(seq 0 $((replicas - 1))); do
+        pod=$name-$number
+        all="$all $pod"
+        fields='{.metadata.labels.controller-revision-hash}/{.metadata.deletionTimestamp}'
+        state=$(kubectl "$@" get pod "$pod" -o jsonpath="$fields" 2> /dev/null) || state=missing
+        case $state in
+            "$revision/") ;;
+            */) outdated="$outdated $pod" ;;
+            *) down="$down $pod"; continue ;;
+        esac
+        kubectl "$@" exec "$pod" -- zmqim probe --ready > /dev/null 2>&1 || down="$down $pod"
+    done
+}
+
+is_replicated() {
+    states=$(kubectl "$@" exec "$name-0" -- zmqim status --json |
+        grep -o '"fully_replicated": *[a-z]*') || return 1
+    ! echo "$states" | grep -qv true
+}
+
+said='' since=$(date +%s)
+while :; do
+    next=''
+    if ! look "$@"; then
+        why="Kubernetes has not read the new manifest yet"
+    elif [ -n "$down" ]; then
+        why="not ready:$down"
+        # The only pod that is down may go, for example to get rid of a broken image.
+        for pod in $outdated; do
+            [ "$down" != " $pod" ] || next=$pod
+        done
+    elif ! is_replicated "$@"; then
+        why="some partitions are not fully replicated"
+    elif [ -z "$outdated" ]; then
+        echo "These pods are up to date and serve:$all"
+        exit 0
+    else
+        next=${outdated##* }
+    fi
+    if [ -n "$next" ]; then
+        kubectl "$@" delete pod "$next"
+        said='' since=$(date +%s)
+    elif [ $(($(date +%s) - since)) -ge "$wait_seconds" ]; then
+        echo "Stopped after $wait_seconds s ($why). See zmqim status, then run this again." >&2
+        exit 1
+    else
+        [ "$why" = "$said" ] || echo "Waiting ($why) ..."
+        said=$why
+        sleep 2
+    fi
+done
+"""
+
+
+def rollout_script(name: str) -> str:
+    """Return the script for the StatefulSet `name`."""
+    return _SCRIPT.replace("@NAME@", name)
