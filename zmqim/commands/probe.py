@@ -4,7 +4,7 @@ Usage:
   zmqim probe [--ready] [--data DIR]
 
 Options:
-  --ready     Also check that each process of this host serves.
+  --ready     Also check that each process of this host serves, and each gateway as /readyz does.
   --data DIR  The data folder of the cluster [default: zmqim-data].
   -h --help   Show this.
 
@@ -42,16 +42,19 @@ def run(arguments: Mapping[str, Any]) -> int:
     assert isinstance(processes, dict)
     for name, process in processes.items():
         if process["condition"] == READY:
-            _check_answer(folder, name)
+            why = _why_not_ready(folder, name)
+            if why and arguments["--ready"]:
+                raise ZmqimError(f"{name} is not ready: {why}.")
         elif arguments["--ready"]:
             raise ZmqimError(f"{name} is {process['condition']}. {process['error']}".strip())
     return EXIT_OK
 
 
-def _check_answer(folder: Path, name: str) -> None:
+def _why_not_ready(folder: Path, name: str) -> str:
+    """Return why a process does not serve now, or an empty string. Raise ZmqimError if it hangs."""
     try:
-        ask(folder, name, "status")
+        return str(ask(folder, name, "status").get("not_ready", ""))
     except NotRunning:
-        return  # It has just ended, and the supervisor starts it again.
+        return "it has just ended, and `zmqim up` starts it again"
     except DeadlinePassed as error:
         raise ZmqimError(error.what) from None

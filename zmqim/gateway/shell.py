@@ -446,6 +446,7 @@ class Shell:
         return {
             **self._endpoint.seen(),
             "problems": problems,
+            "not_ready": self.not_ready(),
             "notes": [few_files] if few_files else [],
             **self._core.gauges(),
         }

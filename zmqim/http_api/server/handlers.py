@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Annotated, Any, Final
 
 import xxhash
@@ -14,7 +15,7 @@ from zmqim.http_api.calls.route import Reply, get, post
 from zmqim.http_api.calls.shapes import Ok, Text
 from zmqim.http_api.server.shapes import HealthAnswer, Intranet, RouteAnswer, RouteGroup
 from zmqim.limits import HTTP_LIST_MAX
-from zmqim.topology.values import Gateway
+from zmqim.topology.values import Gateway, Listener, is_any_address
 
 METRICS_TYPE: Final = "text/plain; version=0.0.4"
 """Content type of /metrics. The charset is added."""
@@ -102,10 +103,17 @@ def gateway_for(port: GatewayPort, uid: str) -> Gateway:
     return max(gateways, key=rank)
 
 
+def _intranet_url(gateway: Gateway, listener: Listener) -> str:
+    """Return the URL of a listener, with the address of its host in place of 0.0.0.0."""
+    if is_any_address(listener.host):
+        return replace(listener, host=gateway.bus_host.strip("[]")).url
+    return listener.url
+
+
 def _addresses(port: GatewayPort, gateway: Gateway, intranet: bool) -> RouteAnswer:
     found: dict[str, Any] = {"wkproto": "", "wkproto+tls": "", "ws": "", "wss": ""}
     for listener in gateway.listeners:
-        address = listener.url if intranet else listener.advertise
+        address = _intranet_url(gateway, listener) if intranet else listener.advertise
         if not found.get(listener.scheme, ""):
             found[listener.scheme] = address
     tcp = found["wkproto"].removeprefix("wkproto://").removeprefix("tcp://")

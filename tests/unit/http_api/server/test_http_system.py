@@ -8,12 +8,13 @@ from typing import Any
 
 import pytest
 from helpers.cores.gateway_rig import closed
-from helpers.cores.http_rig import KEY, HttpRig
+from helpers.cores.http_rig import KEY, TOPOLOGY, HttpRig
 
 from zmqim import __version__
 from zmqim.gateway.plugin import CloseReason
 from zmqim.gateway.sessions.listing import ORDERS
 from zmqim.http_api.server.connections import SORTS, duration_text
+from zmqim.topology import parse
 
 ONE = {"tcp_addr": "127.0.0.1:5100", "ws_addr": "", "wss_addr": "wss://one.example", "node_id": 1}
 TWO = {
@@ -74,6 +75,15 @@ def test_a_route_has_the_position_of_the_gateway_in_the_topology(rig: HttpRig) -
         assert route in ([answer] if answer else [ONE, TWO])
     status, route = rig.get("/route", uid="ada", intranet=1)
     assert route["ws_addr"].startswith("ws://127.0.0.1:52")
+
+
+@pytest.mark.parametrize("anywhere", ["0.0.0.0", "[::]"])
+def test_an_intranet_route_names_the_host_in_place_of_any_address(rig: HttpRig, anywhere) -> None:
+    text = TOPOLOGY.replace("127.0.0.1", anywhere) + '[[host]]\nname = "a"\naddress = "a.shop"\n'
+    rig.port.context.topology = parse(text, "test", api_key_given=True)
+    rig.port.alive = ("gateway-1",)
+    _, route = rig.get("/route", uid="ada", intranet=1)
+    assert (route["tcp_addr"], route["ws_addr"]) == ("a.shop:5100", "ws://a.shop:5200")
 
 
 def test_a_batch_of_routes_is_grouped_by_gateway_and_agrees_with_single_ones(rig: HttpRig) -> None:
