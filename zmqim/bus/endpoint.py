@@ -72,6 +72,7 @@ from zmqim.bus.sockets import (
     KeyRefused,
     Lost,
     LostRoute,
+    NameFaults,
     Sent,
     Sockets,
 )
@@ -225,6 +226,7 @@ class Endpoint:
         """Counts of dropped frames by kind, and of refused messages."""
         self._bad_description = ""
         self._strangers = Strangers()
+        self._name_faults: list[str] = []
         self._warn = warn
         self._wall_ms = 0
         self.answers: dict[str, CommandReply] = {"clock": lambda _: {"wall_ms": self._wall_ms}}
@@ -337,6 +339,11 @@ class Endpoint:
             case KeyRefused(name):
                 self._strangers.note(now, name, ANOTHER_KEY)
                 self._links.differs(now, name, key_refusal(name, self._me.name), KEYS_DIFFER)
+            case NameFaults(sentences):
+                for sentence in sentences:
+                    if sentence not in self._name_faults:
+                        self._warn(sentence)
+                self._name_faults = sentences
             case _:
                 assert_never(arrival)
 
@@ -580,6 +587,7 @@ class Endpoint:
     def problems(self) -> list[str]:
         """Return sentences about problems with links and members, for the operator."""
         return [
+            *self._name_faults,
             *self._strangers.problems(self._now),
             *self._links.problems(),
             *self._membership.problems(),

@@ -17,6 +17,10 @@ knows the key of a caller (ZAP). The question arrives on one more socket of the 
 After some kinds of refused handshakes ZeroMQ never connects again. So this module connects again
 itself, with the next valid key.
 
+ZeroMQ gets no host names, because it would resolve them in its only I/O thread. While a connection
+is down, this module refreshes the name (`zmqim.system.resolver`) and follows a changed address. A
+connection that works needs no DNS. A port is bound as soon as its name has a local address.
+
 ZeroMQ's own heartbeats stay off. With them, libzmq aborts the process if a connection ends while
 its queue of received frames is full (github.com/zeromq/libzmq, issues 3937 and 4364). Instead, a
 process replaces a connection that it has opened and that has become silent. A healthy connection is
@@ -40,6 +44,7 @@ import zmq
 import zmq.backend
 from zmq.utils import z85
 
+from zmqim.bus.addresses import name_in, targets_of
 from zmqim.bus.frames.codes import MESSAGE_CODES
 from zmqim.bus.frames.envelope import TYPE_OFFSET
 from zmqim.bus.keys import NO_KEY, KeyReader, caller_secret, port_secret, without_key
@@ -58,6 +63,7 @@ from zmqim.limits import (
     RECONNECT_MS_MIN,
     TURN_FRAMES_MAX,
 )
+from zmqim.system.resolver import RESOLVER
 
 HEARTBEAT_FRAME_BYTES_MAX = 4_096
 """Maximum frame with a heartbeat (ZMQ_MAXMSGSIZE of PUB and SUB). When reached: the connection is
@@ -108,6 +114,8 @@ counts as two more sockets."""
 _SILENT_CHECKS_MAX: Final = LINK_SILENCE_MS_MAX // LINK_PING_MS
 """Number of checks in a row that may find a connection silent. When reached: the connection is
 replaced. A pause of this process counts as one check, however long it takes."""
+_NAMES_CHECK_S: Final = 0.04
+"""Minimum interval at which a process looks for new addresses of host names."""
 _POLLIN: Final = int(zmq.POLLIN)
 _NOBLOCK: Final = int(zmq.NOBLOCK)
 _NOBLOCK_MORE: Final = int(zmq.NOBLOCK | zmq.SNDMORE)
@@ -173,7 +181,22 @@ class KeyRefused(NamedTuple):
     name: NodeName
 
 
-Arrival = FromDialed | FromAccepted | FromPublisher | Connected | Lost | LostRoute | KeyRefused
+class NameFaults(NamedTuple):
+    """The problems with host names have changed. There is a sentence for each present problem."""
+
+    sentences: list[str]
+
+
+Arrival = (
+    FromDialed
+    | FromAccepted
+    | FromPublisher
+    | Connected
+    | Lost
+    | LostRoute
+    | KeyRefused
+    | NameFaults
+)
 
 
 class Sent(Enum):
@@ -189,17 +212,73 @@ class Sent(Enum):
 class _Line:
     """A connection that this process opens, and the bus key that it tries now."""
 
-    __slots__ = ("address", "is_up", "key", "name", "refusals", "silent_checks", "socket")
+    __slots__ = (
+        "address",
+        "host",
+        "is_up",
+        "key",
+        "name",
+        "refusals",
+        "silent_checks",
+        "socket",
+        "target",
+        "target_until",
+    )
 
     def __init__(self, name: NodeName, address: str, socket: zmq.Socket[bytes], key: str) -> None:
         self.name = name
         self.address = address
+        self.host = name_in(address)
+        self.target = ""
+        """The address that ZeroMQ connects to. It is empty until the host name is resolved."""
+        self.target_until = 0.0
+        """The time at which a line that is down tries another address of its host."""
         self.socket = socket
         self.key = key
         self.refusals = 0
         """Number of refused handshakes since the last successful one."""
         self.is_up = False
         self.silent_checks = 0
+
+
+class _Port:
+    """A socket on which this process listens."""
+
+    __slots__ = ("address", "bound", "fault", "host", "socket")
+
+    def __init__(self, socket: zmq.Socket[bytes], address: str) -> None:
+        self.socket = socket
+        self.address = address
+        self.host = name_in(address)
+        self.bound: list[str] = []
+        """The addresses that ZeroMQ has bound."""
+        self.fault = ""
+        """Why no address of the host name can be bound, or an empty string."""
+
+    def bind(self) -> None:
+        """Bind the address. For a host name, bind each of its addresses that this machine has."""
+        if not self.host:
+            _bind(self.socket, self.address)
+            self.bound = [self.address]
+            return
+        targets = targets_of(self.address)
+        for target in [one for one in targets if one not in self.bound]:
+            try:
+                self.socket.bind(target)
+            except zmq.ZMQError as error:
+                why = os.strerror(error.errno or 0)
+                self.fault = f"{self.host} resolves to {target}, which cannot be bound: {why}"
+            else:
+                self.bound.append(target)
+        if any(one in targets for one in self.bound):  # A stale record must not close the port.
+            self.fault = ""
+            self.unbind(keep=targets)
+
+    def unbind(self, keep: Sequence[str] = ()) -> None:
+        """Stop listening on all addresses but `keep`."""
+        for address in [one for one in self.bound if one not in keep]:
+            self.socket.unbind(address)
+            self.bound.remove(address)
 
 
 class Sockets:
@@ -240,8 +319,9 @@ class Sockets:
         self._monitors: dict[zmq.Socket[bytes], _Line | None] = {}
         """By monitor: the connection that it watches, or None for the ROUTER."""
         self._dealers: dict[NodeName, zmq.Socket[bytes]] = {}
-        self._ports: dict[zmq.Socket[bytes], str] = {}
-        """The addresses that this process listens on."""
+        self._ports: list[_Port] = []
+        self._names_due = 0.0
+        self._name_faults: list[str] = []
         self._routes: dict[int, bytes] = {}
         """By file descriptor: the routing id of the last Hello that arrived on it."""
         self._heard: dict[str, _Line] = {}
@@ -292,9 +372,11 @@ class Sockets:
             socket.set(zmq.ROUTER_MANDATORY, 1)
             socket.set(zmq.ROUTER_HANDOVER, 1)
             self._watch_connections(socket, None)
-            self._listen(socket, router)
+            self._ports.append(_Port(socket, router))
         if publisher is not None:
-            self._listen(self._publisher, publisher)
+            self._ports.append(_Port(self._publisher, publisher))
+        for port in self._ports:
+            self._listen(port)
         for name, address in dialed.items():
             self.dial(name, address)
 
@@ -390,39 +472,40 @@ class Sockets:
             z85.decode(_pair(caller_secret(key))[0]) for key in keys if key != NO_KEY
         )
         if is_new:
-            for socket, address in list(self._ports.items()):
-                self._listen_again(socket, address)
+            for port in self._ports:
+                self._listen_again(port)
         for line in self._monitors.values():
             if line is not None and line.key not in keys:
                 self._disconnect(line, arrivals)
                 self._redial(line)
 
-    def _listen(self, socket: zmq.Socket[bytes], address: str) -> None:
+    def _listen(self, port: _Port) -> None:
         """Bind a socket. Its connections need the first valid key."""
-        key = self._keys[0]
+        socket, key = port.socket, self._keys[0]
         _limit_frames(socket, key)
         _switch_curve_off(socket)
         if key != NO_KEY:
             socket.set(zmq.CURVE_SERVER, 1)
             socket.set(zmq.CURVE_SECRETKEY, _pair(port_secret(key, self._name))[1])
-        _bind(socket, address)
-        self._ports[socket] = address
+        port.bind()
 
-    def _listen_again(self, socket: zmq.Socket[bytes], address: str) -> None:
+    def _listen_again(self, port: _Port) -> None:
         """Bind a socket again. ZeroMQ frees the port a moment after `unbind`."""
-        if socket is self._router:
-            self._unsure[socket] = None
-        socket.unbind(address)
+        if port.socket is self._router:
+            self._unsure[port.socket] = None
+        was_bound = bool(port.bound)
+        port.unbind()
         until = time.monotonic() + PORT_FREE_MS_MAX / 1_000
         while True:
             try:
-                self._listen(socket, address)
+                self._listen(port)
             except PortInUse:
                 if time.monotonic() > until:
                     raise
-                time.sleep(0.001)
             else:
-                return
+                if port.bound or not was_bound or time.monotonic() > until:
+                    return
+            time.sleep(0.001)
 
     def _connect(self, line: _Line) -> None:
         """Connect a socket, with the key of its line."""
@@ -436,7 +519,11 @@ class Sockets:
             socket.set(zmq.CURVE_SECRETKEY, secret)
             socket.set(zmq.CURVE_SERVERKEY, _pair(port_secret(key, line.name))[0])
         self._unsure[socket] = None
-        _connect(socket, line.address)
+        targets = targets_of(line.address)
+        if targets and line.target not in targets:
+            line.target = targets[0]
+        if line.target:
+            _connect(socket, line.target)
 
     def _disconnect(self, line: _Line, arrivals: list[Arrival]) -> None:
         """End the connection of a line, but keep its socket."""
@@ -455,7 +542,9 @@ class Sockets:
         """Try another key after a refused handshake. Report the process if it accepts none."""
         _end_connection(line)
         line.refusals += 1
-        if line.refusals >= BUS_KEY_ROUNDS * len(self._keys):
+        # The last address of a name that does not resolve may belong to a stranger now.
+        is_stale = bool(line.host and RESOLVER.answer(line.host).fault)
+        if line.refusals >= BUS_KEY_ROUNDS * len(self._keys) and not is_stale:
             arrivals.append(KeyRefused(line.name))
         if line.refusals % len(self._keys):
             self._redial(line)
@@ -470,6 +559,50 @@ class Sockets:
                 knows = request[-1] in self._callers
                 verdict = (b"200", b"") if knows else (b"400", b"unknown key")
                 self._zap.send_multipart((*request[:2], *verdict, b"", b""), _NOBLOCK)
+
+    # ---- host names ------------------------------------------------------------------------
+
+    def _follow_names(self, now: float, arrivals: list[Arrival]) -> None:
+        """Refresh the names of the connections that are down, and use their new addresses."""
+        self._names_due = now + _NAMES_CHECK_S
+        down = [line for line in self._monitors.values() if line is not None and not line.is_up]
+        hosts = {line.host for line in down if line.host}
+        for line in down:
+            if line.host:
+                self._follow_name(now, line, arrivals)
+        for port in self._ports:
+            if port.host:
+                port.bind()
+                if port.socket is self._router:
+                    self._unsure[port.socket] = None
+                # If this host gets another address, its connections go down too.
+                if down or port.fault or not port.bound:
+                    hosts.add(port.host)
+        faults = [port.fault for port in self._ports if port.fault]
+        for host in sorted(hosts):
+            RESOLVER.refresh(host)
+            if fault := RESOLVER.answer(host).fault:
+                faults.append(f"the host name {host!r} does not resolve: {fault}")
+        if faults != self._name_faults:
+            self._name_faults = faults
+            arrivals.append(NameFaults(faults))
+
+    def _follow_name(self, now: float, line: _Line, arrivals: list[Arrival]) -> None:
+        """Connect a line that is down to the new address of its host, or to the next of several."""
+        targets = targets_of(line.address)
+        line.target_until = line.target_until or now + LINK_SILENCE_MS_MAX / 1_000
+        is_valid = line.target in targets
+        if not targets or (is_valid and (len(targets) == 1 or now < line.target_until)):
+            return
+        self._read_monitor(line.socket.get_monitor_socket(), arrivals)
+        if line.is_up:
+            return
+        _end_connection(line)
+        self._redials.pop(line, None)
+        place = targets.index(line.target) + 1 if line.target in targets else 0
+        line.target, line.target_until = targets[place % len(targets)], 0.0
+        line.refusals = 0
+        self._connect(line)
 
     # ---- sending ---------------------------------------------------------------------------
 
@@ -559,6 +692,8 @@ class Sockets:
         arrivals: list[Arrival] = []
         now = time.monotonic()
         self._keep_keys(now, arrivals)
+        if now >= self._names_due:
+            self._follow_names(now, arrivals)
         if now >= self._silence_due:
             self._replace_silent(now, arrivals)
         ready = self._look(0)[0] if self._ready is None else self._ready
@@ -745,6 +880,7 @@ class Sockets:
                     self._not_silent.add(line.socket)
                     is_refused = False
                     line.refusals = 0
+                    line.target_until = 0.0
                     self._redials.pop(line, None)
                 if not is_link:
                     continue
@@ -823,7 +959,7 @@ def _end_connection(line: _Line) -> None:
         with suppress(zmq.Again):
             line.socket.recv_multipart(_NOBLOCK)
     with suppress(zmq.ZMQError):
-        line.socket.disconnect(line.address)
+        line.socket.disconnect(line.target)
     line.is_up = False
 
 

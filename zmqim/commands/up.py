@@ -30,6 +30,7 @@ from zmqim.bus.keys import NO_KEY
 from zmqim.bus.messages import Role
 from zmqim.commands.output.printer import Printer
 from zmqim.commands.parts.browser_link import local_listener, new_link
+from zmqim.commands.parts.cluster_contact import ask_cluster, wait_for_own_name
 from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.start_checks import check_hook_secrets, check_stored_data, hooks_of
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
@@ -58,11 +59,13 @@ from zmqim.node.folders import (
 from zmqim.node.handover import Handover, taken_over
 from zmqim.node.supervising.ports import check_ports
 from zmqim.node.supervising.service_manager import tell_ready
-from zmqim.node.supervising.supervisor import SUPERVISOR, Supervisor
+from zmqim.node.supervising.supervisor import REPLICAS_TO_GO_ON, SUPERVISOR, Supervisor
+from zmqim.process import NAMED_KEYS_FILE
 from zmqim.ring.document import birth_hash_of, key_digests
 from zmqim.ring.guarantee import guarantee, warnings
 from zmqim.store.folder.disk import free_reserve
 from zmqim.system.process_limits import raise_soft_limits, shortages, too_few_files
+from zmqim.system.resolver import RESOLVER
 from zmqim.telemetry.logs import file_logger
 from zmqim.topology import (
     API_KEY_VARIABLE,
@@ -98,6 +101,8 @@ def run(arguments: Mapping[str, str | None]) -> int:
     data.check_restored()
     topology = present_topology(wanted, data)
     host = _host(topology, arguments["--host"])
+    wait_for_own_name(topology.processes(host))
+    topology, named_keys = _learn_from_cluster(topology, host, data)
     processes = topology.processes(host)
     check_hook_secrets(hooks_of(topology, processes))
     if any(listener.has_tls for one in topology.gateways for listener in one.listeners):
@@ -115,7 +120,11 @@ def run(arguments: Mapping[str, str | None]) -> int:
     _free_reserves(topology, data, processes)
     moved = _moved_ports(topology, data)
     write_whole(data.topology, topology.text.encode())
+    shutil.rmtree(data.addresses, ignore_errors=True)  # The addresses may be months old.
+    RESOLVER.share_in(data.addresses)
     remove_unfinished(data.secrets)
+    if named_keys and not (data.path / NAMED_KEYS_FILE).exists():
+        write_whole(data.path / NAMED_KEYS_FILE, named_keys.encode())
     key_path = _make_api_key(topology, data)
     has_bus_key = NO_KEY not in _make_bus_key(topology, data)
     write_json(data.cluster, _description(topology, host, path, data, key_path))
@@ -217,6 +226,23 @@ def present_topology(wanted: Topology, data: DataFolder) -> Topology:
     return read(joined(wanted.text, last.layout), data.topology)
 
 
+def _learn_from_cluster(topology: Topology, host: str, data: DataFolder) -> tuple[Topology, str]:
+    """Return the topology for a host without data, and the cluster's file with named keys.
+
+    After `zmqim apply`, no topology file tells the ports and the placement of the partitions. So
+    the host asks the other hosts, as `zmqim join` does.
+    """
+    has_description = topology.layout is not None and data.topology.exists()
+    if len(topology.hosts) == 1 or has_description or _birth_hash(data, topology) is not None:
+        return topology, ""
+    found = ask_cluster(topology, host, data)
+    if found.version > topology.version:
+        described = read(found.description, "the topology of the cluster", key_needed=False)
+        if described.processes(host):
+            topology = described
+    return topology, "" if data.topology.exists() else found.named_keys
+
+
 def has_changed(present: Topology, wanted: Topology) -> bool:
     """Return True if the file `wanted` describes another cluster than `present`. Comments do not
     count."""
@@ -260,11 +286,6 @@ def _is_described(present: Topology, wanted: Topology) -> bool:
     return key_digests(before) == key_digests(wanted) and names == {
         one.name for one in wanted.processes()
     }
-
-
-REPLICAS_TO_GO_ON = 3
-"""Minimum number of replicas with which a partition still has a majority when one storage is
-missing."""
 
 
 class Terminal:

@@ -21,6 +21,7 @@ from zmqim.node.status.reach_problems import with_reach_problems
 from zmqim.node.status.summary import merged, seen_alive
 from zmqim.node.supervising.supervision import Condition
 from zmqim.node.supervising.supervisor import SUPERVISOR
+from zmqim.system.resolver import RESOLVER
 from zmqim.topology import Topology, load
 
 HANDOVER_SECONDS_MAX: Final = 15.0
@@ -218,6 +219,7 @@ def running_cluster(data: str | Path) -> Running:
             f"The cluster on {str(folder.path)!r} is just starting or stopping.",
             hint="Try again in a moment.",
         ) from None
+    RESOLVER.read_from(folder.addresses)
     return Running(
         folder,
         found["cluster"],

@@ -5,6 +5,7 @@
     <data>/secrets/        api_key and bus_key, mode 0600
     <data>/run/            lock, cluster.json, topology.toml, <process>.pid, <process>.sock,
                            <process>.toml (a newer topology that the process has learned),
+                           addresses/ (the last addresses of host names),
                            <process>.modules/ (see `build_copy`), follow.lock (`zmqim.backup.locks`)
 
 The supervisor holds the lock, and each of its children inherits it. So no second `up` can start on
@@ -50,6 +51,8 @@ class DataFolder:
         self.bus_key = self.secrets / "bus_key"
         self.topology = self.run / "topology.toml"
         self.cluster = self.run / "cluster.json"
+        self.addresses = self.run / "addresses"
+        """The last addresses of host names (`zmqim.system.resolver`)."""
         self.left = self.path / "storages.left"
         """The data of storages that `zmqim apply` has removed."""
         self.restoring = self.path / ".restoring"

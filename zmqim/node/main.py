@@ -44,6 +44,7 @@ from zmqim.node.learned_topology import LearnedTopology
 from zmqim.node.reports import ReportWriter
 from zmqim.node.stopping import StopRequest
 from zmqim.process import ProcessContext
+from zmqim.system.resolver import RESOLVER
 from zmqim.system.scheduling import go_first
 from zmqim.telemetry.logs import file_logger
 from zmqim.telemetry.metrics import Metrics
@@ -68,6 +69,7 @@ def main() -> int:
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     arguments = docopt(__doc__ or "")
     data = DataFolder(arguments["--data"])
+    RESOLVER.share_in(data.addresses)
     name = arguments["NAME"]
     reports = ReportWriter(int(arguments["--report-fd"]))
     logger = file_logger(data.log(name), name, reports.record)

@@ -9,9 +9,16 @@ from __future__ import annotations
 
 import errno
 import socket
+from concurrent.futures import wait
 from contextlib import ExitStack
 from typing import Any, Final
 
+from zmqim.system.resolver import RESOLVER, is_host_name
+
+FIRST_ANSWER_S_MAX: Final = 15.0
+"""Maximum wait for the first addresses of a name. When reached: the name counts as unknown."""
+FRESH_ANSWER_S_MAX: Final = 0.2
+"""Maximum wait for newer addresses of a name. When reached: the last addresses count."""
 _NOT_HERE: Final = (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
 """The errors for ::1 on a machine without IPv6."""
 
@@ -38,17 +45,29 @@ def listening_sockets(host: str, port: int, backlog: int) -> list[socket.socket]
 
 
 def _addresses_of(host: str, port: int) -> list[tuple[int, tuple[Any, ...]]]:
+    if is_host_name(host):
+        return [one for address in _resolved(host) for one in _addresses_of(address, port)]
     try:
         found = socket.getaddrinfo(
             host.strip("[]"), port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE
         )
-    except UnicodeError:  # For example `chat..example`.
+    except UnicodeError:  # For example `[::1..]`.
         raise socket.gaierror(socket.EAI_NONAME, "Invalid host name") from None
     if all(address[0] != "::" for *_, address in found):
         return [(family, address) for family, *_, address in dict.fromkeys(found)]
     if socket.has_dualstack_ipv6():
         return [(socket.AF_INET6, ("::", port))]
     return [(socket.AF_INET, ("0.0.0.0", port))]
+
+
+def _resolved(host: str) -> tuple[str, ...]:
+    """Return the addresses of a name. While the DNS fails, return its last addresses."""
+    seconds = FRESH_ANSWER_S_MAX if RESOLVER.answer(host).addresses else FIRST_ANSWER_S_MAX
+    wait([RESOLVER.refresh(host)], timeout=seconds)
+    answer = RESOLVER.answer(host)
+    if not answer.addresses:
+        raise socket.gaierror(socket.EAI_NONAME, answer.fault or "The DNS does not answer")
+    return answer.addresses
 
 
 def _listening(family: int, address: tuple[Any, ...], backlog: int) -> socket.socket:

@@ -1,12 +1,13 @@
 """The pods of `zmqim render kubernetes` find each other by their names, also after one comes back
 with another address.
 
-Each pod is a network namespace. A file /etc/hosts takes the place of the DNS of Kubernetes.
+Each pod is a network namespace. The pods ask a DNS server, with the search list of Kubernetes.
 """
 
 from __future__ import annotations
 
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -16,10 +17,12 @@ from pathlib import Path
 
 import pytest
 import yaml
+from helpers.machine.dns_server import DnsServer
+from helpers.machine.network_namespace import namespace
 from helpers.real.running_cluster import wait_for
 from helpers.repository import ROOT
 
-from tools.chaos.network import Net
+from tools.chaos.network import CLIENTS_ADDRESS, Net
 from zmqim.render.kubernetes import files_for_kubernetes
 from zmqim.render.pods import cluster_name
 from zmqim.topology import Topology, parse, shipped
@@ -33,6 +36,12 @@ NAME = cluster_name(TOPOLOGY)
 PODS = [f"{NAME}-{number}" for number in range(len(TOPOLOGY.hosts))]
 ONE_MORE = f"{NAME}-{len(PODS)}"
 NEW_ADDRESS = "10.77.0.99"
+DOMAIN = "default.svc.cluster.local"
+RESOLV_CONF = f"""\
+nameserver {CLIENTS_ADDRESS}
+search {DOMAIN} svc.cluster.local cluster.local
+options ndots:5
+"""
 
 
 class Pods:
@@ -48,7 +57,9 @@ class Pods:
         program.write_text(f'#!/bin/sh\nexec {sys.executable} -P -m zmqim.cli "$@"\n')
         program.chmod(0o755)
         self._net = net
-        self._hosts = folder / "hosts"
+        (folder / "resolv.conf").write_text(RESOLV_CONF)
+        with namespace(net.clients):
+            self.dns = DnsServer(CLIENTS_ADDRESS)
         self._running: dict[str, subprocess.Popen[bytes]] = {}
         self.addresses = {pod: net.address(pod) for pod in (*PODS, ONE_MORE)}
         self.publish()
@@ -64,24 +75,22 @@ class Pods:
 
     def publish(self) -> None:
         """Let all pods know the present addresses, as the DNS of Kubernetes does."""
-        lines = [f"{address} {pod}.{NAME}" for pod, address in self.addresses.items()]
-        self._hosts.write_text("\n".join(["127.0.0.1 localhost", *lines, ""]))
+        self.dns.records = {f"{pod}.{NAME}.{DOMAIN}": one for pod, one in self.addresses.items()}
 
     def move(self, pod: str, address: str) -> None:
-        """Give a pod another address."""
+        """Give a pod another address. Its record is stale until `publish`."""
         words = ("ip", "addr", "replace", f"{address}/24", "dev", "eth0")
         for command in (("ip", "addr", "flush", "dev", "eth0"), words):
             subprocess.run([*self._net.inside(pod), *command], check=True)
         self.addresses[pod] = address
-        self.publish()
 
     def start(self, pod: str) -> None:
         (self.folder / pod).mkdir(exist_ok=True)
         with (self.folder / f"{pod}.out").open("ab") as output:
             self._running[pod] = subprocess.Popen(
-                self._inside(pod, *self._command),
+                self._inside(pod, *(word.replace("$(POD)", pod) for word in self._command)),
                 cwd=self.folder / pod,
-                env=self._environment(pod),
+                env=self._environment(),
                 stdout=output,
                 stderr=output,
             )
@@ -94,13 +103,17 @@ class Pods:
     def close(self) -> None:
         for pod in list(self._running):
             self.stop(pod)
+        self.dns.close()
+
+    def output(self, pod: str) -> str:
+        return (self.folder / f"{pod}.out").read_text()
 
     def run(self, pod: str, *words: str) -> subprocess.CompletedProcess[str]:
         """Run `zmqim` in a pod, as `kubectl exec` does."""
         return subprocess.run(
             self._inside(pod, "zmqim", *words),
             cwd=self.folder / pod,
-            env=self._environment(pod),
+            env=self._environment(),
             capture_output=True,
             text=True,
             check=False,
@@ -124,18 +137,17 @@ class Pods:
             wait_for(
                 lambda pod=pod: self.run(pod, "probe", "--ready").returncode == 0,
                 90,
-                lambda pod=pod: (self.folder / f"{pod}.out").read_text(),
+                lambda pod=pod: self.output(pod),
             )
 
     def _inside(self, pod: str, *words: str) -> list[str]:
-        script = f'mount --bind {self._hosts} /etc/hosts; exec "$@"'
+        script = f'mount --bind {self.folder}/resolv.conf /etc/resolv.conf && exec "$@"'
         return [*self._net.inside(pod), "sh", "-c", script, "sh", *words]
 
-    def _environment(self, pod: str) -> dict[str, str]:
+    def _environment(self) -> dict[str, str]:
         return {
             **os.environ,
             "PATH": f"{self.folder / 'bin'}:{os.environ['PATH']}",
-            "POD": pod,
             "PYTHONPATH": str(ROOT),
             "ZMQIM_API_KEY": "the-key-of-the-secret",
             "ZMQIM_BUS_KEY": "another-key-of-the-same-secret-object",
@@ -164,6 +176,8 @@ def test_a_pod_may_come_back_with_another_address(pods: Pods) -> None:
     assert pods.stop(moved) == 0
     pods.move(moved, NEW_ADDRESS)
     pods.start(moved)
+    wait_for(lambda: "for the DNS" in pods.output(moved), 60, "the pod finds its stale record")
+    pods.publish()
     pods.wait_ready([moved])
     pods.wait_whole(PODS[2])
     pods.send(moved)
@@ -172,7 +186,32 @@ def test_a_pod_may_come_back_with_another_address(pods: Pods) -> None:
 @pytest.mark.needs_root
 @pytest.mark.needs_iptables
 @pytest.mark.timeout(300)
-def test_a_pod_joins_a_running_cluster(pods: Pods) -> None:
+def test_two_pods_serve_without_dns_and_a_single_pod_is_not_ready(pods: Pods) -> None:
+    first, second, third = PODS
+    pods.dns.is_silent = True
+    pods.stop(third)
+    restarted = pods.run(second, "restart", "storage-2")
+    assert restarted.returncode == 0, restarted.stderr
+    pods.send(first)
+
+    pods.stop(second)
+    wait_for(
+        lambda: "reaches no storage" in pods.run(first, "probe", "--ready").stderr,
+        60,
+        "the last pod is not ready",
+    )
+    assert pods.run(first, "probe").returncode == 0
+
+    pods.dns.is_silent = False
+    pods.start(second)
+    pods.start(third)
+    pods.wait_whole(first)
+
+
+@pytest.mark.needs_root
+@pytest.mark.needs_iptables
+@pytest.mark.timeout(300)
+def test_a_pod_joins_a_running_cluster_and_returns_with_an_empty_volume(pods: Pods) -> None:
     """The steps are those of docs/operate/deploy.md."""
     more = """
 [[host]]
@@ -189,12 +228,20 @@ name = "gateway-4"
 host = "host-4"
 listeners = ["wkproto://127.0.0.1:5100", "http://127.0.0.1:5001"]
 """
-    pods.render(parse(TOPOLOGY.text + more, "four hosts", api_key_given=True))
+    four_hosts = parse(TOPOLOGY.text + more, "four hosts", api_key_given=True)
+    pods.render(four_hosts)
     applied = pods.run(PODS[0], "apply", str(pods.topology), "--yes", "--no-wait")
     assert applied.returncode == 0, applied.stderr
     described = pods.folder / PODS[0] / "zmqim-data" / "run" / "topology.toml"
     pods.render(parse(described.read_text(), "described", api_key_given=True))
     pods.start(ONE_MORE)
     pods.wait_ready([ONE_MORE])
+    pods.wait_whole(ONE_MORE)
+    pods.send(ONE_MORE)
+
+    pods.stop(ONE_MORE)
+    shutil.rmtree(pods.folder / ONE_MORE)
+    pods.render(four_hosts)  # This file has other ports than the cluster, and no placement.
+    pods.start(ONE_MORE)
     pods.wait_whole(ONE_MORE)
     pods.send(ONE_MORE)

@@ -662,8 +662,8 @@ def test_the_error_for_an_address_in_use_says_what_to_do(opened: list[Sockets]) 
     opened.append(server(ports))
     with pytest.raises(PortInUse, match=ports.router):
         server(ports)
-    ports.router = "tcp://nowhere.invalid:1"
-    with pytest.raises(UsageError, match=r"nowhere\.invalid"):
+    ports.router = "tcp://192.0.2.1:5000"
+    with pytest.raises(UsageError, match=r"192\.0\.2\.1"):
         server(ports)
     ports.router = "no address"
     with pytest.raises(UsageError, match="no address"):

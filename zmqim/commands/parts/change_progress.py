@@ -129,6 +129,8 @@ class ChangeProgress:
         conditions = {name: child["condition"] for name, child in supervisor["processes"].items()}
         if topology.layout is not None and topology.layout.leaving:
             return f"{', '.join(one.name for one in topology.layout.leaving)} leaves"
+        if awaited := supervisor.get("awaited"):
+            return f"no storage restarts until these storages are back: {', '.join(awaited)}"
         pending = [
             *[name for name in names if conditions.get(name) not in _SETTLED],
             *[name for name in conditions if name not in names],

@@ -24,6 +24,7 @@ import aiohttp
 from zmqim.errors import WireError
 from zmqim.formats.packed_bytes import unpack
 from zmqim.limits import WEBHOOK_ANSWER_BYTES_MAX, WEBHOOK_POSTS_MAX
+from zmqim.system.http_resolver import new_connector
 from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
 
 TIMESTAMP_HEADER = "X-Zmqim-Timestamp"
@@ -96,7 +97,7 @@ class Poster:
         self._secret = secret
         seconds = settings.timeout_ms / 1000
         self._session = aiohttp.ClientSession(
-            connector=aiohttp.TCPConnector(limit=connections_max),
+            connector=new_connector(connections_max),
             timeout=aiohttp.ClientTimeout(total=seconds, sock_connect=seconds / 2),
             cookie_jar=aiohttp.DummyCookieJar(),
             headers={"Accept-Encoding": ", ".join(_PACKINGS)},

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Sequence
 from zmqim.bus.messages import Role
 from zmqim.errors import PortInUse
 from zmqim.system.listening import listening_sockets
+from zmqim.system.resolver import is_host_name
 from zmqim.topology import Gateway, Process
 
 PRIVILEGED_PORTS = 1_024
@@ -52,6 +53,14 @@ def check_ports(
             hint=f"`ss -ltnp 'sport = :{port}'` shows which program uses the port. `zmqim status` "
             "shows whether it is a cluster of yours.",
         )
+
+
+def name_fault(processes: Sequence[Process]) -> str:
+    """Return a sentence if a host name of the bus does not point to this machine now."""
+    for host in dict.fromkeys(process.bus_host for process in processes):
+        if is_host_name(host) and (why := _why_not(host, 0)):
+            return f"{host}: {why}"
+    return ""
 
 
 def _addresses(process: Process) -> list[tuple[str, str, int]]:

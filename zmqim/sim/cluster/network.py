@@ -28,6 +28,7 @@ from zmqim.bus.sockets import (
     KeyRefused,
     Lost,
     LostRoute,
+    NameFaults,
     Sent,
 )
 from zmqim.ids import NodeName
@@ -423,7 +424,7 @@ class SimulatedSockets:
         while self._inbox and len(frames) < TURN_FRAMES_MAX:
             arrival = self._inbox.popleft()
             match arrival:
-                case Connected() | Lost() | LostRoute() | KeyRefused():
+                case Connected() | Lost() | LostRoute() | KeyRefused() | NameFaults():
                     self._network.world.note(type(arrival).__name__, self.name)
                     changes.append(arrival)
                 case FromAccepted(_, frame) if frame[TYPE_OFFSET] == HELLO_CODE:
