@@ -25,8 +25,8 @@ GROUPS = {
         "store/leveldb",
         "store/stopped",
     ),
-    "chat": ("chat",),
-    "machine": ("chat/machine", "chat/machine/rows", "chat/machine/streams", "chat/views"),
+    "chat": ("chat", "chat/schema/checks.py"),
+    "machine": ("chat/machine", "chat/machine/rows", "chat/features/*", "chat/views"),
     "storage": (
         "storage",
         "storage/partition",
@@ -119,7 +119,7 @@ def modules_of(package: str) -> list[Path]:
     """Return the modules of a package that mypyc translates correctly. `package` can also name a
     single module."""
     place = Path("zmqim") / package
-    found = [place] if place.suffix else sorted(place.glob("*.py"))
+    found = [place] if place.suffix else sorted(Path().glob(f"{place}/*.py"))
     return [path for path in found if path.name not in LEFT_OUT and not _has_keywords(path)]
 
 

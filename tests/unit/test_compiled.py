@@ -23,8 +23,8 @@ PACKAGE = Path(zmqim.__file__).parent
 HOT = (
     "bus/endpoint.py",
     "bus/sockets.py",
-    "chat/machine/rows/messages.py",
-    "chat/machine/sealed.py",
+    "chat/features/messages/rows.py",
+    "chat/features/sealing/rows.py",
     "chat/machine/state.py",
     "gateway/outbound/pusher.py",
     "gateway/inbound/sender.py",
@@ -47,10 +47,7 @@ KEPT = (
     "bus/replication.py",
     "chat/encoding.py",
     "chat/notices.py",
-    "chat/operations.py",
-    "chat/queries.py",
-    "chat/results.py",
-    "chat/machine/rows/row_structs.py",
+    "chat/features/messages/model.py",
     "jsonrpc/shapes.py",
 )
 """Modules that must not be compiled. mypyc would drop the tags of their classes, and so change the

@@ -34,8 +34,8 @@ from docopt import docopt
 
 sys.path.insert(0, str(Path(__file__).parents[2]))
 from tools.bench.storage_turn import Cluster, Storage
+from zmqim.chat.features.members.model import HeadRow
 from zmqim.chat.machine.reading import answer
-from zmqim.chat.machine.rows.row_structs import HeadRow
 from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import MessagesPage
 from zmqim.storage.sizes import Sizes

@@ -23,13 +23,13 @@ import msgspec
 from xxhash import xxh3_128
 
 from zmqim.chat.codes import MessageFlag
-from zmqim.chat.machine.deletions import Deletions
-from zmqim.chat.machine.retention import Retention
+from zmqim.chat.features.deletions.retention import Retention
+from zmqim.chat.features.deletions.rows import Deletions
+from zmqim.chat.features.members.model import HeadRow
+from zmqim.chat.features.messages.rows import MessageRows
+from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.chat.machine.rows.heads import Heads
 from zmqim.chat.machine.rows.keys import Keys
-from zmqim.chat.machine.rows.messages import MessageRows
-from zmqim.chat.machine.rows.row_structs import HeadRow
-from zmqim.chat.machine.sealed import SealedMessages
 from zmqim.chat.operations import decode_send
 from zmqim.chat.results import MessageRow
 from zmqim.errors import ZmqimError

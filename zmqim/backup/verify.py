@@ -11,7 +11,7 @@ from zmqim.backup.log.archive import Run, Stretch, log_paths
 from zmqim.backup.log.log_file import LogFile
 from zmqim.backup.rows_file import damaged_file, read_rows
 from zmqim.backup.segment_file import open_segment
-from zmqim.chat.machine.rows.row_structs import decode_head_row
+from zmqim.chat.features.members.model import decode_head_row
 from zmqim.errors import DamagedData
 
 _HEAD: Final = b"C"

@@ -7,7 +7,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.encoding import Value
-from zmqim.chat.operations import SendMessage
+from zmqim.chat.features.messages.model import SendMessage
 from zmqim.errors import WireError
 
 
@@ -60,8 +60,8 @@ class UserNotice(Value, tag=3, frozen=True):
 
 
 class EventNotice(Value, tag=40, frozen=True):
-    """Stream events of one channel, which routers push to its members. `body` is
-    an encoded `PushedEvents`."""
+    """Events of one channel, which routers push to its members. `body` is an encoded
+    `PushedEvents` or `ChannelEvent`. Routers do not read it."""
 
     channel_type: int
     channel_id: str
@@ -95,17 +95,35 @@ class PushedEvents(Value, tag=41, frozen=True):
     events: list[PushedEvent]
 
 
+class ChannelEvent(PushedEvents, tag=41, frozen=True):
+    """The push of any feature: an EVENT of the type `name`, with the JSON object `body`. If `only`
+    is not empty, only this person receives the event.
+
+    `events` is empty. So a gateway that knows only `PushedEvents` finds nothing to push.
+    """
+
+    name: str = ""
+    hlc: int = 0
+    body: bytes = b""
+    only: str = ""
+
+
 Notice = MessageNotice | MembersNotice | UserNotice | EventNotice
 
 _pushed: Final[msgspec.msgpack.Decoder[SendMessage | PushedEvents]] = msgspec.msgpack.Decoder(
     SendMessage | PushedEvents
 )
+_channel_event: Final = msgspec.msgpack.Decoder(ChannelEvent)
 
 
 def decode_pushed(body: bytes) -> SendMessage | PushedEvents:
     """Decode the body of a `Delivery`. Raise `WireError` if this fails."""
     try:
-        return _pushed.decode(body)
+        pushed = _pushed.decode(body)
+        if type(pushed) is not PushedEvents or pushed.events:
+            return pushed
+        event = _channel_event.decode(body)
+        return event if event.name else pushed
     except (msgspec.DecodeError, ValueError, RecursionError) as error:
         raise WireError(f"neither a message nor stream events: {error}") from None
 

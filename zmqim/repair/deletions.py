@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from zmqim.chat.machine.deletions import Deletions
+from zmqim.chat.features.deletions.rows import Deletions
 from zmqim.chat.machine.rows.keys import Keys, install_of
 from zmqim.errors import ZmqimError
 from zmqim.node.control import ask

@@ -13,9 +13,9 @@ from itertools import groupby
 from operator import attrgetter
 from pathlib import Path
 
-from zmqim.chat.machine.deletions import Deletions
+from zmqim.chat.features.deletions.rows import Deletions
+from zmqim.chat.features.messages.body import is_marker
 from zmqim.chat.machine.rows.keys import CHAN_BYTES
-from zmqim.chat.machine.rows.message_body import is_marker
 from zmqim.chat.operations import STREAM_SETTING
 from zmqim.errors import DamagedData
 from zmqim.gateway.stored_message import StoredMessage, stored_messages

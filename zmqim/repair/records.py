@@ -10,8 +10,8 @@ from typing import Final, NamedTuple
 
 from zmqim.chat.channels import COMMAND_SUFFIX, canonical_channel_id, fault_of_name
 from zmqim.chat.codes import MessageFlag
+from zmqim.chat.features.messages.body import is_marker, row_of, send_in
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, channel_digest, probes
-from zmqim.chat.machine.rows.message_body import is_marker, row_of, send_in
 from zmqim.chat.operations import SendMessage
 from zmqim.chat.results import MessageRow
 from zmqim.errors import UsageError

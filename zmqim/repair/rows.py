@@ -13,11 +13,11 @@ from typing import Final, NamedTuple, TypeVar
 
 import msgspec
 
-from zmqim.chat.machine.deletions import Deletions
+from zmqim.chat.features.deletions.rows import Deletions
+from zmqim.chat.features.members.model import decode_head_row
+from zmqim.chat.features.streams.rows import StreamRows
+from zmqim.chat.features.streams.views import view_of
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES, Keys, install_of
-from zmqim.chat.machine.rows.row_structs import decode_head_row
-from zmqim.chat.machine.streams.rows import StreamRows
-from zmqim.chat.machine.streams.views import view_of
 from zmqim.chat.results import StreamView
 from zmqim.errors import DamagedData
 from zmqim.limits import MB

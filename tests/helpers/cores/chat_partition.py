@@ -8,9 +8,9 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, rule
 
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.members.model import HeadRow
+from zmqim.chat.features.messages.body import is_marker
 from zmqim.chat.machine.reading import answer
-from zmqim.chat.machine.rows.message_body import is_marker
-from zmqim.chat.machine.rows.row_structs import HeadRow
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.notices import Notice
 from zmqim.chat.operations import Erased, Merge, Operation, Seal, Sealed, decode_send

@@ -24,10 +24,11 @@ from zmqim.backup.rows_file import RowsWriter
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
 from zmqim.chat.encoding import encode
-from zmqim.chat.machine.permissions import judge
+from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.followers.model import FollowerRow
+from zmqim.chat.features.messages.permissions import judge
+from zmqim.chat.features.sealing.rows import name_of
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, PREFIX_BYTES
-from zmqim.chat.machine.rows.row_structs import ConversationRow, FollowerRow
-from zmqim.chat.machine.sealed import name_of
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import (
     AddMembers,
@@ -162,8 +163,7 @@ class OldCluster:
                     writer.add([gap_row(webhook, self.cut[number])])
             writer.add([(b"A", encode_rows(self.settled[number]))])
             for tag in TAGS[:-1] if where == SEGMENTS else TAGS:
-                start = state.keys.prefix + bytes((tag,))
-                rows = state.view.scan(start, state.keys.prefix + bytes((tag + 1,)))
+                rows = state.view.scan(*state.keys.tagged(tag))
                 writer.add(
                     [(key[PREFIX_BYTES:], self._saved(number, key, body)) for key, body in rows]
                 )

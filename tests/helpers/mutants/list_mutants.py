@@ -11,10 +11,11 @@ from msgspec.structs import replace
 
 from zmqim.bus.messages import RoutedItem
 from zmqim.chat.codes import Stranger
-from zmqim.chat.machine.conversations import Conversations
+from zmqim.chat.encoding import Operation
+from zmqim.chat.features.conversations.rows import Conversations
+from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.machine.rows.heads import Channel
-from zmqim.chat.machine.rows.row_structs import Derived
-from zmqim.chat.machine.state import ChatState, Outcome, _Request
+from zmqim.chat.machine.state import ChatState, Outcome
 from zmqim.chat.operations import BindCommands, RemoveMembers, SendMessage
 from zmqim.chat.queries import Together
 from zmqim.ids import NodeName
@@ -38,7 +39,7 @@ class _OneWindow(ChatState):
 
 
 class _KeepingOneMember(ChatState):
-    def _apply_request(self, index: int, hlc: int, operation: _Request) -> Outcome:
+    def _apply_request(self, index: int, hlc: int, operation: Operation) -> Outcome:
         if isinstance(operation, RemoveMembers):
             operation = replace(operation, uids=operation.uids[1:])
         return super()._apply_request(index, hlc, operation)

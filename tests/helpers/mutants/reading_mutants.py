@@ -16,16 +16,17 @@ from helpers.mutants.storage_mutants import Mutant, Seeds, with_faults
 from msgspec.structs import replace
 
 from zmqim.chat.codes import MessageFlag
-from zmqim.chat.encoding import encode
-from zmqim.chat.machine.conversations import Conversations
+from zmqim.chat.encoding import Operation, encode
+from zmqim.chat.features.commands.rows import Commands
+from zmqim.chat.features.conversations.rows import Conversations
+from zmqim.chat.features.conversations.unread import Senders
+from zmqim.chat.features.messages.rows import MessageRows
+from zmqim.chat.features.streams.events import Appended, Streams
+from zmqim.chat.features.streams.model import LaneRow
+from zmqim.chat.features.streams.rows import Stream, StreamRows
 from zmqim.chat.machine.rows.heads import Channel
-from zmqim.chat.machine.rows.messages import MessageRows
-from zmqim.chat.machine.rows.row_structs import LaneRow
-from zmqim.chat.machine.shown_commands import Commands
+from zmqim.chat.machine.rules import Change
 from zmqim.chat.machine.state import ChatState
-from zmqim.chat.machine.streams.events import Appended, Streams
-from zmqim.chat.machine.streams.rows import Stream, StreamRows
-from zmqim.chat.machine.unread import Senders
 from zmqim.chat.notices import EventNotice, PushedEvents, decode_pushed
 from zmqim.chat.operations import (
     DELETED_FLAG,
@@ -128,11 +129,14 @@ class _DeletedIsRead(MessageRows):
 
 
 class _StaleNewest(ChatState):
-    def _delete_messages(self, hlc: int, operation: DeleteMessages) -> None:
+    def _run_rule(self, operation: Operation) -> Change:
+        if not isinstance(operation, DeleteMessages):
+            return super()._run_rule(operation)
         channel = self.heads.find(operation.channel_type, operation.channel_id)
         newest = channel.newest
-        super()._delete_messages(hlc, operation)
+        change = super()._run_rule(operation)
         channel.newest = newest
+        return change
 
 
 class _SkippingConversations(Conversations):

@@ -38,9 +38,10 @@ from helpers.cores.storage_world import (
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import ItemKind, NoticeBatches, OutcomeCode, Outcomes, Propose
 from zmqim.bus.replication import AppendResults
-from zmqim.chat.encoding import encode
-from zmqim.chat.machine.deletions import Deletions
+from zmqim.chat.encoding import Operation, encode
+from zmqim.chat.features.deletions.rows import Deletions
 from zmqim.chat.machine.reading import answer
+from zmqim.chat.machine.rules import Change
 from zmqim.chat.machine.state import ChatState, Outcome
 from zmqim.chat.operations import DeleteMessages, Erased, Merge, SendMessage
 from zmqim.chat.queries import MembersQuery, MessagesQuery
@@ -420,10 +421,10 @@ class _TimelessDeletions(Deletions):
 
 
 class _HastyState(ChatState):
-    def _apply_from_storage(self, operation: Any) -> None:
-        super()._apply_from_storage(operation)
+    def _run_rule(self, operation: Operation) -> Change:
         if isinstance(operation, Erased):
             self.deletions.forget(operation.upto)
+        return super()._run_rule(operation)
 
 
 class ForgetsDeletionsEarly(_Changed):

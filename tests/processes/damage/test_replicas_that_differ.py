@@ -19,7 +19,7 @@ from tools.chaos.cluster import has_ended
 from tools.chaos.replicas import differences, read_storage
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.machine.rows.row_structs import HeadRow
+from zmqim.chat.features.members.model import HeadRow
 from zmqim.limits import DIGEST_ENTRIES
 from zmqim.ring.partitions import partition_of
 from zmqim.store.folder.names import ROWS_NAME

@@ -7,7 +7,7 @@ field of a valid value in turn, and then uses what was stored as gateways do.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any, get_args
+from typing import Any
 
 import pytest
 from helpers.cores import router_rig
@@ -22,6 +22,7 @@ from zmqim.chat.codes import EventType, ListAction, ListName
 from zmqim.chat.encoding import encode
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery
 from zmqim.chat.results import ConversationsPage, MessagesPage, Sent
+from zmqim.chat.schema import catalog
 from zmqim.gateway.stored_message import stored_messages
 
 AWKWARD: dict[type, tuple[object, ...]] = {
@@ -98,7 +99,7 @@ def read_as_a_gateway(world: StorageWorld) -> None:
 
 
 def test_the_sweep_has_every_operation() -> None:
-    assert {type(one) for one in OPERATIONS} | OF_LEADERS == set(get_args(ops.Operation))
+    assert {type(one) for one in OPERATIONS} | OF_LEADERS == set(catalog.OPERATIONS)
 
 
 @pytest.mark.parametrize("operation", OPERATIONS, ids=name_of)

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from functools import cache
 from random import Random
-from typing import Any, get_args
+from typing import Any
 
 import pytest
 from helpers.cores.chat_partition import Partition
@@ -18,9 +18,10 @@ from msgspec import inspect
 from zmqim.chat.codes import ChannelType, EventType
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.reading import answer
-from zmqim.chat.operations import AppendEvent, Operation, SendMessage, SetToken, decode_operation
-from zmqim.chat.queries import Query, Together, decode_query
+from zmqim.chat.operations import AppendEvent, SendMessage, SetToken, decode_operation
+from zmqim.chat.queries import Together, decode_query
 from zmqim.chat.results import EventAppended
+from zmqim.chat.schema import catalog
 from zmqim.errors import WireError
 from zmqim.storage.requests.items import check_change, check_query
 
@@ -38,7 +39,7 @@ USUAL = {
     "request_id": b"",
 }
 """The values with which a request finds the message that `partition_with_a_stream` stores."""
-QUERIES = [kind for kind in get_args(Query) if kind is not Together]
+QUERIES = [kind for kind in catalog.QUERIES if kind is not Together]
 
 type_of = cache(inspect.type_info)
 
@@ -96,7 +97,7 @@ def test_every_accepted_request_gets_an_answer(seed: int) -> None:
     for step in range(STEPS):
         if step % 100 == 0:  # Some operations delete the stream.
             partition = partition_with_a_stream()
-        operation = value_of(random, type_of(random.choice(get_args(Operation))))
+        operation = value_of(random, type_of(random.choice(list(catalog.OPERATIONS))))
         if is_accepted(operation, decode_operation, check_change):
             partition.apply(operation)
             partition.turn()

@@ -30,8 +30,8 @@ steps = st.tuples(
 def small_limits() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("zmqim.limits.MEMBER_ROWS_MAX", ROWS_MAX)
-        patch.setattr("zmqim.chat.machine.rows.member_pages.SPARSE_TOMBSTONES_MIN", 2)
-        patch.setattr("zmqim.chat.machine.rows.member_pages.SPARSE_UIDS_MAX", 30)
+        patch.setattr("zmqim.chat.features.members.pages.SPARSE_TOMBSTONES_MIN", 2)
+        patch.setattr("zmqim.chat.features.members.pages.SPARSE_UIDS_MAX", 30)
         yield
 
 

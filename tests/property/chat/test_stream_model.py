@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import initialize, invariant, rule
 
 from zmqim.chat.codes import ChannelType, EventType, StreamStatus
-from zmqim.chat.machine.streams.snapshots import ENDING
+from zmqim.chat.features.streams.snapshots import ENDING
 from zmqim.chat.notices import EventNotice, PushedEvents, decode_pushed
 from zmqim.chat.operations import AddMembers, AppendEvent, SendMessage
 from zmqim.chat.queries import EventsQuery, MessagesQuery

@@ -14,7 +14,8 @@ from helpers.cores.seeds import seeds
 
 from zmqim.bus.messages import Item, OutcomeCode
 from zmqim.chat.codes import MessageFlag
-from zmqim.chat.machine.state import ChatState, Outcome, _Request
+from zmqim.chat.encoding import Operation
+from zmqim.chat.machine.state import ChatState, Outcome
 from zmqim.chat.operations import SendMessage
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.requests.requests import PendingRequest, Requests
@@ -114,7 +115,7 @@ class _Certain(Requests):
 class _Forgetful(ChatState):
     """Applies each copy of a change."""
 
-    def _apply_once(self, index: int, hlc: int, operation: _Request) -> Outcome:
+    def _apply_once(self, index: int, hlc: int, operation: Operation) -> Outcome:
         return self._apply_request(index, hlc, operation)
 
 

@@ -16,8 +16,8 @@ import pytest
 from helpers.cores.seeds import assert_promises_hold, seeds
 from helpers.mutants.reading_mutants import streaming_while_deleting
 
-from zmqim.chat.machine.deletions import Deletions
-from zmqim.chat.machine.sealed import SealedMessages
+from zmqim.chat.features.deletions.rows import Deletions
+from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.segments.segment import Segment
 from zmqim.sim.cluster.faults import Plan, draw
 from zmqim.sim.cluster.nodes import Cores

@@ -13,9 +13,9 @@ from typing import Any
 import pytest
 from helpers.cores.seeds import assert_promises_hold, seeds
 
-from zmqim.chat.machine.deletions import Deletions
-from zmqim.chat.machine.rows.followers import Followers
-from zmqim.chat.machine.rows.users import Users
+from zmqim.chat.features.deletions.rows import Deletions
+from zmqim.chat.features.followers.rows import Followers
+from zmqim.chat.features.users.rows import Users
 from zmqim.sim.cluster.faults import CALM, draw_small
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run

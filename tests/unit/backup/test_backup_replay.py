@@ -77,7 +77,9 @@ def rows_now(old: OldCluster) -> list[list[Row]]:
     for state in old.states:
         rows = state.view.scan(state.keys.prefix, state.keys.stop)
         plain = [(key[PREFIX_BYTES:], body) for key, body in rows]
-        found.append([row for row in plain if row[0][0] in TAGS and row[0][:1] not in b"RQZ"])
+        found.append(
+            [row for row in plain if row[0].startswith(tuple(TAGS)) and row[0][:1] not in b"RQZ"]
+        )
     return found
 
 

@@ -35,7 +35,7 @@ from zmqim.backup.restoring.restore import restore, write_storages
 from zmqim.backup.verify import check_backup
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import EventType, Reason
-from zmqim.chat.machine.rows.message_body import marker_of
+from zmqim.chat.features.messages.body import marker_of
 from zmqim.chat.operations import (
     AppendEvent,
     DeleteMessages,

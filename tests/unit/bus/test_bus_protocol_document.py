@@ -18,7 +18,8 @@ from zmqim.bus import messages, replication
 from zmqim.bus.frames.codes import MESSAGE_CODES
 from zmqim.bus.messages import Body, OutcomeCode
 from zmqim.bus.replication import BootCode, ChangeCode
-from zmqim.chat import notices, operations, queries, results
+from zmqim.chat import notices
+from zmqim.chat.schema import catalog
 from zmqim.layout import Layout, LeavingStorage
 from zmqim.meta import operations as meta
 from zmqim.meta.operations import FoundingNode, MetaReason
@@ -83,10 +84,10 @@ def part_rows() -> list[str]:
     return [f"| {one.__name__} | {fields_of(one)} |" for one in parts if one not in MESSAGE_CODES]
 
 
-def tagged_rows(union: Any) -> list[str]:
+def tagged_rows(structs: Any) -> list[str]:
     return [
         f"| {kind.__struct_config__.tag} | {kind.__name__} | {fields_of(kind)} |"
-        for kind in typing.get_args(union)
+        for kind in typing.get_args(structs) or structs
     ]
 
 
@@ -102,9 +103,9 @@ def meta_part_rows() -> list[str]:
 TABLES = {
     "messages": message_rows,
     "parts": part_rows,
-    "operations": lambda: tagged_rows(operations.Operation),
-    "queries": lambda: tagged_rows(queries.Query),
-    "results": lambda: tagged_rows(results.Result),
+    "operations": lambda: tagged_rows(catalog.OPERATIONS),
+    "queries": lambda: tagged_rows(catalog.QUERIES),
+    "results": lambda: tagged_rows(catalog.RESULTS),
     "notices": lambda: tagged_rows(notices.Notice),
     "outcomes": lambda: code_rows(OutcomeCode),
     "meta operations": lambda: tagged_rows(meta.MetaOperation),

@@ -24,14 +24,16 @@ from zmqim.backup.log.moment import moment_of
 from zmqim.backup.restoring.restore import Replay
 from zmqim.backup.rows_file import RowsWriter, read_rows
 from zmqim.backup.segment_file import open_segment
+from zmqim.chat.features.followers.model import FollowerRow
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES
-from zmqim.chat.machine.rows.row_structs import FollowerRow
 from zmqim.chat.machine.state import ChatState
+from zmqim.chat.schema.catalog import backup_tags
+from zmqim.chat.schema.row_kinds import Backup
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.raft.peers import NEVER
 from zmqim.replicated.view import RowView
 from zmqim.segments.segment import BlockCache
-from zmqim.storage.snapshots.backup import SETTLED_MS, TAGS, gap_row
+from zmqim.storage.snapshots.backup import SETTLED_MS, gap_row
 from zmqim.storage.snapshots.backup_state import BackupLoader, apply_archived
 from zmqim.store.folder.names import ROWS_NAME
 from zmqim.store.interface import RowStore
@@ -41,8 +43,6 @@ _ENTRIES_TOGETHER: Final = 1_000
 """Number of entries after which the changed rows may be written."""
 _ROWS_TOGETHER: Final = 10_000
 _PAGE_ROWS: Final = 1_000
-_REQUESTS: Final = b"RQ"
-"""Rows that a restore does not need."""
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode_follower: Final = msgspec.msgpack.Decoder(FollowerRow).decode
 
@@ -166,11 +166,8 @@ class _Replay:
                 if position < loader.gaps.get(webhook, 0):
                     writer.add([gap_row(webhook, loader.gaps[webhook])])
             writer.add([(b"A", _encode(self._settled_at(loader)))])
-            for tag in TAGS:
-                if tag in _REQUESTS:
-                    continue
-                start = state.keys.prefix + bytes((tag,))
-                stop = state.keys.prefix + bytes((tag + 1,))
+            for tag in backup_tags(Backup.COPIED, Backup.CONVERTED):
+                start, stop = state.keys.tagged(tag)
                 while rows := state.view.scan(start, stop, limit=_PAGE_ROWS):
                     writer.add([self._row(key[PREFIX_BYTES:], body, loader) for key, body in rows])
                     start = rows[-1][0] + b"\0"

@@ -34,7 +34,11 @@ from zmqim.chat.channels import (
     route_key_of_user,
 )
 from zmqim.chat.codes import ChannelType, ListName
-from zmqim.chat.machine.channel_changes import derive_rule
+from zmqim.chat.features.commands.model import PendingRow
+from zmqim.chat.features.conversations.model import ConversationRow, decode_conversation
+from zmqim.chat.features.members.apply import derive_rule
+from zmqim.chat.features.members.model import decode_head_row
+from zmqim.chat.features.messages.body import stamp_in
 from zmqim.chat.machine.rows.heads import Channel, Head
 from zmqim.chat.machine.rows.keys import (
     ALLOW_TAG,
@@ -42,13 +46,6 @@ from zmqim.chat.machine.rows.keys import (
     DENY_TAG,
     MEMBER_TAG,
     PREFIX_BYTES,
-)
-from zmqim.chat.machine.rows.message_body import stamp_in
-from zmqim.chat.machine.rows.row_structs import (
-    ConversationRow,
-    PendingRow,
-    decode_conversation,
-    decode_head_row,
 )
 from zmqim.chat.operations import DeriveConversations, DerivePersonRule
 from zmqim.ring.partitions import partition_of

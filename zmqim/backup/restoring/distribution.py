@@ -21,19 +21,21 @@ from zmqim.backup.restoring.new_storages import Logged, NewPartition, NewStorage
 from zmqim.backup.rows_file import damaged_file, read_rows
 from zmqim.backup.segment_file import open_segment
 from zmqim.chat.channels import route_key_of_head, route_key_of_user
-from zmqim.chat.machine.deletions import Deletions
-from zmqim.chat.machine.retention import Expiry, Retention, decode_bounds
+from zmqim.chat.features.deletions.model import DELETION, RETENTION
+from zmqim.chat.features.deletions.retention import Expiry, Retention, decode_bounds
+from zmqim.chat.features.deletions.rows import Deletions
+from zmqim.chat.features.followers.model import FOLLOWER, FollowerRow
+from zmqim.chat.features.members.model import HEAD, HeadRow, decode_head_row
+from zmqim.chat.features.messages.body import is_marker, row_of
+from zmqim.chat.features.messages.model import MESSAGE
+from zmqim.chat.features.partition.model import APPLIED, OUTBOX, OutboxRow
+from zmqim.chat.features.sealing.rows import name_of
+from zmqim.chat.features.streams.rows import StreamRows
+from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys, channel_digest, probes
-from zmqim.chat.machine.rows.message_body import is_marker, row_of
-from zmqim.chat.machine.rows.row_structs import (
-    FollowerRow,
-    HeadRow,
-    OutboxRow,
-    StreamRow,
-    decode_head_row,
-)
-from zmqim.chat.machine.sealed import name_of
 from zmqim.chat.operations import DeriveConversations, decode_operation
+from zmqim.chat.schema.catalog import kind_of_row
+from zmqim.chat.schema.row_kinds import Backup, Part, RowKind
 from zmqim.errors import DamagedData
 from zmqim.replicated.view import RowView
 from zmqim.ring.partitions import partition_of
@@ -45,12 +47,6 @@ _OLD_KEYS: Final = Keys(0, 0)
 """Keys of the deletions in the partition that is being read."""
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode_outbox: Final = msgspec.msgpack.Decoder(OutboxRow).decode
-_decode_stream: Final = msgspec.msgpack.Decoder(StreamRow).decode
-_STREAM_ROWS: Final = (b"s", b"e", b"i", b"t", b"o")
-"""The second byte of `E` keys that continue with the chan16 and the sequence of a message
-(`zmqim.chat.machine.rows.keys`)."""
-_ABOVE: Final = b"\xff" * 17
-"""Bytes above everything that can follow the chan16 and the sequence in a key of `_STREAM_ROWS`."""
 _decode_number: Final = msgspec.msgpack.Decoder(int).decode
 
 Place = tuple[NewPartition, bytes]
@@ -168,42 +164,46 @@ class Distribution:
                 partition.view.put(key, _encode(FollowerRow(position)))
 
     def _take_row(self, source: Source, key: bytes, body: bytes) -> None:
+        kind = kind_of_row(key)
+        if kind is not None and kind.backup is Backup.COPIED:
+            self._copy(source, kind, key, body)
+        elif kind is None or kind.backup is not Backup.FOR_REPLAY:
+            self._convert(source, key, body)
+
+    def _copy(self, source: Source, kind: RowKind, key: bytes, body: bytes) -> None:
+        """Put a row into the new partition of its owner."""
+        if kind.key[0] is Part.USER:
+            partition = self._partition_of(route_key_of_user(kind.uid_in(key)))
+        else:
+            rest = key[len(kind.tag) :]
+            partition, chan16 = self._place(source, rest[:CHAN_BYTES])
+            key = kind.tag + chan16 + rest[CHAN_BYTES:]
+        DeclaredRows(partition.keys, partition.view).put_key(kind, key, body)
+
+    def _convert(self, source: Source, key: bytes, body: bytes) -> None:
         tag, rest = key[:1], key[1:]
         match tag:
-            case b"C":
+            case HEAD.tag:
                 self._put_head(rest, decode_head_row(body))
-            case b"U" | b"B" | b"W" | b"Y":
-                partition, chan16 = self._place(source, rest[:CHAN_BYTES])
-                self._put(partition, tag + chan16 + rest[CHAN_BYTES:], body)
-            case b"E":
-                partition, chan16 = self._place(source, rest[1 : CHAN_BYTES + 1])
-                self._put(partition, tag + rest[:1] + chan16 + rest[CHAN_BYTES + 1 :], body)
-            case b"M":
+            case MESSAGE.tag:
                 self._put_message(source, rest[:CHAN_BYTES], rest[CHAN_BYTES:], body)
-            case b"L":
+            case DELETION.tag:
                 self._deleted.put(_OLD_KEYS.prefix + key, body)
-            case b"P":
+            case RETENTION.tag:
                 self._expiry = Expiry(decode_bounds(body))
                 # Messages up to these stamps can be missing. Any new partition can have their
                 # channels.
                 for partition in self._new.partitions:
                     Retention(partition.keys, partition.view).expire(self._expiry.bounds)
-            case b"A" if rest:
+            case APPLIED.tag if rest:
                 self._skipping.add(rest.decode())
-            case b"A":
+            case APPLIED.tag:
                 self.settled[source.partition.id] = _decode_number(body)
-            case b"R" | b"Q":
-                pass  # The results for request ids count only for an hour.
-            case b"S" | b"J":
-                self._put(self._partition_of(route_key_of_user(rest.decode())), key, body)
-            case b"T" | b"N":
-                uid = rest[4 : 4 + int.from_bytes(rest[:4], "big")].decode()
-                self._put(self._partition_of(route_key_of_user(uid)), key, body)
-            case b"X":
+            case OUTBOX.tag:
                 operation = decode_operation(_decode_outbox(body).operation)
                 if isinstance(operation, DeriveConversations):
                     self.reports.append(operation)
-            case b"Z":
+            case FOLLOWER.tag:
                 stamp = _decode_number(body)
                 self._stamps[rest.decode()] = stamp
                 self._first_needed = min(self._first_needed or stamp, stamp)
@@ -231,9 +231,10 @@ class Distribution:
         if self._deletions.count:
             # Only a marker is left of a message that was deleted for everybody.
             body = self._deletions.applied(old16, int.from_bytes(sequence, "big"), body)
-            # The backup can have the marker and still the stream, which storages delete later.
+            # The backup can have the marker and still the rows that storages delete later.
             if is_marker(body):
-                _forget_stream(partition, chan16 + sequence)
+                StreamRows(partition.keys, partition.view).erase(chan16 + sequence)
+                DeclaredRows(partition.keys, partition.view).delete_of_message(chan16 + sequence)
         keys, view = partition.keys, partition.view
         view.put(keys.message_tag + chan16 + sequence, body)
         # A newer message can have the client_msg_no of a message that is too old to exist.
@@ -253,9 +254,6 @@ class Distribution:
 
     def _partition_of(self, route_key: bytes) -> NewPartition:
         return self._new.partitions[partition_of(route_key, len(self._new.partitions))]
-
-    def _put(self, partition: NewPartition, key: bytes, body: bytes) -> None:
-        partition.view.put(partition.keys.prefix + key, body)
 
 
 def copies_of(folders: Iterable[Path], stored: StoredFile, opened: ExitStack) -> list[Segment]:
@@ -288,17 +286,3 @@ def whole_block(copies: list[Segment], number: int) -> Block:
         except DamagedData as fault:
             faults.append(fault)
     raise faults[0]
-
-
-def _forget_stream(partition: NewPartition, place: bytes) -> None:
-    """Delete the stream of a deleted message. `place` is the chan16 and the sequence."""
-    keys, view = partition.keys, partition.view
-    body = view.get(keys.stream(place))
-    if body is None:
-        return
-    stream = _decode_stream(body)
-    view.delete(keys.named_stream(place[:CHAN_BYTES], stream.client_msg_no, stream.from_uid))
-    for kind in _STREAM_ROWS:
-        start = keys.prefix + b"E" + kind + place
-        for key, _ in view.scan(start, start + _ABOVE):
-            view.delete(key)

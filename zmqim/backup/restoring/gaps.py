@@ -1,7 +1,7 @@
 """Puts markers in the places of messages that damage has destroyed.
 
 The sequences of a channel must have no gap. So a lost message gets the marker of a message that was
-deleted for everybody (`zmqim.chat.machine.rows.message_body`), without a sender.
+deleted for everybody (`zmqim.chat.features.messages.body`), without a sender.
 """
 
 from __future__ import annotations
@@ -10,16 +10,16 @@ from typing import Final, NamedTuple
 
 from zmqim.backup.restoring.new_storages import NewPartition
 from zmqim.chat.encoding import encode
-from zmqim.chat.machine.retention import Retention
-from zmqim.chat.machine.rows.message_body import (
+from zmqim.chat.features.deletions.retention import Retention
+from zmqim.chat.features.members.model import decode_head_row
+from zmqim.chat.features.messages.body import (
     id_in,
     marker_of,
     pack_numbers,
     red_count_in,
     stamp_in,
 )
-from zmqim.chat.machine.rows.row_structs import decode_head_row
-from zmqim.chat.machine.sealed import name_of
+from zmqim.chat.features.sealing.rows import name_of
 from zmqim.chat.operations import SendMessage
 
 _PAGE_ROWS: Final = 1_000

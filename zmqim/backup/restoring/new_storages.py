@@ -17,16 +17,16 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.machine.conversations import Conversations
-from zmqim.chat.machine.deletions import Deletions
-from zmqim.chat.machine.retention import Retention
+from zmqim.chat.features.conversations.rows import Conversations
+from zmqim.chat.features.deletions.retention import Retention
+from zmqim.chat.features.deletions.rows import Deletions
+from zmqim.chat.features.members.model import decode_head_row
+from zmqim.chat.features.members.rows import MemberSets
+from zmqim.chat.features.messages.rows import MessageRows
+from zmqim.chat.features.sealing.rows import SealedMessages
+from zmqim.chat.features.users.rows import Users
 from zmqim.chat.machine.rows.heads import Heads
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys
-from zmqim.chat.machine.rows.members import MemberSets
-from zmqim.chat.machine.rows.messages import MessageRows
-from zmqim.chat.machine.rows.row_structs import decode_head_row
-from zmqim.chat.machine.rows.users import Users
-from zmqim.chat.machine.sealed import SealedMessages
 from zmqim.ids import NodeUuid, PartitionId
 from zmqim.limits import HEADS_CACHED_MAX, MB
 from zmqim.meta.record import born

@@ -19,8 +19,8 @@ from zmqim.backup.folder import StoredFile, StoredPartition
 from zmqim.backup.restoring.damaged_logs import open_remains, readable_near
 from zmqim.backup.restoring.segment_copies import SegmentCopies
 from zmqim.backup.rows_file import Row, RowsWriter
+from zmqim.chat.features.followers.model import FollowerRow
 from zmqim.chat.machine.rows.keys import Keys
-from zmqim.chat.machine.rows.row_structs import FollowerRow
 from zmqim.chat.machine.state import ChatState
 from zmqim.errors import DamagedData, SegmentDamaged, UsageError
 from zmqim.ids import HLC_COUNTER_BITS

@@ -10,79 +10,40 @@ then whether the sender has permission. A refused message gets no sequence, no i
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from struct import Struct
-from typing import Final, assert_never
+from typing import Final
 
 import msgspec
 
-from zmqim.chat.channels import members_channel, named_in, route_key_of_user
+from zmqim.chat.channels import members_channel
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
-from zmqim.chat.encoding import encode
-from zmqim.chat.machine.channel_changes import (
-    Change,
-    add_members,
-    change_list,
-    derive_rule,
-    remove_members,
-    upsert_channel,
+from zmqim.chat.encoding import Operation, Result, encode
+from zmqim.chat.features.conversations.rows import first_message_reports
+from zmqim.chat.features.messages.model import MessageRow, SendMessage, Sent, Strangers
+from zmqim.chat.features.messages.permissions import are_strangers, judge
+from zmqim.chat.features.messages.rows import next_message_id
+from zmqim.chat.features.partition.model import (
+    Derived,
+    Done,
+    OutboxRow,
+    Rejected,
+    Remembered,
 )
-from zmqim.chat.machine.conversations import Conversations, first_message_reports
-from zmqim.chat.machine.deletions import Deletions
-from zmqim.chat.machine.permissions import are_strangers, judge
-from zmqim.chat.machine.retention import Retention
-from zmqim.chat.machine.rows.followers import Followers
-from zmqim.chat.machine.rows.heads import Channel, Heads
-from zmqim.chat.machine.rows.keys import PREFIX_BYTES, Keys
-from zmqim.chat.machine.rows.members import MemberSets, Membership
-from zmqim.chat.machine.rows.messages import MessageRows, next_message_id
-from zmqim.chat.machine.rows.row_structs import Derived, OutboxRow, Remembered
-from zmqim.chat.machine.rows.users import EVERY_FLAG, Users, is_flag
-from zmqim.chat.machine.sealed import SealedMessages
-from zmqim.chat.machine.shown_commands import Commands
-from zmqim.chat.machine.streams.events import Streams
-from zmqim.chat.machine.unread import Senders
-from zmqim.chat.notices import MessageNotice, Notice, UserNotice
-from zmqim.chat.operations import (
-    AcknowledgeCommands,
-    AddMembers,
-    AppendEvent,
-    BindCommands,
-    ChangeList,
-    ClearToken,
-    DeleteMessages,
-    DeriveConversations,
-    DerivePersonRule,
-    Erased,
-    EraseUser,
-    Expire,
-    Follow,
-    FollowerMoved,
-    Merge,
-    MoveCursor,
-    NoteCommands,
-    Notified,
-    Operation,
-    OutboxDone,
-    RemoveMembers,
-    Seal,
-    Sealed,
-    SendMessage,
-    SetToken,
-    SetUser,
-    Unfollow,
-    UpsertChannel,
-    decode_logged,
-)
-from zmqim.chat.results import Done, MessageRow, Rejected, Result, Sent, Strangers
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import PREFIX_BYTES
+from zmqim.chat.machine.rule_book import EXTRAS, HOOKS_BEFORE, RULE_OF
+from zmqim.chat.machine.rules import Change
+from zmqim.chat.machine.tables import NUMBER_MAX, Tables
+from zmqim.chat.notices import MessageNotice
+from zmqim.chat.operations import decode_logged
+from zmqim.chat.schema.catalog import OPERATIONS
+from zmqim.chat.schema.feature import Sender
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import DIGEST_ENTRIES
-from zmqim.replicated.applied import read_applied
 from zmqim.replicated.digest import DigestNotes, fold, fold_message
 from zmqim.replicated.view import RowView
-from zmqim.ring.partitions import partition_of
 from zmqim.segments.source import NO_SEGMENTS, SegmentSource
 
 REQUEST_MEMORY_MS = 3_600_000
@@ -94,42 +55,10 @@ _SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
 _TOPIC: Final = int(ChannelType.COMMUNITY_TOPIC)
 _ASK: Final = int(Stranger.ASK)
 _UNWELCOME: Final = int(Stranger.UNWELCOME)
-_BAD_FLAG: Final = Rejected(Reason.NOT_ALLOWED, "the device_flag is negative or too large")
 _STRANGERS: Final = encode(Strangers())
 _REQUEST_MEMORY_HLC: Final = REQUEST_MEMORY_MS << HLC_COUNTER_BITS
 REQUESTS_FORGOTTEN_MAX: Final = 8
 """Maximum number of old request ids that one operation with a request id removes."""
-
-
-_Request = (
-    SetToken
-    | ClearToken
-    | SetUser
-    | UpsertChannel
-    | AddMembers
-    | RemoveMembers
-    | ChangeList
-    | DeleteMessages
-    | EraseUser
-    | MoveCursor
-    | BindCommands
-    | NoteCommands
-    | AcknowledgeCommands
-    | AppendEvent
-)
-"""Operations that somebody requested, usually over HTTP."""
-_StorageOperation = (
-    DerivePersonRule
-    | DeriveConversations
-    | Notified
-    | OutboxDone
-    | Seal
-    | Sealed
-    | Merge
-    | Erased
-    | Expire
-)
-"""Operations that storages create, and that can be applied again without harm."""
 
 
 Outcome = tuple[bytes, bytes | None]
@@ -137,14 +66,13 @@ Outcome = tuple[bytes, bytes | None]
 
 _decode_outbox: Final = msgspec.msgpack.Decoder(OutboxRow).decode
 _decode_remembered: Final = msgspec.msgpack.Decoder(Remembered).decode
-_NEVER: Final = (1 << 64) - 1
 _INDEX: Final = Struct(">Q")
 _DONE: Final[Outcome] = (encode(Done()), None)
 _STORED_QUIETLY: Final[Outcome] = (b"", b"")
 """Outcome of a message that was stored on a replica where nobody waits for the result."""
 
 
-class ChatState:
+class ChatState(Tables):
     """The applied state of one partition."""
 
     def __init__(
@@ -159,28 +87,9 @@ class ChatState:
     ) -> None:
         """Open the state of `partition`. `partitions` is the number of
         partitions in the cluster."""
-        self.partition = partition
-        self._partitions = partitions
-        self.view = view
-        self.keys = Keys(partition, install)
-        self.applied = read_applied(self.keys.applied, view)
+        super().__init__(partition, partitions, install, view, heads_max, segments, EXTRAS)
         self.notes = DigestNotes(digest_entries)
         self._digest_entries = digest_entries
-        self.heads = Heads(self.keys, view, heads_max)
-        self.sets = MemberSets(self.keys, view, heads_max)
-        self.users = Users(self.keys, view)
-        self.conversations = Conversations(self.keys, view, heads_max)
-        self.commands = Commands(self.keys, view, self.conversations)
-        self.senders = Senders(self.keys, view)
-        self.sealed = SealedMessages(partition, self.keys, view, segments)
-        self.deletions = Deletions(self.keys, view)
-        self.retention = Retention(self.keys, view)
-        self.messages = MessageRows(self.keys, view, self.sealed, self.deletions, self.retention)
-        self.followers = Followers(self.keys, view)
-        self.streams = Streams(self.keys, view, self.heads, self.sets, self.messages)
-        self._notice_rows = self._numbers_of(self.keys.notice(0), self.keys.notice(_NEVER))
-        """Log indexes of the rows `V`, ascending."""
-        self._outbox_rows = self._numbers_of(self.keys.outbox(0), self.keys.outbox(_NEVER))
         self._requests_forgotten = b""
         """The last row `Q` that was forgotten. A scan from an earlier key would make LevelDB step
         over all deleted rows."""
@@ -206,22 +115,9 @@ class ChatState:
             operation = decode_logged(payload)
         if isinstance(operation, SendMessage):
             return self._send(hlc, operation, payload, quiet)
-        if isinstance(
-            operation,
-            DerivePersonRule
-            | DeriveConversations
-            | Notified
-            | OutboxDone
-            | Seal
-            | Sealed
-            | Merge
-            | Erased
-            | Expire,
-        ):
-            self._apply_from_storage(operation)
+        if OPERATIONS[type(operation)].sender is not Sender.GATEWAY:
+            self._run_rule(operation)
             return _DONE
-        if isinstance(operation, Follow | FollowerMoved | Unfollow):
-            return self._without_notice(encode(self.followers.apply(index, operation)))
         result, notice = self._apply_once(index, hlc, operation)
         made = result if notice is None else result + notice
         self.applied.digest = fold(self.applied.digest, made)
@@ -271,13 +167,6 @@ class ChatState:
     def member_version(self, send: SendMessage) -> int:
         """Return the member version that a router must know before it pushes this message."""
         return self._audience(send).head.member_version
-
-    def membership(self, uid: str, channel_type: int, channel_id: str) -> Membership | None:
-        """Return how `uid` last joined or left the members who get the channel's messages. Return
-        None if `uid` never did, or belongs to the channel in any case."""
-        if not uid or uid in named_in(channel_type, channel_id):
-            return None
-        return self.sets.of_member(self.heads.find(*members_channel(channel_type, channel_id)), uid)
 
     def notice_again(self, index: int, hlc: int, payload: bytes) -> bytes | None:
         """Return the notice of an applied entry again, or None if nothing is left to tell."""
@@ -332,17 +221,16 @@ class ChatState:
         if isinstance(operation, SendMessage):
             first = self._stored(operation)
             return None if first is None else self._repeated_answer(operation, first)
-        if isinstance(operation, _StorageOperation | Follow | FollowerMoved | Unfollow):
-            return None
-        body = self.view.get(self.keys.request(operation.request_id))
-        if not operation.request_id or body is None:
+        request_id = _request_id_of(operation)
+        body = self.view.get(self.keys.request(request_id)) if request_id else None
+        if body is None:
             return None
         remembered = _decode_remembered(body)
         recent = self.applied.hlc - remembered.hlc < _REQUEST_MEMORY_HLC
         return remembered.result if recent else None
 
     def outbox_after(self, number: int, limit: int) -> list[tuple[int, OutboxRow]]:
-        start, stop = self.keys.outbox(number + 1), self.keys.outbox(_NEVER)
+        start, stop = self.keys.outbox(number + 1), self.keys.outbox(NUMBER_MAX)
         return [
             (self.keys.number_of(key), _decode_outbox(body))
             for key, body in self.view.scan(start, stop, limit=limit)
@@ -376,7 +264,7 @@ class ChatState:
         if log is base:
             self.senders.note(log, sender)
         if sequence == 1 and (
-            derived := first_message_reports(log, self.applied.index, self._partitions)
+            derived := first_message_reports(log, self.applied.index, self.partitions)
         ):
             self._put_outbox(derived)
         applied = self.applied
@@ -431,9 +319,9 @@ class ChatState:
 
     # ---- state changes ---------------------------------------------------------------------------
 
-    def _apply_once(self, index: int, hlc: int, operation: _Request) -> Outcome:
+    def _apply_once(self, index: int, hlc: int, operation: Operation) -> Outcome:
         """Apply an operation, or return the remembered result of its request id."""
-        request_id = operation.request_id
+        request_id = _request_id_of(operation)
         if not request_id:
             return self._apply_request(index, hlc, operation)
         key = self.keys.request(request_id)
@@ -458,132 +346,36 @@ class ChatState:
             self.view.delete(key)
             self.view.delete(self.keys.request(self.keys.request_of_age(key)))
 
-    def _apply_request(self, index: int, hlc: int, operation: _Request) -> Outcome:
-        result: Result = Done(index)
-        notice: Notice | None = None
-        changed: Rejected | Change | None = None
-        match operation:
-            case SetToken():
-                user = self.users.find(operation.uid)
-                if user is not None and user.ban:
-                    changed = Rejected(Reason.BANNED, "the user is banned")
-                elif is_flag(operation.device_flag):
-                    notice = self.users.set_token(index, operation)
-                else:
-                    changed = _BAD_FLAG
-            case ClearToken():
-                if operation.device_flag == EVERY_FLAG or is_flag(operation.device_flag):
-                    notice = self.users.clear_token(index, operation)
-                else:
-                    changed = _BAD_FLAG
-            case SetUser():
-                notice = self.users.set_bans(index, operation)
-            case UpsertChannel():
-                changed = upsert_channel(self.heads, operation)
-            case AddMembers():
-                changed = add_members(self.heads, self.sets, index, operation, self._partitions)
-            case RemoveMembers():
-                changed = remove_members(self.heads, self.sets, index, operation, self._partitions)
-            case ChangeList():
-                changed = change_list(self.heads, self.sets, index, operation)
-            case DeleteMessages():
-                self._delete_messages(hlc, operation)
-            case EraseUser():
-                notice = self._erase_user(index, hlc, operation)
-            case MoveCursor():
-                self.conversations.move(hlc, operation)
-            case BindCommands():
-                self.conversations.bind(operation)
-            case NoteCommands():
-                changed = self.commands.note(operation)
-            case AcknowledgeCommands():
-                self.commands.acknowledge(operation)
-            case AppendEvent():
-                result, notice = self.streams.append(index, hlc, operation)
-            case _:
-                assert_never(operation)
-        if isinstance(changed, Rejected):
-            result = changed
-        elif changed is not None:
-            notice = changed.notice
-            if changed.derived:
-                upto = self._put_outbox(changed.derived)
-                result = Done(index, upto)
-        if notice is None:
+    def _apply_request(self, index: int, hlc: int, operation: Operation) -> Outcome:
+        change = self._run_rule(operation)
+        upto = self._put_outbox(change.derived) if change.derived else 0
+        result = change.result or Done(index, upto)
+        if change.notice is None:
             return encode(result), None
-        body = encode(notice)
+        body = encode(change.notice)
         self.view.put(self.keys.notice(index), body)
-        self._notice_rows.append(index)
+        self.notice_rows.append(index)
         return encode(result), body
 
-    def _delete_messages(self, hlc: int, operation: DeleteMessages) -> None:
-        channel = self.heads.find(operation.channel_type, operation.channel_id)
-        last = channel.head.last_sequence
-        self.deletions.delete(
-            hlc, channel.chan16, [one for one in operation.sequences if 0 < one <= last]
-        )
-        if min(operation.upto, last) > 0:
-            self.deletions.delete_beginning(hlc, channel.chan16, min(operation.upto, last))
-        channel.newest = None
-
-    def _erase_user(self, index: int, hlc: int, operation: EraseUser) -> UserNotice | None:
-        uid = operation.uid
-        self.deletions.erase(hlc, uid)
-        self.heads.forget_newest()
-        if partition_of(route_key_of_user(uid), self._partitions) != self.partition:
-            return None
-        notice = self.users.clear_token(index, ClearToken(uid, EVERY_FLAG))
-        self.users.forget(uid)
-        self.conversations.forget(uid)
-        self.commands.forget(uid)
-        return notice
+    def _run_rule(self, operation: Operation) -> Change:
+        for hook in HOOKS_BEFORE[type(operation)]:
+            hook(self, operation)
+        made = RULE_OF[type(operation)](self, operation)
+        return Change(result=made) if made is None or isinstance(made, Result) else made
 
     def _put_outbox(self, derived: Sequence[Derived]) -> int:
         number = self.applied.outbox_last
         for route_key, operation in derived:
             number += 1
             self.view.put(self.keys.outbox(number), encode(OutboxRow(route_key, operation)))
-            self._outbox_rows.append(number)
+            self.outbox_rows.append(number)
         self.applied.outbox_last = number
         self.outbox_added = True
         return number
 
-    def _apply_from_storage(self, operation: _StorageOperation) -> None:
-        match operation:
-            case DerivePersonRule():
-                derive_rule(self.heads, operation)
-            case DeriveConversations():
-                self.conversations.derive(self.applied.hlc, operation)
-            case Notified(upto=upto):
-                self.applied.notified = max(self.applied.notified, upto)
-                self._delete(self._notice_rows, upto, self.keys.notice)
-            case OutboxDone(upto=upto):
-                self._delete(self._outbox_rows, upto, self.keys.outbox)
-            case Seal():
-                bounds = self.retention.expiry.bounds
-                if self.sealed.seal(self.applied.hlc, operation, bounds):
-                    self.applied.unsealed = 0
-            case Sealed():
-                self.sealed.finish(operation)
-            case Merge():
-                bounds = self.retention.expiry.bounds
-                self.sealed.merge(self.applied.hlc, operation, bounds)
-            case Expire():
-                self.retention.expire(operation.bounds)
-                self.heads.forget_newest()
-            case Erased():
-                self.sealed.erase(operation.upto)
-                for place in operation.streams:
-                    self.streams.rows.erase(place)
-            case _:
-                assert_never(operation)
 
-    def _delete(self, numbers: deque[int], upto: int, key_of: Callable[[int], bytes]) -> None:
-        while numbers and numbers[0] <= upto:
-            self.view.delete(key_of(numbers.popleft()))
-
-    def _numbers_of(self, start: bytes, stop: bytes) -> deque[int]:
-        return deque(self.keys.number_of(key) for key, _ in self.view.scan(start, stop))
+def _request_id_of(operation: Operation) -> bytes:
+    return getattr(operation, "request_id", b"")
 
 
 def _message_notice(

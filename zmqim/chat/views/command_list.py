@@ -11,10 +11,9 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from zmqim.chat.channels import members_channel
-from zmqim.chat.machine.rows.row_structs import ConversationRow
-from zmqim.chat.operations import CommandPlace
-from zmqim.chat.queries import CommandsWanted
-from zmqim.chat.results import MessageRow, PendingCommands
+from zmqim.chat.features.commands.model import CommandPlace, CommandsWanted, PendingCommands
+from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.messages.model import MessageRow
 
 Found = tuple[CommandsWanted, MessageRow]
 """The part of a `CommandsQuery` for one channel, and a command that it found."""

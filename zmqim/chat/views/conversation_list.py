@@ -6,9 +6,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from zmqim.chat.channels import named_in
-from zmqim.chat.machine.rows.row_structs import ConversationRow
-from zmqim.chat.queries import HeadWanted
-from zmqim.chat.results import HeadView
+from zmqim.chat.features.conversations.model import ConversationRow, HeadView, HeadWanted
 from zmqim.ids import HLC_COUNTER_BITS
 
 

@@ -116,7 +116,7 @@ def _advance_cursor(cursors: dict[int, int], event: PushedEvent) -> bool:
 
 
 def _packet(event: PushedEvent, channel_id: str, channel_type: int) -> Event:
-    from zmqim.chat.machine.streams.views import key_shown  # Takes 1 MB of memory.
+    from zmqim.chat.features.streams.views import key_shown  # Takes 1 MB of memory.
 
     data = EventData(
         event.client_msg_no,

@@ -2,7 +2,7 @@
 
 A client that was offline reads commands with /message/sync and acknowledges them with
 /message/syncack. In these calls, `message_seq` is not the position of a command in its channel, but
-among all commands of the person (`zmqim.chat.machine.shown_commands`).
+among all commands of the person (`zmqim.chat.features.commands.rows`).
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from zmqim import limits
 from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, named_in
 from zmqim.chat.codes import ChannelType, Reason
-from zmqim.chat.machine.rows.row_structs import ConversationRow
+from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.operations import (
     AcknowledgeCommands,
     BindCommands,

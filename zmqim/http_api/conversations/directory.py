@@ -17,7 +17,7 @@ from msgspec import Struct
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.encoding import encode
-from zmqim.chat.machine.rows.row_structs import ConversationRow, decode_conversation
+from zmqim.chat.features.conversations.model import ConversationRow, decode_conversation
 from zmqim.chat.operations import AcknowledgeCommands, BindCommands, MoveCursor, NoteCommands
 from zmqim.chat.queries import (
     CommandsQuery,

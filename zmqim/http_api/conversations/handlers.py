@@ -15,8 +15,8 @@ from zmqim import limits
 from zmqim.chat.channels import SYSTEM_UID, fault_of_name, peers_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
-from zmqim.chat.machine.rows.row_structs import ConversationRow
-from zmqim.chat.machine.streams.views import WITH_SNAPSHOTS
+from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.operations import DELETED_FLAG, MoveCursor, decode_send
 from zmqim.chat.results import HeadView, decode_head
 from zmqim.chat.views.conversation_list import (

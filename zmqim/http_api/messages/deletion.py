@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel, route_key_of_user
-from zmqim.chat.machine.rows.users import EVERY_FLAG
+from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.operations import ClearToken, DeleteMessages, EraseUser
 from zmqim.chat.queries import ErasureQuery, MessagesBy, OutboxQuery
 from zmqim.chat.results import Done, Erasure, MessagesFound

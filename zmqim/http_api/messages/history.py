@@ -10,7 +10,7 @@ import asyncio
 from typing import Final
 
 from zmqim import limits
-from zmqim.chat.machine.streams.views import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
+from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
 from zmqim.chat.queries import MessagesQuery
 from zmqim.gateway.stored_message import StoredMessage, channel_shown
 from zmqim.http_api.calls.dependencies import GivenJsonCache, GivenPartitions

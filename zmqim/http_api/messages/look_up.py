@@ -10,7 +10,7 @@ import asyncio
 
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_channel
-from zmqim.chat.machine.streams.views import WITH_SNAPSHOTS, size_of
+from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, size_of
 from zmqim.chat.queries import MessagesBy
 from zmqim.chat.results import MessageRow, MessagesFound, StreamView
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages

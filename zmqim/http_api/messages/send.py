@@ -1,7 +1,7 @@
 """The call that sends a message.
 
 Without `as_client`, a backend may write to every channel in the name of every user, unless the
-channel is banned or disbanded (`zmqim.chat.machine.permissions`).
+channel is banned or disbanded (`zmqim.chat.features.messages.permissions`).
 """
 
 from __future__ import annotations

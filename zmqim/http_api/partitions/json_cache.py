@@ -14,7 +14,7 @@ import msgspec
 from msgspec import Raw, Struct
 
 from zmqim import limits
-from zmqim.chat.machine.rows.row_structs import ConversationRow, decode_conversation
+from zmqim.chat.features.conversations.model import ConversationRow, decode_conversation
 from zmqim.chat.operations import decode_send
 from zmqim.chat.results import HeadView, StreamView, decode_head, decode_message
 from zmqim.chat.views.conversation_list import changed_at, is_listed, read_to, unread_of, version_of

@@ -6,9 +6,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
+from zmqim.chat.features.members.model import HeadRow, decode_head_row
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, PREFIX_BYTES
-from zmqim.chat.machine.rows.row_structs import HeadRow, decode_head_row
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import MessagesPage

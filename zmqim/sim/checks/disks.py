@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import Final
 
-from zmqim.chat.machine.rows.message_body import id_in, is_marker
+from zmqim.chat.features.messages.body import id_in, is_marker
 from zmqim.chat.machine.state import ChatState
 from zmqim.errors import SegmentDamaged
 from zmqim.segments.segment import Segment

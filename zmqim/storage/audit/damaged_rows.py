@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from zmqim.chat.features.members.model import decode_head_row
 from zmqim.chat.machine.rows.keys import CHAN_BYTES
-from zmqim.chat.machine.rows.row_structs import decode_head_row
 from zmqim.errors import DamagedData
 from zmqim.ring.partitions import ranges
 from zmqim.storage.audit.record import JOURNAL, SEGMENTS, SMALL_FILES, Place

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Final
 
 from zmqim.bus.messages import Item, ItemKind
-from zmqim.chat.machine.rows.row_structs import OutboxRow
+from zmqim.chat.features.partition.model import OutboxRow
 from zmqim.limits import REQUEST_RETRY_MS
 from zmqim.raft.peers import NEVER
 

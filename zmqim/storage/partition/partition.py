@@ -13,16 +13,19 @@ from contextlib import suppress
 from typing import Final
 
 from zmqim.bus.messages import NoticeItem, RoutedItem
+from zmqim.bus.replication import SEGMENTS_LOG_VERSION
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import Operation, SendMessage
 from zmqim.chat.queries import FollowQuery, Query
 from zmqim.chat.results import FollowedPage, MessageRow
+from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import HLC_COUNTER_BITS, NodeName
 from zmqim.limits import FOLLOWED_MESSAGES_MAX, FOLLOWED_PAGE_BYTES_MAX, MB
 from zmqim.raft.core import RaftCore
 from zmqim.raft.entry import CONFIG, OPERATION, Entry, decode_entry
+from zmqim.raft.groups import MultiRaft
 from zmqim.raft.replica_meta import ReplicaMeta
 from zmqim.storage.partition.bundles import Part
 from zmqim.storage.partition.notices import NoticeQueue
@@ -115,6 +118,13 @@ class Partition(Replica):
         self.fault = None
         self._last_notice = machine.applied.index
         super().restart(machine, meta, is_new=is_new)
+
+    def may_log(self, struct: type[Operation], multi_raft: MultiRaft) -> bool:
+        """Return True if all replicas know this kind of operation."""
+        version = OPERATIONS[struct].log_version
+        # A replica that is down cannot tell its version, but it knows the entries of the past.
+        used = SEGMENTS_LOG_VERSION if self.state.sealed.sealing.number else 0
+        return version <= used or multi_raft.know_log(self.partition, version)
 
     # ---- applying --------------------------------------------------------------------------------
 

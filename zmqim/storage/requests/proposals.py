@@ -17,16 +17,13 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind, NoticeItem, Outcome, OutcomeCode, RoutedItem
-from zmqim.bus.replication import SEGMENTS_LOG_VERSION
 from zmqim.chat.codes import Reason
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.messages.rows import TransientIds
 from zmqim.chat.machine.reading import answer
-from zmqim.chat.machine.rows.messages import TransientIds
+from zmqim.chat.machine.rule_book import LOOK_AHEAD_OF
 from zmqim.chat.notices import MessageNotice
 from zmqim.chat.operations import (
-    AppendEvent,
-    DeleteMessages,
-    EraseUser,
     SendMessage,
     decode_operation,
     decode_send,
@@ -41,6 +38,8 @@ from zmqim.chat.queries import (
     decode_query,
 )
 from zmqim.chat.results import Done, Rejected, Sent, UserRow
+from zmqim.chat.schema.catalog import OPERATIONS
+from zmqim.chat.schema.feature import Content
 from zmqim.errors import SegmentDamaged, WireError
 from zmqim.ids import HLC_COUNTER_BITS, NodeName
 from zmqim.limits import MB, READ_DEADLINE_MS
@@ -268,19 +267,16 @@ class Proposals:
         else:
             check_change(operation)
             check_route(operation, item.partition, self._partition_count)
-            if isinstance(operation, AppendEvent) and len(replica.raft.config.voters) == 1:
-                replica.state.streams.look_ahead(operation)
-            if isinstance(operation, DeleteMessages | EraseUser):
-                # After the first segment all replicas know these operations.
-                is_known = replica.state.sealed.sealing.number > 0
-                if not is_known and not self._multi_raft.know_log(
-                    item.partition, SEGMENTS_LOG_VERSION
-                ):
-                    self._refuse_write(replica, source, item, OutcomeCode.UNAVAILABLE)
-                    return
-                if replica.state.deletions.count >= DELETIONS_MAX:
-                    self._refuse_write(replica, source, item, OutcomeCode.BUSY)
-                    return
+            look_ahead = LOOK_AHEAD_OF.get(type(operation))
+            if look_ahead is not None and len(replica.raft.config.voters) == 1:
+                look_ahead(replica.state, operation)
+            if not replica.may_log(type(operation), self._multi_raft):
+                self._refuse_write(replica, source, item, OutcomeCode.UNAVAILABLE)
+                return
+            deletes = OPERATIONS[type(operation)].content is Content.DELETES
+            if deletes and replica.state.deletions.count >= DELETIONS_MAX:
+                self._refuse_write(replica, source, item, OutcomeCode.BUSY)
+                return
         index = replica.raft.propose(body, wall_ms)
         replica.operations[index] = operation
         replica.uncommitted += size

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from heapq import merge
 from typing import Final
 
-from zmqim.chat.machine.retention import Expiry
-from zmqim.chat.machine.rows.message_body import stamp_in
-from zmqim.chat.machine.sealed import SegmentTask, name_of
+from zmqim.chat.features.deletions.retention import Expiry
+from zmqim.chat.features.messages.body import stamp_in
+from zmqim.chat.features.sealing.rows import SegmentTask, name_of
 from zmqim.chat.machine.state import ChatState
 from zmqim.segments.layout import SegmentInfo
 from zmqim.segments.numbers import number_hash

@@ -1,4 +1,4 @@
-"""Finds the segments and streams that still have the content of deleted messages.
+"""Finds the segments and rows that still have the content of deleted messages.
 
 The leader of a partition searches its own files, a few blocks at a time. All replicas have the same
 segments, so the result is true for each of them.
@@ -9,14 +9,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from zmqim.chat.machine.rows.message_body import is_marker
+from zmqim.chat.features.messages.body import is_marker
+from zmqim.chat.machine.rows.declared import KeyValues
 from zmqim.chat.machine.state import ChatState
+from zmqim.chat.schema.catalog import DELETED_WITH_MESSAGE
+from zmqim.chat.schema.row_kinds import RowKind
 from zmqim.segments.segment import Segment
 
 BLOCKS_MAX: Final = 4
 """Maximum number of blocks that one step reads. This takes about 2 ms."""
 STREAM_ROWS_MAX: Final = 256
-"""Maximum number of streams that one step reads."""
+"""Maximum number of rows that one step reads."""
 ERASED_EVENTS_MAX: Final = 10_000
 """Number of events at which the found streams fill a log entry. The next entry
 gets further streams."""
@@ -25,7 +28,7 @@ gets further streams."""
 class ErasureSearch:
     """One search for the content of messages that were deleted up to the stamp `upto`.
 
-    With `upto` 0 only streams are searched. The search begins when the log entry `needed` is
+    With `upto` 0 only rows are searched. The search begins when the log entry `needed` is
     applied.
     """
 
@@ -36,8 +39,8 @@ class ErasureSearch:
         self.found: int | None = None
         """Number of a segment that must be written again."""
         self.streams: list[bytes] = []
-        """The streams that must be deleted, each as the `chan16` and the sequence of its
-        message."""
+        """The messages whose streams and other rows must be deleted, each as its `chan16` and its
+        sequence."""
         self.is_done = False
         self.left_out: set[int] = set()
         """Numbers of the segments that the search left out, because they were damaged."""
@@ -75,6 +78,8 @@ class ErasureSearch:
                     break  # A merge has replaced the segment, so its file may be gone.
             else:
                 self._clean.add(number)
+        for kind in DELETED_WITH_MESSAGE:
+            yield from self._search_rows(kind)
         yield from self._search_streams()
 
     def _next_segment(self) -> Segment | None:
@@ -96,6 +101,14 @@ class ErasureSearch:
             if not place % BLOCKS_MAX:
                 yield False
         yield False
+
+    def _search_rows(self, kind: RowKind) -> Iterator[bool]:
+        after: KeyValues = ()
+        while found := self.state.rows.scan(kind, (), STREAM_ROWS_MAX, after):
+            places = {values[0] + values[1].to_bytes(8, "big") for values, _ in found}
+            self.streams += [one for one in sorted(places) if self.state.messages.is_gone(one)]
+            after = tuple(found[-1][0])
+            yield False
 
     def _search_streams(self) -> Iterator[bool]:
         state = self.state

@@ -19,8 +19,10 @@ from collections.abc import Mapping
 from typing import Final
 
 from zmqim.chat.encoding import encode
-from zmqim.chat.operations import AppendEvent, FollowerMoved, Notified, SendMessage, decode_logged
+from zmqim.chat.operations import FollowerMoved, Notified, decode_logged
 from zmqim.chat.queries import FollowQuery
+from zmqim.chat.schema.catalog import OPERATIONS
+from zmqim.chat.schema.feature import Content
 from zmqim.errors import SegmentDamaged
 from zmqim.limits import FOLLOWED_PAGE_BYTES_MAX
 from zmqim.raft.entry import OPERATION, decode_entry
@@ -130,9 +132,9 @@ class OldEntries:
             return None
         bodies = self._journal.read(replica.partition, first, last, FOLLOWED_PAGE_BYTES_MAX)
         for entry in map(decode_entry, bodies):
-            if entry.kind == OPERATION and isinstance(
-                decode_logged(entry.payload), SendMessage | AppendEvent
-            ):
-                return entry.index
+            if entry.kind == OPERATION:
+                kind = OPERATIONS[type(decode_logged(entry.payload))]
+                if kind.content is Content.CARRIES:
+                    return entry.index
         unread = first + len(bodies)
         return unread if unread <= last else None

@@ -12,8 +12,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from zmqim.bus.replication import LOG_VERSION, SEGMENTS_LOG_VERSION
-from zmqim.chat.machine.retention import Expiry
+from zmqim.chat.features.deletions.retention import Expiry
 from zmqim.chat.operations import Erased, Expire, Merge, Seal
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import HLC_COUNTER_BITS
@@ -162,7 +161,7 @@ class Planner:
         Without `sources`, the operation gives up the open merge. No merge begins while a replica
         would not understand this.
         """
-        if not self._multi_raft.know_log(replica.partition, LOG_VERSION):
+        if not replica.may_log(Merge, self._multi_raft):
             return None
         if sources:
             if not self._may_merge:
@@ -179,7 +178,7 @@ class Planner:
         if not self._keep_ms or not self._is_steady or not state.applied.last_message_id:
             return None
         expiry, sealing = state.retention.expiry, state.sealed.sealing
-        if not sealing.number and not self._knows_segments(replica):
+        if not replica.may_log(Expire, self._multi_raft):
             return None
         wanted = Expiry(
             tuple(
@@ -256,11 +255,7 @@ class Planner:
                 size = max(size, self._rows.size_of(*state.keys.all_messages(b"")))
             if size < self._segment_bytes * DUE_SHARE:
                 return False
-        return sealing.number > 0 or self._knows_segments(replica)
-
-    def _knows_segments(self, replica: Partition) -> bool:
-        """Return True if the storages of all replicas know segments."""
-        return self._multi_raft.know_log(replica.partition, SEGMENTS_LOG_VERSION)
+        return replica.may_log(Seal, self._multi_raft)
 
 
 def in_turn(partitions: Mapping[int, Partition], last: int) -> list[Partition]:

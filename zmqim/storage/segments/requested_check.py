@@ -12,7 +12,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.machine.rows.row_structs import HeadRow
+from zmqim.chat.features.members.model import HeadRow
 from zmqim.errors import SegmentDamaged
 from zmqim.process import Control
 from zmqim.segments.segment import Segment

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from zmqim.chat.machine.sealed import SealedMessages
+from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.storage.partition.partition import Partition
 
 

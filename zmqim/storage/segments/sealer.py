@@ -1,10 +1,10 @@
 """Seals the partitions of a storage: logs what the planner decides, writes and merges segments,
 and deletes their rows.
 
-`zmqim.chat.machine.sealed` describes the steps. Each turn does at most one short step, so that
-messages do not wait long. Sealing, merging and searching take turns, because sealing never ends on
-a busy storage. A crash between two steps does no harm: the rows are deleted only when the file is
-durable, and the next start continues from the rows `G`.
+`zmqim.chat.features.sealing.rows` describes the steps. Each turn does at most one short step, so
+that messages do not wait long. Sealing, merging and searching take turns, because sealing never
+ends on a busy storage. A crash between two steps does no harm: the rows are deleted only when the
+file is durable, and the next start continues from the rows `G`.
 """
 
 from __future__ import annotations

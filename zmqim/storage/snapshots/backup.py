@@ -6,12 +6,7 @@ small page after the other, and copies the segment files. Meanwhile the storage 
 files. It ends a backup that takes longer than SNAPSHOT_AGE_MS_MAX, or whose command is silent for
 BACKUP_SILENCE_MS.
 
-Some rows are left out. They belong to this replica alone, or they follow from other rows:
-
-    K G         configuration and segments: the command gets the segments in another form
-    D           finds a message by its client_msg_no, and follows from the message
-    V           notices for routers and gateways, which a restored cluster does not have
-    M           messages that are also in a segment
+Each row kind declares whether a backup has it. Messages that are also in a segment are left out.
 
 Two rows have other bodies than in the store:
 
@@ -35,9 +30,13 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.machine.rows.keys import PREFIX_BYTES
-from zmqim.chat.machine.rows.message_body import stamp_in
-from zmqim.chat.machine.rows.row_structs import FollowerRow, Sealing
+from zmqim.chat.features.followers.model import FOLLOWER, FollowerRow
+from zmqim.chat.features.messages.body import stamp_in
+from zmqim.chat.features.messages.model import MESSAGE
+from zmqim.chat.features.sealing.model import Sealing
+from zmqim.chat.machine.rows.keys import PREFIX_BYTES, key_above
+from zmqim.chat.schema.catalog import backup_tags
+from zmqim.chat.schema.row_kinds import Backup
 from zmqim.errors import DamagedData, DiskError
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import SNAPSHOT_AGE_MS_MAX, SNAPSHOT_CHUNK_BYTES, SNAPSHOT_CHUNK_ROWS_MAX
@@ -52,13 +51,11 @@ BACKUP_SILENCE_MS = 60_000
 """Maximum time for which a storage keeps a backup open that nobody reads. When reached: `zmqim
 backup create` must begin anew."""
 
-TAGS: Final = b"CUBWSTNJYEXZLPRQM"
-"""The tags of the rows in a backup, in the order of the rows. The heads `C` come first, because
-they say to which channels the rows after them belong."""
+TAGS: Final = backup_tags(Backup.COPIED, Backup.CONVERTED, Backup.FOR_REPLAY)
 SETTLED_MS: Final = 60_000
 _SETTLED: Final = b"A"
-_MESSAGE: Final = b"M"
-_FOLLOWER: Final = b"Z"
+_MESSAGE: Final = MESSAGE.tag
+_FOLLOWER: Final = FOLLOWER.tag
 encode_rows: Final = msgspec.msgpack.Encoder().encode
 decode_follower: Final = msgspec.msgpack.Decoder(FollowerRow).decode
 NOTHING_SETTLED: Final = _SETTLED, encode_rows(0)
@@ -136,7 +133,7 @@ class PartitionReader:
         page: list[tuple[bytes, bytes]] = []
         rows_left, bytes_left = SNAPSHOT_CHUNK_ROWS_MAX, SNAPSHOT_CHUNK_BYTES
         while self.tag < len(TAGS):
-            stop = self.prefix + bytes((TAGS[self.tag] + 1,))
+            stop = key_above(self._first_key())
             found = rows.scan(self.next_key, stop, limit=rows_left, bytes_max=bytes_left)
             page += self._for_backup(found)
             rows_left -= len(found)
@@ -184,7 +181,7 @@ class PartitionReader:
         return self._stamp_of(index, journal)
 
     def _first_key(self) -> bytes:
-        return self.prefix + TAGS[self.tag : self.tag + 1]
+        return self.prefix + TAGS[self.tag] if self.tag < len(TAGS) else b""
 
 
 def gap_row(name: str, upto: int) -> tuple[bytes, bytes]:

@@ -11,10 +11,14 @@ from typing import Final
 
 import msgspec
 
+from zmqim.chat.features.followers.model import FOLLOWER, FollowerRow
+from zmqim.chat.features.messages.model import MESSAGE
+from zmqim.chat.features.sealing.rows import name_of
+from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys
-from zmqim.chat.machine.rows.row_structs import FollowerRow
-from zmqim.chat.machine.sealed import name_of
 from zmqim.chat.machine.state import ChatState
+from zmqim.chat.schema.catalog import kind_of_row
+from zmqim.errors import DamagedData
 from zmqim.limits import HEADS_CACHED_MAX
 from zmqim.raft.entry import OPERATION, Entry
 from zmqim.replicated.view import RowView
@@ -54,6 +58,7 @@ class BackupLoader:
     def add_rows(self, rows: Iterable[tuple[bytes, bytes]]) -> None:
         """Put rows of the backup, and the rows that follow from them."""
         keys, view = self._keys, self._view
+        declared = DeclaredRows(keys, view)
         for key, body in rows:
             tag = key[:1]
             if key == b"A":
@@ -62,13 +67,20 @@ class BackupLoader:
             if tag == b"A":
                 self.gaps[key[1:].decode()] = _decode_number(body)
                 continue
-            if tag == b"Z":
+            if tag == FOLLOWER.tag:
                 self.unconfirmed[key[1:].decode()] = _decode_number(body)
                 body = _encode(FollowerRow(0))
-            elif tag == b"M":
+            elif tag == MESSAGE.tag:
                 name = name_of(key[1 : CHAN_BYTES + 1], body)
                 view.put(keys.duplicate_tag + name, key[CHAN_BYTES + 1 :])
-            view.put(keys.prefix + key, body)
+            kind = kind_of_row(key)
+            if kind is None:
+                raise DamagedData(
+                    f"The backup has rows that this version does not know: {tag!r}.",
+                    path=f"partition {self._partition}",
+                    hint="Restore it with the version of zmqim that made it.",
+                )
+            declared.put_key(kind, key, body)
 
     def finish(self, applied: bytes, partitions: int) -> ChatState:
         """Return the state. `applied` is the encoded `Applied` of the backup, and `partitions` is

@@ -10,9 +10,9 @@ import pytest
 from helpers.cores.chat_partition import Partition
 
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason
+from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.messages.rows import NEWEST_BYTES_MAX
 from zmqim.chat.machine.rows.keys import channel_digest
-from zmqim.chat.machine.rows.messages import NEWEST_BYTES_MAX
-from zmqim.chat.machine.rows.row_structs import ConversationRow
 from zmqim.chat.operations import (
     AddMembers,
     BindCommands,

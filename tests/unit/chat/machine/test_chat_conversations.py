@@ -7,8 +7,8 @@ from helpers.cores.chat_partition import PARTITIONS, Partition
 
 from zmqim.chat.channels import person_channel_id, route_key_of_user
 from zmqim.chat.codes import ChannelType, MessageFlag
-from zmqim.chat.machine.rows.row_structs import ConversationRow
-from zmqim.chat.machine.unread import SENDERS_IN_HEAD
+from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.conversations.unread import SENDERS_IN_HEAD
 from zmqim.chat.operations import (
     AddMembers,
     DeriveConversations,

@@ -7,9 +7,10 @@ import pytest
 from helpers.cores.chat_partition import Partition
 from helpers.cores.storage_world import GROUP, message
 
-from zmqim.chat.machine.state import ChatState, read_applied
+from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import AddMembers, Operation
 from zmqim.limits import DIGEST_NOTES_KEPT
+from zmqim.replicated.applied import read_applied
 from zmqim.replicated.digest import DIGEST_MASK, DigestNotes, fold, fold_message
 from zmqim.replicated.view import RowView
 from zmqim.store.memory import MemoryRowStore

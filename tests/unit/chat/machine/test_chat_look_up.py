@@ -9,7 +9,7 @@ from helpers.cores.chat_partition import Partition
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.encoding import encode
-from zmqim.chat.machine import look_up
+from zmqim.chat.features.messages import look_up
 from zmqim.chat.operations import AddMembers, RemoveMembers, SendMessage
 from zmqim.chat.queries import MessagesBy, decode_query
 from zmqim.chat.results import MessagesFound, Sent

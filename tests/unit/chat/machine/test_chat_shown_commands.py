@@ -10,8 +10,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason
-from zmqim.chat.machine.conversations import TAKEN_RUNS_MAX
-from zmqim.chat.machine.shown_commands import PENDING_MAX
+from zmqim.chat.features.commands.rows import PENDING_MAX
+from zmqim.chat.features.conversations.rows import TAKEN_RUNS_MAX
 from zmqim.chat.operations import (
     AcknowledgeCommands,
     AddMembers,

@@ -4,7 +4,8 @@ same."""
 from __future__ import annotations
 
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.machine.rows.row_structs import ConversationRow, PendingCommand
+from zmqim.chat.features.commands.model import PendingCommand
+from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.operations import CommandPlace
 from zmqim.chat.queries import CommandsWanted
 from zmqim.chat.results import MessageRow, PendingCommands

@@ -13,7 +13,7 @@ from helpers.cores.http_rig import HttpRig
 from zmqim import limits
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.encoding import encode
-from zmqim.chat.machine.rows.row_structs import ConversationRow
+from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.operations import (
     AddMembers,
     AppendEvent,

@@ -24,7 +24,7 @@ from helpers.cores.storage_world import (
 from helpers.disks.descriptors import no_free_descriptor
 from helpers.disks.store_damage import add_unfinished_table, cut, flip_byte, newest_log, tables
 
-from zmqim.chat.machine.sealed import MERGED_TOGETHER
+from zmqim.chat.features.sealing.rows import MERGED_TOGETHER
 from zmqim.chat.results import Sent
 from zmqim.errors import SegmentDamaged
 from zmqim.limits import KB

@@ -12,8 +12,8 @@ from zmqim.bus.effects import Send
 from zmqim.bus.messages import OutcomeCode
 from zmqim.bus.replication import SnapshotChunk
 from zmqim.chat.codes import ChannelType, EventType
+from zmqim.chat.features.sealing.rows import name_of
 from zmqim.chat.machine.reading import answer
-from zmqim.chat.machine.sealed import name_of
 from zmqim.chat.operations import (
     STREAM_SETTING,
     AppendEvent,

@@ -68,7 +68,7 @@ def test_a_backup_has_exactly_the_rows_of_one_moment() -> None:
     assert settled == (b"A", encode(0)), "everything is younger than a minute"
     assert sorted(found) == wanted
     assert [key for key, _ in found if key[:1] == b"C"] == [key for key, _ in found][:1]
-    assert {key[0] for key, _ in kept} <= {*TAGS, *LEFT_OUT}
+    assert {key[0] for key, _ in kept} <= {*[tag[0] for tag in TAGS], *LEFT_OUT}
     assert all_pages(trio) == [settled, *found], "the first page begins anew"
 
 

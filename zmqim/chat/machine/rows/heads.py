@@ -10,9 +10,9 @@ from typing import Final
 
 import msgspec
 
+from zmqim.chat.features.members.model import HeadRow, PersonRule, decode_head_row
+from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.machine.rows.keys import Keys, channel_digest, probes
-from zmqim.chat.machine.rows.row_structs import HeadRow, PersonRule, decode_head_row
-from zmqim.chat.results import MessageRow
 from zmqim.replicated.view import RowView
 
 _encode: Final = msgspec.msgpack.Encoder().encode

@@ -1,36 +1,8 @@
 """Keys of the rows of one partition (docs/internals/storage.md).
 
-Every key is ``partition u16 | install u32 | tag | ...`` in big-endian, so that ranges sort:
-
-    A                        applied: index, term, clock, last message id, counters
-    K                        configuration of the group, and the index of its log entry
-    C chan16                 head of a channel, or of a person's lists
-    M chan16 seq8            message
-    D chan16 len4 uid number sequence of the message that `uid` sent under that client_msg_no
-    U chan16 uid             member, or the tombstone of one
-    B chan16 uid             deny list; W chan16 uid: allow list; same body as U
-    S uid                    a person's bans, and whether the person was ever erased
-    T len4 uid flag4         login token
-    R request id             first result of an operation with a request id
-    Q hlc8 request id        marks the row R of that request id, to find old ones by age
-    V index8                 a notice that is not about a message, until it is acknowledged
-    X number8                outbox
-    N len4 uid chan16        a person in a channel: member, cursors
-    J uid                    commands that a person was shown and has not acknowledged
-    E s chan16 seq8          stream of a message (seq8: the message's sequence)
-    E e chan16 seq8 number8  event of a stream
-    E i chan16 seq8 hash16   number of the event with that event id (xxh3_128)
-    E t chan16 seq8 key      snapshot of the lane `key`
-    E o chan16 seq8          a stream with an open lane
-    E n chan16 len4 client_msg_no uid  sequence of a message with a stream, by its sender
-    Y chan16 uid             last sequence of a sender who is no longer in the head
-    L m chan16 seq8          a deleted message; L b chan16 seq8: all messages up to this one
-    L u uid hlc8             all messages that this sender had sent at that time
-    P                        up to which stamps messages are too old to exist
-    Z name                   a follower of the log, and its position
-    G p                      how far messages are in segments
-    G s number8              a segment, as all replicas have it
-    G h number8              the storage has the file of this segment
+Every key is ``partition u16 | install u32 | tag | ...`` in big-endian, so that ranges sort. The
+`model.py` of each feature declares its row kinds. A new feature needs no method here
+(`zmqim.chat.machine.rows.declared`).
 
 `chan16` is the xxh3_128 hash of a channel's type and id, and of a flag for the command channel. So
 no client can choose an id that is the command channel of another channel. Hashes may collide. So a
@@ -46,6 +18,32 @@ from typing import Final
 
 from xxhash import xxh3_128_digest
 
+from zmqim.chat.features.commands.model import PENDING
+from zmqim.chat.features.conversations.model import CONVERSATION
+from zmqim.chat.features.deletions.model import DELETION, RETENTION
+from zmqim.chat.features.followers.model import FOLLOWER
+from zmqim.chat.features.members.model import ALLOWED, DENIED, HEAD, MEMBER
+from zmqim.chat.features.messages.model import DUPLICATE, MESSAGE, SENDER
+from zmqim.chat.features.partition.model import (
+    APPLIED,
+    CONFIG,
+    NOTICE,
+    OUTBOX,
+    REQUEST,
+    REQUEST_AGE,
+)
+from zmqim.chat.features.sealing.model import HELD_SEGMENT, SEALING, SEGMENT
+from zmqim.chat.features.streams.model import (
+    EVENT,
+    EVENT_ID,
+    LANE_SNAPSHOT,
+    OPEN_STREAM,
+    STREAM,
+    STREAM_NAME,
+)
+from zmqim.chat.features.users.model import TOKEN, USER
+from zmqim.chat.schema.row_kinds import CHAN_BYTES as CHAN_BYTES
+
 _PREFIX: Final = struct.Struct(">HI")
 _U32: Final = struct.Struct(">I")
 _U64: Final = struct.Struct(">Q")
@@ -54,12 +52,11 @@ _UID_END: Final = b"\xff"
 """A byte above every UTF-8 byte."""
 
 PREFIX_BYTES: Final = _PREFIX.size
-CHAN_BYTES: Final = 16
 DEVICE_FLAG_MAX: Final = 2**32 - 1
 """The largest device flag that fits into the key of a token."""
-MEMBER_TAG: Final = b"U"
-DENY_TAG: Final = b"B"
-ALLOW_TAG: Final = b"W"
+MEMBER_TAG: Final = MEMBER.tag
+DENY_TAG: Final = DENIED.tag
+ALLOW_TAG: Final = ALLOWED.tag
 DELETED: Final = b"m"
 ERASED: Final = b"u"
 """Kinds of rows `L`, for a deleted message and for all messages of an erased sender."""
@@ -68,6 +65,12 @@ ERASED: Final = b"u"
 def install_of(key: bytes) -> int:
     """Return the install number in the key of a row."""
     return int(_PREFIX.unpack_from(key)[1])
+
+
+def key_above(start: bytes) -> bytes:
+    """Return the lowest key after all keys that begin with `start`."""
+    start = start.rstrip(b"\xff")
+    return start[:-1] + bytes((start[-1] + 1,))
 
 
 def channel_digest(channel_type: int, channel_id: str, command: bool) -> bytes:
@@ -85,7 +88,7 @@ def probes(digest: bytes) -> Iterator[bytes]:
 
 
 class Keys:
-    """Makes the keys of one partition under one install number, for the rows that the module lists.
+    """Makes the keys of one partition under one install number.
 
     A key range (start, stop) has the keys with `start` <= key < `stop`. Some ranges begin after a
     given uid, chan16 or place. A place is a chan16 followed by a sequence of 8 bytes.
@@ -93,17 +96,21 @@ class Keys:
 
     def __init__(self, partition: int, install: int) -> None:
         self.prefix = _PREFIX.pack(partition, install)
-        self.applied = self.prefix + b"A"
-        self.config = self.prefix + b"K"
-        self.retention = self.prefix + b"P"
-        self.head_tag = self.prefix + b"C"
-        self.message_tag = self.prefix + b"M"
-        self.duplicate_tag = self.prefix + b"D"
+        self.applied = self.prefix + APPLIED.tag
+        self.config = self.prefix + CONFIG.tag
+        self.retention = self.prefix + RETENTION.tag
+        self.head_tag = self.prefix + HEAD.tag
+        self.message_tag = self.prefix + MESSAGE.tag
+        self.duplicate_tag = self.prefix + DUPLICATE.tag
 
     @property
     def stop(self) -> bytes:
         """The lowest key after all keys of this partition and install number."""
         return (int.from_bytes(self.prefix, "big") + 1).to_bytes(PREFIX_BYTES, "big")
+
+    def tagged(self, tag: bytes) -> tuple[bytes, bytes]:
+        """Return the key range of all rows with this tag."""
+        return self.prefix + tag, key_above(self.prefix + tag)
 
     def messages(self, chan16: bytes, first: int, last: int) -> tuple[bytes, bytes]:
         """Return the key range of the messages `first` to `last`, both inclusive."""
@@ -121,25 +128,25 @@ class Keys:
         return key[len(self.prefix) + 17 :].decode()
 
     def user(self, uid: str) -> bytes:
-        return self.prefix + b"S" + uid.encode()
+        return self.prefix + USER.tag + uid.encode()
 
     def token(self, uid: str, device_flag: int) -> bytes:
         name = uid.encode()
-        return self.prefix + b"T" + _U32.pack(len(name)) + name + _U32.pack(device_flag)
+        return self.prefix + TOKEN.tag + _U32.pack(len(name)) + name + _U32.pack(device_flag)
 
     def tokens(self, uid: str) -> tuple[bytes, bytes]:
         name = uid.encode()
-        start = self.prefix + b"T" + _U32.pack(len(name)) + name
+        start = self.prefix + TOKEN.tag + _U32.pack(len(name)) + name
         return start, start + b"\xff" * 5
 
     def request(self, request_id: bytes) -> bytes:
-        return self.prefix + b"R" + request_id
+        return self.prefix + REQUEST.tag + request_id
 
     def request_age(self, hlc: int, request_id: bytes) -> bytes:
-        return self.prefix + b"Q" + _U64.pack(hlc) + request_id
+        return self.prefix + REQUEST_AGE.tag + _U64.pack(hlc) + request_id
 
     def requests_before(self, hlc: int) -> tuple[bytes, bytes]:
-        return self.prefix + b"Q", self.prefix + b"Q" + _U64.pack(hlc)
+        return self.prefix + REQUEST_AGE.tag, self.prefix + REQUEST_AGE.tag + _U64.pack(hlc)
 
     def request_of_age(self, key: bytes) -> bytes:
         return key[len(self.prefix) + 9 :]
@@ -156,43 +163,43 @@ class Keys:
 
     def _conversations_of(self, uid: str) -> bytes:
         name = uid.encode()
-        return self.prefix + b"N" + _U32.pack(len(name)) + name
+        return self.prefix + CONVERSATION.tag + _U32.pack(len(name)) + name
 
     def pending(self, uid: str) -> bytes:
-        return self.prefix + b"J" + uid.encode()
+        return self.prefix + PENDING.tag + uid.encode()
 
     def sender(self, chan16: bytes, uid: str) -> bytes:
-        return self.prefix + b"Y" + chan16 + uid.encode()
+        return self.prefix + SENDER.tag + chan16 + uid.encode()
 
     def senders(self, chan16: bytes, behind: str | None) -> tuple[bytes, bytes]:
-        start = self.prefix + b"Y" + chan16
+        start = self.prefix + SENDER.tag + chan16
         return start if behind is None else start + behind.encode() + b"\0", start + _UID_END
 
     def sender_of(self, key: bytes) -> str:
         return key[len(self.prefix) + 1 + CHAN_BYTES :].decode()
 
     def stream(self, place: bytes) -> bytes:
-        return self.prefix + b"Es" + place
+        return self.prefix + STREAM.tag + place
 
     def streams(self, chan16: bytes, first: int, last: int) -> tuple[bytes, bytes]:
         """Return the key range of the streams of the messages `first` to `last`, both inclusive."""
-        start = self.prefix + b"Es" + chan16
+        start = self.prefix + STREAM.tag + chan16
         return start + _U64.pack(first), start + _U64.pack(last + 1)
 
     def event(self, place: bytes, number: int) -> bytes:
-        return self.prefix + b"Ee" + place + _U64.pack(number)
+        return self.prefix + EVENT.tag + place + _U64.pack(number)
 
     def event_by_id(self, place: bytes, event_id: str) -> bytes:
-        return self.prefix + b"Ei" + place + xxh3_128_digest(event_id.encode())
+        return self.prefix + EVENT_ID.tag + place + xxh3_128_digest(event_id.encode())
 
     def lane_snapshot(self, place: bytes, event_key: str) -> bytes:
-        return self.prefix + b"Et" + place + event_key.encode()
+        return self.prefix + LANE_SNAPSHOT.tag + place + event_key.encode()
 
     def open_stream(self, place: bytes) -> bytes:
-        return self.prefix + b"Eo" + place
+        return self.prefix + OPEN_STREAM.tag + place
 
     def open_streams(self, chan16: bytes) -> tuple[bytes, bytes]:
-        start = self.prefix + b"Eo" + chan16
+        start = self.prefix + OPEN_STREAM.tag + chan16
         return start, start + b"\xff" * (_U64.size + 1)
 
     def place_of_stream(self, key: bytes) -> bytes:
@@ -207,37 +214,37 @@ class Keys:
 
     def _streams_named(self, chan16: bytes, client_msg_no: str) -> bytes:
         name = client_msg_no.encode()
-        return self.prefix + b"En" + chan16 + _U32.pack(len(name)) + name
+        return self.prefix + STREAM_NAME.tag + chan16 + _U32.pack(len(name)) + name
 
     def notice(self, index: int) -> bytes:
-        return self.prefix + b"V" + _U64.pack(index)
+        return self.prefix + NOTICE.tag + _U64.pack(index)
 
     def outbox(self, number: int) -> bytes:
-        return self.prefix + b"X" + _U64.pack(number)
+        return self.prefix + OUTBOX.tag + _U64.pack(number)
 
     def follower(self, name: str) -> bytes:
-        return self.prefix + b"Z" + name.encode()
+        return self.prefix + FOLLOWER.tag + name.encode()
 
     def followers(self) -> tuple[bytes, bytes]:
-        return self.prefix + b"Z", self.prefix + b"Z\xff"
+        return self.tagged(FOLLOWER.tag)
 
     def follower_of(self, key: bytes) -> str:
         return key[len(self.prefix) + 1 :].decode()
 
     def deleted_message(self, chan16: bytes, sequence: int) -> bytes:
-        return self.prefix + b"L" + DELETED + chan16 + _U64.pack(sequence)
+        return self.prefix + DELETION.tag + DELETED + chan16 + _U64.pack(sequence)
 
     def deleted_beginning(self, chan16: bytes, upto: int) -> bytes:
-        return self.prefix + b"Lb" + chan16 + _U64.pack(upto)
+        return self.prefix + DELETION.tag + b"b" + chan16 + _U64.pack(upto)
 
     def erased_sender(self, uid: str, hlc: int) -> bytes:
-        return self.prefix + b"L" + ERASED + uid.encode() + _U64.pack(hlc)
+        return self.prefix + DELETION.tag + ERASED + uid.encode() + _U64.pack(hlc)
 
     def erased_sender_of(self, key: bytes) -> str:
         return key[len(self.prefix) + 2 : -_U64.size].decode()
 
     def deletions(self) -> tuple[bytes, bytes]:
-        return self.prefix + b"L", self.prefix + b"M"
+        return self.tagged(DELETION.tag)
 
     def kind_of_deletion(self, key: bytes) -> bytes:
         """Return the letter after `L` in the key of a deletion."""
@@ -245,31 +252,32 @@ class Keys:
         return key[start : start + 1]
 
     def all_streams(self, after: bytes) -> tuple[bytes, bytes]:
-        start = self.prefix + b"Es"
-        return start + after + b"\0" if after else start, self.prefix + b"Et"
+        start = self.prefix + STREAM.tag
+        return start + after + b"\0" if after else start, key_above(start)
 
     def rows_of_stream(self, place: bytes) -> list[tuple[bytes, bytes]]:
-        starts = [self.prefix + b"E" + kind + place for kind in (b"e", b"i", b"t")]
+        starts = [self.prefix + kind.tag + place for kind in (EVENT, EVENT_ID, LANE_SNAPSHOT)]
         return [(start, start + b"\xff" * 17) for start in starts]
 
     @property
     def sealing(self) -> bytes:
-        return self.prefix + b"Gp"
+        return self.prefix + SEALING.tag
 
     def segment(self, number: int) -> bytes:
-        return self.prefix + b"Gs" + _U64.pack(number)
+        return self.prefix + SEGMENT.tag + _U64.pack(number)
 
     def segments(self) -> tuple[bytes, bytes]:
-        return self.prefix + b"Gs", self.prefix + b"Gt"
+        return self.tagged(SEGMENT.tag)
 
     def held_segment(self, number: int) -> bytes:
-        return self.prefix + b"Gh" + _U64.pack(number)
+        return self.prefix + HELD_SEGMENT.tag + _U64.pack(number)
 
     def held_segments(self) -> tuple[bytes, bytes]:
-        return self.prefix + b"Gh", self.prefix + b"Gi"
+        return self.tagged(HELD_SEGMENT.tag)
 
     def all_messages(self, after: bytes) -> tuple[bytes, bytes]:
-        return self.message_tag + after + b"\0" if after else self.message_tag, self.prefix + b"N"
+        start = self.message_tag
+        return start + after + b"\0" if after else start, key_above(start)
 
     def number_of(self, key: bytes) -> int:
         """Return the number at the end of an outbox or notice key."""

@@ -14,7 +14,7 @@ from __future__ import annotations
 from typing import Any, Final
 
 from zmqim.chat.codes import EventType
-from zmqim.chat.machine.streams.snapshots import ENDING
+from zmqim.chat.features.streams.snapshots import ENDING
 from zmqim.limits import STREAM_ERROR_CHARACTERS_MAX
 
 _END_REASON_MAX: Final = 2**31 - 1

@@ -12,7 +12,7 @@ from xxhash import xxh3_64_hexdigest
 from zmqim import limits
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel
 from zmqim.chat.codes import PUBLIC, ChannelType, EventType
-from zmqim.chat.machine.streams.views import key_shown
+from zmqim.chat.features.streams.views import key_shown
 from zmqim.chat.operations import AppendEvent
 from zmqim.chat.queries import EventsQuery, MessagesBy
 from zmqim.chat.results import EventAppended, EventRefused, EventsPage, EventView, Rejected

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from zmqim.bus.messages import Notices
+from zmqim.chat.features.streams.rows import BROKEN_PAYLOAD
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.state import ChatState
-from zmqim.chat.machine.streams.rows import BROKEN_PAYLOAD
 from zmqim.chat.notices import EventNotice, PushedEvents, decode_notice, decode_pushed
 from zmqim.chat.operations import DELETED_FLAG, decode_send
 from zmqim.chat.queries import MessagesBy

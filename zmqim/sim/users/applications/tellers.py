@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import EventType, StreamStatus
-from zmqim.chat.machine.streams.views import WITH_SNAPSHOTS
+from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.operations import DELETED_FLAG, STREAM_SETTING, AppendEvent, decode_send
 from zmqim.chat.queries import EventsQuery, MessagesQuery
 from zmqim.chat.results import (

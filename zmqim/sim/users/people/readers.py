@@ -10,7 +10,7 @@ from collections.abc import Generator
 
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import MessageFlag
-from zmqim.chat.machine.rows.row_structs import ConversationRow
+from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.operations import AcknowledgeCommands, MoveCursor, NoteCommands, Operation
 from zmqim.chat.queries import (
     CommandsQuery,

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from zmqim.chat.codes import EventType
-from zmqim.chat.machine.streams.snapshots import DEPTH_MAX, end_of, fault_of, snapshot_after
+from zmqim.chat.features.streams.snapshots import DEPTH_MAX, end_of, fault_of, snapshot_after
 
 OPEN, DELTA, SNAPSHOT, CLOSE = (
     EventType.OPEN,

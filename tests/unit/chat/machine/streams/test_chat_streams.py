@@ -13,8 +13,8 @@ from msgspec.structs import replace
 from zmqim.chat.channels import person_channel_id, route_key_of_channel
 from zmqim.chat.codes import EventType, Reason, StreamStatus
 from zmqim.chat.encoding import encode
-from zmqim.chat.machine.streams.events import OPEN_STREAMS_MAX, STREAM_LANES_MAX, STREAMS_ENDED_MAX
-from zmqim.chat.machine.streams.rows import BROKEN
+from zmqim.chat.features.streams.events import OPEN_STREAMS_MAX, STREAM_LANES_MAX, STREAMS_ENDED_MAX
+from zmqim.chat.features.streams.rows import BROKEN
 from zmqim.chat.notices import EventNotice, PushedEvents, decode_pushed
 from zmqim.chat.operations import (
     STREAM_SETTING,

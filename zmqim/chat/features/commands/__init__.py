@@ -1,0 +1,1 @@
+"""Commands: messages for programs, which each user receives once."""

@@ -1,0 +1,170 @@
+"""Rows, operations and queries of commands."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.features.messages.model import MessageRow
+from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids, no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.limits import COMMANDS_SHOWN_MAX, HEADS_PER_QUERY_MAX
+
+PENDING: Final = RowKind(
+    b"J", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+)
+
+
+class PendingCommand(msgspec.Struct, array_like=True, frozen=True):
+    """A command that a person was shown under `number` and has not acknowledged."""
+
+    number: int
+    channel_type: int
+    channel_id: str
+    sequence: int
+
+
+class PendingRow(msgspec.Struct, array_like=True, frozen=True):
+    """Row `J`: the commands that a person was shown and has not acknowledged, ascending."""
+
+    last_number: int = 0
+    commands: list[PendingCommand] = msgspec.field(default_factory=list)
+
+
+class CommandPlace(Value, frozen=True):
+    """Place of a command message: its channel and its sequence there."""
+
+    channel_type: int
+    channel_id: str
+    sequence: int
+
+
+class NoteCommands(Operation, tag=42, frozen=True):
+    """Record that `uid` is shown these commands, and number them from `after` + 1 on.
+
+    The operation is rejected if `after` is no longer the last number.
+    """
+
+    uid: str
+    after: int
+    commands: list[CommandPlace]
+    request_id: bytes = b""
+
+
+class AcknowledgeCommands(Operation, tag=43, frozen=True):
+    """Record that `uid` has received the commands with numbers up to
+    `upto`, and the `pushed` ones."""
+
+    uid: str
+    upto: int
+    request_id: bytes = b""
+    pushed: list[CommandPlace] = msgspec.field(default_factory=list)
+
+
+class BindCommands(Operation, tag=44, frozen=True):
+    """Subscribe `uid` to the commands of a channel above `sequence`, or end this subscription.
+
+    Members need no subscription.
+    """
+
+    uid: str
+    channel_type: int
+    channel_id: str
+    bound: bool
+    sequence: int = 0
+    request_id: bytes = b""
+
+
+class CommandsWanted(Value, frozen=True):
+    """One channel of a `CommandsQuery`: the commands above the sequence
+    `above`, without the runs `taken`.
+
+    A run is (first, last), and runs ascend. The answer has no command from after the removal of
+    the member `uid`.
+    """
+
+    channel_type: int
+    channel_id: str
+    above: int
+    taken: list[tuple[int, int]] = msgspec.field(default_factory=list)
+    uid: str = ""
+
+
+class CommandsQuery(Query, tag=22, frozen=True):
+    """Read the oldest commands of several channels, up to `limit` for
+    each. Answer: `CommandsPage`."""
+
+    channels: list[CommandsWanted]
+    limit: int = 200
+
+
+class PendingQuery(Query, tag=23, frozen=True):
+    """Read the commands that `uid` was shown and has not acknowledged.
+    Answer: `PendingCommands`."""
+
+    uid: str
+
+
+class CommandsOf(Value, frozen=True):
+    """Commands of one channel, ascending. `last_sequence` is that of the channel's last command."""
+
+    last_sequence: int
+    messages: list[MessageRow]
+
+
+class CommandsPage(Result, tag=22, frozen=True):
+    """The answer for the first channels of a `CommandsQuery`, as many as fit."""
+
+    channels: list[CommandsOf]
+
+
+class PendingCommands(Result, tag=23, frozen=True):
+    """The commands that a person was shown and has not acknowledged.
+
+    `last_number` is the last number that a command got.
+    """
+
+    last_number: int
+    commands: list[PendingCommand]
+
+
+def _check_places(operation: NoteCommands | AcknowledgeCommands) -> None:
+    places = operation.commands if isinstance(operation, NoteCommands) else operation.pushed
+    check_count(places, COMMANDS_SHOWN_MAX, "commands in one operation")
+    for place in places:
+        check_channel_type(place.channel_type)
+        check_ids(place)
+
+
+def _check_binding(operation: BindCommands) -> None:
+    check_channel_type(operation.channel_type)
+
+
+def _check_channels(query: CommandsQuery) -> None:
+    check_count(query.channels, HEADS_PER_QUERY_MAX, "channels in one query")
+
+
+FEATURE: Final = Feature(
+    rows=[PENDING],
+    operations=[
+        OperationKind(
+            NoteCommands, Sender.GATEWAY, Route.USER, Content.NONE, _check_places, log_version=0
+        ),
+        OperationKind(
+            AcknowledgeCommands,
+            Sender.GATEWAY,
+            Route.USER,
+            Content.NONE,
+            _check_places,
+            log_version=0,
+        ),
+        OperationKind(
+            BindCommands, Sender.GATEWAY, Route.USER, Content.NONE, _check_binding, log_version=0
+        ),
+    ],
+    queries=[QueryKind(CommandsQuery, _check_channels), QueryKind(PendingQuery, no_check)],
+    results=[CommandsPage, PendingCommands],
+)

@@ -1,0 +1,1 @@
+"""The conversations of each user, with read positions and unread counts."""

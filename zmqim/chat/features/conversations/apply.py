@@ -1,0 +1,95 @@
+"""Rules of conversations, and the latest state of their channels."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.conversations.model import (
+    ConversationsQuery,
+    DeriveConversations,
+    HeadsPage,
+    HeadsQuery,
+    HeadView,
+    HeadWanted,
+    MoveCursor,
+    PackedConversations,
+)
+from zmqim.chat.features.conversations.unread import floor_leaving, unread_behind
+from zmqim.chat.features.deletions.model import EraseUser
+from zmqim.chat.features.messages.rows import announces_stream, size_of_messages
+from zmqim.chat.features.streams.model import StreamView
+from zmqim.chat.features.streams.views import last_event_hlc, size_of, with_streams
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.limits import CONVERSATIONS_PAGE_MAX, PULL_BYTES_MAX
+
+
+def _derive(state: Tables, operation: DeriveConversations) -> None:
+    state.conversations.derive(state.applied.hlc, operation)
+
+
+def _move(state: Tables, operation: MoveCursor) -> None:
+    state.conversations.move(state.applied.hlc, operation)
+
+
+def _uncache(state: Tables, operation: EraseUser) -> None:
+    state.conversations.uncache(operation.uid)
+
+
+def _conversations(state: Tables, query: ConversationsQuery, hlc: int) -> PackedConversations:
+    limit = max(1, min(query.limit, CONVERSATIONS_PAGE_MAX))
+    rows, following = state.conversations.page(query.uid, query.after, limit)
+    return PackedConversations(rows, following, state.applied.hlc)
+
+
+def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
+    heads: list[HeadView] = []
+    room = PULL_BYTES_MAX
+    for wanted in query.channels:
+        view, size = _head(state, query.uid, wanted, hlc)
+        room -= size
+        if room < 0 and heads:
+            break
+        heads.append(view)
+    return HeadsPage(heads, state.applied.hlc)
+
+
+def _head(state: Tables, uid: str, wanted: HeadWanted, hlc: int) -> tuple[HeadView, int]:
+    """Return the channel as `uid` sees it, and the size of the answer's messages and streams."""
+    channel = state.heads.find(wanted.channel_type, wanted.channel_id)
+    last = channel.head.last_sequence
+    sent = state.senders.last(channel, uid)
+    visible, leaving = state.visible_to(uid, channel), wanted.leaving
+    read_to = floor_leaving(state.messages, channel, leaving, visible) if leaving >= 0 else 0
+    if visible < last:
+        # The person was removed, but the person's own row may still list the channel.
+        return HeadView(0, 0, 0, sent, [], read_to), 0
+    floor = max(wanted.floor, sent)
+    unread = unread_behind(state.messages, channel, floor)
+    newest = state.messages.newest(channel)
+    if newest is None:
+        return HeadView(0, 0, unread, sent, []), 0
+    first, mode = max(wanted.above + 1, last - wanted.messages + 1, 1), wanted.streams
+    if first == last:
+        messages, size, announced = [newest.row], newest.size, newest.announces_stream
+    else:
+        messages = state.messages.run(channel, first, last, down=True, bytes_max=PULL_BYTES_MAX)
+        size = size_of_messages(messages)
+        announced = mode != 0 and any(announces_stream(message) for message in messages)
+    shown = state.with_extras(channel, messages, uid, down=True)
+    if shown is not messages:
+        messages, size = shown, size_of_messages(shown)
+    streams: list[StreamView] = []
+    streams_hlc = 0
+    if mode != 0 and (announced or newest.announces_stream):
+        streams_hlc = last_event_hlc(state, channel, messages or [newest.row])
+        messages, streams = with_streams(state, channel, messages, uid, mode, hlc, down=True)
+        size = size_of_messages(messages) + sum([size_of(stream) for stream in streams])
+    return HeadView(last, newest.hlc, unread, sent, messages, read_to, streams, streams_hlc), size
+
+
+RULES: Final = Rules(
+    operations={DeriveConversations: _derive, MoveCursor: _move},
+    queries={ConversationsQuery: _conversations, HeadsQuery: _heads},
+    before={EraseUser: _uncache},
+)

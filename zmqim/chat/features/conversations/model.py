@@ -1,0 +1,219 @@
+"""Rows, operations and queries of conversations."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.features.messages.model import MessageRow
+from zmqim.chat.features.streams.model import StreamView
+from zmqim.chat.schema.checks import check_channel_type, check_count, no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.limits import HEADS_PER_QUERY_MAX, MEMBERS_PER_ENTRY_MAX
+
+CONVERSATION: Final = RowKind(
+    b"N", (Part.USER, Part.CHANNEL), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+)
+
+
+class ConversationRow(msgspec.Struct, array_like=True, frozen=True, gc=False):
+    """Row `N`: a person in a channel (`zmqim.chat.features.conversations.rows`).
+
+    - `joined`: last sequence of the channel when the person joined.
+    - `read` and `deleted`: sequences up to which the person read and deleted the channel.
+    - `marked_count`: number of messages that the person marked as unread when `read` was
+      `marked_at`.
+    - `version`: log index, in the channel's partition, of the entry by which the person last joined
+      or left.
+    - `hlc`: stamp of the last change of this row, except changes about commands.
+    """
+
+    channel_type: int
+    channel_id: str
+    present: bool = False
+    version: int = 0
+    joined: int = 0
+    read: int = 0
+    deleted: int = 0
+    marked_count: int = 0
+    marked_at: int = 0
+    hlc: int = 0
+    joined_commands: int = 0
+    read_commands: int = 0
+    bound: bool = False
+    """True if the person gets the channel's commands without being a member."""
+    taken: list[tuple[int, int]] = msgspec.field(default_factory=list)
+    """Runs (first, last) of received commands above `read_commands`, ascending."""
+
+
+decode_conversation: Final = msgspec.msgpack.Decoder(ConversationRow).decode
+
+
+class DeriveConversations(Operation, tag=40, frozen=True):
+    """Record that `uids` joined or left the channel. All of these uids live in one partition.
+
+    The channel's partition sends this operation. `version` is the log index there. An older or
+    equal `version` changes nothing. `sequence` and `commands` are the last sequences at the time
+    of the change.
+    """
+
+    channel_type: int
+    channel_id: str
+    uids: list[str]
+    present: bool
+    version: int
+    sequence: int
+    commands: int = 0
+
+
+class MoveCursor(Operation, tag=41, frozen=True):
+    """Move the positions up to which `uid` has read and deleted a
+    channel. Positions never move back.
+
+    `marked_count` marks that many messages as unread until the person reads on. -1
+    leaves the mark as it is. `listed` adds the channel to the person's conversations,
+    even if the person is not a member.
+    """
+
+    uid: str
+    channel_type: int
+    channel_id: str
+    read: int = 0
+    deleted: int = 0
+    marked_count: int = -1
+    listed: bool = False
+    request_id: bytes = b""
+
+
+class ConversationsQuery(Query, tag=20, frozen=True):
+    """Read a page of the conversations of `uid`. Answer: `ConversationsPage`.
+
+    `after` is `next` of the page before, or empty.
+    """
+
+    uid: str
+    after: bytes = b""
+    limit: int = 1_000
+
+
+class HeadWanted(Value, frozen=True):
+    """One channel of a `HeadsQuery`.
+
+    - `floor`: the answer counts the unread messages after this sequence.
+    - `above` and `messages`: the answer has the newest messages above the sequence `above`, at most
+      `messages` of them.
+    - `leaving`: if it is not -1, the answer says up to which sequence the person must read so that
+      `leaving` messages stay unread.
+    - `streams`: as in `MessagesQuery`.
+    """
+
+    channel_type: int
+    channel_id: str
+    floor: int
+    above: int = 0
+    messages: int = 0
+    leaving: int = -1
+    streams: int = 0
+
+
+class HeadsQuery(Query, tag=21, frozen=True):
+    """Read the latest state of several channels as `uid` sees them. Answer: `HeadsPage`."""
+
+    uid: str
+    channels: list[HeadWanted]
+
+
+class ConversationsPage(Result, tag=20, frozen=True):
+    """A page of a person's conversations. `next` is the place where the next page
+    starts, or empty at the end.
+
+    No later change of a conversation in this partition gets an `hlc` below `promise`.
+    """
+
+    rows: list[ConversationRow]
+    next: bytes
+    promise: int
+
+
+class PackedConversations(Result, tag=20, frozen=True):
+    """A `ConversationsPage` with the rows as they are stored."""
+
+    rows: list[msgspec.Raw]
+    next: bytes
+    promise: int
+
+
+class HeadView(Value, frozen=True):
+    """The latest state of a channel as a person sees it.
+
+    `last_hlc` is the stamp of the channel's newest message. `sent` is the sequence of the person's
+    own last message. `read_to` is the answer to `HeadWanted.leaving`.
+    """
+
+    last_sequence: int
+    last_hlc: int
+    unread: int
+    sent: int
+    messages: list[MessageRow]
+    read_to: int = 0
+    streams: list[StreamView] = msgspec.field(default_factory=list)
+    """Streams of these messages, if the query asked for them."""
+    streams_hlc: int = 0
+    """Stamp of the last event of these messages or of the newest message, if the query asked for
+    streams."""
+
+
+decode_head: Final = msgspec.msgpack.Decoder(HeadView).decode
+
+
+class HeadsPage(Result, tag=21, frozen=True):
+    """The answer for the first channels of a `HeadsQuery`, as many as fit.
+
+    No later message in this partition gets an `hlc` below `promise`.
+    """
+
+    heads: list[HeadView]
+    promise: int
+
+
+class PackedHeads(Result, tag=21, frozen=True):
+    """A `HeadsPage` whose heads are still encoded, so that a reader can skip known ones."""
+
+    heads: list[msgspec.Raw]
+    promise: int
+
+
+def _check_report(operation: DeriveConversations) -> None:
+    check_count(operation.uids, MEMBERS_PER_ENTRY_MAX, "uids in one operation")
+    check_channel_type(operation.channel_type)
+
+
+def _check_cursor(operation: MoveCursor) -> None:
+    check_channel_type(operation.channel_type)
+
+
+def _check_heads(query: HeadsQuery) -> None:
+    check_count(query.channels, HEADS_PER_QUERY_MAX, "channels in one query")
+
+
+FEATURE: Final = Feature(
+    rows=[CONVERSATION],
+    operations=[
+        OperationKind(
+            DeriveConversations,
+            Sender.PARTITION,
+            Route.ANY,
+            Content.NONE,
+            _check_report,
+            log_version=0,
+        ),
+        OperationKind(
+            MoveCursor, Sender.GATEWAY, Route.USER, Content.NONE, _check_cursor, log_version=0
+        ),
+    ],
+    queries=[QueryKind(ConversationsQuery, no_check), QueryKind(HeadsQuery, _check_heads)],
+    results=[ConversationsPage, HeadsPage],
+)

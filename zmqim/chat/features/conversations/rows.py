@@ -1,0 +1,245 @@
+"""A person's conversations: the channels of the person, and how far the person has
+read each of them.
+
+The rows are in the person's partition, one for each channel. The person's requests move the
+positions (`MoveCursor`). The outbox of the channel's partition reports when the person joined or
+left (`membership_reports`). So a message does not write a row for each of its receivers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from msgspec import Raw
+from msgspec.structs import replace
+
+from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, named_in, route_key_of_user
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.commands.model import BindCommands
+from zmqim.chat.features.conversations.model import (
+    ConversationRow,
+    DeriveConversations,
+    MoveCursor,
+    decode_conversation,
+)
+from zmqim.chat.features.partition.model import Derived
+from zmqim.chat.machine.rows.heads import Channel, Heads
+from zmqim.chat.machine.rows.keys import Keys, channel_digest, probes
+from zmqim.limits import MEMBERS_PER_ENTRY_MAX
+from zmqim.replicated.view import RowView
+from zmqim.ring.partitions import partition_of
+
+TAKEN_RUNS_MAX: Final = 64
+"""Maximum number of runs (first, last) of received commands that are stored for a person in a
+channel. When reached: the lowest run is forgotten, and its commands are shown once more."""
+
+
+class Conversations:
+    """The conversations of all people in one partition."""
+
+    def __init__(self, keys: Keys, view: RowView, cached_max: int) -> None:
+        """Cache at most `cached_max` rows. When reached: the cache is emptied."""
+        self._keys = keys
+        self._view = view
+        self._cached_max = cached_max
+        self._cached: dict[str, list[Raw]] = {}
+        """All rows of a person, by uid, until one of these rows changes."""
+        self._cached_rows = 0
+
+    def get(self, uid: str, channel_type: int, channel_id: str) -> ConversationRow:
+        """Return the row that `uid` has for this channel, or an empty row."""
+        return self._find(uid, channel_type, channel_id)[1]
+
+    def page(self, uid: str, after: bytes, limit: int) -> tuple[list[Raw], bytes]:
+        """Return up to `limit` encoded `ConversationRow`s of `uid` after the chan16
+        `after`, and the last chan16.
+
+        The returned chan16 is empty on the last page.
+        """
+        cached = self._cached.get(uid)
+        if cached is not None and not after and len(cached) <= limit:
+            return cached, b""
+        start, stop = self._keys.conversations(uid, after)
+        rows = self._view.scan(start, stop, limit=limit + 1)
+        found = [Raw(body) for _, body in rows[:limit]]
+        if len(rows) > limit:
+            return found, self._keys.place_of_conversation(rows[limit - 1][0])
+        if not after:
+            self._keep(uid, found)
+        return found, b""
+
+    def _keep(self, uid: str, rows: list[Raw]) -> None:
+        if self._cached_rows + len(rows) >= self._cached_max:
+            self._cached.clear()
+            self._cached_rows = 0
+        self._cached[uid] = rows
+        self._cached_rows += len(rows) + 1  # Plus one, because many people have no rows.
+
+    def derive(self, hlc: int, operation: DeriveConversations) -> None:
+        """Store that people joined or left, unless the stored report is at least as new."""
+        for uid in operation.uids:
+            key, row = self._find(uid, operation.channel_type, operation.channel_id)
+            if operation.version > row.version:
+                present = operation.present
+                joined = operation.sequence if present else row.joined
+                commands = operation.commands if present else row.joined_commands
+                self._put(
+                    uid,
+                    key,
+                    replace(
+                        row,
+                        present=present,
+                        version=operation.version,
+                        joined=joined,
+                        joined_commands=commands,
+                        hlc=hlc,
+                    ),
+                )
+
+    def move(self, hlc: int, operation: MoveCursor) -> None:
+        """Store that the person read, deleted or marked a conversation."""
+        key, row = self._find(operation.uid, operation.channel_type, operation.channel_id)
+        read = max(row.read, operation.read)
+        count, at = row.marked_count, row.marked_at
+        if operation.marked_count >= 0:
+            count, at = operation.marked_count, read
+        # A mark ends when the person reads on or deletes the conversation.
+        elif read > at or operation.deleted > row.deleted:
+            count = 0
+        self._put(
+            operation.uid,
+            key,
+            replace(
+                row,
+                present=row.present or operation.listed,
+                read=read,
+                deleted=max(row.deleted, operation.deleted),
+                marked_count=count,
+                marked_at=at,
+                hlc=hlc,
+            ),
+        )
+
+    def take_commands(
+        self, uid: str, channel_type: int, channel_id: str, sequences: Iterable[int]
+    ) -> None:
+        """Store that the person has received these commands of the channel.
+
+        The position stops before the first missing command. Example: with position 3, commands 5
+        and 6 are stored as the range (5, 6). When command 4 is received, the position moves to 6.
+        """
+        key, row = self._find(uid, channel_type, channel_id)
+        read = max(row.read_commands, row.joined_commands)
+        taken = _merged(row.taken, sequences, read)
+        if taken and taken[0][0] == read + 1:
+            read = taken.pop(0)[1]
+        taken = taken[-TAKEN_RUNS_MAX:]
+        if read > row.read_commands or taken != row.taken:
+            self._put(uid, key, replace(row, read_commands=read, taken=taken))
+
+    def bind(self, operation: BindCommands) -> None:
+        key, row = self._find(operation.uid, operation.channel_type, operation.channel_id)
+        if operation.bound != row.bound:
+            read = max(row.read_commands, operation.sequence)
+            self._put(operation.uid, key, replace(row, bound=operation.bound, read_commands=read))
+
+    def uncache(self, uid: str) -> None:
+        cached = self._cached.pop(uid, None)
+        if cached is not None:
+            self._cached_rows -= len(cached) + 1
+
+    def _put(self, uid: str, key: bytes, row: ConversationRow) -> None:
+        self.uncache(uid)
+        self._view.put(key, encode(row))
+
+    def _find(self, uid: str, channel_type: int, channel_id: str) -> tuple[bytes, ConversationRow]:
+        """Return the key and the row that the person has for the
+        channel. A missing row is empty."""
+        for chan16 in probes(channel_digest(channel_type, channel_id, False)):
+            key = self._keys.conversation(uid, chan16)
+            body = self._view.get(key)
+            if body is None:
+                return key, ConversationRow(channel_type, channel_id)
+            row = decode_conversation(body)
+            if (row.channel_type, row.channel_id) == (channel_type, channel_id):
+                return key, row
+        raise AssertionError("probes have no end")
+
+
+def _merged(
+    runs: list[tuple[int, int]], sequences: Iterable[int], above: int
+) -> list[tuple[int, int]]:
+    """Return `runs` together with `sequences`, ascending, and without
+    the sequences up to `above`."""
+    found: list[tuple[int, int]] = []
+    for first, last in sorted([*runs, *((one, one) for one in sequences)]):
+        first = max(first, above + 1)
+        if last < first:
+            continue
+        if found and first <= found[-1][1] + 1:
+            found[-1] = (found[-1][0], max(found[-1][1], last))
+        else:
+            found.append((first, last))
+    return found
+
+
+def membership_reports(
+    heads: Heads,
+    channel: Channel,
+    index: int,
+    added: Iterable[str],
+    removed: Iterable[str],
+    partitions: int,
+) -> list[Derived]:
+    """Return the operations that report joined and removed members to the members' partitions."""
+    head = channel.head
+    if head.channel_type in TYPES_WITHOUT_CONVERSATION:
+        return []
+    command = heads.find(head.channel_type, head.channel_id, command=True)
+    at = (head.last_sequence, command.head.last_sequence)
+    return [
+        *_derived(channel, index, added, True, at, partitions),
+        *_derived(channel, index, removed, False, at, partitions),
+    ]
+
+
+def first_message_reports(channel: Channel, index: int, partitions: int) -> list[Derived]:
+    """Return the operations that give a conversation to the people whom the channel's id names."""
+    head = channel.head
+    named = dict.fromkeys(named_in(head.channel_type, head.channel_id))
+    return _derived(channel, index, named, True, (0, 0), partitions)
+
+
+def _derived(
+    channel: Channel,
+    index: int,
+    uids: Iterable[str],
+    present: bool,
+    at: tuple[int, int],
+    partitions: int,
+) -> list[Derived]:
+    """Return the reports about `uids`, each for people of one partition.
+
+    `at` has the last sequences of the channel and of its commands.
+    """
+    head = channel.head
+    places: dict[int, list[str]] = {}
+    for uid in uids:
+        place = partition_of(route_key_of_user(uid), partitions)
+        places.setdefault(place, []).append(uid)
+    size = MEMBERS_PER_ENTRY_MAX
+    portions = [
+        together[first : first + size]
+        for _, together in sorted(places.items())
+        for first in range(0, len(together), size)
+    ]
+    return [
+        Derived(
+            route_key_of_user(part[0]),
+            encode(
+                DeriveConversations(head.channel_type, head.channel_id, part, present, index, *at)
+            ),
+        )
+        for part in portions
+    ]

@@ -1,0 +1,113 @@
+"""Rows, operations and queries of deletion, erasure and retention."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.schema.checks import check_count, no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.limits import MEMBERS_PER_ENTRY_MAX
+
+DELETION: Final = RowKind(
+    b"L", (Part.REST,), Backup.CONVERTED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""An unfinished deletion, with its stamp. The key goes on in one of these ways:
+
+    m chan16 seq8   this message
+    b chan16 seq8   all messages up to this one
+    u uid hlc8      all messages that this user had sent at that time
+"""
+RETENTION: Final = RowKind(b"P", (), Backup.CONVERTED, with_message=Fate.KEPT, with_user=Fate.KEPT)
+"""The `Bounds` up to which messages are too old to exist."""
+USER_INDEX: Final = RowKind(
+    b"I", (Part.USER, Part.REST), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.OWN_RULE
+)
+"""Names a row that goes with this user (`RowKind.needs_user_index`). REST is the row's key."""
+
+Bounds = tuple[tuple[int, int], ...]
+"""(channel type, stamp) pairs, ascending. Messages up to the stamp do not exist. Type 0 stands for
+all other types."""
+
+
+class DeleteMessages(Operation, tag=24, frozen=True):
+    """Delete the messages `sequences` of a channel for everybody, and all messages up to `upto`."""
+
+    channel_type: int
+    channel_id: str
+    sequences: list[int]
+    upto: int = 0
+    request_id: bytes = b""
+
+
+class EraseUser(Operation, tag=13, frozen=True):
+    """Delete all messages that `uid` has sent in this partition.
+
+    In the partition of `uid`, also delete the person's tokens, bans and
+    conversations, and end all sessions.
+    """
+
+    uid: str
+    request_id: bytes = b""
+
+
+class Erased(Operation, tag=83, frozen=True):
+    """Record that the finished segments have no content of messages that were deleted up to `upto`.
+
+    Also delete the streams and other rows of the gone messages at the places `streams`. A place is
+    a chan16 with a sequence in 8 bytes.
+    """
+
+    upto: int
+    streams: list[bytes] = msgspec.field(default_factory=list)
+
+
+class Expire(Operation, tag=84, frozen=True):
+    """Let old messages expire.
+
+    `bounds` has pairs of a channel type and a stamp: messages of these channels up to this stamp no
+    longer exist. Type 0 stands for all other types.
+    """
+
+    bounds: tuple[tuple[int, int], ...]
+
+
+class ErasureQuery(Query, tag=8, frozen=True):
+    """Ask whether the partition still has content of messages of an
+    erased user. Answer: `Erasure`."""
+
+    uid: str
+
+
+class Erasure(Result, tag=25, frozen=True):
+    """Whether content of an erased user's messages may still be on the disk.
+
+    `was_erased` is only set in the partition of the user.
+    """
+
+    is_open: bool
+    was_erased: bool = False
+
+
+def _check(operation: DeleteMessages) -> None:
+    check_count(operation.sequences, MEMBERS_PER_ENTRY_MAX, "messages in one operation")
+
+
+FEATURE: Final = Feature(
+    rows=[DELETION, RETENTION, USER_INDEX],
+    operations=[
+        OperationKind(
+            DeleteMessages, Sender.GATEWAY, Route.CHANNEL, Content.DELETES, _check, log_version=1
+        ),
+        OperationKind(
+            EraseUser, Sender.GATEWAY, Route.ANY, Content.DELETES, no_check, log_version=1
+        ),
+        OperationKind(Erased, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=1),
+        OperationKind(Expire, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=1),
+    ],
+    queries=[QueryKind(ErasureQuery, no_check)],
+    results=[Erasure],
+)

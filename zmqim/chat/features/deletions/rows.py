@@ -1,0 +1,151 @@
+"""Messages that are deleted for everybody, and whose content is still stored: rows `L`.
+
+Every read checks these rows, so a deletion is visible at once. The content leaves the disk later,
+when the message moves into a segment or its segment is written again. All rows `L` are also in
+memory, to keep reads fast.
+
+Each replica forgets a row at its own time, after the content has left its files. If a deletion is
+repeated meanwhile, only the replicas that have forgotten the row store it again. The content is
+gone by then, so such a row only waits for an `Erased` with a later stamp.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable
+from struct import Struct
+from typing import Final
+
+from zmqim.chat.features.messages.body import is_marker, marker_of, send_in, stamp_in
+from zmqim.chat.machine.rows.keys import CHAN_BYTES, DELETED, ERASED, Keys
+from zmqim.replicated.view import RowView
+
+_STAMP: Final = Struct(">Q")
+NOW: Final = (1 << 64) - 1
+"""A stamp that is higher than the stamp of every log entry."""
+FORGOTTEN_MAX: Final = 1_000
+"""Maximum number of rows that `forget` deletes at a time."""
+
+
+class Deletions:
+    """The deletions in one partition."""
+
+    def __init__(self, keys: Keys, view: RowView) -> None:
+        self._keys = keys
+        self._view = view
+        self._messages: dict[bytes, dict[int, int]] = {}
+        """For each chan16, the deleted sequences with the stamps of their deletions."""
+        self._beginnings: dict[bytes, list[tuple[int, int]]] = {}
+        """For each chan16, the deletions of all messages up to a sequence: (sequence, stamp)."""
+        self._senders: dict[str, list[int]] = {}
+        """Stamps at which all messages of a sender were deleted, ascending."""
+        found: list[tuple[int, bytes]] = []
+        for key, body in view.scan(*keys.deletions()):
+            (stamp,) = _STAMP.unpack(body)
+            found.append((stamp, key))
+        self._rows = deque(sorted(found))
+        """(stamp, key) of each row, ascending."""
+        self.count = len(self._rows)
+        for stamp, key in self._rows:
+            self._note(stamp, key)
+
+    @property
+    def first(self) -> int:
+        """Stamp of the oldest deletion. There must be one."""
+        return self._rows[0][0]
+
+    @property
+    def last(self) -> int:
+        """Stamp of the newest deletion. There must be one."""
+        return self._rows[-1][0]
+
+    @property
+    def channels(self) -> list[bytes] | None:
+        """The chan16 of all channels that rows `L` concern, or None if that can be any channel."""
+        return None if self._senders else sorted({*self._messages, *self._beginnings})
+
+    def is_erasing(self, uid: str) -> bool:
+        """Return True if messages of the erased user `uid` may still be on the disk."""
+        return uid in self._senders
+
+    def delete(self, hlc: int, chan16: bytes, sequences: Iterable[int]) -> None:
+        for sequence in sequences:
+            if sequence not in self._messages.get(chan16, ()):
+                self._put(hlc, self._keys.deleted_message(chan16, sequence))
+
+    def delete_beginning(self, hlc: int, chan16: bytes, upto: int) -> None:
+        if all(last < upto for last, _ in self._beginnings.get(chan16, ())):
+            self._put(hlc, self._keys.deleted_beginning(chan16, upto))
+
+    def erase(self, hlc: int, uid: str) -> None:
+        self._put(hlc, self._keys.erased_sender(uid, hlc))
+
+    def forget(self, upto: int) -> None:
+        """Remove some rows `L` up to this stamp. The content of their
+        messages must have left the disk."""
+        rows = self._rows
+        for _ in range(FORGOTTEN_MAX):
+            if not rows or rows[0][0] > upto:
+                break
+            stamp, key = rows.popleft()
+            self._view.delete(key)
+            self._unnote(stamp, key)
+        self.count = len(rows)
+
+    def _put(self, hlc: int, key: bytes) -> None:
+        self._view.put(key, _STAMP.pack(hlc))
+        self._rows.append((hlc, key))
+        self.count += 1
+        self._note(hlc, key)
+
+    def _note(self, stamp: int, key: bytes) -> None:
+        kind = self._keys.kind_of_deletion(key)
+        if kind == ERASED:
+            self._senders.setdefault(self._keys.erased_sender_of(key), []).append(stamp)
+            return
+        chan16, sequence = _place_in(key)
+        if kind == DELETED:
+            self._messages.setdefault(chan16, {})[sequence] = stamp
+        else:
+            self._beginnings.setdefault(chan16, []).append((sequence, stamp))
+
+    def _unnote(self, stamp: int, key: bytes) -> None:
+        kind = self._keys.kind_of_deletion(key)
+        if kind == ERASED:
+            uid = self._keys.erased_sender_of(key)
+            self._senders[uid].remove(stamp)
+            if not self._senders[uid]:
+                del self._senders[uid]
+            return
+        chan16, sequence = _place_in(key)
+        if kind == DELETED:
+            del self._messages[chan16][sequence]
+            if not self._messages[chan16]:
+                del self._messages[chan16]
+        else:
+            self._beginnings[chan16].remove((sequence, stamp))
+            if not self._beginnings[chan16]:
+                del self._beginnings[chan16]
+
+    def covers(self, chan16: bytes, sequence: int, body: bytes, before: int = NOW) -> bool:
+        """Return True if a deletion with a stamp up to `before` concerns this message."""
+        stamp_of = self._messages.get(chan16)
+        if stamp_of is not None and sequence in stamp_of and stamp_of[sequence] <= before:
+            return True
+        for upto, stamp in self._beginnings.get(chan16, ()):
+            if sequence <= upto and stamp <= before:
+                return True
+        if self._senders:
+            own, stamps = stamp_in(body), self._senders.get(send_in(body).from_uid, ())
+            return any(own < stamp <= before for stamp in stamps)
+        return False
+
+    def applied(self, chan16: bytes, sequence: int, body: bytes, before: int = NOW) -> bytes:
+        """Return the body of a message, or its marker if the message is deleted."""
+        if is_marker(body) or not self.covers(chan16, sequence, body, before):
+            return body
+        return marker_of(body)
+
+
+def _place_in(key: bytes) -> tuple[bytes, int]:
+    return key[-CHAN_BYTES - 8 : -8], int.from_bytes(key[-8:], "big")

@@ -1,0 +1,105 @@
+"""Rows, operations and queries of the followers of a log."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.features.messages.model import MessageRow
+from zmqim.chat.schema.checks import check_name, no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.limits import FOLLOWER_NAME_BYTES_MAX
+
+FOLLOWER: Final = RowKind(
+    b"Z", (Part.TEXT,), Backup.CONVERTED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+
+
+class FollowerRow(msgspec.Struct, array_like=True, frozen=True):
+    """Row `Z`: position of a follower, such as a webhook, in the partition's log."""
+
+    position: int
+
+
+class Follow(Operation, tag=60, frozen=True):
+    """Let a reader such as a webhook follow the partition's messages under this `name`. The
+    replicas then keep the log for this follower, within limits.
+
+    Result: `Done` with the follower's position, or `Rejected` if there are FOLLOWERS_MAX followers.
+    """
+
+    name: str
+
+
+class FollowerMoved(Operation, tag=61, frozen=True):
+    """Record that the follower `name` (`Follow`) needs the log only after index `upto`.
+
+    Result: `Done` with the position, or with 0 for an unknown follower.
+    """
+
+    name: str
+    upto: int
+
+
+class Unfollow(Operation, tag=62, frozen=True):
+    """Remove the follower `name` (`Follow`).
+
+    Result: `Done` with the index of this entry, or with 0 for an unknown follower.
+    """
+
+    name: str
+
+
+FollowerChange = Follow | FollowerMoved | Unfollow
+
+
+class FollowQuery(Query, tag=40, frozen=True):
+    """Read the messages that the log got after index `after`, or after the position of the follower
+    `name` if that is higher. Answer: `FollowedPage`.
+
+    The leader answers without confirming its leadership, because the page has committed entries
+    only.
+    """
+
+    name: str
+    after: int = -1
+    limit: int = 100
+
+
+class FollowedPage(Result, tag=40, frozen=True):
+    """The next messages for a follower such as a webhook. `position` is -1 for an unknown follower.
+
+    `messages` are in the order of the log, up to index `upto`, where the next page continues.
+    `more` means that the next page is ready now. The log no longer has the entries `lost_from` to
+    `lost_upto`, if these are not 0. `is_cut` means that the log lacks the entry after `position`.
+    The follower should then store its position, even if it has read these entries already.
+    """
+
+    position: int
+    upto: int = 0
+    messages: list[MessageRow] = msgspec.field(default_factory=list)
+    more: bool = False
+    lost_from: int = 0
+    lost_upto: int = 0
+    is_cut: bool = False
+
+
+def _check(change: FollowerChange) -> None:
+    check_name(change.name, FOLLOWER_NAME_BYTES_MAX, "the name of a follower")
+
+
+FEATURE: Final = Feature(
+    rows=[FOLLOWER],
+    operations=[
+        OperationKind(Follow, Sender.GATEWAY, Route.ANY, Content.NONE, _check, log_version=0),
+        OperationKind(
+            FollowerMoved, Sender.GATEWAY, Route.ANY, Content.NONE, _check, log_version=0
+        ),
+        OperationKind(Unfollow, Sender.GATEWAY, Route.ANY, Content.NONE, _check, log_version=0),
+    ],
+    queries=[QueryKind(FollowQuery, no_check)],
+    results=[FollowedPage],
+)

@@ -1,0 +1,77 @@
+"""Followers of a partition's log from outside of the cluster, such as webhooks: rows `Z`.
+
+A follower has a name and a position: the log index up to which it has handled the messages. Each
+replica keeps its log after the lowest position, within limits.
+
+Positions are stored with a delay. So after a crash, a follower gets some messages again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.codes import Reason
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.followers.model import Follow, FollowerChange, FollowerMoved, FollowerRow
+from zmqim.chat.features.partition.model import Done, Rejected
+from zmqim.chat.machine.rows.keys import Keys
+from zmqim.limits import FOLLOWERS_MAX
+from zmqim.replicated.view import RowView
+
+_decode: Final = msgspec.msgpack.Decoder(FollowerRow).decode
+
+
+class Followers:
+    """The followers of one partition."""
+
+    def __init__(self, keys: Keys, view: RowView) -> None:
+        self._keys = keys
+        self._view = view
+        self.lowest: int | None = None
+        """Lowest position of all followers. The log is needed after this
+        index. None without followers."""
+        rows = view.scan(*keys.followers())
+        self._positions = {keys.follower_of(key): _decode(body).position for key, body in rows}
+        self._find_lowest()
+
+    @property
+    def positions(self) -> Mapping[str, int]:
+        """The position of each follower, by name."""
+        return self._positions
+
+    def position(self, name: str) -> int | None:
+        return self._positions.get(name)
+
+    def apply(self, index: int, change: FollowerChange) -> Done | Rejected:
+        """Apply a change from the log entry at `index`, and return the result."""
+        name, position = change.name, self._positions.get(change.name)
+        if isinstance(change, Follow):
+            if position is not None:
+                return Done(position)
+            if len(self._positions) >= FOLLOWERS_MAX:
+                text = f"{FOLLOWERS_MAX} followers are there already: let one go first"
+                return Rejected(Reason.NOT_ALLOWED, text)
+            self._put(name, index)
+            return Done(index)
+        if position is None:
+            return Done()
+        if isinstance(change, FollowerMoved):
+            moved = max(position, min(change.upto, index))
+            if moved != position:
+                self._put(name, moved)
+            return Done(moved)
+        del self._positions[name]
+        self._view.delete(self._keys.follower(name))
+        self._find_lowest()
+        return Done(index)
+
+    def _put(self, name: str, position: int) -> None:
+        self._positions[name] = position
+        self._view.put(self._keys.follower(name), encode(FollowerRow(position)))
+        self._find_lowest()
+
+    def _find_lowest(self) -> None:
+        self.lowest = min(self._positions.values(), default=None)

@@ -1,0 +1,278 @@
+"""Changes of channels, members and lists: the effect of each operation on the rows.
+
+**Lists of a person.** The lists are stored in the person's partition, under the channel (PERSON,
+uid). A change creates a `DerivePersonRule` for each person channel that the change concerns. The
+outbox sends these rules to the partitions of the person channels.
+
+**The allow list of a person.** While the list has a name, it stops every sender whom it named
+once and no longer names. So when the first name is added or the last one removed, everyone
+whom the list ever named gets a new rule. A person whom the list never named can send, because
+a SEND reads no other partition.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim import limits
+from zmqim.chat.channels import SYSTEM_UIDS, named_in, person_channel_id, route_key_of_channel
+from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.conversations.rows import membership_reports
+from zmqim.chat.features.members.model import (
+    AddMembers,
+    ChangeList,
+    ChannelQuery,
+    ChannelRow,
+    DerivePersonRule,
+    ListQuery,
+    MembershipQuery,
+    MembersPage,
+    MembersQuery,
+    PersonRule,
+    RemoveMembers,
+    UpsertChannel,
+)
+from zmqim.chat.features.members.rows import Membership
+from zmqim.chat.features.messages.permissions import MEMBER_TYPES, SERVED_TYPES
+from zmqim.chat.features.partition.model import Derived, Done, Rejected
+from zmqim.chat.machine.rows.heads import Channel, Heads
+from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG, MEMBER_TAG
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.notices import MembersNotice
+from zmqim.limits import MEMBERS_PAGE_MAX
+
+
+def list_tag(which: int) -> bytes:
+    """Return the key tag of a deny or allow list."""
+    return DENY_TAG if which == ListName.DENY else ALLOW_TAG
+
+
+def _upsert_channel(state: Tables, operation: UpsertChannel) -> Rejected | Change:
+    """Create a channel or change its flags."""
+    heads = state.heads
+    if operation.channel_type not in SERVED_TYPES:
+        return _type_not_served(operation.channel_type)
+    channel = heads.find(operation.channel_type, operation.channel_id)
+    heads.changed(channel)
+    head = channel.head
+    head.large = operation.large
+    head.ban = operation.ban
+    head.disband = operation.disband or (head.disband and not operation.reopens)
+    head.send_ban = operation.send_ban
+    head.allow_stranger = operation.allow_stranger
+    return Change()
+
+
+def _add_members(state: Tables, operation: AddMembers) -> Rejected | Change:
+    """Add members. With `reset`, also remove all other members."""
+    heads, sets, index = state.heads, state.sets, state.applied.index
+    name = (operation.channel_type, operation.channel_id)
+    if operation.channel_type not in MEMBER_TYPES and name != SYSTEM_UIDS:
+        return Rejected(
+            Reason.CHANNEL_TYPE_NOT_SUPPORTED,
+            f"a channel of type {operation.channel_type} has no members of its own",
+        )
+    channel = heads.find(operation.channel_type, operation.channel_id)
+    if channel.head.disband and not operation.closed_too:
+        return Rejected(Reason.DISBANDED, "the channel is disbanded")
+    heads.changed(channel)
+    removed: list[str] = []
+    if operation.reset:
+        stays = frozenset(operation.uids)
+        leaving = [uid for uid in sets.everyone(MEMBER_TAG, channel) if uid not in stays]
+        removed = sets.remove(MEMBER_TAG, channel, leaving, _tombstone(heads, channel, index))
+    added = sets.add(MEMBER_TAG, channel, operation.uids, index)
+    if not added and not removed:
+        return Change()
+    reported = list(dict.fromkeys(operation.uids)) if operation.reset else added
+    notice = _members_changed(channel, index, reported, removed, len(added), operation.reset)
+    return Change(
+        notice, membership_reports(heads, channel, index, added, removed, state.partitions)
+    )
+
+
+def _remove_members(state: Tables, operation: RemoveMembers) -> Change:
+    """Remove some or all members."""
+    heads, sets, index = state.heads, state.sets, state.applied.index
+    channel = heads.find(operation.channel_type, operation.channel_id)
+    everyone = operation.everyone
+    leaving = sets.everyone(MEMBER_TAG, channel) if everyone else operation.uids
+    removed = sets.remove(MEMBER_TAG, channel, leaving, _tombstone(heads, channel, index))
+    if not removed:
+        return Change()
+    heads.changed(channel)
+    notice = _members_changed(channel, index, [], removed, 0, everyone)
+    return Change(notice, membership_reports(heads, channel, index, [], removed, state.partitions))
+
+
+def _change_list(state: Tables, operation: ChangeList) -> Rejected | Change:
+    """Change a deny or allow list, and return the resulting rules for person channels."""
+    heads, sets, index = state.heads, state.sets, state.applied.index
+    if operation.channel_type not in SERVED_TYPES:
+        return _type_not_served(operation.channel_type)
+    channel = heads.find(operation.channel_type, operation.channel_id)
+    heads.changed(channel)
+    head = channel.head
+    tag = list_tag(operation.which)
+    action = operation.action
+    wanted = () if action == ListAction.REMOVE_ALL else operation.uids
+    if action in (ListAction.SET, ListAction.REMOVE_ALL):
+        stays = frozenset(wanted)
+        leaving = [uid for uid in sets.everyone(tag, channel) if uid not in stays]
+    else:
+        leaving = operation.uids if action == ListAction.REMOVE else []
+    removed = sets.remove(tag, channel, leaving, Membership(False, index))
+    added: list[str] = []
+    if action in (ListAction.ADD, ListAction.SET):
+        added = sets.add(tag, channel, wanted, index)
+    before = head.deny_count if operation.which == ListName.DENY else head.allow_count
+    count = before + len(added) - len(removed)
+    if operation.which == ListName.DENY:
+        head.deny_count = count
+    else:
+        head.allow_count = count
+    if operation.channel_type != ChannelType.PERSON:
+        return Change()
+    concerned = [(uid, True) for uid in added] + [(uid, False) for uid in removed]
+    if operation.which == ListName.ALLOW and (before == 0) != (count == 0):
+        concerned = sets.ever(tag, channel)
+    rules = [_derive(operation, uid, present, index, count > 0) for uid, present in concerned]
+    return Change(None, rules)
+
+
+def derive_rule(heads: Heads, operation: DerivePersonRule) -> None:
+    """Store a rule that the owner's partition sent, unless the stored rule is at least as new."""
+    channel = heads.find(ChannelType.PERSON, operation.channel_id)
+    heads.changed(channel)
+    rules = channel.head.rules
+    for rule in rules:
+        if rule.owner == operation.owner:
+            break
+    else:
+        rule = PersonRule(operation.owner)
+        rules.append(rule)
+    if operation.which == ListName.DENY:
+        if operation.version > rule.deny_version:
+            rule.deny, rule.deny_version = operation.present, operation.version
+    elif operation.version > rule.allow_version:
+        rule.allow, rule.allow_version = operation.present, operation.version
+        rule.restricts = operation.owner_restricts
+
+
+def _derive(operation: ChangeList, uid: str, present: bool, index: int, in_force: bool) -> Derived:
+    owner = operation.channel_id
+    channel_id = person_channel_id(owner, uid)
+    rule = DerivePersonRule(
+        channel_id,
+        owner,
+        operation.which,
+        present,
+        index,
+        in_force and operation.which == ListName.ALLOW,
+    )
+    return Derived(route_key_of_channel(ChannelType.PERSON, channel_id), encode(rule))
+
+
+def _members_changed(
+    channel: Channel, index: int, added: list[str], removed: list[str], joined: int, reset: bool
+) -> MembersNotice:
+    head = channel.head
+    previous = head.member_version
+    head.member_version = index
+    head.member_count += joined - len(removed)
+    return MembersNotice(
+        head.channel_type,
+        head.channel_id,
+        index,
+        added,
+        [] if reset else removed,
+        reset,
+        head.member_count,
+        previous,
+    )
+
+
+def _tombstone(heads: Heads, channel: Channel, index: int) -> Membership:
+    head = channel.head
+    command = heads.find(head.channel_type, head.channel_id, command=True)
+    return Membership(False, index, head.last_sequence, command.head.last_sequence)
+
+
+def _type_not_served(channel_type: int) -> Rejected:
+    return Rejected(Reason.CHANNEL_TYPE_NOT_SUPPORTED, f"channel type {channel_type} is not served")
+
+
+def _derive_rule(state: Tables, operation: DerivePersonRule) -> None:
+    derive_rule(state.heads, operation)
+
+
+def _channel(state: Tables, query: ChannelQuery, hlc: int) -> ChannelRow:
+    channel = state.heads.find(query.channel_type, query.channel_id)
+    head = channel.head
+    return ChannelRow(
+        channel.exists,
+        head.large,
+        head.ban,
+        head.disband,
+        head.send_ban,
+        head.allow_stranger,
+        head.last_sequence,
+        head.member_count,
+        head.member_version,
+    )
+
+
+def _page_limit(limit: int) -> int:
+    return max(1, min(limit, MEMBERS_PAGE_MAX))
+
+
+def _members(state: Tables, query: MembersQuery, hlc: int) -> MembersPage:
+    channel = state.heads.find(query.channel_type, query.channel_id)
+    head = channel.head
+    limit = _page_limit(query.limit)
+    if query.channel_type in (ChannelType.PERSON, ChannelType.AGENT):
+        both = sorted(named_in(query.channel_type, query.channel_id), key=str.encode)
+        after = query.after_uid.encode()
+        left = [uid for uid in both if uid.encode() > after]
+        return MembersPage(head.member_version, len(both), left[:limit], len(left) > limit)
+    is_past = 0 <= query.as_of < head.member_version
+    undone = state.sets.recent.since(channel, query.as_of) if is_past else None
+    rows_max = limits.MEMBER_ROWS_MAX if query.may_be_short else 0
+    page = state.sets.page(MEMBER_TAG, channel, query.after_uid, limit, undone or (), rows_max)
+    version = head.member_version if undone is None else query.as_of
+    has_many_former = page.tombstones >= limits.MEMBER_ROWS_MAX
+    count = head.member_count
+    return MembersPage(version, count, page.uids, page.more, page.read_upto, has_many_former)
+
+
+def _list(state: Tables, query: ListQuery, hlc: int) -> MembersPage:
+    channel = state.heads.find(query.channel_type, query.channel_id)
+    head = channel.head
+    count = head.deny_count if query.which == ListName.DENY else head.allow_count
+    tag = list_tag(query.which)
+    page = state.sets.page(tag, channel, query.after_uid, _page_limit(query.limit))
+    return MembersPage(head.member_version, count, page.uids, page.more)
+
+
+def _membership(state: Tables, query: MembershipQuery, hlc: int) -> Done:
+    change = state.membership(query.uid, query.channel_type, query.channel_id)
+    return Done(0 if change is None else change.version)
+
+
+RULES: Final = Rules(
+    operations={
+        UpsertChannel: _upsert_channel,
+        AddMembers: _add_members,
+        RemoveMembers: _remove_members,
+        ChangeList: _change_list,
+        DerivePersonRule: _derive_rule,
+    },
+    queries={
+        ChannelQuery: _channel,
+        MembersQuery: _members,
+        MembershipQuery: _membership,
+        ListQuery: _list,
+    },
+)

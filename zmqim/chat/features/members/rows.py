@@ -1,0 +1,127 @@
+"""The three sets of uids of each channel: members, deny list and allow list.
+
+The row of a removed uid becomes a tombstone. The tombstone of a member says where the history ends
+for that person (promise P5). The tombstones of a person's allow list say whom the list once named.
+"""
+
+from __future__ import annotations
+
+import struct
+from collections.abc import Collection, Iterable
+from functools import partial
+from typing import Final, NamedTuple
+
+from zmqim.chat.features.members.pages import MemberPages, Page
+from zmqim.chat.features.members.recent_changes import RecentChanges
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import MEMBER_TAG, Keys
+from zmqim.replicated.view import RowView
+
+_MEMBERSHIP: Final = struct.Struct(">?QQQ")
+
+
+class Membership(NamedTuple):
+    """Body of a row `U`, `B` or `W`. `version` is the log index of the row's last change.
+
+    The sequences are those of the channel and of its command channel when a member was removed.
+    """
+
+    present: bool
+    version: int
+    last_sequence: int = 0
+    last_command: int = 0
+
+
+class MemberSets:
+    """Reads and changes the sets of all channels in one partition."""
+
+    def __init__(self, keys: Keys, view: RowView, cached_max: int) -> None:
+        """Cache at most `cached_max` memberships. When reached: the cache is emptied."""
+        self._keys = keys
+        self._view = view
+        self._cached_max = cached_max
+        self.recent = RecentChanges(cached_max)
+        self._pages = MemberPages()
+        self._cached: dict[tuple[bytes, str], Membership | None] = {}
+
+    def get(self, tag: bytes, channel: Channel, uid: str) -> Membership | None:
+        """Return the membership of `uid` in the set, or None if `uid` was never in it."""
+        if not channel.exists:
+            return None
+        body = self._view.get(self._keys.member(tag, channel.chan16, uid))
+        return None if body is None else Membership(*_MEMBERSHIP.unpack(body))
+
+    def of_member(self, channel: Channel, uid: str) -> Membership | None:
+        """Return the membership of `uid` among the members, as `get` does. The answer is cached,
+        because each message to a group needs it, and each channel in a list of conversations."""
+        key = (channel.chan16, uid)
+        if key not in self._cached:
+            if len(self._cached) >= self._cached_max:
+                self._cached.clear()
+            self._cached[key] = self.get(MEMBER_TAG, channel, uid)
+        return self._cached[key]
+
+    def is_member(self, channel: Channel, uid: str) -> bool:
+        found = self.of_member(channel, uid)
+        return found is not None and found.present
+
+    def holds(self, tag: bytes, channel: Channel, uid: str) -> bool:
+        found = self.get(tag, channel, uid)
+        return found is not None and found.present
+
+    def add(self, tag: bytes, channel: Channel, uids: Iterable[str], version: int) -> list[str]:
+        """Add `uids`, and return those that were not in the set before."""
+        return self._change(tag, channel, uids, Membership(True, version))
+
+    def remove(
+        self, tag: bytes, channel: Channel, uids: Iterable[str], tombstone: Membership
+    ) -> list[str]:
+        """Remove `uids`, and return those that were in the set."""
+        return self._change(tag, channel, uids, tombstone)
+
+    def page(
+        self,
+        tag: bytes,
+        channel: Channel,
+        after: str,
+        limit: int,
+        undone: Collection[str] = (),
+        rows_max: int = 0,
+    ) -> Page:
+        """Return a page of the set, as `MemberPages.page` does."""
+        read = partial(self._rows, tag, channel)
+        return self._pages.page(tag + channel.chan16, read, after, limit, undone, rows_max)
+
+    def everyone(self, tag: bytes, channel: Channel) -> list[str]:
+        return [uid for uid, present in self.ever(tag, channel) if present]
+
+    def ever(self, tag: bytes, channel: Channel) -> list[tuple[str, bool]]:
+        """Return all uids that are or were in the set, each with True if it is in the set now."""
+        return self._rows(tag, channel, "", None)
+
+    def _rows(
+        self, tag: bytes, channel: Channel, after: str, limit: int | None
+    ) -> list[tuple[str, bool]]:
+        if not channel.exists:
+            return []
+        start, stop = self._keys.members_after(tag, channel.chan16, after)
+        uid_of = self._keys.uid_of_member
+        return [
+            (uid_of(key), _MEMBERSHIP.unpack(body)[0])
+            for key, body in self._view.scan(start, stop, limit=limit)
+        ]
+
+    def _change(
+        self, tag: bytes, channel: Channel, uids: Iterable[str], now: Membership
+    ) -> list[str]:
+        changed = []
+        body = _MEMBERSHIP.pack(*now)
+        for uid in uids:
+            if self.holds(tag, channel, uid) != now.present:
+                self._view.put(self._keys.member(tag, channel.chan16, uid), body)
+                self._cached.pop((channel.chan16, uid), None)
+                changed.append(uid)
+        self._pages.note(tag + channel.chan16, changed, now.present)
+        if changed and tag == MEMBER_TAG:
+            self.recent.note(channel, now.version, changed)
+        return changed

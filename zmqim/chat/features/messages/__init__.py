@@ -1,0 +1,1 @@
+"""Stored messages: who may send them, and how readers find them."""

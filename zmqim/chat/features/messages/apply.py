@@ -1,0 +1,45 @@
+"""Reads the history of a channel. `zmqim.chat.machine.state` stores messages itself, for speed."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.messages.look_up import messages_by
+from zmqim.chat.features.messages.model import MessagesBy, MessagesPage, MessagesQuery
+from zmqim.chat.features.streams.model import StreamView
+from zmqim.chat.features.streams.views import with_streams
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.limits import PULL_BYTES_MAX, PULL_MESSAGES_MAX
+
+_UPWARDS: Final = 1
+
+
+def _messages(state: Tables, query: MessagesQuery, hlc: int) -> MessagesPage:
+    channel = state.heads.find(query.channel_type, query.channel_id, query.command)
+    visible = state.visible_to(query.login_uid, channel)
+    limit = max(1, min(query.limit, PULL_MESSAGES_MAX))
+    start, end = max(query.start, 0), max(query.end, 0)
+    kept = state.messages.first_kept(channel)
+    upwards = query.pull_mode == _UPWARDS and (start or end)
+    if upwards:
+        first = max(start, kept)
+        bound = min(visible, end - 1) if end else visible
+        last = min(bound, first + limit - 1)
+    else:
+        last = min(start, visible) if start else visible
+        bound = max(end + 1, kept)
+        first = max(bound, last - limit + 1)
+    found = state.messages.run(channel, first, last, down=not upwards, bytes_max=PULL_BYTES_MAX)
+    if not found:
+        return MessagesPage([], False, visible, first_sequence=kept)
+    found = state.with_extras(channel, found, query.login_uid, down=not upwards)
+    streams: list[StreamView] = []
+    if query.streams and not query.command:
+        uid, mode = query.login_uid, query.streams
+        found, streams = with_streams(state, channel, found, uid, mode, hlc, down=not upwards)
+    more = found[-1].sequence < bound if upwards else found[0].sequence > bound
+    return MessagesPage(found, more, visible, streams, kept)
+
+
+RULES: Final = Rules(operations={}, queries={MessagesQuery: _messages, MessagesBy: messages_by})

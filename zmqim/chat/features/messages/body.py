@@ -1,0 +1,101 @@
+"""The body of a stored message, in rows `M` and in segments.
+
+    message id u64 | stamp of the log entry u64 | number of red-dot messages u64 | SendMessage
+
+The third number counts the channel's messages with the flag RED_DOT, including this message.
+
+When a message is deleted, a marker takes its place, so that the sequences have no gap. In a marker,
+the highest bit of the third number is 1, and a hash of the deleted payload comes before the
+`SendMessage`. With this hash the partition recognizes a retry of the deleted message.
+"""
+
+from __future__ import annotations
+
+from struct import Struct
+from typing import Final
+
+from msgspec.structs import replace
+from xxhash import xxh3_128_digest
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.messages.model import (
+    DELETED_FLAG,
+    STREAM_SETTING,
+    MessageRow,
+    SendMessage,
+    decode_send,
+)
+
+_NUMBERS: Final = Struct(">QQQ")
+_HEAD_BYTES: Final = _NUMBERS.size
+_MARKER_HEAD_BYTES: Final = _HEAD_BYTES + 16
+_STAMP: Final = Struct(">8xQ")
+_FLAG_AT: Final = 16
+_FLAG: Final = 1 << 63
+_RED_COUNT: Final = _FLAG - 1
+_PAYLOAD: Final = b"{}"
+
+pack_numbers: Final = _NUMBERS.pack
+"""Return the start of a message body, from the message id, the stamp and the
+number of red-dot messages."""
+
+
+def row_of(sequence: int, body: bytes) -> MessageRow:
+    """Return the message with this sequence and body as a `MessageRow`."""
+    message_id, hlc, red_count = _NUMBERS.unpack_from(body)
+    if red_count & _FLAG:
+        operation = body[_MARKER_HEAD_BYTES:]
+        return MessageRow(sequence, message_id, hlc, red_count & _RED_COUNT, operation)
+    return MessageRow(sequence, message_id, hlc, red_count, body[_HEAD_BYTES:])
+
+
+def id_in(body: bytes) -> int:
+    """Return the message id in a message body."""
+    return int.from_bytes(body[:8], "big")
+
+
+def stamp_in(body: bytes) -> int:
+    """Return the stamp of the log entry that stored the message."""
+    return int(_STAMP.unpack_from(body)[0])
+
+
+def red_count_in(body: bytes) -> int:
+    """Return the number of red-dot messages in the channel, up to and including this message."""
+    return int.from_bytes(body[_FLAG_AT:_HEAD_BYTES], "big") & _RED_COUNT
+
+
+def is_marker(body: bytes) -> bool:
+    """Return True if the body is the marker of a deleted message."""
+    return body[_FLAG_AT] >= 0x80
+
+
+def send_in(body: bytes) -> SendMessage:
+    """Return the `SendMessage` in the body, without the content if the message is deleted."""
+    return decode_send(body[_MARKER_HEAD_BYTES if is_marker(body) else _HEAD_BYTES :])
+
+
+def has_payload(body: bytes, payload: bytes) -> bool:
+    """Return True if the message was stored with this payload."""
+    if is_marker(body):
+        return body[_HEAD_BYTES:_MARKER_HEAD_BYTES] == xxh3_128_digest(payload)
+    return send_in(body).payload == payload
+
+
+def marker_of(body: bytes) -> bytes:
+    """Return the marker that replaces the body of a deleted message.
+
+    The marker keeps the names and the numbers, but not the content.
+    """
+    if is_marker(body):
+        return body
+    send = send_in(body)
+    marker = replace(
+        send,
+        payload=_PAYLOAD,
+        setting=send.setting & ~STREAM_SETTING,
+        flags=send.flags | DELETED_FLAG,
+        topic="",
+        origin=0,
+    )
+    numbers = body[:_FLAG_AT] + (red_count_in(body) | _FLAG).to_bytes(8, "big")
+    return numbers + xxh3_128_digest(send.payload) + encode(marker)

@@ -1,0 +1,221 @@
+"""Rows, operations and queries of messages."""
+
+from __future__ import annotations
+
+from typing import Annotated, Final, TypeVar
+
+import msgspec
+
+from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.features.streams.model import StreamView
+from zmqim.chat.schema.checks import no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.errors import WireError
+from zmqim.limits import MESSAGES_BY_MAX
+
+MESSAGE: Final = RowKind(
+    b"M",
+    (Part.CHANNEL, Part.SEQUENCE),
+    Backup.CONVERTED,
+    with_message=Fate.OWN_RULE,
+    with_user=Fate.KEPT,
+)
+"""A message (`zmqim.chat.features.messages.body`). Sealing replaces a deleted one with a marker."""
+DUPLICATE: Final = RowKind(
+    b"D",
+    (Part.CHANNEL, Part.USER, Part.TEXT),
+    Backup.LEFT_OUT,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+)
+"""The sequence of the message that the user sent under this client_msg_no."""
+SENDER: Final = RowKind(
+    b"Y", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""The last sequence of a sender who is no longer in the head."""
+
+STREAM_SETTING: Final = 0x02
+"""The bit in a message's `setting` that announces a stream: the sender will add events to the
+message."""
+DELETED_FLAG: Final = 0x10
+"""The bit in a message's `flags` that says that its content was deleted.
+No client can set this bit."""
+_T = TypeVar("_T")
+_Few = Annotated[list[_T], msgspec.Meta(max_length=MESSAGES_BY_MAX)]
+
+
+class SendMessage(Operation, tag=1, frozen=True):
+    """Store one message. Result: `Sent`, `Strangers` or `Rejected`.
+
+    `channel_id` is canonical. A message with the flag SYNC_ONCE is a command, and is stored in the
+    channel's command channel.
+
+    `origin` is the session that sent the message, and gets no push of it:
+    ``first 4 bytes of the gateway's uuid << 32 ^ session``. `origin` is 0 for a message over HTTP.
+
+    `privileged` marks a message of a system uid, and `backend` a message of a backend. Fewer rules
+    apply to them (`zmqim.chat.features.messages.permissions`).
+
+    `stranger` is a `zmqim.chat.codes.Stranger`. In a person channel the gateway first sends ASK. If
+    the result is `Strangers`, the gateway reads the receiver's setting and sends the message again
+    with WELCOME or UNWELCOME.
+    """
+
+    channel_type: int
+    channel_id: str
+    from_uid: str
+    client_msg_no: str
+    payload: bytes
+    setting: int = 0
+    flags: int = 0
+    expire: int = 0
+    topic: str = ""
+    origin: int = 0
+    privileged: bool = False
+    stranger: int = 0
+    backend: bool = False
+
+
+_send: Final[msgspec.msgpack.Decoder[SendMessage]] = msgspec.msgpack.Decoder(SendMessage)
+
+
+def decode_send(body: bytes) -> SendMessage:
+    """Decode a `SendMessage` from a row or a notice. Raise `WireError` if this fails."""
+    try:
+        return _send.decode(body)
+    except (msgspec.DecodeError, ValueError, RecursionError) as error:
+        raise WireError(f"not a message: {error}") from None
+
+
+class MessagesQuery(Query, tag=6, frozen=True):
+    """Read a page of a channel's history as `login_uid` may see it.
+    Answer: `MessagesPage`, ascending.
+
+    - `pull_mode` 1 reads upwards, from `start` (inclusive) to `end` (exclusive; 0: no end).
+    - `pull_mode` 0 reads downwards, from `start` (inclusive; 0: the newest message) to `end`
+      (exclusive).
+    - If `start` and `end` are both 0, the answer is the newest page.
+
+    An empty `login_uid` may see everything. `command` reads the command channel.
+    """
+
+    channel_type: int
+    channel_id: str
+    login_uid: str = ""
+    start: int = 0
+    end: int = 0
+    limit: int = 50
+    pull_mode: int = 0
+    command: bool = False
+    streams: int = 0
+    """Whether the page has the streams of its messages: 0 no, 1 without
+    snapshots, 2 with snapshots."""
+
+
+class MessagesBy(Query, tag=10, frozen=True):
+    """Find messages of a channel by sequences, ids or client_msg_nos, as `login_uid` may see
+    them. Answer: `MessagesFound`.
+
+    If the channel has many senders, a search by client_msg_no takes several queries. Each answer
+    has the `after_uid` for the next query.
+    """
+
+    channel_type: int
+    channel_id: str
+    login_uid: str = ""
+    sequences: _Few[int] = msgspec.field(default_factory=list)
+    message_ids: _Few[int] = msgspec.field(default_factory=list)
+    client_msg_nos: _Few[str] = msgspec.field(default_factory=list)
+    after_uid: str = ""
+    streams: int = 0
+    """As in `MessagesQuery`."""
+
+
+class Sent(Result, tag=1, frozen=True):
+    """The message is committed. `duplicate` means that an earlier attempt stored the message."""
+
+    sequence: int
+    message_id: int
+    hlc: int
+    duplicate: bool = False
+
+
+class Strangers(Result, tag=30, frozen=True):
+    """Nothing was stored, because the sender and the receiver never exchanged a message.
+
+    Read `UserRow.allow_stranger` of the receiver, and send again with
+    `SendMessage.stranger` set accordingly.
+    """
+
+
+class MessageRow(Result, tag=7, frozen=True):
+    """A stored message. `operation` is the encoded `SendMessage`.
+
+    `red_count` is the number of red-dot messages in the channel up to and including this message.
+    """
+
+    sequence: int
+    message_id: int
+    hlc: int
+    red_count: int
+    operation: bytes
+    extras: bytes = b""
+    """A msgpack map with the JSON fields that features add to the message, or empty. Gateways cache
+    JSON by the bytes of this struct, so a change here never meets stale JSON."""
+
+
+decode_message: Final = msgspec.msgpack.Decoder(MessageRow).decode
+
+
+class MessagesPage(Result, tag=8, frozen=True):
+    """A page of messages, ascending by sequence.
+
+    `more` means that further messages follow in the direction of the query. `last_sequence` is that
+    of the newest message that the reader may see.
+    """
+
+    messages: list[MessageRow]
+    more: bool
+    last_sequence: int
+    streams: list[StreamView] = msgspec.field(default_factory=list)
+    """Streams of the messages on this page, if the query asked for them."""
+    first_sequence: int = 1
+    """Sequence of the channel's oldest message, or the next sequence if there is none."""
+
+
+class PackedMessages(Result, tag=8, frozen=True):
+    """A `MessagesPage` whose messages are still encoded, so that a reader can skip known ones."""
+
+    messages: list[msgspec.Raw]
+    more: bool
+    last_sequence: int
+    streams: list[StreamView] = msgspec.field(default_factory=list)
+    first_sequence: int = 1
+
+
+class MessagesFound(Result, tag=10, frozen=True):
+    """Messages ascending by sequence, each once.
+
+    `cut` means that some messages did not fit: query them again. If `after_uid` is not empty,
+    repeat the query with it to search the other senders.
+    """
+
+    messages: list[MessageRow]
+    cut: bool = False
+    after_uid: str = ""
+    streams: list[StreamView] = msgspec.field(default_factory=list)
+    """Streams of these messages, if the query asked for them."""
+
+
+FEATURE: Final = Feature(
+    rows=[MESSAGE, DUPLICATE, SENDER],
+    # The SEND path calls the compiled `zmqim.storage.requests.items.check_message` itself.
+    operations=[
+        OperationKind(
+            SendMessage, Sender.GATEWAY, Route.CHANNEL, Content.CARRIES, no_check, log_version=0
+        )
+    ],
+    queries=[QueryKind(MessagesQuery, no_check), QueryKind(MessagesBy, no_check)],
+    results=[Sent, Strangers, MessageRow, MessagesPage, MessagesFound],
+)

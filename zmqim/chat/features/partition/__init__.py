@@ -1,0 +1,1 @@
+"""The bookkeeping of a partition: its position, request ids, notices and outbox."""

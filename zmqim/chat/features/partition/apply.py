@@ -1,0 +1,30 @@
+"""Rules of a partition's bookkeeping. The storage splits a `Together`, so it has no rule."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.partition.model import Done, Notified, OutboxDone, OutboxQuery, Probe
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+
+
+def _notified(state: Tables, operation: Notified) -> None:
+    state.applied.notified = max(state.applied.notified, operation.upto)
+    while state.notice_rows and state.notice_rows[0] <= operation.upto:
+        state.view.delete(state.keys.notice(state.notice_rows.popleft()))
+
+
+def _outbox_done(state: Tables, operation: OutboxDone) -> None:
+    while state.outbox_rows and state.outbox_rows[0] <= operation.upto:
+        state.view.delete(state.keys.outbox(state.outbox_rows.popleft()))
+
+
+def _position(state: Tables, query: Probe | OutboxQuery, hlc: int) -> Done:
+    return Done(state.applied.index)
+
+
+RULES: Final = Rules(
+    operations={Notified: _notified, OutboxDone: _outbox_done},
+    queries={Probe: _position, OutboxQuery: _position},
+)

@@ -1,0 +1,139 @@
+"""Rows, operations and queries of the partition itself, and the results that all features use."""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+import msgspec
+
+from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.features.commands.model import CommandsQuery
+from zmqim.chat.features.conversations.model import HeadsQuery
+from zmqim.chat.schema.checks import no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.errors import WireError
+from zmqim.limits import HEADS_PER_QUERY_MAX
+
+APPLIED: Final = RowKind(b"A", (), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT)
+"""The last applied entry: index, term, clock, last message id, counters."""
+CONFIG: Final = RowKind(b"K", (), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT)
+"""The configuration of the group, and the index of its log entry."""
+NOTICE: Final = RowKind(
+    b"V", (Part.NUMBER,), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""The notice of this log index until it is acknowledged, unless the notice is a message."""
+OUTBOX: Final = RowKind(
+    b"X", (Part.NUMBER,), Backup.CONVERTED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+REQUEST: Final = RowKind(
+    b"R", (Part.REST,), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+REQUEST_AGE: Final = RowKind(
+    b"Q", (Part.NUMBER, Part.REST), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""Finds old request ids by their stamps."""
+
+
+class Derived(NamedTuple):
+    """An operation for another partition: the route key, and the encoded operation."""
+
+    route_key: bytes
+    operation: bytes
+
+
+class OutboxRow(msgspec.Struct, array_like=True, frozen=True):
+    """Row `X`: an operation for another partition."""
+
+    route_key: bytes
+    operation: bytes
+
+
+class Remembered(msgspec.Struct, array_like=True, frozen=True):
+    """Row `R`: the first result for a request id."""
+
+    hlc: int
+    result: bytes
+
+
+class OutboxDone(Operation, tag=31, frozen=True):
+    """Remove the outbox rows up to and including `upto`, because other
+    partitions have applied them."""
+
+    upto: int
+
+
+class Notified(Operation, tag=32, frozen=True):
+    """Record that the notices up to and including log index `upto` are acknowledged."""
+
+    upto: int
+
+
+class Probe(Query, tag=1, frozen=True):
+    """Ask whether a leader serves this partition. Answer: `Done`."""
+
+
+class OutboxQuery(Query, tag=7, frozen=True):
+    """Wait until every outbox row up to `upto` is delivered, or every present row if
+    `upto` is 0. Answer: `Done`, or an error after a timeout."""
+
+    upto: int
+
+
+class PartQuery(Value, frozen=True):
+    """One part of a `Together`: a query about channels of one partition."""
+
+    partition: int
+    query: HeadsQuery | CommandsQuery
+
+
+class Together(Query, tag=24, frozen=True):
+    """Queries for several partitions in one request to a storage. Answer: `Answers`.
+
+    The storage answers the parts for partitions that it leads.
+    """
+
+    parts: list[PartQuery]
+
+
+class Rejected(Result, tag=2, frozen=True):
+    """The operation was rejected and changed nothing. `reason` is a `Reason`."""
+
+    reason: int
+    text: str = ""
+
+
+class Done(Result, tag=3, frozen=True):
+    """The change is committed. If `outbox_upto` is not 0, outbox rows up to this number carry the
+    change to other partitions."""
+
+    log_index: int = 0
+    outbox_upto: int = 0
+
+
+class Answers(Result, tag=24, frozen=True):
+    """One encoded result for each part of a `Together`, or b"" for a part without an answer."""
+
+    results: list[bytes]
+
+
+def _check_parts(query: Together) -> None:
+    count = sum([len(part.query.channels) for part in query.parts])
+    # A part without channels would not count towards the maximum.
+    if count > HEADS_PER_QUERY_MAX or not all(part.query.channels for part in query.parts):
+        raise WireError(f"no channel in a part, or more than {HEADS_PER_QUERY_MAX} in all")
+
+
+FEATURE: Final = Feature(
+    rows=[APPLIED, CONFIG, NOTICE, OUTBOX, REQUEST, REQUEST_AGE],
+    operations=[
+        OperationKind(OutboxDone, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=0),
+        OperationKind(Notified, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=0),
+    ],
+    queries=[
+        QueryKind(Probe, no_check),
+        QueryKind(OutboxQuery, no_check),
+        QueryKind(Together, _check_parts),
+    ],
+    results=[Rejected, Done, Answers],
+)

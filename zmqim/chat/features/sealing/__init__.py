@@ -1,0 +1,1 @@
+"""The log entries and rows by which all replicas move the same messages into segments."""

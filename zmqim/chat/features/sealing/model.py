@@ -1,0 +1,98 @@
+"""Rows and operations of sealing. A backup names its segments in its manifest, not in rows."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Operation
+from zmqim.chat.features.deletions.model import Bounds
+from zmqim.chat.schema.checks import no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+
+SEALING: Final = RowKind(b"Gp", (), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT)
+SEGMENT: Final = RowKind(
+    b"Gs", (Part.NUMBER,), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""The `SegmentInfo` of a segment, as all replicas have it."""
+HELD_SEGMENT: Final = RowKind(
+    b"Gh", (Part.NUMBER,), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""Says that this storage has the file of the segment."""
+
+
+class Sealing(msgspec.Struct, array_like=True, frozen=True):
+    """Row `G p`: how far the messages of a partition are in segments.
+
+    - `number`: the last finished segment, or with `is_open` the one that is being written.
+    - `low`: all messages up to this stamp are in finished segments.
+    - `high`, `after`: the messages up to the stamp `high` are being sealed. Those of them with a
+      key up to `after` are in finished segments. Both fields are empty while no messages are being
+      sealed.
+    - `bytes_max`: size at which the open segment ends.
+    - `sources`: the segments from which the open segment is merged.
+    - `stamp`: stamp of the entry that began the open segment.
+    - `expired`: the `Bounds` of retention when the open segment began.
+    - `erased`: the segments have no content of messages that were deleted up to this stamp.
+    """
+
+    number: int = 0
+    low: int = 0
+    high: int = 0
+    after: bytes = b""
+    is_open: bool = False
+    bytes_max: int = 0
+    sources: tuple[int, ...] = ()
+    stamp: int = 0
+    erased: int = 0
+    expired: Bounds = ()
+
+
+class Seal(Operation, tag=80, frozen=True):
+    """Begin segment `number` of this partition, for messages that are in no segment yet.
+
+    The segment ends when the message bodies reach `bytes_max` bytes.
+    """
+
+    number: int
+    bytes_max: int
+
+
+class Sealed(Operation, tag=81, frozen=True):
+    """Record that the leader has finished segment `number`.
+
+    The other fields are those of the `zmqim.segments.layout.SegmentInfo`, with which each replica
+    compares its own segment. If `is_last` is false, the next segment continues after `last_key`.
+    """
+
+    number: int
+    count: int
+    raw_bytes: int
+    last_key: bytes
+    digest: bytes
+    is_last: bool
+
+
+class Merge(Operation, tag=82, frozen=True):
+    """Begin segment `number`, which replaces the finished segments `sources`.
+
+    Without `sources`: give up the open merge `number`, because one of its segments is damaged, and
+    no storage has a good copy.
+    """
+
+    number: int
+    sources: tuple[int, ...]
+
+
+FEATURE: Final = Feature(
+    rows=[SEALING, SEGMENT, HELD_SEGMENT],
+    operations=[
+        OperationKind(Seal, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=1),
+        OperationKind(Sealed, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=1),
+        OperationKind(Merge, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=2),
+    ],
+    queries=[],
+    results=[],
+)

@@ -1,0 +1,242 @@
+"""Rows, operations and queries of streams. `StreamRows.erase` deletes the rows of a stream."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.schema.checks import check_name, no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.errors import WireError
+from zmqim.limits import PAYLOAD_BYTES_MAX
+
+EVENT: Final = RowKind(
+    b"Ee",
+    (Part.CHANNEL, Part.SEQUENCE, Part.NUMBER),
+    Backup.COPIED,
+    with_message=Fate.OWN_RULE,
+    with_user=Fate.KEPT,
+)
+EVENT_ID: Final = RowKind(
+    b"Ei",
+    (Part.CHANNEL, Part.SEQUENCE, Part.REST),
+    Backup.COPIED,
+    with_message=Fate.OWN_RULE,
+    with_user=Fate.KEPT,
+)
+"""The number of an event. The key ends with the xxh3_128 hash of the event id."""
+STREAM_NAME: Final = RowKind(
+    b"En",
+    (Part.CHANNEL, Part.TEXT, Part.USER),
+    Backup.COPIED,
+    with_message=Fate.OWN_RULE,
+    with_user=Fate.KEPT,
+)
+"""The sequence of a message with a stream, by its client_msg_no and sender."""
+OPEN_STREAM: Final = RowKind(
+    b"Eo",
+    (Part.CHANNEL, Part.SEQUENCE),
+    Backup.COPIED,
+    with_message=Fate.OWN_RULE,
+    with_user=Fate.KEPT,
+)
+"""Marks a stream with an open lane."""
+STREAM: Final = RowKind(
+    b"Es",
+    (Part.CHANNEL, Part.SEQUENCE),
+    Backup.COPIED,
+    with_message=Fate.OWN_RULE,
+    with_user=Fate.KEPT,
+)
+LANE_SNAPSHOT: Final = RowKind(
+    b"Et",
+    (Part.CHANNEL, Part.SEQUENCE, Part.TEXT),
+    Backup.COPIED,
+    with_message=Fate.OWN_RULE,
+    with_user=Fate.KEPT,
+)
+"""The snapshot of the lane with this event key."""
+
+STREAM_NAME_BYTES_MAX: Final = 512
+"""Maximum size of an event id and of an event key. When reached: the event is refused."""
+OCCURRED_AT_MAX: Final = 2**53
+"""The largest time that JavaScript can represent exactly, in milliseconds since 1970."""
+
+
+class LaneRow(msgspec.Struct, array_like=True):
+    """A lane: the events of a stream with the same `event_key`.
+
+    `last`, `hlc` and `index` are the number, stamp and log index of the lane's last event. Row
+    `E t` has the snapshot of the events up to `folded`.
+    """
+
+    event_key: str
+    visibility: str
+    status: int
+    last: int = 0
+    hlc: int = 0
+    index: int = 0
+    folded: int = 0
+    end_reason: int = 0
+    error: str = ""
+
+
+class StreamRow(msgspec.Struct, array_like=True):
+    """Row `E s`: the stream of a message. `last` is the number of its last event, and `size` the
+    size of the events that were sent to it."""
+
+    client_msg_no: str
+    from_uid: str
+    message_id: int
+    last: int = 0
+    size: int = 0
+    finished: bool = False
+    lanes: list[LaneRow] = msgspec.field(default_factory=list)
+
+
+class EventRow(msgspec.Struct, array_like=True, frozen=True):
+    """Row `E e`: an event. When a lane ends, only the event that ended it stays."""
+
+    event_id: str
+    event_type: int
+    event_key: str
+    occurred_at: int
+    payload: bytes
+    index: int
+
+
+class AppendEvent(Operation, tag=70, frozen=True):
+    """Add an event to the stream of a stored message that `from_uid` sent. Result: `EventAppended`,
+    `EventRefused` or `Rejected`. A repeat with the same `event_id` gets the first answer.
+
+    - `client_msg_no`, `message_id` or both name the message.
+    - `event_type` is an `EventType`, and `payload` is JSON text or empty.
+    - `visibility` is that of the lane. Empty stands for "public" in the first event of a lane, and
+      for no change in later ones.
+    - `occurred_at` is in milliseconds since 1970; 0 stands for the time of the log entry.
+    - `backend` marks an event of a backend, which no rule of the channel stops.
+    """
+
+    channel_type: int
+    channel_id: str
+    from_uid: str
+    client_msg_no: str
+    message_id: int
+    event_id: str
+    event_type: int
+    event_key: str
+    payload: bytes = b""
+    visibility: str = ""
+    occurred_at: int = 0
+    privileged: bool = False
+    request_id: bytes = b""
+    backend: bool = False
+
+
+class EventsQuery(Query, tag=50, frozen=True):
+    """Read the events of a message's stream after the number `after`, as `uid` may see them.
+    Answer: `EventsPage`. An empty `event_key` stands for all lanes."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    client_msg_no: str
+    event_key: str = ""
+    after: int = 0
+    limit: int = 200
+    include_private: bool = False
+
+
+class LaneView(Value, frozen=True):
+    """One lane of a stream. `last` is the number of the lane's last event.
+
+    `snapshot` is the lane's content as JSON text, if the query asked for it.
+    """
+
+    event_key: str
+    status: int
+    last: int
+    snapshot: bytes = b""
+    end_reason: int = 0
+    error: str = ""
+
+
+class StreamView(Value, frozen=True):
+    """The stream of the message `sequence`. `last` is the number of the stream's last event."""
+
+    sequence: int
+    last: int
+    finished: bool
+    lanes: list[LaneView]
+
+
+class EventAppended(Result, tag=50, frozen=True):
+    """The event is committed. `sequence` is its number among the events of the message.
+
+    `duplicate` means that an earlier attempt stored the event.
+    """
+
+    sequence: int
+    status: int
+    client_msg_no: str
+    duplicate: bool = False
+
+
+class EventRefused(Result, tag=51, frozen=True):
+    """The event was rejected and not appended. `code` is for programs, `text` for people.
+
+    Do not reword any `text`. The text is part of the digest that replicas compare.
+    """
+
+    code: str
+    text: str
+
+
+class EventView(Value, frozen=True):
+    """A stored event. If the event ended its lane, `snapshot` is the lane's final content."""
+
+    sequence: int
+    event_id: str
+    event_type: int
+    event_key: str
+    visibility: str
+    occurred_at: int
+    payload: bytes
+    snapshot: bytes = b""
+
+
+class EventsPage(Result, tag=52, frozen=True):
+    """A page of events, ascending by sequence."""
+
+    events: list[EventView]
+    more: bool
+    until_ms: int = 0
+    """Time when the message expires, in milliseconds since 1970, or 0 if it never does."""
+
+
+def _check_event(event: AppendEvent) -> None:
+    for name in (event.event_id, event.event_key):
+        check_name(name, STREAM_NAME_BYTES_MAX, "an event_id or event_key")
+    if len(event.visibility.encode()) > STREAM_NAME_BYTES_MAX:
+        raise WireError(f"visibility has more than {STREAM_NAME_BYTES_MAX} bytes")
+    if len(event.payload) > PAYLOAD_BYTES_MAX:
+        raise WireError(f"the payload is above {PAYLOAD_BYTES_MAX} bytes")
+    if not 0 <= event.occurred_at <= OCCURRED_AT_MAX:
+        raise WireError("occurred_at is not a time in milliseconds since 1970")
+    if not event.client_msg_no and not event.message_id:
+        raise WireError("client_msg_no or message_id is missing")
+
+
+FEATURE: Final = Feature(
+    rows=[EVENT, EVENT_ID, STREAM_NAME, OPEN_STREAM, STREAM, LANE_SNAPSHOT],
+    operations=[
+        OperationKind(
+            AppendEvent, Sender.GATEWAY, Route.CHANNEL, Content.CARRIES, _check_event, log_version=0
+        )
+    ],
+    queries=[QueryKind(EventsQuery, no_check)],
+    results=[EventAppended, EventRefused, EventsPage],
+)

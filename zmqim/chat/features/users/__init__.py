@@ -1,0 +1,1 @@
+"""The bans and login tokens of users."""

@@ -1,0 +1,113 @@
+"""Rows, operations and queries of bans and login tokens."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.schema.checks import no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+
+USER: Final = RowKind(
+    b"S", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.OWN_RULE
+)
+"""A person's bans. An erasure leaves only the note that the person was erased."""
+TOKEN: Final = RowKind(
+    b"T", (Part.USER, Part.REST), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+)
+"""A login token. The key ends with the device flag in 4 bytes."""
+
+
+class User(msgspec.Struct, array_like=True, frozen=True):
+    """Row `S`: a person's bans."""
+
+    ban: bool = False
+    send_ban: bool = False
+    allow_stranger: bool = True
+    version: int = 0
+    """Log index of the last change of the person's bans or tokens."""
+    erased: bool = False
+    """True if the person was ever erased."""
+
+
+class Token(msgspec.Struct, array_like=True, frozen=True):
+    """Row `T`: a login token."""
+
+    device_level: int
+    salt: bytes
+    token_hash: bytes
+
+
+class SetToken(Operation, tag=10, frozen=True):
+    """Store the salt and the BLAKE2b hash of a login token for (uid, device_flag)."""
+
+    uid: str
+    device_flag: int
+    device_level: int
+    salt: bytes
+    token_hash: bytes
+    request_id: bytes = b""
+
+
+class ClearToken(Operation, tag=11, frozen=True):
+    """Remove the token of (uid, device_flag) and end its sessions. -1 stands for every flag."""
+
+    uid: str
+    device_flag: int
+    request_id: bytes = b""
+
+
+class SetUser(Operation, tag=12, frozen=True):
+    """Set a person's bans.
+
+    `ban` rejects CONNECT with reason 19, and `send_ban` rejects SEND with reason 25.
+    `allow_stranger` says whether strangers may write to this person (ADR 0010).
+    """
+
+    uid: str
+    ban: bool
+    send_ban: bool
+    allow_stranger: bool = True
+    request_id: bytes = b""
+
+
+class UserQuery(Query, tag=2, frozen=True):
+    """Read a person's bans and the login token for `device_flag`. Answer: `UserRow`."""
+
+    uid: str
+    device_flag: int
+
+
+class UserRow(Result, tag=4, frozen=True):
+    """A user as CONNECT needs it. `salt` is empty if no token is stored for the device flag."""
+
+    uid: str
+    exists: bool
+    salt: bytes = b""
+    token_hash: bytes = b""
+    device_level: int = 0
+    ban: bool = False
+    send_ban: bool = False
+    version: int = 0
+    """Log index of the last change of the person's bans or tokens."""
+    allow_stranger: bool = True
+    login_no: int = 0
+    """The number for a login with this answer. A later answer has a higher number. Storages of
+    earlier builds send 0."""
+
+
+FEATURE: Final = Feature(
+    rows=[USER, TOKEN],
+    operations=[
+        OperationKind(SetToken, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=0),
+        OperationKind(
+            ClearToken, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=0
+        ),
+        OperationKind(SetUser, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=0),
+    ],
+    queries=[QueryKind(UserQuery, no_check)],
+    results=[UserRow],
+)

@@ -1,0 +1,76 @@
+"""Reads and writes rows by their declarations, so that a feature needs no code for its keys."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from zmqim.chat.features.deletions.model import USER_INDEX
+from zmqim.chat.machine.rows.keys import PREFIX_BYTES, Keys, key_above
+from zmqim.chat.schema.catalog import DELETED_WITH_MESSAGE, DELETED_WITH_USER
+from zmqim.chat.schema.row_kinds import CHAN_BYTES, KeyValue, RowKind
+from zmqim.replicated.view import RowView
+
+KeyValues = tuple[KeyValue, ...]
+
+
+class DeclaredRows:
+    """The rows of one partition. `values` are the parts of a key, as its `RowKind` lists them."""
+
+    def __init__(self, keys: Keys, view: RowView) -> None:
+        self._prefix = keys.prefix
+        self._view = view
+
+    def get(self, kind: RowKind, values: KeyValues) -> bytes | None:
+        return self._view.get(self._prefix + kind.key_of(*values))
+
+    def put(self, kind: RowKind, values: KeyValues, body: bytes) -> None:
+        assert len(values) == len(kind.key), "a key needs all its parts"
+        assert values[:1] != (b"",), "a channel has no chan16 before `Heads.changed`"
+        self.put_key(kind, kind.key_of(*values), body)
+
+    def put_key(self, kind: RowKind, key: bytes, body: bytes) -> None:
+        """Write a row whose `key` has no prefix, as in a backup."""
+        self._view.put(self._prefix + key, body)
+        if kind.needs_user_index:
+            self.put(USER_INDEX, (kind.uid_in(key), key), b"")
+
+    def scan(
+        self, kind: RowKind, values: KeyValues, limit: int | None, after: KeyValues = ()
+    ) -> list[tuple[list[Any], bytes]]:
+        """Return (all parts of the key, body) of the rows whose keys begin with `values`.
+
+        `after` has the other parts of the last key on the page before.
+        """
+        if values[:1] == (b"",):
+            return []  # The channel does not exist.
+        start = self._prefix + kind.key_of(*values)
+        stop = start + b"\0" if len(values) == len(kind.key) else key_above(start)
+        if after:
+            start = self._prefix + kind.key_of(*values, *after) + b"\0"
+        rows = self._view.scan(start, stop, limit=limit)
+        return [(kind.values_of(key[PREFIX_BYTES:]), body) for key, body in rows]
+
+    def delete(self, kind: RowKind, values: KeyValues) -> None:
+        """Delete the rows whose keys begin with `values`."""
+        for found, _ in self.scan(kind, values, None):
+            key = kind.key_of(*found)
+            self._view.delete(self._prefix + key)
+            if kind.needs_user_index:
+                self._view.delete(self._prefix + USER_INDEX.key_of(kind.uid_in(key), key))
+
+    def delete_of_message(self, place: bytes) -> None:
+        """Delete the rows that go with the message at `place`."""
+        for kind in DELETED_WITH_MESSAGE:
+            self.delete(kind, (place[:CHAN_BYTES], int.from_bytes(place[CHAN_BYTES:], "big")))
+
+    def delete_of_user(self, uid: str) -> None:
+        """Delete the rows that go with `uid`, and whose owner is this user."""
+        for kind in DELETED_WITH_USER:
+            if not kind.needs_user_index:
+                self.delete(kind, (uid,))
+
+    def delete_naming(self, uid: str) -> None:
+        """Delete the rows that go with `uid`, and whose owner is a channel or a message."""
+        for values, _ in self.scan(USER_INDEX, (uid,), None):
+            self._view.delete(self._prefix + values[1])
+        self.delete(USER_INDEX, (uid,))

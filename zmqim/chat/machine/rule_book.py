@@ -1,0 +1,39 @@
+"""The rules of all features in `zmqim.chat.schema.catalog`. Gateways and routers need none."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.commands import apply as commands
+from zmqim.chat.features.conversations import apply as conversations
+from zmqim.chat.features.deletions import apply as deletions
+from zmqim.chat.features.followers import apply as followers
+from zmqim.chat.features.members import apply as members
+from zmqim.chat.features.messages import apply as messages
+from zmqim.chat.features.partition import apply as partition
+from zmqim.chat.features.sealing import apply as sealing
+from zmqim.chat.features.streams import apply as streams
+from zmqim.chat.features.users import apply as users
+
+ALL_RULES: Final = [
+    members.RULES,
+    users.RULES,
+    conversations.RULES,
+    commands.RULES,
+    messages.RULES,
+    streams.RULES,
+    followers.RULES,
+    deletions.RULES,
+    sealing.RULES,
+    partition.RULES,
+]
+
+RULE_OF: Final = {struct: rule for one in ALL_RULES for struct, rule in one.operations.items()}
+READER_OF: Final = {struct: rule for one in ALL_RULES for struct, rule in one.queries.items()}
+LOOK_AHEAD_OF: Final = {
+    struct: hook for one in ALL_RULES for struct, hook in one.look_ahead.items()
+}
+HOOKS_BEFORE: Final = {
+    struct: [one.before[struct] for one in ALL_RULES if struct in one.before] for struct in RULE_OF
+}
+EXTRAS: Final = [one.extras for one in ALL_RULES if one.extras is not None]

@@ -1,0 +1,154 @@
+"""The rows of one partition, as the rules of features read and write them."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqim.chat.channels import members_channel, named_in
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.commands.rows import Commands
+from zmqim.chat.features.conversations.rows import Conversations
+from zmqim.chat.features.conversations.unread import Senders
+from zmqim.chat.features.deletions.retention import Retention
+from zmqim.chat.features.deletions.rows import Deletions
+from zmqim.chat.features.followers.rows import Followers
+from zmqim.chat.features.members.rows import MemberSets, Membership
+from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, decode_send
+from zmqim.chat.features.messages.rows import MessageRows, size_of_messages
+from zmqim.chat.features.sealing.rows import SealedMessages
+from zmqim.chat.features.streams.events import Streams
+from zmqim.chat.features.users.rows import Users
+from zmqim.chat.machine.rows.declared import DeclaredRows
+from zmqim.chat.machine.rows.heads import Channel, Heads
+from zmqim.chat.machine.rows.keys import Keys
+from zmqim.chat.notices import ChannelEvent, EventNotice
+from zmqim.limits import PULL_BYTES_MAX
+from zmqim.replicated.applied import read_applied
+from zmqim.replicated.view import RowView
+from zmqim.segments.source import SegmentSource
+
+_TOPIC: Final = int(ChannelType.COMMUNITY_TOPIC)
+NUMBER_MAX: Final = (1 << 64) - 1
+
+
+class Tables:
+    """All rows of one partition. While a rule runs, `applied` has the index and the stamp of its
+    log entry."""
+
+    def __init__(
+        self,
+        partition: int,
+        partitions: int,
+        install: int,
+        view: RowView,
+        heads_max: int,
+        segments: SegmentSource,
+        extras: list[Extras],
+    ) -> None:
+        self.partition = partition
+        self.partitions = partitions
+        self.view = view
+        self.keys = Keys(partition, install)
+        self.applied = read_applied(self.keys.applied, view)
+        self.rows = DeclaredRows(self.keys, view)
+        self.heads = Heads(self.keys, view, heads_max)
+        self.sets = MemberSets(self.keys, view, heads_max)
+        self.users = Users(self.keys, view)
+        self.conversations = Conversations(self.keys, view, heads_max)
+        self.commands = Commands(self.keys, view, self.conversations)
+        self.senders = Senders(self.keys, view)
+        self.sealed = SealedMessages(partition, self.keys, view, segments)
+        self.deletions = Deletions(self.keys, view)
+        self.retention = Retention(self.keys, view)
+        self.messages = MessageRows(self.keys, view, self.sealed, self.deletions, self.retention)
+        self.followers = Followers(self.keys, view)
+        self.streams = Streams(self.keys, view, self.heads, self.sets, self.messages)
+        self.notice_rows = self._numbers_of(self.keys.notice(0), self.keys.notice(NUMBER_MAX))
+        """Log indexes of the rows `V`, ascending."""
+        self.outbox_rows = self._numbers_of(self.keys.outbox(0), self.keys.outbox(NUMBER_MAX))
+        self._extras = extras
+
+    def _numbers_of(self, start: bytes, stop: bytes) -> deque[int]:
+        return deque(self.keys.number_of(key) for key, _ in self.view.scan(start, stop))
+
+    def membership(self, uid: str, channel_type: int, channel_id: str) -> Membership | None:
+        """Return how `uid` last joined or left the members who get the channel's messages. Return
+        None if `uid` never did, or belongs to the channel in any case."""
+        if not uid or uid in named_in(channel_type, channel_id):
+            return None
+        return self.sets.of_member(self.heads.find(*members_channel(channel_type, channel_id)), uid)
+
+    def visible_to(self, uid: str, channel: Channel) -> int:
+        """Return the last sequence of the channel that `uid` may see.
+
+        A removed member sees no message from after the removal (promise P5). An
+        empty `uid` sees everything.
+        """
+        head = channel.head
+        last, channel_type, channel_id = head.last_sequence, head.channel_type, head.channel_id
+        if not head.member_version and channel_type != _TOPIC and not head.command:
+            return last  # The channel never had members.
+        membership = self.membership(uid, channel_type, channel_id)
+        if membership is None or membership.present:
+            return last
+        # The removal stores only the last sequence of the community itself, so nobody knows which
+        # messages of the topics are older.
+        if channel_type == _TOPIC:
+            return 0
+        removed = membership.last_command if channel.head.command else membership.last_sequence
+        return min(last, removed)
+
+    def sequence_of(self, channel: Channel, message_id: int) -> int | None:
+        """Return the sequence of a message, or None if it is unknown, deleted or too old."""
+        messages, last = self.messages, channel.head.last_sequence
+        sequence = messages.place_of_id(channel, message_id, messages.first_kept(channel), last)
+        if sequence > last or messages.id_of(channel, sequence) != message_id:
+            return None
+        return None if messages.is_gone(channel.chan16 + sequence.to_bytes(8, "big")) else sequence
+
+    def event(self, channel: Channel, name: str, body: object, only: str = "") -> EventNotice:
+        """Return the notice that pushes a `ChannelEvent` to the channel's online members."""
+        head = channel.head
+        data = msgspec.json.encode(body)
+        assert data.startswith(b"{"), "the body of an event is a JSON object"
+        event = ChannelEvent(
+            head.channel_type, head.channel_id, [], name, self.applied.hlc, data, only
+        )
+        audience = self.heads.find(*members_channel(head.channel_type, head.channel_id))
+        return EventNotice(
+            head.channel_type, head.channel_id, audience.head.member_version, encode(event)
+        )
+
+    def with_extras(
+        self, channel: Channel, messages: list[MessageRow], uid: str, *, down: bool = False
+    ) -> list[MessageRow]:
+        """Return the messages with the fields that features add for the reader `uid`.
+
+        If not all fit into one answer, the first ones are kept, or with `down` the last ones.
+        """
+        if not self._extras:
+            return messages
+        found: list[MessageRow] = []
+        size = 0
+        for message in messages[::-1] if down else messages:
+            fields: dict[str, object] = {}
+            for extras in self._extras:
+                fields.update(extras(self, channel, message.sequence, uid))
+            # The rows of a deleted message stay until its content leaves the disk.
+            if fields and not decode_send(message.operation).flags & DELETED_FLAG:
+                message = replace(message, extras=encode(fields))
+            size += size_of_messages([message])
+            if found and size > PULL_BYTES_MAX:
+                break
+            found.append(message)
+        return found[::-1] if down else found
+
+
+Extras = Callable[[Tables, Channel, int, str], dict[str, object]]
+"""Returns fields of `zmqim.gateway.stored_message.StoredMessage` for a sequence and a reader."""

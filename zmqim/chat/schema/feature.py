@@ -1,0 +1,82 @@
+"""The declarations of operations, queries and features. A leader checks each request by them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from enum import Enum, auto
+from typing import Any, Generic, TypeVar
+
+from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.schema.row_kinds import RowKind
+
+
+class Sender(Enum):
+    """Who sends an operation."""
+
+    GATEWAY = auto()
+    PARTITION = auto()
+    """The outbox of another partition. The operation can arrive twice, and has no result."""
+    LEADER = auto()
+    """The partition's own leader. A storage rejects the operation from anybody else."""
+
+
+class Route(Enum):
+    """Which partition takes an operation. The value names the fields that decide."""
+
+    CHANNEL = ("channel_type", "channel_id")
+    USER = ("uid",)
+    ANY = None
+
+
+class Content(Enum):
+    """What an operation does to content that users wrote."""
+
+    NONE = auto()
+    CARRIES = auto()
+    """`zmqim segment seal` reports each reader that keeps such an entry in the log."""
+    DELETES = auto()
+    """The partition is busy for such an operation while too many deletions are unfinished."""
+
+
+_OperationT = TypeVar("_OperationT", bound=Operation)
+_QueryT = TypeVar("_QueryT", bound=Query)
+
+
+@dataclass(frozen=True)
+class OperationKind(Generic[_OperationT]):
+    """The declaration of an operation."""
+
+    struct: type[_OperationT]
+    sender: Sender
+    route: Route
+    content: Content
+    check: Callable[[_OperationT], None]
+    """Raises `WireError` if a field is out of bounds."""
+    log_version: int
+    """A leader logs the operation only when all replicas know this version of the log
+    (`zmqim.bus.replication.LOG_VERSION`)."""
+
+    def __post_init__(self) -> None:
+        for field in self.route.value or ():
+            if field not in self.struct.__struct_fields__:
+                raise ValueError(f"{self.struct.__name__} needs the field {field} for its route")
+
+
+@dataclass(frozen=True)
+class QueryKind(Generic[_QueryT]):
+    """The declaration of a query."""
+
+    struct: type[_QueryT]
+    check: Callable[[_QueryT], None]
+    """Raises `WireError` if the query would read too much."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Feature:
+    """All declarations of one folder in `zmqim.chat.features`."""
+
+    rows: list[RowKind]
+    operations: list[OperationKind[Any]]
+    queries: list[QueryKind[Any]]
+    results: list[type[Result]]
