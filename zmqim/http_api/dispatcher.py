@@ -177,7 +177,7 @@ def _not_found(path: str) -> Problem:
     if instead is None:
         return Problem(404, "not_found", "Not Found", hint="see /docs")
     msg = f"zmqim does not have this call of WuKongIM: {instead}"
-    hint = "docs/COMPATIBILITY.md lists all calls of WuKongIM and what zmqim has instead"
+    hint = "docs/reference/compatibility.md lists all calls of WuKongIM and what zmqim has instead"
     return Problem(404, "not_built", msg, hint=hint)
 
 

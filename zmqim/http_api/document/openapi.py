@@ -76,7 +76,7 @@ _MAY_LACK: Final = (*_ABOUT_ONE_GATEWAY, "/cluster/dead_letters/", _BENCH)
 _BENCH_OFF: Final = (
     "The calls of bench/v1 are switched off.",
     {"msg": "the calls of WuKongIM's load driver are switched off here", "status": 404,
-     "code": "bench_off", "hint": "see docs/BENCH.md"},
+     "code": "bench_off", "hint": "see docs/reference/wkbench.md"},
 )  # fmt: skip
 _ASKS_NOBODY: Final = _ABOUT_ONE_GATEWAY | {
     "/route", "/route/batch", "/health", "/healthz", "/metrics", "/varz/setting",

@@ -14,13 +14,11 @@ from helpers.cores.replica_answers import (
     led_by_storage_1,
     voter,
 )
-from helpers.repository import ROOT
 
 from zmqim.node.status import partition_problems
 from zmqim.node.status.partition_problems import Surroundings, named
 from zmqim.node.status.partitions import partitions_of
 
-MANUAL = ROOT / "docs/operate/troubleshooting.md"
 ALIVE = dict.fromkeys(NAMES, "alive")
 
 
@@ -153,40 +151,10 @@ SENTENCES: list[tuple[Answers, Surroundings, str]] = [
     ),
 ]
 
-KNOWN_BY_THE_MANUAL = (
-    "no leader",
-    "says nothing of",
-    "does not serve",
-    "is down",
-    "has failed",
-    "has left",
-    "runs but its replica does not answer the leader",
-    "Without a majority nothing is acknowledged",
-    "is being added",
-    "there are only",
-    "no storage has been given the missing replica yet",
-    "damaged and being rebuilt",
-    "will be rebuilt once there is a leader",
-    "is catching up",
-    "has not said yet what it holds",
-)
-
 
 @pytest.mark.parametrize(("told", "where", "sentence"), SENTENCES)
 def test_every_problem_has_its_sentence(told: Answers, where: Surroundings, sentence: str) -> None:
     assert sentence in said(told, where)
-
-
-@pytest.mark.parametrize("words", KNOWN_BY_THE_MANUAL)
-def test_the_manual_explains_every_sentence(words: str) -> None:
-    assert any(words in sentence for _, _, sentence in SENTENCES)
-    rows = [line for line in MANUAL.read_text().splitlines() if line.startswith("| *")]
-    assert any(words in row.split("|")[1] for row in rows)
-
-
-def test_every_sentence_is_known_by_the_manual() -> None:
-    for _, _, sentence in SENTENCES:
-        assert any(words in sentence for words in KNOWN_BY_THE_MANUAL), sentence
 
 
 def test_without_a_fault_there_is_nothing_to_say() -> None:

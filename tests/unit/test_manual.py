@@ -1,0 +1,88 @@
+"""Each link of the manual leads somewhere, and so does each page that the source names."""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+from pathlib import Path
+
+from helpers.repository import ROOT
+
+DOCS = ROOT / "docs"
+DECISIONS = DOCS / "internals" / "adr"
+PAGES = sorted([*ROOT.glob("*.md"), *DOCS.rglob("*.md")])
+SOURCE_FOLDERS = ("zmqim", "tests", "tools", "deploy", "examples", "topology")
+SOURCE_SUFFIXES = {".py", ".js", ".mjs", ".html", ".toml", ".yml", ".cfg", ".sh"}
+
+
+@cache
+def prose_of(page):
+    """Return a page without its blocks of code."""
+    return re.sub(r"```.*?```", "", page.read_text(), flags=re.DOTALL)
+
+
+def anchor_of(heading):
+    return re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
+
+
+def anchors_of(page):
+    return {anchor_of(one) for one in re.findall(r"^#+ (.*)", prose_of(page), re.MULTILINE)}
+
+
+def links_of(page):
+    """Yield the file and the anchor of each link into this repository."""
+    for link in re.findall(r"\]\(([^)\s]+)\)", prose_of(page)):
+        if "://" not in link:
+            name, _, anchor = link.partition("#")
+            yield (page.parent / name).resolve() if name else page, anchor
+
+
+def exists(file, anchor):
+    return file.exists() and (not anchor or anchor in anchors_of(file))
+
+
+@cache
+def sources():
+    files = [*ROOT.iterdir(), *(one for name in SOURCE_FOLDERS for one in (ROOT / name).rglob("*"))]
+    return {
+        file: file.read_text()
+        for file in files
+        if file.suffix in SOURCE_SUFFIXES or file.name in ("Makefile", "Dockerfile")
+        if "node_modules" not in file.parts and file != Path(__file__)
+    }
+
+
+def named_in_source(pattern):
+    found = [(file, one) for file, text in sources().items() for one in re.findall(pattern, text)]
+    assert found
+    return found
+
+
+def test_each_link_leads_to_a_file_and_its_heading():
+    links = [(page, link) for page in PAGES for link in links_of(page)]
+    assert links
+    assert [(page.name, link) for page, link in links if not exists(*link)] == []
+
+
+def test_the_index_lists_each_page():
+    index = DOCS / "README.md"
+    pages = {page.resolve() for page in DOCS.glob("*/*.md")}
+    assert pages - {file for file, _ in links_of(index)} == set()
+
+
+def test_the_source_names_only_pages_that_exist():
+    named = named_in_source(r"\bdocs/([\w./-]+\.md)(?:#([\w-]+))?")
+    assert [(file, page) for file, (page, anchor) in named if not exists(DOCS / page, anchor)] == []
+
+
+def test_hints_name_only_headings_that_exist():
+    # A hint can continue in the next string literal.
+    named = named_in_source(r""""([A-Z][\w ]+)" in['"\s]+docs/([\w./-]+\.md)""")
+    for file, (heading, page) in named:
+        assert exists(DOCS / page, anchor_of(heading)), (file, heading)
+
+
+def test_the_source_names_only_decisions_that_exist():
+    numbers = {page.name[:4] for page in DECISIONS.iterdir()}
+    named = named_in_source(r"(?:ADR\s+|adr/)(\d{4})")
+    assert [(file, number) for file, number in named if number not in numbers] == []
