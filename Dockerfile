@@ -4,7 +4,7 @@
 FROM debian:12-slim AS build
 RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends binutils gcc libc6-dev python3-dev python3-venv
-COPY setup.py setup.cfg pyproject.toml README.md LICENSE /source/
+COPY setup.py setup.cfg pyproject.toml README.md LICENSE deploy/constraints.txt /source/
 COPY tools/build_backend.py /source/tools/
 COPY topology /source/topology
 COPY zmqim /source/zmqim
@@ -12,6 +12,7 @@ COPY zmqim /source/zmqim
 # Faker, and needs them only in tests. compileall writes the .pyc files here, because a container
 # cannot write into its image.
 RUN python3 -m venv /opt/zmqim \
+ && export PIP_CONSTRAINT=/source/constraints.txt PIP_BUILD_CONSTRAINT=/source/constraints.txt \
  && ZMQIM_COMPILE=1 /opt/zmqim/bin/pip install --quiet --no-cache-dir --no-compile /source \
  && /opt/zmqim/bin/pip uninstall --quiet --yes polyfactory Faker setuptools pip \
  && find /opt/zmqim -name '*.so*' -type f -exec strip --strip-unneeded {} + \

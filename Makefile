@@ -26,7 +26,7 @@ up bench chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTH
 NEEDED := .compiled/.installed
 endif
 
-.PHONY: help setup compiled wheel test-compiled up format lint test test-all sim processes check coverage bench compare side-by-side soak chaos clean
+.PHONY: help setup compiled wheel test-compiled up format lint test test-all sim processes check coverage bench compare side-by-side soak chaos pins clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
@@ -40,7 +40,10 @@ $(SERVER) $(TESTS): setup.cfg pyproject.toml tools/setup.sh
 $(ALL): $(TESTS) tests/clients/package.json
 	@tools/setup.sh all
 
-setup: $(ALL)  ## install what any target needs; the targets below install what they need themselves
+up: $(SERVER) $(NEEDED)  ## Start a cluster on this machine. TOPOLOGY=FILE picks another.
+	@$(BIN)/zmqim up $(TOPOLOGY)
+
+setup: $(ALL)  ## Install all tools now. Each target also installs its own.
 
 .compiled/.installed: .venv/.compiler setup.py setup.cfg $(wildcard topology/*.toml) $(shell find zmqim -name '*.py' -o -name '*.c' -o -path 'zmqim/pages/*' -type f)
 	@echo "Compiling what runs for each message into .compiled; this takes two or three minutes ..."
@@ -51,9 +54,9 @@ setup: $(ALL)  ## install what any target needs; the targets below install what 
 	@rm -rf .compiled && mv .compiled.new .compiled
 	@touch $@
 
-compiled: .compiled/.installed  ## the same code compiled (a C compiler): then COMPILED=1 with up, bench, chaos
+compiled: .compiled/.installed  ## Compile zmqim to C. `make up COMPILED=1` then runs faster.
 
-wheel: .venv/.compiler  ## packages for pip in dist/: compiled for this platform, and plain for all others
+wheel: .venv/.compiler  ## Build a compiled and a plain package for pip in dist/.
 	@echo "Compiling what runs for each message; this takes some minutes ..."
 	@rm -rf build/lib* build/bdist* dist/*.whl
 	@for compile in 0 1; do \
@@ -62,14 +65,11 @@ wheel: .venv/.compiler  ## packages for pip in dist/: compiled for this platform
 	done
 	@ls dist/*.whl
 
-up: $(SERVER) $(NEEDED)  ## start topology/quickstart.toml (or TOPOLOGY=…); Ctrl-C stops it
-	@$(BIN)/zmqim up $(TOPOLOGY)
-
-format: $(TESTS)  ## format the source
+format: $(TESTS)  ## Format the source.
 	@$(BIN)/ruff format .
 	@$(BIN)/ruff check --fix .
 
-lint: $(TESTS)  ## style, types and layers
+lint: $(TESTS)  ## Check style, types and layers.
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
@@ -81,7 +81,7 @@ lint: $(TESTS)  ## style, types and layers
 	@PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest --collect-only >/dev/null || true
 	@touch $@
 
-test: .venv/.collected  ## each kind of behaviour once, JOBS (two a core) tests at a time
+test: .venv/.collected  ## Run the quick tests. JOBS=2 runs two at a time.
 ifneq ($(COVERAGE),1)
 	$(BIN)/python $(PYTEST) -m "not slow and not soak"
 else
@@ -92,64 +92,45 @@ else
 endif
 	@echo "make test-all runs the other tests: slow ones, and those that need root, Node.js, Chromium, iptables, FUSE or libfaketime."
 
-test-all: $(ALL)  ## the tests that `make test` leaves out; as root, or some are skipped
+test-all: $(ALL)  ## Run the slow tests. Some of them need root.
 	$(BIN)/python $(PYTEST) -m "$(SLOW)"
 
-test-compiled: .compiled/.installed  ## the tests of compiled modules once more, on the compiled packages
+test-compiled: .compiled/.installed  ## Test the compiled packages.
 	PYTHONPATH=$(CURDIR)/.compiled ZMQIM_COMPILED=1 $(BIN)/python -P $(PYTEST) \
 	    -m "not soak and (not slow or compiled)" $(COMPILED_FILES) $(COMPILED_FOLDERS) \
 	    tests/unit/test_compiled.py --ignore tests/property/cluster/test_ring_laws.py
 
-sim: $(TESTS)  ## the simulated cluster only: SEEDS (100) seeds, then the tests of the simulation
+sim: $(TESTS)  ## Test the simulated cluster. SEEDS=1000 tries more seeds.
 	$(BIN)/python -m zmqim.sim --seeds $(or $(SEEDS),100) --jobs $$(nproc)
 	$(BIN)/python $(PYTEST) tests/simulation
 
-processes: $(ALL)  ## real processes and real clients only
+processes: $(ALL)  ## Run only the tests with real processes and clients.
 	$(BIN)/python $(PYTEST) tests/processes tests/clients
 
-check: lint  ## lint, and whether every promise has its test
+check: lint  ## Run lint, and check that each promise has a test.
 	$(BIN)/python tools/promises.py --check
 
-coverage:  ## make test, and the branch coverage of the pure packages by their own tests
+coverage:  ## Run the quick tests, and measure the coverage of the cores.
 	@$(MAKE) --no-print-directory test COVERAGE=1
 
-bench: $(SERVER) $(NEEDED)  ## load on a fresh quickstart; BENCH="idle --connections 10000" for another shape
+bench: $(SERVER) $(NEEDED)  ## Measure a fresh cluster. BENCH=idle picks one load.
 	tools/bench/run.sh $(BENCH)
 
-compare: .compiled/.installed  ## zmqim, compiled, beside WuKongIM and a bare skeleton: COMPARE="--wukongim PATH --skeleton FOLDER"
+compare: .compiled/.installed  ## Measure beside WuKongIM: COMPARE="--wukongim PATH".
 	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.compare $(COMPARE)
 
-side-by-side: .compiled/.installed  ## this build and another one, under load at the same time: SIDE="FOLDER --rounds 8"
+side-by-side: .compiled/.installed  ## Measure this build beside another one: SIDE=FOLDER.
 	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.side_by_side $(SIDE)
 
-soak: $(ALL) $(NEEDED)  ## hours: the tests marked soak, EXAMPLES (20) times as many examples, SEEDS (10000) seeds (resumed), DELETES (2000) seeds with deletions, STREAMS (1000) with deleted streams, SEALS (1000) with `segment seal`, WEBHOOKS (1000) with a webhook, LISTS (1000) with blacklists and whitelists, BACKUPS (1000) with backups, REPLACING (500) with `replace_after`, FORGETTING (1000) with complete erasures, SPLITS (1000) with splits and ZONES (500) with failing zones (resumed), STATES (100000000) of the log core (resumed), DAMAGES (1000), CUTS (50), KILLS (100), HTTP (10000) requests, FUZZ (50000) random frames, chaos
-	$(BIN)/python $(PYTEST) -m soak
-	ZMQIM_EXPLORER_STATES=2000000 $(BIN)/python $(PYTEST) tests/simulation/raft/test_raft_explorer.py
-	ZMQIM_EXAMPLES=$(or $(EXAMPLES),20) $(BIN)/python $(PYTEST) --timeout 2400 tests/property
-	$(BIN)/python -m zmqim.sim --seeds $(or $(SEEDS),10000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
-	$(BIN)/python -m zmqim.sim --changing --seeds $(or $(SEEDS),10000) --first 20000 --jobs $$(nproc) --held $(or $(HELD),.held)
-	$(BIN)/python -m zmqim.sim --deletes --seeds $(or $(DELETES),2000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
-	$(BIN)/python -m zmqim.sim --streams --seeds $(or $(STREAMS),1000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
-	$(BIN)/python -m zmqim.sim --seals --seeds $(or $(SEALS),1000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
-	$(BIN)/python -m zmqim.sim --webhooks --seeds $(or $(WEBHOOKS),1000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
-	$(BIN)/python -m zmqim.sim --lists --seeds $(or $(LISTS),1000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
-	$(BIN)/python -m zmqim.sim --backups --seeds $(or $(BACKUPS),1000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
-	$(BIN)/python -m zmqim.sim --replacing --seeds $(or $(REPLACING),500) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
-	$(BIN)/python -m zmqim.sim --forgetting --seeds $(or $(FORGETTING),1000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
-	$(BIN)/python -m zmqim.sim --splits --seeds $(or $(SPLITS),1000) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
-	$(BIN)/python -m zmqim.sim --zones --seeds $(or $(ZONES),500) --first 1000 --jobs $$(nproc) --held $(or $(HELD),.held)
-	$(BIN)/python -m zmqim.sim.explorer --states $(or $(STATES),100000000) --checkpoint $(or $(EXPLORED),.explored)
-	ZMQIM_HTTP_REQUESTS=$(or $(HTTP),10000) $(BIN)/python -m pytest tests/clients/http_api/test_http_document.py
-	ZMQIM_FUZZ_FRAMES=$(or $(FUZZ),50000) $(BIN)/python -m pytest tests/clients/wkproto/test_fuzz.py
-	ZMQIM_DAMAGES=$(or $(DAMAGES),1000) $(BIN)/python $(PYTEST) tests/unit/storage/audit/test_damages_everywhere.py
-	ZMQIM_POWER_CUTS=$(or $(CUTS),50) $(BIN)/python -m pytest tests/processes/damage/test_power_cut.py
-	$(BIN)/python -m tools.chaos.healing
-	$(BIN)/python -m tools.chaos --netns --nemeses kill-leader --count $(or $(KILLS),100) --calm 12 --rate $(or $(RATE),2000) --buffers $$((64<<20)) --seconds 3600
-	$(BIN)/python -m tools.chaos --netns --runs 6 --seconds 600 --rate $(or $(RATE),2000) --buffers $$((64<<20))
+soak: $(ALL) $(NEEDED)  ## Test for hours, as root. tools/soak.sh has the schedule.
+	tools/soak.sh
 
-chaos: $(ALL) $(NEEDED)  ## trouble on real processes (root): CHAOS="--seed 7 --seconds 300"
+chaos: $(ALL) $(NEEDED)  ## Cause faults in a real cluster, as root: CHAOS="--seed 7".
 	$(BIN)/python -m tools.chaos --netns $(CHAOS)
 
-clean:  ## remove what can be made again; never zmqim-data
+pins: $(TESTS)  ## Renew the versions of the libraries that the image installs.
+	@$(BIN)/python tools/pins.py
+
+clean:  ## Remove all that make has built. zmqim-data stays.
 	rm -rf .venv .compiled .compiled.new build dist *.egg-info .mypy_cache .ruff_cache .pytest_cache .hypothesis .import_linter_cache .coverage .explored .held
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
