@@ -2,36 +2,18 @@
 
 from __future__ import annotations
 
-from typing import Final
-
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.channels.routes import CHANNEL_ROUTES
-from zmqim.http_api.cluster.routes import CLUSTER_ROUTES
 from zmqim.http_api.cluster.sealed import WithSealedCalls
 from zmqim.http_api.conversations.directory import Directory
-from zmqim.http_api.conversations.routes import CONVERSATION_ROUTES
 from zmqim.http_api.dispatcher import Dispatcher
-from zmqim.http_api.messages.routes import MESSAGE_ROUTES
 from zmqim.http_api.messages.streams.senders import StreamSenders
 from zmqim.http_api.pages import WithPages
 from zmqim.http_api.partitions.json_cache import JsonCache
 from zmqim.http_api.partitions.requests import PartitionCalls
-from zmqim.http_api.server.bench import BENCH_ROUTES
-from zmqim.http_api.server.routes import SERVER_ROUTES
-from zmqim.http_api.users.routes import USER_ROUTES
+from zmqim.http_api.routes import ROUTES
 from zmqim.http_api.wire.exchange import (
     Application,
 )
-
-ROUTES: Final = (
-    *USER_ROUTES,
-    *CHANNEL_ROUTES,
-    *MESSAGE_ROUTES,
-    *CONVERSATION_ROUTES,
-    *SERVER_ROUTES,
-    *CLUSTER_ROUTES,
-)
-"""All calls except those under /bench/v1."""
 
 
 def make_app(
@@ -51,7 +33,6 @@ def make_app(
         "stream_senders": StreamSenders(),
         "port": port,
     }
-    routes = (*ROUTES, *BENCH_ROUTES)
-    calls = Dispatcher(port, routes, dependencies, bench_is_on=bench_is_on, needs_key=needs_key)
+    calls = Dispatcher(port, ROUTES, dependencies, bench_is_on=bench_is_on, needs_key=needs_key)
     app = WithSealedCalls(calls, port)
     return WithPages(app) if has_pages else app

@@ -20,7 +20,7 @@ from zmqim.http_api.calls.signature import signature_of
 from zmqim.http_api.document.openapi import DOCUMENT_PATHS, Document
 from zmqim.http_api.named_keys import NamedKeys, shown_key
 from zmqim.http_api.not_built import instead_of
-from zmqim.http_api.scopes import Scope, scope_of
+from zmqim.http_api.scopes import Scope
 from zmqim.http_api.wire.exchange import (
     JSON_HEADERS,
     Headers,
@@ -47,7 +47,7 @@ def _call_of(route: Route, dependencies: Mapping[str, object]) -> _Call:
     types = signature_of(route.fn)
     body = None if types.body is None else BodyReader(types.body)
     given = {name: dependencies[name] for name in types.given}
-    return _Call(route, scope_of(route.method, route.path), body, types.query, given)
+    return _Call(route, route.scope, body, types.query, given)
 
 
 class Dispatcher:

@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 import schemathesis
+from helpers.clients.http_examples import EXAMPLES
 from helpers.real.running_cluster import RunningCluster, topology_text
 from hypothesis import HealthCheck, Phase, given, settings
 from schemathesis import Case, GenerationMode
@@ -22,8 +23,6 @@ from schemathesis.specs.openapi.checks import (
     response_schema_conformance,
     status_code_conformance,
 )
-
-from zmqim.http_api.document.examples import EXAMPLES
 
 REQUESTS = int(os.environ.get("ZMQIM_HTTP_REQUESTS", "300"))
 RIGHT, WRONG = GenerationMode.POSITIVE, GenerationMode.NEGATIVE

@@ -7,13 +7,13 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
+from helpers.clients.http_examples import EXAMPLES
 from helpers.cores.http_rig import KEY, HttpRig
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from structlog.testing import capture_logs
 
 from zmqim.http_api.dispatcher import has_key
-from zmqim.http_api.document.examples import EXAMPLES
 from zmqim.limits import HTTP_BODY_BYTES_MAX
 
 BODIES = {

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
+from helpers.clients.http_examples import EXAMPLES, SCOPES
 from helpers.cores.http_rig import KEY, HttpRig
 from helpers.real.running_cluster import wait_for
 from helpers.repository import ROOT
@@ -19,9 +20,8 @@ from zmqim.commands.parts.browser_link import new_link
 from zmqim.errors import UsageError
 from zmqim.http_api import named_keys
 from zmqim.http_api.calls.route import OPEN_PATHS
-from zmqim.http_api.document.examples import EXAMPLES
 from zmqim.http_api.named_keys import PROBLEM_SOURCE, file_in, read_keys, text_of
-from zmqim.http_api.scopes import POST_SCOPES, Scope, scope_of
+from zmqim.http_api.scopes import Scope
 from zmqim.node.folders import DataFolder
 
 PROTECTED = [name for name in EXAMPLES if name.split()[1] not in OPEN_PATHS]
@@ -74,7 +74,7 @@ def test_a_key_can_make_exactly_the_calls_of_its_scope(
     key = operator.keys("add", "shop", "--scope", scope)
     for name in PROTECTED:
         answer = answer_to(rig, name, key)
-        if scope_of(*name.split()) is scope:
+        if SCOPES[name] is scope:
             assert answer[0] not in (401, 403), name
         else:
             assert answer == (403, "no_scope"), name
@@ -175,7 +175,11 @@ def test_the_page_about_the_api_lists_the_calls_of_each_scope() -> None:
     for row in rows.splitlines():
         _, scope, calls, _ = row.split("|")
         listed.update(dict.fromkeys(re.findall(r"`(/[^`]*)`", calls), scope.strip(" `")))
-    assert listed == POST_SCOPES
+    assert listed == {
+        name.removeprefix("POST "): scope
+        for name, scope in SCOPES.items()
+        if name.startswith("POST ") and scope is not Scope.MANAGE
+    }
 
 
 def test_keys_are_accepted_again_once_their_file_can_be_read(

@@ -1,16 +1,21 @@
 """The declaration of an HTTP call:
 
-    @post("/message/send", status_code=200, tags=["messages"])
+    @post("/message/send", scope=Scope.SEND, tag="messages", example=Example(request, answer, says))
     async def send_message(data: SendRequest, partitions: GivenPartitions) -> SendAnswer:
 
-`zmqim.http_api.fast_path` calls most of these functions itself. `zmqim.http_api.framework` makes
-handlers for Litestar of them.
+The dispatcher and the OpenAPI document read this declaration, the type hints and the docstring of
+the handler. A field of a request or an answer gets its description with `calls.shapes.about`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from functools import partial
 from typing import Any, Final, Generic, NamedTuple, TypeVar
+
+from zmqim.http_api.document.example import Example
+from zmqim.http_api.scopes import Scope
 
 BODY: Final = "data"
 """Name of the parameter that takes the body."""
@@ -24,14 +29,23 @@ ContentT = TypeVar("ContentT")
 Handler = Callable[..., Awaitable[Any]]
 
 
-class Route(NamedTuple):
+@dataclass(frozen=True)
+class Route:
     """A call of the HTTP API."""
 
     method: str
     path: str
     fn: Handler
-    options: Mapping[str, Any]
-    """Further arguments for Litestar's decorator."""
+    scope: Scope
+    """The scope that a named API key needs."""
+    tag: str
+    """The section of the page /docs."""
+    example: Example
+    """The tests run each example against a cluster."""
+    may_lack: bool
+    """True if the call is about something that may not exist, so that it can answer 404."""
+    is_local: bool
+    """True if the gateway asks no other process, so that the call never answers 503."""
 
 
 class Reply(NamedTuple, Generic[ContentT]):
@@ -42,12 +56,20 @@ class Reply(NamedTuple, Generic[ContentT]):
     media_type: str = "application/json"
 
 
-def get(path: str, **options: Any) -> Callable[[Handler], Route]:
-    """Return a decorator that makes the route of a GET. The query has all parameters that are not
-    `Given`."""
-    return lambda function: Route("GET", path, function, options)
+def _declared(
+    method: str,
+    path: str,
+    *,
+    scope: Scope,
+    tag: str,
+    example: Example,
+    may_lack: bool = False,
+    is_local: bool = False,
+) -> Callable[[Handler], Route]:
+    return lambda handler: Route(method, path, handler, scope, tag, example, may_lack, is_local)
 
 
-def post(path: str, **options: Any) -> Callable[[Handler], Route]:
-    """Return a decorator that makes the route of a POST."""
-    return lambda function: Route("POST", path, function, options)
+get: Final = partial(_declared, "GET")
+"""Declares a GET. The query has all parameters that are not `Given`."""
+post: Final = partial(_declared, "POST")
+"""Declares a POST."""

@@ -48,6 +48,11 @@ LoginUid = Annotated[
 ]
 
 
+def about(description: str) -> Meta:
+    """Return the description of a field, for `Annotated[int, about("…")]`."""
+    return Meta(description=description)
+
+
 class Ok(Struct):
     """The call succeeded and returns no data."""
 

@@ -24,6 +24,7 @@ from zmqim.http_api.channels.shapes import (
     ListRow,
     SubscribersRequest,
 )
+from zmqim.http_api.document.example import DONE, TEAM, Example
 from zmqim.http_api.partitions.batches import (
     add_members,
     remove_all,
@@ -39,6 +40,7 @@ from zmqim.http_api.partitions.requests import (
     check_uid,
     check_uids,
 )
+from zmqim.http_api.scopes import Scope
 
 
 def upsert_of(data: ChannelRequest) -> UpsertChannel:
@@ -56,7 +58,16 @@ def upsert_of(data: ChannelRequest) -> UpsertChannel:
     )
 
 
-@post("/channel", status_code=200, tags=["channels"])
+@post(
+    "/channel",
+    scope=Scope.MANAGE,
+    tag="channels",
+    example=Example(
+        {**TEAM, "subscribers": ["demo-alice", "demo-bob"]},
+        DONE,
+        "The channel has these flags and members.",
+    ),
+)
 async def create_channel(data: ChannelCreateRequest, partitions: GivenPartitions) -> Ok:
     """Create a channel or set its flags, and add members. For a user (channel_type 1) the call does
     the same as /channel/info, and subscribers are refused."""
@@ -79,7 +90,12 @@ async def create_channel(data: ChannelCreateRequest, partitions: GivenPartitions
     return Ok()
 
 
-@post("/channel/info", status_code=200, tags=["channels"])
+@post(
+    "/channel/info",
+    scope=Scope.MANAGE,
+    tag="channels",
+    example=Example({**TEAM, "send_ban": 0}, DONE, "The channel has these flags."),
+)
 async def channel_info(data: ChannelRequest, partitions: GivenPartitions) -> Ok:
     """Set the flags of a channel. Flags that the request leaves out get their default values. For a
     user (channel_type 1), set the bans of that user."""
@@ -102,7 +118,14 @@ async def _change_info(data: ChannelRequest, partitions: PartitionCalls) -> Ok:
     return Ok()
 
 
-@post("/channel/delete", status_code=200, tags=["channels"])
+@post(
+    "/channel/delete",
+    scope=Scope.MANAGE,
+    tag="channels",
+    example=Example(
+        {"channel_id": "demo-closed-team", "channel_type": 2}, DONE, "The channel is disbanded."
+    ),
+)
 async def delete_channel(data: ChannelKey, partitions: GivenPartitions) -> Ok:
     """Disband a channel. Clients can no longer send to it, and the history stays readable. To open
     the channel again, call /channel or /channel/info with disband 0."""
@@ -124,7 +147,12 @@ async def delete_channel(data: ChannelKey, partitions: GivenPartitions) -> Ok:
     return Ok()
 
 
-@post("/channel/subscriber_add", status_code=200, tags=["channels"])
+@post(
+    "/channel/subscriber_add",
+    scope=Scope.MANAGE,
+    tag="channels",
+    example=Example({**TEAM, "subscribers": ["demo-carol"]}, DONE, "The users are members."),
+)
 async def add_subscribers(data: SubscribersRequest, partitions: GivenPartitions) -> Ok:
     """Add members, and create the channel if it does not exist."""
     if data.temp_subscriber:
@@ -137,7 +165,14 @@ async def add_subscribers(data: SubscribersRequest, partitions: GivenPartitions)
     return Ok()
 
 
-@post("/channel/subscriber_remove", status_code=200, tags=["channels"])
+@post(
+    "/channel/subscriber_remove",
+    scope=Scope.MANAGE,
+    tag="channels",
+    example=Example(
+        {**TEAM, "subscribers": ["demo-carol"]}, DONE, "The users are no longer members."
+    ),
+)
 async def remove_subscribers(data: SubscribersRequest, partitions: GivenPartitions) -> Ok:
     """Remove members. They get no messages that are sent after the removal."""
     key = check_members(data.channel_type, data.channel_id)
@@ -146,7 +181,14 @@ async def remove_subscribers(data: SubscribersRequest, partitions: GivenPartitio
     return Ok()
 
 
-@post("/channel/subscriber_remove_all", status_code=200, tags=["channels"])
+@post(
+    "/channel/subscriber_remove_all",
+    scope=Scope.MANAGE,
+    tag="channels",
+    example=Example(
+        {"channel_id": "demo-old-team", "channel_type": 2}, DONE, "The channel has no members."
+    ),
+)
 async def remove_all_subscribers(data: ChannelKey, partitions: GivenPartitions) -> Ok:
     """Remove all members."""
     key = check_members(data.channel_type, data.channel_id)
@@ -242,22 +284,22 @@ def _list_changes(which: ListName, name: str) -> list[Route]:
             partitions, which, ListAction.REMOVE_ALL, data.channel_type, data.channel_id, []
         )
 
-    calls: dict[str, tuple[Callable[..., Any], str]] = {
-        "add": (add, "Add users to"),
-        "set": (replace, "Replace"),
-        "remove": (remove, "Remove users from"),
-        "remove_all": (remove_all, "Empty"),
+    with_bob = {**TEAM, "uids": ["demo-bob"]}
+    calls: dict[str, tuple[Callable[..., Any], str, str]] = {
+        "add": (add, "Add users to", f"The users are on the {name}."),
+        "set": (replace, "Replace", f"The {name} has these users and no others."),
+        "remove": (remove, "Remove users from", f"The users are no longer on the {name}."),
+        "remove_all": (remove_all, "Empty", f"The {name} is empty."),
     }
     handlers: list[Route] = []
-    for suffix, (call, words) in calls.items():
+    for suffix, (call, words, result) in calls.items():
         call.__name__ = f"{name}_{suffix}"
-        route = post(
-            f"/channel/{name}_{suffix}",
-            status_code=200,
-            tags=["lists"],
-            description=f"{words} the {name} of a channel or user. For a user, set channel_type to "
-            "1 and channel_id to the uid.",
+        call.__doc__ = (
+            f"{words} the {name} of a channel or user. For a user, set channel_type to 1 and "
+            "channel_id to the uid."
         )
+        example = Example(TEAM if call is remove_all else with_bob, DONE, result)
+        route = post(f"/channel/{name}_{suffix}", scope=Scope.MANAGE, tag="lists", example=example)
         handlers.append(route(call))
     return handlers
 
@@ -269,7 +311,14 @@ LIST_CHANGES: Final = (
 """The calls that change blacklists and whitelists."""
 
 
-@get("/channel/whitelist", tags=["lists"])
+@get(
+    "/channel/whitelist",
+    scope=Scope.READ,
+    tag="lists",
+    example=Example(
+        TEAM, [{"id": 1, "uid": "demo-bob"}], "The users on the whitelist, in byte order."
+    ),
+)
 async def whitelist(
     channel_id: ChannelId, channel_type: TypeOfChannel, partitions: GivenPartitions
 ) -> list[ListRow]:

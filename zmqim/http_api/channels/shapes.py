@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 import msgspec
 from msgspec import Struct
 
 from zmqim.formats.json_reader import JsonObject
-from zmqim.http_api.calls.shapes import Flag, Text, TypeNumber, Uids
+from zmqim.http_api.calls.shapes import Flag, Text, TypeNumber, Uids, about
 
 
 class ChannelRequest(JsonObject):
@@ -42,7 +44,9 @@ class SubscribersRequest(JsonObject):
     subscribers: Uids
     channel_type: TypeNumber = 2
     reset: Flag = False
-    temp_subscriber: Flag = False
+    temp_subscriber: Annotated[Flag, about("Not supported: the call is refused if this is 1.")] = (
+        False
+    )
 
 
 class TemporaryRequest(JsonObject):

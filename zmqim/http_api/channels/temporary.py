@@ -19,6 +19,7 @@ from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.channels.shapes import TemporaryRequest
 from zmqim.http_api.conversations.directory import Directory
+from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.messages.shapes import SendRequest
 from zmqim.http_api.partitions.batches import add_members, remove_members
 from zmqim.http_api.partitions.requests import (
@@ -27,6 +28,7 @@ from zmqim.http_api.partitions.requests import (
     check_uids,
     write_together,
 )
+from zmqim.http_api.scopes import Scope
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, HTTP_SENDS_AT_ONCE_MAX
 
 SEND_UIDS_MAX = 10_000
@@ -35,7 +37,16 @@ SEND_UIDS_MAX = 10_000
 TEMPORARY: Final = int(ChannelType.TEMPORARY)
 
 
-@post("/tmpchannel/subscriber_set", status_code=200, tags=["channels"])
+@post(
+    "/tmpchannel/subscriber_set",
+    scope=Scope.MANAGE,
+    tag="channels",
+    example=Example(
+        {"channel_id": "demo-today", "uids": ["demo-alice", "demo-bob"]},
+        DONE,
+        "These users are now the only members.",
+    ),
+)
 async def set_temporary_subscribers(data: TemporaryRequest, partitions: GivenPartitions) -> Ok:
     """Make these users the only members of a temporary channel (type 8)."""
     key = check_members(TEMPORARY, data.channel_id)

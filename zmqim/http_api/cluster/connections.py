@@ -9,9 +9,39 @@ from zmqim.http_api.calls.dependencies import GivenPort
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.gateways import ask_others
 from zmqim.http_api.cluster.shapes import ClusterConnections, ConnectionsRequest, GatewayConnection
+from zmqim.http_api.document.example import Example
+from zmqim.http_api.scopes import Scope
 
 
-@post("/cluster/connections", status_code=200, tags=["cluster"])
+@post(
+    "/cluster/connections",
+    scope=Scope.READ,
+    tag="cluster",
+    example=Example(
+        {"uid": "demo-alice", "limit": 50},
+        {
+            "connections": [
+                {
+                    "gateway": "gateway-1",
+                    "conn_id": 7,
+                    "uid": "demo-alice",
+                    "device_flag": 1,
+                    "device_level": 1,
+                    "device_id": "browser",
+                    "address": "203.0.113.9:40312",
+                    "age_ms": 7205000,
+                    "idle_ms": 12000,
+                    "sent": 3,
+                    "received": 5,
+                    "pending_bytes": 0,
+                }
+            ],
+            "total": 1,
+            "silent": [],
+        },
+        "The connections, newest first.",
+    ),
+)
 async def cluster_connections(data: ConnectionsRequest, port: GivenPort) -> ClusterConnections:
     """Return the client connections of all gateways, newest first. `silent` names the gateways that
     did not answer."""

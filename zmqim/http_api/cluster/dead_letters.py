@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
+from typing import Final
 
 import msgspec
 
@@ -26,6 +27,8 @@ from zmqim.http_api.cluster.shapes import (
     LetterRequest,
     LettersRequest,
 )
+from zmqim.http_api.document.example import Example
+from zmqim.http_api.scopes import Scope
 from zmqim.limits import GATEWAY_ANSWER_MS, WEBHOOK_TIMEOUT_MS_MAX
 
 DEAD_LETTERS_SHOWN_MAX = 100
@@ -39,7 +42,36 @@ _REPLAY_MS = GATEWAY_ANSWER_MS + WEBHOOK_TIMEOUT_MS_MAX
 application."""
 
 
-@post(_LIST, status_code=200, tags=["cluster"])
+_EXAMPLE_NOON: Final = 1767225600000
+_EXAMPLE_LETTER: Final = {
+    "gateway": "gateway-1",
+    "webhook": "shop",
+    "name": "1767225600000-000001",
+}
+
+
+@post(
+    _LIST,
+    scope=Scope.READ,
+    tag="cluster",
+    example=Example(
+        {"only_here": 0},
+        {
+            "letters": [
+                {
+                    **_EXAMPLE_LETTER,
+                    "event": "msg.notify",
+                    "why": "HTTP status 400",
+                    "at_ms": _EXAMPLE_NOON,
+                    "bytes": 412,
+                }
+            ],
+            "total": 1,
+            "silent": [],
+        },
+        "The newest dead letters.",
+    ),
+)
 async def dead_letters(data: LettersRequest, port: GivenPort) -> DeadLettersAnswer:
     """Return the newest dead letters of all gateways: events that an application did not accept
     from its webhook."""
@@ -56,7 +88,17 @@ async def dead_letters(data: LettersRequest, port: GivenPort) -> DeadLettersAnsw
     return DeadLettersAnswer(letters[:DEAD_LETTERS_SHOWN_MAX], total, silent)
 
 
-@post(_REPLAY, status_code=200, tags=["cluster"])
+@post(
+    _REPLAY,
+    scope=Scope.MANAGE,
+    tag="cluster",
+    may_lack=True,
+    example=Example(
+        _EXAMPLE_LETTER,
+        {"done": 1, "why": ""},
+        "The application accepted the event, or said why not.",
+    ),
+)
 async def replay_dead_letter(data: LetterRequest, port: GivenPort) -> LetterAnswer:
     """Post the event of a dead letter once more. If the application accepts the event, the dead
     letter is dropped."""
@@ -82,7 +124,13 @@ async def replay_dead_letter(data: LetterRequest, port: GivenPort) -> LetterAnsw
         raise Problem(400, "bad_request", error.what, hint=error.hint) from error
 
 
-@post(_DROP, status_code=200, tags=["cluster"])
+@post(
+    _DROP,
+    scope=Scope.MANAGE,
+    tag="cluster",
+    may_lack=True,
+    example=Example(_EXAMPLE_LETTER, {"done": 1, "why": ""}, "The dead letter is deleted."),
+)
 async def drop_dead_letter(data: LetterRequest, port: GivenPort) -> LetterAnswer:
     """Delete a dead letter. Its event never reaches the application."""
     if data.gateway != port.name:

@@ -8,10 +8,21 @@ from zmqim.chat.results import ChannelRow, UserRow
 from zmqim.http_api.calls.dependencies import GivenPartitions
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.shapes import ChannelState, MembersRequest, UserKey, UserState
+from zmqim.http_api.document.example import Example
 from zmqim.http_api.partitions.requests import check_group, check_uid
+from zmqim.http_api.scopes import Scope
 
 
-@post("/cluster/user", status_code=200, tags=["cluster"])
+@post(
+    "/cluster/user",
+    scope=Scope.READ,
+    tag="cluster",
+    example=Example(
+        {"uid": "demo-alice"},
+        {"uid": "demo-alice", "exists": 1, "ban": 0, "send_ban": 0, "allow_stranger": 1},
+        "The bans of the user.",
+    ),
+)
 async def user_state(data: UserKey, partitions: GivenPartitions) -> UserState:
     """Return the bans of a user. /channel/info with channel_type 1 changes them."""
     check_uid(data.uid)
@@ -21,7 +32,27 @@ async def user_state(data: UserKey, partitions: GivenPartitions) -> UserState:
     )
 
 
-@post("/cluster/channel", status_code=200, tags=["cluster"])
+@post(
+    "/cluster/channel",
+    scope=Scope.READ,
+    tag="cluster",
+    example=Example(
+        {"channel_id": "demo-team", "channel_type": 2},
+        {
+            "exists": 1,
+            "large": 0,
+            "ban": 0,
+            "disband": 0,
+            "send_ban": 0,
+            "allow_stranger": 1,
+            "last_message_seq": 1,
+            "members_total": 2,
+            "members": ["demo-alice", "demo-bob"],
+            "more": 0,
+        },
+        "The channel and its first members.",
+    ),
+)
 async def channel_state(data: MembersRequest, partitions: GivenPartitions) -> ChannelState:
     """Return the flags of a channel, and a page of its members in alphabetical order. `more` is 1
     if further members follow."""

@@ -8,10 +8,46 @@ from zmqim.bus.effects import ProcessSeen
 from zmqim.http_api.calls.dependencies import GivenPort
 from zmqim.http_api.calls.route import get
 from zmqim.http_api.cluster.shapes import ClusterMetrics, ProcessMetrics
+from zmqim.http_api.document.example import Example
+from zmqim.http_api.scopes import Scope
 from zmqim.limits import MB
 
 
-@get("/cluster/metrics", tags=["cluster"])
+@get(
+    "/cluster/metrics",
+    scope=Scope.READ,
+    tag="cluster",
+    is_local=True,
+    example=Example(
+        None,
+        {
+            "now_ms": 1767225600000,
+            "processes": [
+                {
+                    "name": "gateway-1",
+                    "role": "gateway",
+                    "host": "localhost",
+                    "state": "alive",
+                    "build": "0.1.0+3f2a9c1d",
+                    "sends": 52310,
+                    "pushes": 104211,
+                    "latency_p50_ms": 3.4,
+                    "latency_p99_ms": 9.1,
+                    "sync_p99_ms": 0.0,
+                    "sessions": 812,
+                    "queue": 2,
+                    "loop_lag_ms": 1,
+                    "disk_free_bytes": 0,
+                    "memory_bytes": 93323264,
+                    "partitions_led": 0,
+                    "partitions": 0,
+                    "uptime_ms": 93521000,
+                }
+            ],
+        },
+        "The load of each process.",
+    ),
+)
 async def cluster_metrics(port: GivenPort) -> ClusterMetrics:
     """Return the load of all processes of the cluster, as their heartbeats told it within the last
     two seconds. For a rate, call twice and divide the difference of `sends` or `pushes` by that

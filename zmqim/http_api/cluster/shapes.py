@@ -10,7 +10,7 @@ from msgspec import Meta, Struct
 
 from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.plugin import PushState
-from zmqim.http_api.calls.shapes import Flag, MessageId, OptionalText, Text, TypeNumber
+from zmqim.http_api.calls.shapes import Flag, MessageId, OptionalText, Text, TypeNumber, about
 from zmqim.limits import CONNECTIONS_PAGE_MAX
 
 _Number = Annotated[int, Meta(ge=0, le=2**63 - 1)]
@@ -20,30 +20,42 @@ class ProcessMetrics(Struct):
     """A process in the answer of /cluster/metrics. A value that its role does not have is 0."""
 
     name: str
-    role: str
-    host: str
+    role: Annotated[str, about("gateway, router or storage.")]
+    host: Annotated[str, about("Name of the host in the topology.")]
     state: str
-    build: str
+    build: Annotated[str, about("The build of zmqim that the process runs.")]
     sends: int
     pushes: int
-    latency_p50_ms: float
-    latency_p99_ms: float
-    sync_p99_ms: float
-    sessions: int
-    queue: int
-    loop_lag_ms: int
-    disk_free_bytes: int
-    memory_bytes: int
-    partitions_led: int
-    partitions: int
-    uptime_ms: int
+    latency_p50_ms: Annotated[
+        float,
+        about(
+            "Half of the messages of the last second took no longer: for a gateway from the "
+            "SEND to the SENDACK, for a storage from the arrival at the leader to the answer."
+        ),
+    ]
+    latency_p99_ms: Annotated[
+        float, about("99 % of the messages of the last second took no longer. See latency_p50_ms.")
+    ]
+    sync_p99_ms: Annotated[float, about("99 % of the last writes to the disk took no longer.")]
+    sessions: Annotated[
+        int, about("Clients that are logged in. For a router: those of all gateways.")
+    ]
+    queue: Annotated[int, about("Requests that wait in this process.")]
+    loop_lag_ms: Annotated[
+        int, about("Longest time of the last second in which the process could not react.")
+    ]
+    disk_free_bytes: Annotated[int, about("Free space of the storage's disk.")]
+    memory_bytes: Annotated[int, about("Memory that the process uses.")]
+    partitions_led: Annotated[int, about("Partitions that this storage leads.")]
+    partitions: Annotated[int, about("Partitions of which this storage has a replica.")]
+    uptime_ms: Annotated[int, about("Time from the start of the process until its load was read.")]
 
 
 class ClusterMetrics(Struct):
     """Answer of /cluster/metrics."""
 
-    now_ms: int
-    processes: list[ProcessMetrics]
+    now_ms: Annotated[int, about("Time of the answer, in milliseconds since 1970.")]
+    processes: Annotated[list[ProcessMetrics], about("All processes of the cluster.")]
 
 
 class ConnectionsRequest(JsonObject):
@@ -53,7 +65,7 @@ class ConnectionsRequest(JsonObject):
     limit: Annotated[int, Meta(ge=1, le=CONNECTIONS_PAGE_MAX)] = 100
     only_here: Flag = False
     """1: only the connections of this gateway."""
-    whole_uid: Flag = False
+    whole_uid: Annotated[Flag, about("1: `uid` is a whole uid, not a part of one.")] = False
     """1: only the connections of the user `uid`."""
 
 
@@ -67,11 +79,11 @@ class GatewayConnection(Struct):
     device_flag: int
     device_level: int
     device_id: str
-    address: str
+    address: Annotated[str, about("Address of the client, as the gateway sees it.")]
     age_ms: int
-    idle_ms: int
-    sent: int
-    received: int
+    idle_ms: Annotated[int, about("Milliseconds since the client's last packet.")]
+    sent: Annotated[int, about("Number of messages that the client sent.")]
+    received: Annotated[int, about("Number of messages that the client got.")]
     pending_bytes: int
 
 
@@ -102,7 +114,9 @@ class TraceHereRequest(JsonObject):
     channel_id: Annotated[str, Meta(max_length=1_024)] = ""
     sequence: _Number = 0
     age_ms: _Number = 0
-    origin: Annotated[int, Meta(ge=0)] = 0
+    origin: Annotated[
+        int, Meta(ge=0), about("The session that sent the message, as the log has it.")
+    ] = 0
 
 
 class GatewaySend(Struct):
@@ -111,10 +125,10 @@ class GatewaySend(Struct):
     gateway: str
     uid: str
     device_flag: int
-    received_ms: int
-    answered_ms: int
+    received_ms: Annotated[int, about("Time at which the gateway got the SEND.")]
+    answered_ms: Annotated[int, about("Time at which the gateway answered the SEND.")]
     reason: int
-    text: str
+    text: Annotated[str, about("Explanation of the reason.")]
 
 
 class GatewayPush(Struct):
@@ -125,8 +139,10 @@ class GatewayPush(Struct):
     device_flag: int
     state: PushState
     repeated: int
-    pushed_ms: int
-    acknowledged_ms: int
+    pushed_ms: Annotated[int, about("Time of the first push, or 0 if nobody knows it.")]
+    acknowledged_ms: Annotated[
+        int, about("Time at which the client acknowledged the message, or 0 if nobody knows it.")
+    ]
 
 
 class TraceAnswer(Struct):
@@ -138,19 +154,35 @@ class TraceAnswer(Struct):
     channel_type: int
     from_uid: str = ""
     message_seq: int = 0
-    stored_ms: int = 0
+    stored_ms: Annotated[
+        int, about("Time at which the message was stored, or 0 if it is not stored.")
+    ] = 0
     is_deleted: int = 0
-    is_expired: int = 0
-    partition: int = 0
-    leader: str = ""
-    storages: list[str] = msgspec.field(default_factory=list)
+    is_expired: Annotated[
+        int, about("1: the message has expired, so it is no longer pushed or returned.")
+    ] = 0
+    partition: Annotated[int, about("The partition of the channel.")] = 0
+    leader: Annotated[
+        str, about("The storage that leads the partition, or empty if there is none.")
+    ] = ""
+    storages: Annotated[
+        list[str], about("The storages with a replica of the message's partition.")
+    ] = msgspec.field(default_factory=list)
     """The storages with a replica of the partition."""
-    storages_in_doubt: list[str] = msgspec.field(default_factory=list)
+    storages_in_doubt: Annotated[
+        list[str],
+        about(
+            "Those of `storages` that may lack the message, because their replica is down, "
+            "damaged or being copied."
+        ),
+    ] = msgspec.field(default_factory=list)
     """Those of `storages` that may lack the message."""
     sends: list[GatewaySend] = msgspec.field(default_factory=list)
     pushes: list[GatewayPush] = msgspec.field(default_factory=list)
     pushes_total: int = 0
-    offline: list[str] = msgspec.field(default_factory=list)
+    offline: Annotated[
+        list[str], about("The receiver of a person channel, if that user has no connection now.")
+    ] = msgspec.field(default_factory=list)
     """The receiver of a person channel, if that user has no connection now."""
     silent: list[str] = msgspec.field(default_factory=list)
     """The gateways that did not answer."""
@@ -177,7 +209,9 @@ class MembersRequest(JsonObject):
 
     channel_id: Text
     channel_type: TypeNumber = 2
-    after_uid: OptionalText = ""
+    after_uid: Annotated[
+        OptionalText, about("Last uid of the page before, or empty for the first page.")
+    ] = ""
     limit: Annotated[int, Meta(ge=1, le=1_000)] = 100
 
 
@@ -191,8 +225,8 @@ class ChannelState(Struct):
     send_ban: int
     allow_stranger: int
     last_message_seq: int
-    members_total: int
-    members: list[str]
+    members_total: Annotated[int, about("Number of all members.")]
+    members: Annotated[list[str], about("A page of the members, in alphabetical order.")]
     more: int
 
 
@@ -209,16 +243,18 @@ class DeadLetter(Struct):
     gateway: str
     webhook: str
     name: str
-    event: str
+    event: Annotated[str, about("Type of the event, such as msg.notify.")]
     why: str
-    at_ms: int
-    bytes: int
+    at_ms: Annotated[
+        int, about("Time at which the gateway gave the event up, in milliseconds since 1970.")
+    ]
+    bytes: Annotated[int, about("Size of the event in bytes.")]
 
 
 class DeadLettersAnswer(Struct):
     """Answer of /cluster/dead_letters, newest first."""
 
-    letters: list[DeadLetter]
+    letters: Annotated[list[DeadLetter], about("Dead letters, newest first.")]
     total: int
     silent: list[str]
 

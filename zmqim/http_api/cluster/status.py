@@ -3,15 +3,43 @@
 from __future__ import annotations
 
 import asyncio
-from typing import Any
+from typing import Any, Final
 
 from zmqim.errors import ZmqimError
 from zmqim.http_api.calls.dependencies import GivenPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import get
+from zmqim.http_api.document.example import Example
+from zmqim.http_api.scopes import Scope
+
+_EXAMPLE_STATUS: Final = {
+    "cluster": "quickstart",
+    "host": "",
+    "feature_level": 1,
+    "processes": [
+        {
+            "name": "gateway-1",
+            "role": "gateway",
+            "pid": 4711,
+            "state": "alive",
+            "host": "localhost",
+            "version": "0.1.0+3f2a9c1d",
+        }
+    ],
+    "storages": [],
+    "partitions": [],
+    "problems": [],
+    "notes": [],
+    "details": {},
+}
 
 
-@get("/cluster/status", tags=["cluster"])
+@get(
+    "/cluster/status",
+    scope=Scope.READ,
+    tag="cluster",
+    example=Example(None, _EXAMPLE_STATUS, "The status of the cluster."),
+)
 async def cluster_status(port: GivenPort) -> dict[str, Any]:
     """Return the processes, storages and partitions of the cluster, and all problems, as `zmqim
     status --json` prints them."""

@@ -34,9 +34,11 @@ from zmqim.http_api.cluster.shapes import (
     TraceRequest,
 )
 from zmqim.http_api.cluster.status import status_of
+from zmqim.http_api.document.example import Example
 from zmqim.http_api.messages.expiry import has_expired
 from zmqim.http_api.messages.look_up import next_query
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by
+from zmqim.http_api.scopes import Scope
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import LOOK_UP_MS_MAX
 from zmqim.ring.partitions import partition_of
@@ -46,13 +48,75 @@ _IN_DOUBT: Final = ("down", "damaged", "snapshot")
 """States of a replica that may lack a committed message."""
 
 
-@post(HERE, status_code=200, tags=["cluster"])
+_EXAMPLE_NOON: Final = 1767225600000
+
+
+@post(
+    HERE,
+    scope=Scope.READ,
+    tag="cluster",
+    is_local=True,
+    example=Example(
+        {"client_msg_no": "n-1"},
+        {"sends": [], "pushes": [], "pushes_total": 0},
+        "The sessions of this gateway that sent or got the message.",
+    ),
+)
 async def trace_here(data: TraceHereRequest, port: GivenPort) -> MessageTrace:
     """Return what this gateway knows about a message. /cluster/message asks all gateways."""
     return port.trace(TracedMessage(**msgspec.structs.asdict(data)))
 
 
-@post("/cluster/message", status_code=200, tags=["cluster"])
+@post(
+    "/cluster/message",
+    scope=Scope.READ,
+    tag="cluster",
+    example=Example(
+        {"client_msg_no": "n-1", "channel_id": "demo-team", "channel_type": 2},
+        {
+            "message_idstr": "268435456000001024",
+            "client_msg_no": "n-1",
+            "channel_id": "demo-team",
+            "channel_type": 2,
+            "from_uid": "demo-alice",
+            "message_seq": 1,
+            "stored_ms": _EXAMPLE_NOON,
+            "is_deleted": 0,
+            "is_expired": 0,
+            "partition": 12,
+            "leader": "storage-1",
+            "storages": ["storage-1", "storage-2", "storage-3"],
+            "storages_in_doubt": [],
+            "sends": [
+                {
+                    "gateway": "gateway-1",
+                    "uid": "demo-alice",
+                    "device_flag": 0,
+                    "received_ms": _EXAMPLE_NOON,
+                    "answered_ms": _EXAMPLE_NOON + 4,
+                    "reason": 1,
+                    "text": "",
+                }
+            ],
+            "pushes": [
+                {
+                    "gateway": "gateway-2",
+                    "uid": "demo-bob",
+                    "device_flag": 1,
+                    "state": "acknowledged",
+                    "repeated": 0,
+                    "pushed_ms": _EXAMPLE_NOON + 5,
+                    "acknowledged_ms": _EXAMPLE_NOON + 31,
+                }
+            ],
+            "pushes_total": 1,
+            "offline": [],
+            "silent": [],
+        },
+        "The way of the message. `message_seq` 0 means that it is not in the history, which "
+        "also holds for commands.",
+    ),
+)
 async def trace_message(
     data: TraceRequest, port: GivenPort, partitions: GivenPartitions
 ) -> TraceAnswer:

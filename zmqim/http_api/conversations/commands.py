@@ -36,9 +36,11 @@ from zmqim.http_api.conversations.shapes import (
     CommandsAckRequest,
     CommandsRequest,
 )
+from zmqim.http_api.document.example import DONE, MESSAGE, TEAM, Example
 from zmqim.http_api.messages.expiry import EXPIRED_PAGES_MAX, has_expired, wall_clock_ms
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import channel_of, check_group, check_uid
+from zmqim.http_api.scopes import Scope
 
 NOTED_TRIES = 5
 """Maximum number of tries of /message/sync to give numbers to new commands. A try fails if another
@@ -48,7 +50,20 @@ _WITHOUT_REPORTS: Final = TYPES_WITHOUT_CONVERSATION | {ChannelType.COMMUNITY_TO
 """Types of channels whose conversations get no report when a member joins or leaves."""
 
 
-@post("/message/sync", status_code=200, tags=["messages"])
+_EXAMPLE_ALICE: Final = {"uid": "demo-alice"}
+_EXAMPLE_IN_TEAM: Final = {**_EXAMPLE_ALICE, **TEAM}
+
+
+@post(
+    "/message/sync",
+    scope=Scope.READ,
+    tag="messages",
+    example=Example(
+        {**_EXAMPLE_ALICE, "limit": 100},
+        [{**MESSAGE, "header": {"no_persist": 0, "red_dot": 0, "sync_once": 1}}],
+        "The oldest commands that the person has not acknowledged.",
+    ),
+)
 async def commands_sync(data: CommandsRequest, directory: GivenDirectory) -> list[StoredMessage]:
     """Return the oldest commands that the person has not acknowledged, at most `limit`. Here,
     `message_seq` is the position among all commands of the person. Pass the `message_seq` of the
@@ -63,7 +78,14 @@ async def commands_sync(data: CommandsRequest, directory: GivenDirectory) -> lis
     raise Problem(503, "unavailable", "too many calls for this uid at once", hint="try again")
 
 
-@post("/message/syncack", status_code=200, tags=["messages"])
+@post(
+    "/message/syncack",
+    scope=Scope.MANAGE,
+    tag="messages",
+    example=Example(
+        {**_EXAMPLE_ALICE, "last_message_seq": 1}, DONE, "The commands are acknowledged."
+    ),
+)
 async def commands_acknowledged(data: CommandsAckRequest, directory: GivenDirectory) -> Ok:
     """Acknowledge the commands that /message/sync returned, up to the command with the
     `message_seq` that `last_message_seq` names."""
@@ -72,7 +94,12 @@ async def commands_acknowledged(data: CommandsAckRequest, directory: GivenDirect
     return Ok()
 
 
-@post("/message/cmd/bind", status_code=200, tags=["messages"])
+@post(
+    "/message/cmd/bind",
+    scope=Scope.MANAGE,
+    tag="messages",
+    example=Example(_EXAMPLE_IN_TEAM, DONE, "The person gets new commands of the channel."),
+)
 async def bind(data: CommandChannelRequest, directory: GivenDirectory) -> Ok:
     """Let a person get the commands of a channel without being a member. The person gets commands
     that are sent from now on. A member keeps the commands that are not yet acknowledged."""
@@ -84,7 +111,12 @@ async def bind(data: CommandChannelRequest, directory: GivenDirectory) -> Ok:
     return Ok()
 
 
-@post("/message/cmd/unbind", status_code=200, tags=["messages"])
+@post(
+    "/message/cmd/unbind",
+    scope=Scope.MANAGE,
+    tag="messages",
+    example=Example(_EXAMPLE_IN_TEAM, DONE, "The person no longer gets commands of the channel."),
+)
 async def unbind(data: CommandChannelRequest, directory: GivenDirectory) -> Ok:
     """End a subscription that /message/cmd/bind began."""
     await _bind(directory, data, _channel(data), False, 0)

@@ -53,6 +53,7 @@ from zmqim.http_api.conversations.shapes import (
     SetUnreadRequest,
     UidRequest,
 )
+from zmqim.http_api.document.example import DONE, MESSAGE, TEAM, Example
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.messages.history import page_of
 from zmqim.http_api.messages.shapes import SyncItem
@@ -63,6 +64,7 @@ from zmqim.http_api.partitions.json_cache import (
     answer_without_messages,
 )
 from zmqim.http_api.partitions.requests import channel_of, check_uid
+from zmqim.http_api.scopes import Scope
 from zmqim.ids import HLC_COUNTER_BITS
 
 ACTIVATED_MAX = 1_000
@@ -83,7 +85,58 @@ versions of zmqim are lower until the year 2248."""
 # ---- the format of v2.2 --------------------------------------------------------------------------
 
 
-@post("/conversation/sync", status_code=200, tags=["conversations"])
+_EXAMPLE_ALICE: Final = {"uid": "demo-alice"}
+_EXAMPLE_IN_TEAM: Final = {**_EXAMPLE_ALICE, **TEAM}
+_EXAMPLE_CONVERSATION: Final = {
+    **TEAM,
+    "unread": 1,
+    "timestamp": 1767225600,
+    "last_msg_seq": 1,
+    "last_client_msg_no": "n-1",
+    "offset_msg_seq": 0,
+    "readed_to_msg_seq": 0,
+    "version": 115816902819840000,
+    "recents": [MESSAGE],
+}
+_EXAMPLE_LISTED: Final = {
+    **TEAM,
+    "active_at": 1767225600123,
+    "read_seq": 0,
+    "deleted_to_seq": 0,
+    "unread": 1,
+    "last_message": {
+        "message_id": MESSAGE["message_id"],
+        "message_idstr": MESSAGE["message_idstr"],
+        "message_seq": 1,
+        "from_uid": "demo-bob",
+        "client_msg_no": "n-1",
+        "server_timestamp_ms": 1767225600123,
+        "payload": MESSAGE["payload"],
+    },
+}
+_EXAMPLE_PAGE: Final = {
+    "conversations": [_EXAMPLE_LISTED],
+    "deletes": [],
+    "unresolved": [],
+    "next_cursor": "",
+    "done": True,
+    "coverage": "115816902819840000",
+    "tombstones_retained_since": 0,
+    "reset_required": False,
+}
+_EXAMPLE_CHANNELS: Final = {**_EXAMPLE_ALICE, "channels": [TEAM]}
+
+
+@post(
+    "/conversation/sync",
+    scope=Scope.READ,
+    tag="conversations",
+    example=Example(
+        {**_EXAMPLE_ALICE, "version": 0, "msg_count": 1},
+        [_EXAMPLE_CONVERSATION],
+        "The conversations that changed since `version`.",
+    ),
+)
 async def conversation_sync(
     data: ConversationSyncRequest, directory: GivenDirectory, json_cache: GivenJsonCache
 ) -> list[ConversationAnswer]:
@@ -124,7 +177,16 @@ async def conversation_sync(
     return [one.answer(version) for one in shown]
 
 
-@post("/conversation/syncByChannels", status_code=200, tags=["conversations"])
+@post(
+    "/conversation/syncByChannels",
+    scope=Scope.READ,
+    tag="conversations",
+    example=Example(
+        {**_EXAMPLE_CHANNELS, "msg_count": 1},
+        [_EXAMPLE_CONVERSATION],
+        "One row for each channel.",
+    ),
+)
 async def sync_by_channels(
     data: ConversationsByChannelsRequest, directory: GivenDirectory, json_cache: GivenJsonCache
 ) -> list[ConversationAnswer]:
@@ -158,7 +220,12 @@ async def sync_by_channels(
     return answers
 
 
-@post("/conversation/channels", status_code=200, tags=["conversations"])
+@post(
+    "/conversation/channels",
+    scope=Scope.READ,
+    tag="conversations",
+    example=Example(_EXAMPLE_ALICE, [TEAM], "The channels of all conversations."),
+)
 async def conversation_channels(data: UidRequest, directory: GivenDirectory) -> list[ChannelKey]:
     """Return the channels of a person's conversations, also the one with `____system`."""
     check_uid(data.uid)
@@ -166,7 +233,16 @@ async def conversation_channels(data: UidRequest, directory: GivenDirectory) -> 
     return [_key(data.uid, row) for row, _ in await _visible_to(directory, data.uid, rows, 0)]
 
 
-@post("/conversation/syncMessages", status_code=200, tags=["conversations"])
+@post(
+    "/conversation/syncMessages",
+    scope=Scope.READ,
+    tag="conversations",
+    example=Example(
+        {**_EXAMPLE_ALICE, "channels": [{**TEAM, "last_msg_seq": 0}], "msg_count": 15},
+        [{**TEAM, "messages": [MESSAGE], "user_last_msg_seq": 0}],
+        "Messages of each channel.",
+    ),
+)
 async def sync_messages(
     data: RecentMessagesRequest,
     partitions: GivenPartitions,
@@ -200,7 +276,12 @@ async def sync_messages(
     return list(await asyncio.gather(*[messages_of(one, channel) for one, channel in both]))
 
 
-@post("/conversations/clearUnread", status_code=200, tags=["conversations"])
+@post(
+    "/conversations/clearUnread",
+    scope=Scope.MANAGE,
+    tag="conversations",
+    example=Example(_EXAMPLE_IN_TEAM, DONE, "No message is unread."),
+)
 async def clear_unread(data: ClearUnreadRequest, directory: GivenDirectory) -> Ok:
     """Mark a conversation as read up to `message_seq`. With `message_seq` 0, mark all of it as
     read."""
@@ -208,7 +289,16 @@ async def clear_unread(data: ClearUnreadRequest, directory: GivenDirectory) -> O
     return await _mark_read(directory, data.uid, data.channel_type, data.channel_id, upto)
 
 
-@post("/conversations/setUnread", status_code=200, tags=["conversations"])
+@post(
+    "/conversations/setUnread",
+    scope=Scope.MANAGE,
+    tag="conversations",
+    example=Example(
+        {**_EXAMPLE_IN_TEAM, "unread": 1},
+        DONE,
+        "The conversation has this number of unread messages.",
+    ),
+)
 async def set_unread(data: SetUnreadRequest, directory: GivenDirectory) -> Ok:
     """Set the number of unread messages. If the conversation has fewer unread messages, it shows
     this number until the person reads on."""
@@ -229,7 +319,14 @@ async def set_unread(data: SetUnreadRequest, directory: GivenDirectory) -> Ok:
     return Ok()
 
 
-@post("/conversations/delete", status_code=200, tags=["conversations"])
+@post(
+    "/conversations/delete",
+    scope=Scope.MANAGE,
+    tag="conversations",
+    example=Example(
+        _EXAMPLE_IN_TEAM, DONE, "The conversation is hidden until a new message comes."
+    ),
+)
 async def delete_conversation(data: DeleteConversationRequest, directory: GivenDirectory) -> Ok:
     """Hide a conversation until a new message comes. Older messages stay hidden."""
     channel_id = _canonical(data.uid, data.channel_type, data.channel_id)
@@ -243,7 +340,16 @@ async def delete_conversation(data: DeleteConversationRequest, directory: GivenD
 # ---- the format of v3 ----------------------------------------------------------------------------
 
 
-@post("/conversation/list", status_code=200, tags=["conversations"])
+@post(
+    "/conversation/list",
+    scope=Scope.READ,
+    tag="conversations",
+    example=Example(
+        {**_EXAMPLE_ALICE, "limit": 100},
+        _EXAMPLE_PAGE,
+        "A page of conversations. `done` marks the last page.",
+    ),
+)
 async def conversation_list(
     data: ConversationListRequest, directory: GivenDirectory
 ) -> ConversationListAnswer:
@@ -266,7 +372,14 @@ async def conversation_list(
     return ConversationListAnswer(listed, deletes, unresolved, following, done, coverage)
 
 
-@post("/conversation/retry", status_code=200, tags=["conversations"])
+@post(
+    "/conversation/retry",
+    scope=Scope.READ,
+    tag="conversations",
+    example=Example(
+        _EXAMPLE_CHANNELS, {**_EXAMPLE_PAGE, "coverage": ""}, "The conversations of these channels."
+    ),
+)
 async def conversation_retry(
     data: ConversationRetryRequest, directory: GivenDirectory
 ) -> ConversationListAnswer:
@@ -279,7 +392,12 @@ async def conversation_retry(
     return ConversationListAnswer(*_changes_since(data.uid, rows, views, 0), "", True, "")
 
 
-@post("/conversations/activate", status_code=200, tags=["conversations"])
+@post(
+    "/conversations/activate",
+    scope=Scope.MANAGE,
+    tag="conversations",
+    example=Example(_EXAMPLE_CHANNELS, DONE, "The channels are among the person's conversations."),
+)
 async def activate(data: ConversationRetryRequest, directory: GivenDirectory) -> Ok:
     """Add channels to a person's conversations, even if the person is not a member."""
     check_uid(data.uid)

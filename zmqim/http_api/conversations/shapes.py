@@ -9,7 +9,7 @@ from msgspec import Meta, Struct
 
 from zmqim.formats.json_reader import AMOUNT, JsonObject
 from zmqim.gateway.stored_message import StoredMessage
-from zmqim.http_api.calls.shapes import Flag, SequenceNumber, Text, TypeNumber
+from zmqim.http_api.calls.shapes import Flag, SequenceNumber, Text, TypeNumber, about
 from zmqim.http_api.channels.shapes import ChannelKey
 from zmqim.limits import COMMANDS_SHOWN_MAX, CONVERSATIONS_SHOWN_MAX
 
@@ -27,14 +27,32 @@ class ConversationSyncRequest(JsonObject):
 
     uid: Text
     version: SequenceNumber = 0
-    last_msg_seqs: Annotated[str, Meta(max_length=1 << 20)] = ""
+    last_msg_seqs: Annotated[
+        str,
+        Meta(max_length=1 << 20),
+        about(
+            "Messages that the client has, as id:type:seq|id:type:seq|…. The answer has only "
+            "newer messages, and leaves out conversations without any."
+        ),
+    ] = ""
     msg_count: MessageCount = 0
-    only_unread: Flag = False
-    exclude_channel_types: Annotated[list[TypeNumber], Meta(max_length=255)] = msgspec.field(
-        default_factory=list
+    only_unread: Annotated[Flag, about("1: leave out conversations without unread messages.")] = (
+        False
     )
-    page: Annotated[int, Meta(ge=0, le=1 << 20, extra=AMOUNT)] = 0
-    page_size: Annotated[int, Meta(ge=1, le=500, extra=AMOUNT)] = 100
+    exclude_channel_types: Annotated[
+        list[TypeNumber], Meta(max_length=255), about("Leave out conversations of these types.")
+    ] = msgspec.field(default_factory=list)
+    page: Annotated[
+        int,
+        Meta(ge=0, le=1 << 20, extra=AMOUNT),
+        about(
+            "Number of the page, from 1. The order does not change between pages. 0: return all"
+            " conversations, newest first."
+        ),
+    ] = 0
+    page_size: Annotated[
+        int, Meta(ge=1, le=500, extra=AMOUNT), about("Maximum number of conversations on a page.")
+    ] = 100
 
 
 class ConversationAnswer(Struct, gc=False):
@@ -45,11 +63,19 @@ class ConversationAnswer(Struct, gc=False):
     unread: int
     timestamp: int
     last_msg_seq: int
-    last_client_msg_no: str
-    offset_msg_seq: int
-    readed_to_msg_seq: int
+    last_client_msg_no: Annotated[str, about("client_msg_no of the newest message.")]
+    offset_msg_seq: Annotated[
+        int, about("Messages up to this sequence are hidden, because the conversation was deleted.")
+    ]
+    readed_to_msg_seq: Annotated[
+        int,
+        about(
+            "Sequence up to which nothing is unread: the person read, deleted or sent this "
+            "message, or joined after it."
+        ),
+    ]
     version: int
-    recents: list[StoredMessage]
+    recents: Annotated[list[StoredMessage], about("The newest messages, newest first.")]
 
 
 class UidRequest(JsonObject):
@@ -88,7 +114,10 @@ class RecentMessagesRequest(JsonObject):
     uid: Text
     channels: Annotated[list[KnownChannel], Meta(max_length=CONVERSATIONS_SHOWN_MAX)]
     msg_count: RecentCount = 15
-    order_by_last: Flag = False
+    order_by_last: Annotated[
+        Flag,
+        about("1: return the newest messages, newest first. 0: return the oldest, oldest first."),
+    ] = False
 
 
 class RecentMessages(Struct):
@@ -97,7 +126,7 @@ class RecentMessages(Struct):
     channel_id: str
     channel_type: int
     messages: list[StoredMessage]
-    user_last_msg_seq: int
+    user_last_msg_seq: Annotated[int, about("Sequence of the last message that the person sent.")]
 
 
 class ClearUnreadRequest(JsonObject):
@@ -154,9 +183,20 @@ class ConversationListRequest(JsonObject):
     """Body of /conversation/list."""
 
     uid: Text
-    cursor: Annotated[str, Meta(max_length=256)] = ""
+    cursor: Annotated[
+        str,
+        Meta(max_length=256),
+        about("`next_cursor` of the previous page. Empty for the first page."),
+    ] = ""
     limit: Annotated[int, Meta(ge=0, le=500, extra=AMOUNT)] = 100
-    completed_coverage: Annotated[str, Meta(max_length=256)] = ""
+    completed_coverage: Annotated[
+        str,
+        Meta(max_length=256),
+        about(
+            "`coverage` of the last page of an earlier list. The answer then has only the "
+            "changes since that list."
+        ),
+    ] = ""
 
 
 class ConversationRetryRequest(JsonObject):
@@ -174,7 +214,9 @@ class LastMessage(Struct, omit_defaults=True):
     message_seq: int
     from_uid: str
     client_msg_no: str
-    server_timestamp_ms: int
+    server_timestamp_ms: Annotated[
+        int, about("Time when the message was stored, in milliseconds since 1970.")
+    ]
     payload: str
     is_deleted: int = 0
 
@@ -184,21 +226,38 @@ class ListedConversation(Struct):
 
     channel_id: str
     channel_type: int
-    active_at: int
-    read_seq: int
-    deleted_to_seq: int
+    active_at: Annotated[int, about("Time of the last message, in milliseconds since 1970.")]
+    read_seq: Annotated[
+        int,
+        about(
+            "Sequence up to which nothing is unread: the person read, deleted or sent this "
+            "message, or joined after it."
+        ),
+    ]
+    deleted_to_seq: Annotated[
+        int, about("Messages up to this sequence are hidden, because the conversation was deleted.")
+    ]
     unread: int
-    last_message: LastMessage | None
+    last_message: Annotated[LastMessage | None, about("The newest message.")]
 
 
 class ConversationListAnswer(Struct):
     """A page of /conversation/list."""
 
-    conversations: list[ListedConversation]
-    deletes: list[ChannelKey]
-    unresolved: list[ChannelKey]
-    next_cursor: str
+    conversations: Annotated[list[ListedConversation], about("Conversations on this page.")]
+    deletes: Annotated[list[ChannelKey], about("Conversations that are no longer in the list.")]
+    unresolved: Annotated[
+        list[ChannelKey],
+        about("Channels that could not be read. Read them with /conversation/retry."),
+    ]
+    next_cursor: Annotated[str, about("`cursor` for the next page.")]
     done: bool
-    coverage: str
-    tombstones_retained_since: int = 0
-    reset_required: bool = False
+    coverage: Annotated[
+        str, about("Only on the last page: the value of `completed_coverage` for a later list.")
+    ]
+    tombstones_retained_since: Annotated[
+        int, about("Always 0: the server never forgets deleted conversations.")
+    ] = 0
+    reset_required: Annotated[
+        bool, about("Always false: the server never forgets deleted conversations.")
+    ] = False

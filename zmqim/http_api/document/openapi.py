@@ -14,10 +14,8 @@ import msgspec
 import zmqim
 from zmqim.http_api.calls.route import OPEN_PATHS, Route
 from zmqim.http_api.calls.signature import signature_of
-from zmqim.http_api.document.examples import EXAMPLES
 from zmqim.http_api.document.field_words import FIELD_WORDS
 from zmqim.http_api.document.reference_page import reference_page, scope_sentence
-from zmqim.http_api.scopes import scope_of
 from zmqim.http_api.wire.exchange import (
     Request,
     Response,
@@ -69,21 +67,12 @@ _REFUSALS: Final = {
             {"msg": "no leader could be reached; nothing was stored", "status": 503,
              "code": "unavailable", "hint": "try again"}),
 }  # fmt: skip
-_ABOUT_ONE_GATEWAY: Final = frozenset({"/connz", "/varz", "/conn/kick", "/conn/remove"})
 _BENCH: Final = "/bench/v1/"
-_MAY_LACK: Final = (*_ABOUT_ONE_GATEWAY, "/cluster/dead_letters/", _BENCH)
-"""Beginnings of the paths of calls about something that may not exist."""
 _BENCH_OFF: Final = (
     "The calls of bench/v1 are switched off.",
     {"msg": "the calls of WuKongIM's load driver are switched off here", "status": 404,
      "code": "bench_off", "hint": "see docs/reference/wkbench.md"},
 )  # fmt: skip
-_ASKS_NOBODY: Final = _ABOUT_ONE_GATEWAY | {
-    "/route", "/route/batch", "/health", "/healthz", "/metrics", "/varz/setting",
-    "/cluster/metrics", "/cluster/message/here",
-    "/bench/v1/capabilities", "/bench/v1/capacity-target", "/bench/v1/snapshot",
-}  # fmt: skip
-"""Calls that the gateway answers without requests to other processes."""
 
 
 class Document:
@@ -124,7 +113,7 @@ def document_of(routes: Sequence[Route]) -> Json:
         body, answers = next(schemas), [next(schemas) for _ in types.answers]
         answer = answers[0] if len(answers) == 1 else {"anyOf": answers}
         call = _call_of(route, body, answer)
-        _complete_call(route.method, route.path, call)
+        _complete_call(route, call)
         paths.setdefault(route.path, {})[route.method.lower()] = call
     return {
         "openapi": "3.1.0",
@@ -166,13 +155,13 @@ def _name_type(schema: Json) -> None:
 def _call_of(route: Route, body: Json, answer: Json) -> Json:
     """Return the parts of a call that its handler declares. `body` and `answer` are schemas."""
     types = signature_of(route.fn)
-    description = " ".join(route.options.get("description", route.fn.__doc__).split())
+    description = " ".join((route.fn.__doc__ or "").split())
     is_text = types.answers == (bytes,)
     content = (
         {"text/plain": {"schema": {"type": "string"}}} if is_text else {_JSON: {"schema": answer}}
     )
     call: Json = {
-        "tags": route.options.get("tags", ["bench"]),
+        "tags": [route.tag],
         "summary": description.partition(". ")[0].removesuffix("."),
         "description": description,
         # Generated clients name their methods after this id.
@@ -203,9 +192,9 @@ def _describe(described: Json, field: str) -> None:
         described.setdefault("description", FIELD_WORDS[field])
 
 
-def _complete_call(method: str, path: str, call: Json) -> None:
-    example = EXAMPLES.get(f"{method} {path}")
-    query = example.request if example and isinstance(example.request, dict) else {}
+def _complete_call(route: Route, call: Json) -> None:
+    path, example = route.path, route.example
+    query = example.request if isinstance(example.request, dict) else {}
     for parameter in call.get("parameters", []):
         _describe(parameter, parameter["name"])
         if parameter["name"] in query:
@@ -213,12 +202,10 @@ def _complete_call(method: str, path: str, call: Json) -> None:
     answers = call["responses"]
     if "requestBody" in call:
         call["requestBody"]["description"] = f"Body of {path}."
-        if example is not None:
-            _put_example(call["requestBody"], example.request)
-    if example is not None:
-        answers["200"]["description"] = example.says
-        _put_example(answers["200"], example.answer)
-    for status in _refusal_statuses(path, call):
+        _put_example(call["requestBody"], example.request)
+    answers["200"]["description"] = example.says
+    _put_example(answers["200"], example.answer)
+    for status in _refusal_statuses(route, call):
         is_switch = status == "404" and path.startswith(_BENCH)
         says, problem = _BENCH_OFF if is_switch else _REFUSALS[status]
         content = {_JSON: {"schema": _PROBLEM, "example": problem}}
@@ -230,7 +217,7 @@ def _complete_call(method: str, path: str, call: Json) -> None:
     if path in OPEN_PATHS:
         call["security"] = [{}]
     else:
-        scope = scope_of(method, path)
+        scope = route.scope
         call["security"] = [{"key": [scope]}, {"bearer": [scope]}]
         call["description"] += scope_sentence(scope)
 
@@ -240,13 +227,13 @@ def _put_example(place: Json, example: object) -> None:
         content["example"] = deepcopy(example)
 
 
-def _refusal_statuses(path: str, call: Json) -> list[str]:
+def _refusal_statuses(route: Route, call: Json) -> list[str]:
     has_body = "requestBody" in call
     return [
         *(["400"] if has_body or call.get("parameters") else []),
-        *(["401", "403"] if path not in OPEN_PATHS else []),
-        *(["404"] if path.startswith(_MAY_LACK) else []),
+        *(["401", "403"] if route.path not in OPEN_PATHS else []),
+        *(["404"] if route.may_lack else []),
         *(["413"] if has_body else []),
         "500",
-        *(["503"] if path not in _ASKS_NOBODY else []),
+        *(["503"] if not route.is_local else []),
     ]

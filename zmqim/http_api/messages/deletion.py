@@ -20,6 +20,7 @@ from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.channels.temporary import leave_temporary_channels
+from zmqim.http_api.document.example import DONE, TEAM, Example
 from zmqim.http_api.messages.shapes import ChannelClearRequest, MessageDeleteRequest
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import (
@@ -28,6 +29,7 @@ from zmqim.http_api.partitions.requests import (
     check_uid,
     write_together,
 )
+from zmqim.http_api.scopes import Scope
 from zmqim.http_api.users.shapes import ErasureAnswer, Uid, UserRequest
 from zmqim.ring.partitions import partition_of
 
@@ -36,7 +38,12 @@ LEAVING_ROUNDS_MAX: Final = 3
 list during the call adds the user again. When reached: the user stays a member."""
 
 
-@post("/message/delete", status_code=200, tags=["messages"])
+@post(
+    "/message/delete",
+    scope=Scope.MANAGE,
+    tag="messages",
+    example=Example({**TEAM, "message_seqs": [17]}, DONE, "The messages are deleted."),
+)
 async def delete_messages(data: MessageDeleteRequest, partitions: GivenPartitions) -> Ok:
     """Delete messages of a channel for everybody. Their places in the history stay, with an empty
     payload and `is_deleted` 1. The call ignores messages that do not exist. Clients that are online
@@ -63,7 +70,12 @@ async def delete_messages(data: MessageDeleteRequest, partitions: GivenPartition
     return Ok()
 
 
-@post("/channel/clear", status_code=200, tags=["messages"])
+@post(
+    "/channel/clear",
+    scope=Scope.MANAGE,
+    tag="messages",
+    example=Example({**TEAM, "message_seq": 17}, DONE, "All messages up to there are deleted."),
+)
 async def clear_channel(data: ChannelClearRequest, partitions: GivenPartitions) -> Ok:
     """Delete all messages of a channel up to `message_seq` for everybody, as /message/delete does.
     Commands stay."""
@@ -75,7 +87,12 @@ async def clear_channel(data: ChannelClearRequest, partitions: GivenPartitions) 
     return Ok()
 
 
-@post("/user/erase", status_code=200, tags=["users"])
+@post(
+    "/user/erase",
+    scope=Scope.MANAGE,
+    tag="users",
+    example=Example({"uid": "demo-former-user"}, DONE, "The user's messages and data are deleted."),
+)
 async def erase_user(
     data: UserRequest, partitions: GivenPartitions, directory: GivenDirectory, port: GivenPort
 ) -> Ok:
@@ -122,7 +139,16 @@ async def _wait_for_outboxes(partitions: PartitionCalls, keys: Iterable[bytes]) 
     return not any(isinstance(wait, Problem) for wait in waits)
 
 
-@get("/user/erase", tags=["users"])
+@get(
+    "/user/erase",
+    scope=Scope.READ,
+    tag="users",
+    example=Example(
+        {"uid": "demo-former-user"},
+        {"is_erased": 1, "is_complete": 1, "partitions_left": 0},
+        "Whether the content has left the disks.",
+    ),
+)
 async def erasure_state(uid: Uid, partitions: GivenPartitions, port: GivenPort) -> ErasureAnswer:
     """Return whether the content of an erased user's messages has left the disks. The storages
     begin to remove the content an hour after POST /user/erase, or at once with `zmqim segment

@@ -17,6 +17,7 @@ from zmqim.http_api.calls.dependencies import GivenJsonCache, GivenPartitions
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import ChannelId, LoginUid, TypeOfChannel
+from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, TEAM, Example
 from zmqim.http_api.messages.expiry import ShownPage, read_page, wall_clock_ms
 from zmqim.http_api.messages.shapes import (
     MaxSequenceAnswer,
@@ -30,6 +31,7 @@ from zmqim.http_api.messages.shapes import (
 )
 from zmqim.http_api.partitions.json_cache import JsonCache, with_streams
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, channel_read_by
+from zmqim.http_api.scopes import Scope
 from zmqim.limits import MB
 
 HTTP_ANSWER_BYTES_MAX = 16 * MB
@@ -40,7 +42,16 @@ LIMIT_DEFAULT: Final = 50
 """Number of messages on a page whose limit is 0."""
 
 
-@post("/channel/messagesync", status_code=200, tags=["messages"])
+@post(
+    "/channel/messagesync",
+    scope=Scope.READ,
+    tag="messages",
+    example=Example(
+        {**SEEN_BY_ALICE, "limit": 20},
+        {"start_message_seq": 0, "end_message_seq": 0, "more": 0, "messages": [MESSAGE]},
+        "A page of messages in ascending order.",
+    ),
+)
 async def message_sync(
     data: MessageSyncRequest, partitions: GivenPartitions, json_cache: GivenJsonCache
 ) -> MessageSyncAnswer:
@@ -75,7 +86,27 @@ async def page_of(
     return page, with_streams(page.messages, page.streams, name, basic=is_basic)
 
 
-@post("/channel/messagesyncbatch", status_code=200, tags=["messages"])
+@post(
+    "/channel/messagesyncbatch",
+    scope=Scope.READ,
+    tag="messages",
+    example=Example(
+        {"login_uid": "demo-alice", "items": [{**TEAM, "limit": 20}]},
+        {
+            "items": [
+                {
+                    **TEAM,
+                    "start_message_seq": 0,
+                    "end_message_seq": 0,
+                    "more": 0,
+                    "messages": [MESSAGE],
+                    "error": "",
+                }
+            ]
+        },
+        "For each channel a page of messages, or an error.",
+    ),
+)
 async def message_sync_batch(
     data: SyncBatchRequest, partitions: GivenPartitions, json_cache: GivenJsonCache
 ) -> SyncBatchAnswer:
@@ -115,7 +146,14 @@ class _BatchReader:
         return answer
 
 
-@get("/channel/max_message_seq", tags=["messages"])
+@get(
+    "/channel/max_message_seq",
+    scope=Scope.READ,
+    tag="messages",
+    example=Example(
+        SEEN_BY_ALICE, {"message_seq": 1}, "The last sequence. 0: the channel has no messages."
+    ),
+)
 async def max_message_seq(
     channel_id: ChannelId,
     channel_type: TypeOfChannel,
@@ -129,7 +167,12 @@ async def max_message_seq(
     return MaxSequenceAnswer(page.last_sequence)
 
 
-@get("/channel/last_message", tags=["messages"])
+@get(
+    "/channel/last_message",
+    scope=Scope.READ,
+    tag="messages",
+    example=Example(SEEN_BY_ALICE, MESSAGE, "The message. With status 404 there is none."),
+)
 async def last_message(
     channel_id: ChannelId,
     channel_type: TypeOfChannel,

@@ -18,6 +18,7 @@ from zmqim.http_api.calls.dependencies import GivenPartitions
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import ChannelId, LoginUid, TypeOfChannel
+from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, TEAM, Example
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.messages.shapes import (
     ClientMsgNo,
@@ -27,9 +28,19 @@ from zmqim.http_api.messages.shapes import (
     NotThere,
 )
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by
+from zmqim.http_api.scopes import Scope
 
 
-@post("/messages", status_code=200, tags=["messages"])
+@post(
+    "/messages",
+    scope=Scope.READ,
+    tag="messages",
+    example=Example(
+        {**SEEN_BY_ALICE, "message_seqs": [1], "client_msg_nos": ["n-1"]},
+        {"start_message_seq": 0, "end_message_seq": 0, "more": 0, "messages": [MESSAGE]},
+        "The messages that exist, in ascending order.",
+    ),
+)
 async def messages(data: MessagesRequest, partitions: GivenPartitions) -> MessageSyncAnswer:
     """Return the messages that the request lists by sequence, message_id or client_msg_no. They are
     in order of sequence. Messages that do not exist are left out."""
@@ -46,7 +57,16 @@ async def messages(data: MessagesRequest, partitions: GivenPartitions) -> Messag
     return MessageSyncAnswer(0, 0, int(cut), found)
 
 
-@post("/message", status_code=200, tags=["messages"])
+@post(
+    "/message",
+    scope=Scope.READ,
+    tag="messages",
+    example=Example(
+        {**SEEN_BY_ALICE, "client_msg_no": "n-1"},
+        MESSAGE,
+        "The message. With status 404 it does not exist.",
+    ),
+)
 async def message(data: MessageRequest, partitions: GivenPartitions) -> StoredMessage | NotThere:
     """Return one message by its message_id, or by its client_msg_no if there is no message_id. If
     the message does not exist, the answer is `{"status": 404}`. Several senders can use the same
@@ -58,7 +78,14 @@ async def message(data: MessageRequest, partitions: GivenPartitions) -> StoredMe
     return await _one(partitions, data.channel_type, data.channel_id, data.login_uid, ids, numbers)
 
 
-@get("/message/byclientmsgno", tags=["messages"])
+@get(
+    "/message/byclientmsgno",
+    scope=Scope.READ,
+    tag="messages",
+    example=Example(
+        {**TEAM, "client_msg_no": "n-1"}, MESSAGE, "The message. With status 404 it does not exist."
+    ),
+)
 async def message_by_client_msg_no(
     channel_id: ChannelId,
     channel_type: TypeOfChannel,

@@ -25,6 +25,7 @@ from zmqim.http_api.calls.dependencies import GivenPartitions, GivenStreamSender
 from zmqim.http_api.calls.problems import Problem, bad_request, refused, stopped
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.channels.temporary import TEMPORARY, make_list, uids_of
+from zmqim.http_api.document.example import PAYLOAD, Example
 from zmqim.http_api.messages.shapes import MessageHeader, SendAnswer, SendData, SendRequest
 from zmqim.http_api.partitions.requests import (
     PartitionCalls,
@@ -33,13 +34,39 @@ from zmqim.http_api.partitions.requests import (
     check_uid,
     send_again,
 )
+from zmqim.http_api.scopes import Scope
 
 _BY_APPLICATION: Final = "the application of [before_send] refused the message"
 _CLOSED: Final = frozenset((Reason.BANNED, Reason.DISBANDED))
 """Refusals that a backend gets with HTTP status 200, as in WuKongIM."""
 
 
-@post("/message/send", status_code=200, tags=["messages"])
+@post(
+    "/message/send",
+    scope=Scope.SEND,
+    tag="messages",
+    example=Example(
+        {
+            "from_uid": "demo-alice",
+            "channel_id": "demo-bob",
+            "channel_type": 1,
+            "client_msg_no": "n-1",
+            "header": {"red_dot": 1},
+            "payload": PAYLOAD,
+        },
+        {
+            "data": {
+                "message_id": 268435456000001024,
+                "message_idstr": "268435456000001024",
+                "client_msg_no": "n-1",
+                "message_seq": 1,
+                "reason": 1,
+            },
+            "status": 200,
+        },
+        "The message is committed.",
+    ),
+)
 async def send_message(
     data: SendRequest, partitions: GivenPartitions, stream_senders: GivenStreamSenders
 ) -> SendAnswer:

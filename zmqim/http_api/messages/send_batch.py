@@ -23,6 +23,7 @@ from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.dependencies import GivenPartitions
 from zmqim.http_api.calls.problems import Problem, bad_request, stopped
 from zmqim.http_api.calls.route import post
+from zmqim.http_api.document.example import PAYLOAD, Example
 from zmqim.http_api.messages.send import (
     approved,
     check_bans,
@@ -33,12 +34,25 @@ from zmqim.http_api.messages.send import (
 )
 from zmqim.http_api.messages.shapes import SendBatchAnswer, SendBatchRequest
 from zmqim.http_api.partitions.requests import PartitionCalls, check_uid, send_again
+from zmqim.http_api.scopes import Scope
 
 _PASSING: Final = frozenset(("busy", "disk_full", "system_error", "unavailable", "unknown_outcome"))
 """Codes of the refusals after which a repeat of the call may succeed."""
 
 
-@post("/message/sendbatch", status_code=200, tags=["messages"])
+@post(
+    "/message/sendbatch",
+    scope=Scope.SEND,
+    tag="messages",
+    example=Example(
+        {"from_uid": "demo-alice", "subscribers": ["demo-bob", "demo-carol"], "payload": PAYLOAD},
+        {
+            "fail_uids": ["demo-carol"],
+            "reason": ["this client_msg_no was used for another payload"],
+        },
+        "All users have the message, except those in fail_uids.",
+    ),
+)
 async def send_batch(data: SendBatchRequest, partitions: GivenPartitions) -> SendBatchAnswer:
     """Send one message to each user in `subscribers`, in the user's person channel with from_uid.
     The call waits for the result of each copy. If you repeat the call with the same client_msg_no,

@@ -17,6 +17,7 @@ from zmqim.http_api.calls.shapes import (
     Text,
     TypeNumber,
     Uids,
+    about,
 )
 from zmqim.limits import EXPIRE_SECONDS_MAX, MESSAGES_BY_MAX, PAYLOAD_BYTES_MAX, PULL_MESSAGES_MAX
 
@@ -55,11 +56,13 @@ class SendRequest(JsonObject):
     expire: Annotated[int, Meta(ge=0, le=EXPIRE_SECONDS_MAX, extra=AMOUNT)] = 0
     topic: OptionalText = ""
     subscribers: Uids = msgspec.field(default_factory=list)
-    sender_uid: OptionalText = ""
+    sender_uid: Annotated[OptionalText, about("Another name for from_uid.")] = ""
     """Another name for from_uid (WuKongIM v3)."""
     device_id: OptionalText = ""
     """Accepted, but without effect (WuKongIM v3)."""
-    is_stream: Flag = False
+    is_stream: Annotated[
+        Flag, about("1: the sender will add events to the message. The same as `setting` 2.")
+    ] = False
     """The same as `setting` 2 (WuKongIM v2.2)."""
     as_client: Flag = False
     """Refuse the message if it would be refused from a client of this sender."""
@@ -79,7 +82,7 @@ class SendBatchRequest(JsonObject):
 class SendBatchAnswer(Struct):
     """Answer of /message/sendbatch."""
 
-    fail_uids: list[str]
+    fail_uids: Annotated[list[str], about("Users whose copy of the message was not confirmed.")]
     reason: list[str]
 
 
@@ -137,9 +140,9 @@ class MessagesRequest(JsonObject):
     message_ids: Annotated[list[MessageId], Meta(max_length=MESSAGES_BY_MAX)] = field(
         default_factory=list
     )
-    client_msg_nos: Annotated[list[Text], Meta(max_length=MESSAGES_BY_MAX)] = field(
-        default_factory=list
-    )
+    client_msg_nos: Annotated[
+        list[Text], Meta(max_length=MESSAGES_BY_MAX), about("Find messages by their client_msg_no.")
+    ] = field(default_factory=list)
 
 
 class MessageDeleteRequest(JsonObject):
@@ -182,7 +185,9 @@ class MessageSyncAnswer(Struct, omit_defaults=True):
     end_message_seq: int
     more: int
     messages: list[StoredMessage]
-    first_message_seq: int = 0
+    first_message_seq: Annotated[
+        int, about("The channel's oldest message that still exists. Left out if it is 1.")
+    ] = 0
 
 
 class SyncBatchPage(Struct):

@@ -18,8 +18,10 @@ from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.channels.handlers import upsert_of
+from zmqim.http_api.document.example import Example
 from zmqim.http_api.partitions.batches import add_members, remove_members
 from zmqim.http_api.partitions.requests import check_group, check_members, check_uid, check_uids
+from zmqim.http_api.scopes import Scope
 from zmqim.http_api.server.bench_shapes import (
     BenchAnswer,
     BenchCapabilities,
@@ -35,33 +37,114 @@ from zmqim.http_api.server.bench_shapes import (
 from zmqim.http_api.server.handlers import addresses_here
 from zmqim.http_api.users.handlers import store_token
 from zmqim.http_api.users.shapes import TokenRequest
+from zmqim.limits import BENCH_ITEMS_MAX, HTTP_BODY_BYTES_MAX
 
 Job = tuple[bytes, Callable[[], Awaitable[object]]]
 """The route key of a write, and the function that does the write."""
 
 
-@get("/bench/v1/capabilities")
+_EXAMPLE_RUN: Final = {"run_id": "run-1", "batch_id": "run-1-part-0"}
+_EXAMPLE_GROUP: Final = {"channel_id": "run-1-group-0", "channel_type": 2}
+_EXAMPLE_ANSWER: Final = {**_EXAMPLE_RUN, "accepted": 1}
+
+
+@get(
+    "/bench/v1/capabilities",
+    scope=Scope.READ,
+    tag="bench",
+    may_lack=True,
+    is_local=True,
+    example=Example(
+        None,
+        {
+            "supports": {
+                "users_tokens_batch": True,
+                "channels_batch": True,
+                "channel_subscribers_batch": True,
+                "channel_subscriber_removals_batch": True,
+                "snapshot": True,
+                "presence_snapshot": False,
+                "channel_runtime_snapshot": False,
+                "channel_runtime_probe": False,
+                "channel_runtime_evict": False,
+                "channel_runtime_faults": False,
+                "channel_runtime_activate": False,
+                "terminal_fence_prepare": False,
+                "channel_types": ["person", "group"],
+            },
+            "limits": {
+                "max_batch_size": BENCH_ITEMS_MAX,
+                "max_payload_bytes": HTTP_BODY_BYTES_MAX,
+            },
+            "enabled": True,
+            "version": "bench/v1",
+        },
+        "The parts of bench/v1 that exist, and the limits of a batch.",
+    ),
+)
 async def capabilities() -> BenchCapabilities:
     """Return which parts of bench/v1 exist, and the maximum size of a batch."""
     bounds = BenchLimits(limits.BENCH_ITEMS_MAX, limits.HTTP_BODY_BYTES_MAX)
     return BenchCapabilities(BenchSupports(), bounds)
 
 
-@get("/bench/v1/capacity-target")
+@get(
+    "/bench/v1/capacity-target",
+    scope=Scope.READ,
+    tag="bench",
+    may_lack=True,
+    is_local=True,
+    example=Example(
+        None,
+        {
+            "gateway": {
+                "tcp_addr": "chat.example.com:5100",
+                "ws_addr": "ws://chat.example.com:5200",
+                "wss_addr": "",
+            },
+            "version": "bench/v1",
+        },
+        "The addresses of this gateway.",
+    ),
+)
 async def capacity_target(port: GivenPort) -> BenchTarget:
     """Return the addresses where clients reach this gateway, as /route would show them."""
     here = addresses_here(port)
     return BenchTarget(BenchGateway(here.tcp_addr, here.ws_addr, here.wss_addr))
 
 
-@get("/bench/v1/snapshot")
+@get(
+    "/bench/v1/snapshot",
+    scope=Scope.READ,
+    tag="bench",
+    may_lack=True,
+    is_local=True,
+    example=Example(
+        None,
+        {
+            "counts": {"sessions": 2, "sends": 3, "sends_acknowledged": 3, "pushed": 5},
+            "version": "bench/v1",
+        },
+        "The counters of this gateway.",
+    ),
+)
 async def snapshot(port: GivenPort) -> BenchSnapshot:
     """Return the counters of this gateway since its start, and current numbers such as open
     sessions. The names are those of /metrics without `zmqim_gateway_` and `_total`."""
     return BenchSnapshot(dict(port.counters()))
 
 
-@post("/bench/v1/users/tokens", status_code=200)
+@post(
+    "/bench/v1/users/tokens",
+    scope=Scope.MANAGE,
+    tag="bench",
+    may_lack=True,
+    example=Example(
+        {**_EXAMPLE_RUN, "users": [{"uid": "run-1-0", "token": "a long random text"}]},
+        _EXAMPLE_ANSWER,
+        "All tokens are stored.",
+    ),
+)
 async def bench_tokens(data: BenchTokensRequest, partitions: GivenPartitions) -> BenchAnswer:
     """Store many login tokens, each as /user/token does. A banned user stops the batch."""
     for item in data.users:
@@ -75,7 +158,15 @@ async def bench_tokens(data: BenchTokensRequest, partitions: GivenPartitions) ->
     return BenchAnswer(data.run_id, data.batch_id, len(data.users))
 
 
-@post("/bench/v1/channels", status_code=200)
+@post(
+    "/bench/v1/channels",
+    scope=Scope.MANAGE,
+    tag="bench",
+    may_lack=True,
+    example=Example(
+        {**_EXAMPLE_RUN, "channels": [_EXAMPLE_GROUP]}, _EXAMPLE_ANSWER, "All channels exist."
+    ),
+)
 async def bench_channels(data: BenchChannelsRequest, partitions: GivenPartitions) -> BenchAnswer:
     """Create many channels or change their flags, each as /channel/info does for a group."""
     jobs: list[Job] = []
@@ -86,7 +177,17 @@ async def bench_channels(data: BenchChannelsRequest, partitions: GivenPartitions
     return BenchAnswer(data.run_id, data.batch_id, len(jobs))
 
 
-@post("/bench/v1/channels/subscribers", status_code=200)
+@post(
+    "/bench/v1/channels/subscribers",
+    scope=Scope.MANAGE,
+    tag="bench",
+    may_lack=True,
+    example=Example(
+        {**_EXAMPLE_RUN, "items": [{**_EXAMPLE_GROUP, "subscribers": ["run-1-0", "run-1-1"]}]},
+        _EXAMPLE_ANSWER,
+        "All these users are members.",
+    ),
+)
 async def bench_subscribers(data: BenchMembersRequest, partitions: GivenPartitions) -> BenchAnswer:
     """Add members to many channels, each as /channel/subscriber_add does."""
     jobs: list[Job] = []
@@ -98,7 +199,17 @@ async def bench_subscribers(data: BenchMembersRequest, partitions: GivenPartitio
     return BenchAnswer(data.run_id, data.batch_id, len(jobs))
 
 
-@post("/bench/v1/channels/subscribers/remove", status_code=200)
+@post(
+    "/bench/v1/channels/subscribers/remove",
+    scope=Scope.MANAGE,
+    tag="bench",
+    may_lack=True,
+    example=Example(
+        {**_EXAMPLE_RUN, "items": [{**_EXAMPLE_GROUP, "subscribers": ["run-1-1"]}]},
+        _EXAMPLE_ANSWER,
+        "None of these users is a member.",
+    ),
+)
 async def bench_subscribers_remove(
     data: BenchMembersRequest, partitions: GivenPartitions
 ) -> BenchAnswer:
@@ -111,17 +222,6 @@ async def bench_subscribers_remove(
         jobs.append((key, partial(remove_members, partitions, key, *name, item.subscribers)))
     await _write(jobs)
     return BenchAnswer(data.run_id, data.batch_id, len(jobs))
-
-
-BENCH_ROUTES: Final = (
-    capabilities,
-    capacity_target,
-    snapshot,
-    bench_tokens,
-    bench_channels,
-    bench_subscribers,
-    bench_subscribers_remove,
-)
 
 
 def _checked_keys(data: BenchMembersRequest) -> list[bytes]:

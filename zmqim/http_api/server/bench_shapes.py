@@ -8,7 +8,7 @@ import msgspec
 from msgspec import Meta, Struct
 
 from zmqim.formats.json_reader import JsonObject
-from zmqim.http_api.calls.shapes import Flag, Text, TypeNumber, Uids
+from zmqim.http_api.calls.shapes import Flag, Text, TypeNumber, Uids, about
 from zmqim.http_api.channels.shapes import ChannelRequest
 from zmqim.http_api.users.shapes import TokenRequest
 from zmqim.limits import BENCH_ITEMS_MAX
@@ -19,34 +19,54 @@ VERSION: Final = "bench/v1"
 class BenchSupports(Struct):
     """The parts of bench/v1 that exist."""
 
-    users_tokens_batch: bool = True
-    channels_batch: bool = True
-    channel_subscribers_batch: bool = True
-    channel_subscriber_removals_batch: bool = True
+    users_tokens_batch: Annotated[bool, about("True: /bench/v1/users/tokens exists.")] = True
+    channels_batch: Annotated[bool, about("True: /bench/v1/channels exists.")] = True
+    channel_subscribers_batch: Annotated[
+        bool, about("True: /bench/v1/channels/subscribers exists.")
+    ] = True
+    channel_subscriber_removals_batch: Annotated[
+        bool, about("True: /bench/v1/channels/subscribers/remove exists.")
+    ] = True
     snapshot: bool = True
-    presence_snapshot: bool = False
-    channel_runtime_snapshot: bool = False
-    channel_runtime_probe: bool = False
-    channel_runtime_evict: bool = False
-    channel_runtime_faults: bool = False
-    channel_runtime_activate: bool = False
-    terminal_fence_prepare: bool = False
-    channel_types: list[str] = msgspec.field(default_factory=lambda: ["person", "group"])
+    presence_snapshot: Annotated[
+        bool, about("Always false: use /connz instead of /bench/v1/presence/snapshot.")
+    ] = False
+    channel_runtime_snapshot: Annotated[
+        bool, about("Always false: zmqim does not count loaded channels.")
+    ] = False
+    channel_runtime_probe: Annotated[
+        bool, about("Always false: zmqim does not load single channels.")
+    ] = False
+    channel_runtime_evict: Annotated[
+        bool, about("Always false: zmqim does not unload single channels.")
+    ] = False
+    channel_runtime_faults: Annotated[
+        bool, about("Always false: zmqim does not simulate faults of single channels.")
+    ] = False
+    channel_runtime_activate: Annotated[
+        bool, about("Always false: zmqim does not load single channels.")
+    ] = False
+    terminal_fence_prepare: Annotated[
+        bool, about("Always false: /bench/v1/terminal-fence/prepare does not exist.")
+    ] = False
+    channel_types: Annotated[
+        list[str], about("Types of channels that the load driver can use.")
+    ] = msgspec.field(default_factory=lambda: ["person", "group"])
 
 
 class BenchLimits(Struct):
     """Maximum size of a batch."""
 
-    max_batch_size: int
-    max_payload_bytes: int
+    max_batch_size: Annotated[int, about("Maximum number of users, channels or items in a batch.")]
+    max_payload_bytes: Annotated[int, about("Maximum size of the request body in bytes.")]
 
 
 class BenchCapabilities(Struct):
     """Answer of /bench/v1/capabilities."""
 
-    supports: BenchSupports
-    limits: BenchLimits
-    enabled: bool = True
+    supports: Annotated[BenchSupports, about("Which calls of bench/v1 exist.")]
+    limits: Annotated[BenchLimits, about("Maximum size of a batch.")]
+    enabled: Annotated[bool, about("Always true: the calls are switched on.")] = True
     version: str = VERSION
 
 
@@ -68,7 +88,7 @@ class BenchTarget(Struct):
 class BenchSnapshot(Struct):
     """Answer of /bench/v1/snapshot."""
 
-    counts: dict[str, int]
+    counts: Annotated[dict[str, int], about("Counters by name.")]
     version: str = VERSION
 
 
@@ -82,7 +102,11 @@ class BenchBatch(JsonObject, kw_only=True):
 class BenchTokensRequest(BenchBatch, kw_only=True):
     """Body of /bench/v1/users/tokens."""
 
-    users: Annotated[list[TokenRequest], Meta(min_length=1, max_length=BENCH_ITEMS_MAX)]
+    users: Annotated[
+        list[TokenRequest],
+        Meta(min_length=1, max_length=BENCH_ITEMS_MAX),
+        about("Users with their login tokens."),
+    ]
     upsert: Flag = True
 
 
@@ -113,4 +137,4 @@ class BenchAnswer(Struct):
 
     run_id: str
     batch_id: str
-    accepted: int
+    accepted: Annotated[int, about("Number of items in the batch. All of them are done.")]

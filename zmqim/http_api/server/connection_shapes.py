@@ -10,7 +10,7 @@ import msgspec
 from msgspec import Meta, Struct
 
 from zmqim.formats.json_reader import JsonObject
-from zmqim.http_api.calls.shapes import Text
+from zmqim.http_api.calls.shapes import Text, about
 from zmqim.limits import CONNECTIONS_PAGE_MAX
 
 ConnectionSort = Annotated[
@@ -51,7 +51,7 @@ class ConnRequest(JsonObject):
     uid: Text
     conn_id: Annotated[int, Meta(ge=0, le=2**63 - 1)] = 0
     node_id: Annotated[int, Meta(ge=0, le=2**31 - 1)] = 0
-    op_node_id: Annotated[int, Meta(ge=0, le=2**31 - 1)] = 0
+    op_node_id: Annotated[int, Meta(ge=0, le=2**31 - 1), about("Accepted, but without effect.")] = 0
     """Accepted, but without effect."""
 
 
@@ -61,20 +61,24 @@ class ConnectionAnswer(Struct):
 
     id: int
     uid: str
-    ip: str
-    port: int
-    last_activity: Annotated[datetime, Meta(tz=True)]
+    ip: Annotated[str, about("IP address of the client.")]
+    port: Annotated[int, about("Port of the client.")]
+    last_activity: Annotated[datetime, Meta(tz=True), about("Time of the client's last packet.")]
     uptime: str
-    idle: str
+    idle: Annotated[str, about("Time since the client's last packet, as text such as 2h0m5s.")]
     pending_bytes: int
     """Bytes of pushed messages that the client has not acknowledged."""
     in_msgs: int
     out_msgs: int
-    in_msg_bytes: int
-    out_msg_bytes: int
-    in_packets: int
-    out_packets: int
-    device: str
+    in_msg_bytes: Annotated[
+        int, about("Bytes of messages that the client sent, with protocol overhead.")
+    ]
+    out_msg_bytes: Annotated[
+        int, about("Bytes of messages that were pushed to the client, with protocol overhead.")
+    ]
+    in_packets: Annotated[int, about("Number of packets that the client sent.")]
+    out_packets: Annotated[int, about("Number of packets that were sent to the client.")]
+    device: Annotated[str, about("Kind of device, and whether it is a master or a slave.")]
     device_id: str
     version: int
     node_id: int
@@ -84,47 +88,65 @@ class ConnectionsAnswer(Struct):
     """Answer of /connz."""
 
     connections: list[ConnectionAnswer]
-    now: Annotated[datetime, Meta(tz=True)]
+    now: Annotated[datetime, Meta(tz=True), about("Time of the answer, by the gateway's clock.")]
     total: int
-    offset: int
+    offset: Annotated[int, about("Number of rows to leave out at the start.")]
     limit: int
 
 
 class VarzAnswer(Struct, omit_defaults=True):
     """Answer of /varz."""
 
-    server_id: str
-    server_name: str
+    server_id: Annotated[str, about("node_id of the gateway, as text.")]
+    server_name: Annotated[str, about("Name of the gateway in the topology.")]
     version: str
     connections: int
     uptime: str
-    mem: int
+    mem: Annotated[int, about("Resident memory of the process, in bytes.")]
     """Resident memory in bytes."""
-    cpu: float
+    cpu: Annotated[float, about("Processor use since the start, in percent of one core.")]
     """Average use since the start, in percent of one core."""
     in_msgs: int
     out_msgs: int
-    in_bytes: int
-    out_bytes: int
-    slow_clients: int
-    retry_queue: int
+    in_bytes: Annotated[int, about("Bytes of messages that clients sent, with protocol overhead.")]
+    out_bytes: Annotated[
+        int, about("Bytes of messages that were pushed to clients, with protocol overhead.")
+    ]
+    slow_clients: Annotated[
+        int,
+        about(
+            "Number of clients that read too slowly. They get their messages from the log later."
+        ),
+    ]
+    retry_queue: Annotated[
+        int,
+        about(
+            "Number of pushed messages that clients have not yet acknowledged. The gateway "
+            "repeats them."
+        ),
+    ]
     tcp_addr: str
     ws_addr: str
     wss_addr: str
-    api_url: str
-    conns: list[ConnectionAnswer] | None = None
+    api_url: Annotated[str, about("Address of the gateway's HTTP API.")]
+    conns: Annotated[
+        list[ConnectionAnswer] | None,
+        about("Connections of this gateway, if the request has show=conn."),
+    ] = None
 
 
 class LoggerSetting(Struct):
     """Destinations of logs, as part of /varz/setting."""
 
-    trace_on: int = 0
-    loki_on: int = 0
+    trace_on: Annotated[int, about("Always 0: zmqim stores no traces.")] = 0
+    loki_on: Annotated[int, about("Always 0: zmqim does not send logs to Loki.")] = 0
 
 
 class SettingAnswer(Struct):
     """Answer of /varz/setting."""
 
-    logger: LoggerSetting = msgspec.field(default_factory=LoggerSetting)
-    prometheus_on: int = 1
-    stress_on: int = 0
+    logger: Annotated[LoggerSetting, about("Destinations of logs.")] = msgspec.field(
+        default_factory=LoggerSetting
+    )
+    prometheus_on: Annotated[int, about("Always 1: /metrics exists.")] = 1
+    stress_on: Annotated[int, about("Always 0: zmqim has no stress test like WuKongIM's.")] = 0

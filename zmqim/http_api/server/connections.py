@@ -16,6 +16,8 @@ from zmqim.http_api.calls.dependencies import GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
+from zmqim.http_api.document.example import DONE, Example
+from zmqim.http_api.scopes import Scope
 from zmqim.http_api.server.connection_shapes import (
     ConnectionAnswer,
     ConnectionsAnswer,
@@ -57,7 +59,46 @@ DEVICES: Final = {0: "App", 1: "Web", 2: "PC", 99: "System"}
 _UNITS: Final = ((86_400, "d"), (3_600, "h"), (60, "m"))
 
 
-@get("/connz", tags=["system"])
+_EXAMPLE_CONNECTION: Final = {
+    "id": 7,
+    "uid": "demo-alice",
+    "ip": "203.0.113.9",
+    "port": 40312,
+    "last_activity": "2026-01-01T00:00:00Z",
+    "uptime": "2h0m5s",
+    "idle": "12s",
+    "pending_bytes": 0,
+    "in_msgs": 3,
+    "out_msgs": 5,
+    "in_msg_bytes": 412,
+    "out_msg_bytes": 690,
+    "in_packets": 12,
+    "out_packets": 13,
+    "device": "App(master)",
+    "device_id": "phone",
+    "version": 5,
+    "node_id": 1,
+}
+
+
+@get(
+    "/connz",
+    scope=Scope.READ,
+    tag="system",
+    may_lack=True,
+    is_local=True,
+    example=Example(
+        {"sort": "inMsgDesc", "limit": 10},
+        {
+            "connections": [_EXAMPLE_CONNECTION],
+            "now": "2026-01-01T00:00:12Z",
+            "total": 1,
+            "offset": 0,
+            "limit": 10,
+        },
+        "The connections of this gateway.",
+    ),
+)
 async def connections(
     port: GivenPort,
     sort: ConnectionSort = "id",
@@ -106,7 +147,18 @@ def _answer_of(port: GatewayPort, now: datetime, row: SessionRow) -> ConnectionA
     )
 
 
-@post("/conn/kick", status_code=200, tags=["system"])
+@post(
+    "/conn/kick",
+    scope=Scope.MANAGE,
+    tag="system",
+    may_lack=True,
+    is_local=True,
+    example=Example(
+        {"uid": "demo-alice", "conn_id": 7},
+        DONE,
+        "The client is told, and the connection is closed.",
+    ),
+)
 async def kick_connection(data: ConnRequest, port: GivenPort) -> Ok:
     """End a session: send the client a DISCONNECT with reason 12, and close the connection. The
     client's SDK does not connect again by itself. If the connection is already closed, the call
@@ -114,7 +166,14 @@ async def kick_connection(data: ConnRequest, port: GivenPort) -> Ok:
     return _dismiss(port, data, kick=True)
 
 
-@post("/conn/remove", status_code=200, tags=["system"])
+@post(
+    "/conn/remove",
+    scope=Scope.MANAGE,
+    tag="system",
+    may_lack=True,
+    is_local=True,
+    example=Example({"uid": "demo-alice", "conn_id": 7}, DONE, "The connection is closed."),
+)
 async def remove_connection(data: ConnRequest, port: GivenPort) -> Ok:
     """Close a connection without telling the client. The client's SDK connects again. If the
     connection is already closed, the call succeeds too."""
@@ -132,7 +191,37 @@ def _dismiss(port: GatewayPort, data: ConnRequest, kick: bool) -> Ok:
     return Ok()
 
 
-@get("/varz", tags=["system"])
+@get(
+    "/varz",
+    scope=Scope.READ,
+    tag="system",
+    may_lack=True,
+    is_local=True,
+    example=Example(
+        {"show": "conn", "conn_limit": 1},
+        {
+            "server_id": "1",
+            "server_name": "gateway-1",
+            "version": "0.1.0",
+            "connections": 1,
+            "uptime": "1d0h3m7s",
+            "mem": 91226112,
+            "cpu": 1.7,
+            "in_msgs": 3,
+            "out_msgs": 5,
+            "in_bytes": 412,
+            "out_bytes": 690,
+            "slow_clients": 0,
+            "retry_queue": 0,
+            "tcp_addr": "chat.example.com:5100",
+            "ws_addr": "ws://chat.example.com:5200",
+            "wss_addr": "",
+            "api_url": "http://127.0.0.1:5001",
+            "conns": [_EXAMPLE_CONNECTION],
+        },
+        "State and counters of the gateway.",
+    ),
+)
 async def varz(
     port: GivenPort,
     show: ShowConnections = "",
@@ -173,7 +262,18 @@ async def varz(
     )
 
 
-@get("/varz/setting", tags=["system"])
+@get(
+    "/varz/setting",
+    scope=Scope.READ,
+    tag="system",
+    may_lack=True,
+    is_local=True,
+    example=Example(
+        None,
+        {"logger": {"trace_on": 0, "loki_on": 0}, "prometheus_on": 1, "stress_on": 0},
+        "Which side systems exist.",
+    ),
+)
 async def varz_setting() -> SettingAnswer:
     """Return whether metrics, traces, Loki and a stress test exist, as in WuKongIM. zmqim has only
     metrics."""

@@ -13,6 +13,8 @@ from zmqim.http_api.calls.dependencies import GivenPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import Reply, get, post
 from zmqim.http_api.calls.shapes import Ok, Text
+from zmqim.http_api.document.example import DONE, Example
+from zmqim.http_api.scopes import Scope
 from zmqim.http_api.server.shapes import HealthAnswer, Intranet, RouteAnswer, RouteGroup
 from zmqim.limits import HTTP_LIST_MAX
 from zmqim.topology.values import Gateway, Listener, is_any_address
@@ -21,14 +23,38 @@ METRICS_TYPE: Final = "text/plain; version=0.0.4"
 """Content type of /metrics. The charset is added."""
 
 
-@get("/route", tags=["system"])
+_EXAMPLE_ROUTE: Final = {
+    "tcp_addr": "chat.example.com:5100",
+    "ws_addr": "ws://chat.example.com:5200",
+    "wss_addr": "",
+    "node_id": 1,
+}
+
+
+@get(
+    "/route",
+    scope=Scope.READ,
+    tag="system",
+    is_local=True,
+    example=Example({"uid": "demo-alice"}, _EXAMPLE_ROUTE, "The addresses for this user."),
+)
 async def route(port: GivenPort, uid: str = "", intranet: Intranet = 0) -> RouteAnswer:
     """Return the addresses where this user should connect. The server spreads users over all live
     gateways. While the same gateways are alive, a uid always gets the same gateway."""
     return _addresses(port, gateway_for(port, uid), bool(intranet))
 
 
-@post("/route/batch", status_code=200, tags=["system"])
+@post(
+    "/route/batch",
+    scope=Scope.READ,
+    tag="system",
+    is_local=True,
+    example=Example(
+        ["demo-alice", "demo-bob"],
+        [{**_EXAMPLE_ROUTE, "uids": ["demo-alice", "demo-bob"]}],
+        "The addresses for these users, one row for each gateway.",
+    ),
+)
 async def route_batch(
     data: Annotated[list[Text], Meta(max_length=HTTP_LIST_MAX)],
     port: GivenPort,
@@ -49,7 +75,13 @@ async def route_batch(
     return rows
 
 
-@get("/health", tags=["system"])
+@get(
+    "/health",
+    scope=Scope.READ,
+    tag="system",
+    is_local=True,
+    example=Example(None, {"status": "ok"}, "The gateway serves."),
+)
 async def health(port: GivenPort) -> Reply[HealthAnswer]:
     """Return `{"status": "ok"}`, or HTTP 500 with a sentence about the problem. The call needs no
     API key.
@@ -61,13 +93,19 @@ async def health(port: GivenPort) -> Reply[HealthAnswer]:
     return Reply(answer, 500 if missing else 200)
 
 
-@get("/healthz", tags=["system"])
+@get(
+    "/healthz",
+    scope=Scope.READ,
+    tag="system",
+    is_local=True,
+    example=Example(None, DONE, "The process runs."),
+)
 async def healthz() -> Ok:
     """Return 200 while the process runs. The call needs no API key."""
     return Ok()
 
 
-@get("/readyz", tags=["system"])
+@get("/readyz", scope=Scope.READ, tag="system", example=Example(None, DONE, "The gateway serves."))
 async def readyz(port: GivenPort) -> Ok:
     """Return 200 if this gateway can serve clients, and otherwise 503 with a sentence about the
     reason. The call needs no API key."""
@@ -77,7 +115,17 @@ async def readyz(port: GivenPort) -> Ok:
     return Ok()
 
 
-@get("/metrics", tags=["system"], media_type="text/plain")
+@get(
+    "/metrics",
+    scope=Scope.READ,
+    tag="system",
+    is_local=True,
+    example=Example(
+        None,
+        "# TYPE zmqim_gateway_sends_total counter\nzmqim_gateway_sends_total 3.0\n",
+        "All metrics of the gateway.",
+    ),
+)
 async def metrics(port: GivenPort) -> Reply[bytes]:
     """Return the metrics of the gateway as Prometheus text."""
     return Reply(port.context.metrics.exposition(), media_type=METRICS_TYPE)

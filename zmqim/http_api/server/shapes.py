@@ -7,6 +7,7 @@ from typing import Annotated, Literal
 from msgspec import Meta, Struct
 
 from zmqim.formats.json_reader import JsonObject
+from zmqim.http_api.calls.shapes import about
 
 Intranet = Annotated[
     int,
@@ -38,7 +39,7 @@ class HealthAnswer(Struct, omit_defaults=True):
     """Answer of /health. `status` is "ok", or "error" with the reason in `message`."""
 
     status: Literal["ok", "error"]
-    message: str = ""
+    message: Annotated[str, about("What is wrong.")] = ""
 
 
 class WebhookForgetRequest(JsonObject):
@@ -51,4 +52,6 @@ class WebhookForgetAnswer(Struct):
     """Answer of /webhook/forget."""
 
     status: int
-    was_known: bool
+    was_known: Annotated[
+        bool, about("false: the cluster had no position of a webhook with this name.")
+    ]

@@ -7,10 +7,21 @@ from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
+from zmqim.http_api.document.example import Example
+from zmqim.http_api.scopes import Scope
 from zmqim.http_api.server.shapes import WebhookForgetAnswer, WebhookForgetRequest
 
 
-@post("/webhook/forget", status_code=200, tags=["system"])
+@post(
+    "/webhook/forget",
+    scope=Scope.MANAGE,
+    tag="system",
+    example=Example(
+        {"name": "old-app"},
+        {"status": 200, "was_known": True},
+        "The cluster stores nothing more for this webhook.",
+    ),
+)
 async def forget_webhook(
     data: WebhookForgetRequest, partitions: GivenPartitions, port: GivenPort
 ) -> WebhookForgetAnswer:

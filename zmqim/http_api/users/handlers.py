@@ -15,13 +15,24 @@ from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok, Text
+from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import PartitionCalls, check_uid
+from zmqim.http_api.scopes import Scope
 from zmqim.http_api.users.shapes import DeviceQuitRequest, OnlineDevice, TokenRequest
 from zmqim.limits import HTTP_LIST_MAX
 
 
-@post("/user/token", status_code=200, tags=["users"])
+@post(
+    "/user/token",
+    scope=Scope.MANAGE,
+    tag="users",
+    example=Example(
+        {"uid": "demo-alice", "token": "a long random text", "device_flag": 0, "device_level": 1},
+        DONE,
+        "The token is stored. With status 19 it is not, because the user is banned.",
+    ),
+)
 async def set_token(data: TokenRequest, partitions: GivenPartitions) -> Ok:
     """Store the login token of a user for a device_flag. If the user is banned, the answer is
     `{"status": 19}` and the token is not stored."""
@@ -51,7 +62,16 @@ async def store_token(partitions: PartitionCalls, data: TokenRequest) -> bool:
     return True
 
 
-@post("/user/device_quit", status_code=200, tags=["users"])
+@post(
+    "/user/device_quit",
+    scope=Scope.MANAGE,
+    tag="users",
+    example=Example(
+        {"uid": "demo-alice", "device_flag": -1},
+        DONE,
+        "The tokens are removed, and the sessions end.",
+    ),
+)
 async def device_quit(data: DeviceQuitRequest, partitions: GivenPartitions) -> Ok:
     """Remove the login token of a user for a device_flag, and end the sessions of that
     device_flag."""
@@ -61,7 +81,16 @@ async def device_quit(data: DeviceQuitRequest, partitions: GivenPartitions) -> O
     return Ok()
 
 
-@post("/user/onlinestatus", status_code=200, tags=["users"])
+@post(
+    "/user/onlinestatus",
+    scope=Scope.READ,
+    tag="users",
+    example=Example(
+        ["demo-alice", "demo-bob"],
+        [{"uid": "demo-alice", "device_flag": 0, "online": 1}],
+        "The devices that are online.",
+    ),
+)
 async def online_status(
     data: Annotated[list[Text], Meta(max_length=HTTP_LIST_MAX)], port: GivenPort
 ) -> list[OnlineDevice] | Ok:

@@ -7,7 +7,7 @@ from typing import Annotated
 from msgspec import Meta, Struct, field
 
 from zmqim.formats.json_reader import JsonObject
-from zmqim.http_api.calls.shapes import Text
+from zmqim.http_api.calls.shapes import Text, about
 from zmqim.limits import SYSTEM_UIDS_MAX
 
 DeviceFlag = Annotated[int, Meta(ge=0, le=255)]
@@ -17,7 +17,11 @@ class TokenRequest(JsonObject):
     """Body of /user/token."""
 
     uid: Text
-    token: Annotated[str, Meta(min_length=1, max_length=4096)]
+    token: Annotated[
+        str,
+        Meta(min_length=1, max_length=4096),
+        about("Login token. The server stores only a salted hash."),
+    ]
     device_flag: DeviceFlag = 0
     device_level: Annotated[int, Meta(ge=0, le=1)] = 0
 
@@ -41,9 +45,11 @@ Uid = Annotated[str, Meta(min_length=1, max_length=512, description="The user.")
 class ErasureAnswer(Struct):
     """Answer of GET /user/erase."""
 
-    is_erased: int
-    is_complete: int
-    partitions_left: int
+    is_erased: Annotated[int, about("1: the user was erased. 0: never, so check the uid.")]
+    is_complete: Annotated[
+        int, about("1: the disks have no content of the user's deleted messages.")
+    ]
+    partitions_left: Annotated[int, about("Number of partitions that still have such content.")]
 
 
 class UidsRequest(JsonObject):
@@ -57,4 +63,4 @@ class OnlineDevice(Struct):
 
     uid: str
     device_flag: int
-    online: int = 1
+    online: Annotated[int, about("Always 1: the answer lists only devices that are online.")] = 1

@@ -15,15 +15,22 @@ from zmqim.http_api.calls.dependencies import GivenPartitions
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
+from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.partitions.batches import add_members, remove_members
 from zmqim.http_api.partitions.requests import PartitionCalls, check_uids
+from zmqim.http_api.scopes import Scope
 from zmqim.http_api.users.shapes import UidsRequest
 from zmqim.limits import SYSTEM_UIDS_MAX
 
 _KEY: Final = route_key_of_channel(*SYSTEM_UIDS)
 
 
-@post("/user/systemuids_add", status_code=200, tags=["users"])
+@post(
+    "/user/systemuids_add",
+    scope=Scope.MANAGE,
+    tag="users",
+    example=Example({"uids": ["demo-robot"]}, DONE, "The users are system uids."),
+)
 async def add_system_uids(data: UidsRequest, partitions: GivenPartitions) -> Ok:
     """Add system uids. Blacklists, whitelists and membership do not apply to their messages. All
     gateways know the change about 5 seconds after the answer."""
@@ -39,7 +46,12 @@ async def add_system_uids(data: UidsRequest, partitions: GivenPartitions) -> Ok:
     return Ok()
 
 
-@post("/user/systemuids_remove", status_code=200, tags=["users"])
+@post(
+    "/user/systemuids_remove",
+    scope=Scope.MANAGE,
+    tag="users",
+    example=Example({"uids": ["demo-old-robot"]}, DONE, "The users are no longer system uids."),
+)
 async def remove_system_uids(data: UidsRequest, partitions: GivenPartitions) -> Ok:
     """Turn system uids back into ordinary users. All gateways know the change about 5 seconds after
     the answer."""
@@ -49,7 +61,12 @@ async def remove_system_uids(data: UidsRequest, partitions: GivenPartitions) -> 
     return Ok()
 
 
-@get("/user/systemuids", tags=["users"])
+@get(
+    "/user/systemuids",
+    scope=Scope.READ,
+    tag="users",
+    example=Example(None, ["demo-robot"], "The system uids."),
+)
 async def system_uids(partitions: GivenPartitions) -> list[str]:
     """Return the system uids in byte order. `____system` always is a system uid, even if it is not
     in the list."""

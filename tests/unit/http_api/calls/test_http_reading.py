@@ -10,14 +10,13 @@ from typing import Any, cast
 
 import msgspec
 import pytest
+from helpers.clients.http_examples import EXAMPLES
 from helpers.cores.http_rig import KEY, HttpRig
 
 from zmqim.formats.packed_bytes import MEMBERS_MAX
-from zmqim.http_api.app import ROUTES
 from zmqim.http_api.calls.body import BodyReader
 from zmqim.http_api.calls.signature import signature_of
-from zmqim.http_api.document.examples import EXAMPLES
-from zmqim.http_api.server.bench import BENCH_ROUTES
+from zmqim.http_api.routes import ROUTES
 from zmqim.limits import HTTP_BODY_BYTES_MAX, PAYLOAD_BYTES_MAX
 
 MESSAGE = {"from_uid": "ada", "channel_id": "bob", "channel_type": 1, "payload": "aGk="}
@@ -39,7 +38,7 @@ def raw(rig: HttpRig, path: str, body: bytes, **headers: str) -> tuple[int, Any]
 
 def body_readers() -> dict[str, BodyReader]:
     """Return the reader of each POST by path."""
-    bodies = {one.path: signature_of(one.fn).body for one in (*ROUTES, *BENCH_ROUTES)}
+    bodies = {one.path: signature_of(one.fn).body for one in ROUTES}
     return {path: BodyReader(kind) for path, kind in bodies.items() if kind is not None}
 
 

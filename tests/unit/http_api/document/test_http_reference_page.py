@@ -10,10 +10,10 @@ from html import unescape
 from urllib.parse import parse_qsl, urlsplit
 
 import pytest
+from helpers.clients.http_examples import EXAMPLES
 from helpers.cores.http_rig import HttpRig
 
 from zmqim.http_api.calls.route import OPEN_PATHS
-from zmqim.http_api.document.examples import EXAMPLES
 
 ADDRESS = "http://testserver.local"
 

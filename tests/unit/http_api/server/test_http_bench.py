@@ -7,13 +7,13 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
+from helpers.clients.http_examples import BENCH_EXAMPLES
 from helpers.cores.http_rig import HttpRig
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.queries import MembersQuery, UserQuery
 from zmqim.chat.results import MembersPage, UserRow
 from zmqim.gateway.sessions.tokens import token_is_right
-from zmqim.http_api.server.bench_examples import BENCH_EXAMPLES
 from zmqim.limits import BENCH_ITEMS_MAX, HTTP_LIST_MAX
 
 RUN = {"run_id": "r", "batch_id": "r-0"}

@@ -21,6 +21,7 @@ from zmqim.gateway.stored_message import MAIN_KEY
 from zmqim.http_api.calls.dependencies import GivenPartitions, GivenStreamSenders
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
 from zmqim.http_api.calls.route import post
+from zmqim.http_api.document.example import TEAM, Example
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.messages.look_up import find_messages
 from zmqim.http_api.messages.send import sender_of
@@ -36,6 +37,7 @@ from zmqim.http_api.messages.streams.shapes import (
     SyncedEvent,
 )
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_of
+from zmqim.http_api.scopes import Scope
 from zmqim.ids import is_over
 
 _NAMED_BY_SENDER: Final = frozenset((ChannelType.PERSON, ChannelType.AGENT))
@@ -52,7 +54,34 @@ _decode_object: Final = msgspec.json.Decoder(dict[str, Any]).decode
 _encode: Final = msgspec.json.Encoder().encode
 
 
-@post("/message/event", status_code=200, tags=["messages"])
+_EXAMPLE_OF_ALICE: Final = {**TEAM, "from_uid": "demo-alice", "client_msg_no": "n-1"}
+_EXAMPLE_DELTA: Final = {"kind": "text", "delta": "Hello"}
+
+
+@post(
+    "/message/event",
+    scope=Scope.SEND,
+    tag="messages",
+    example=Example(
+        {
+            **_EXAMPLE_OF_ALICE,
+            "event_id": "e-1",
+            "event_type": "stream.delta",
+            "payload": _EXAMPLE_DELTA,
+        },
+        {
+            "data": {
+                **_EXAMPLE_OF_ALICE,
+                "event_key": "main",
+                "event_id": "e-1",
+                "msg_event_seq": 1,
+                "stream_status": "open",
+            },
+            "status": 200,
+        },
+        "The event is committed.",
+    ),
+)
 async def append_event(
     data: EventRequest, partitions: GivenPartitions, stream_senders: GivenStreamSenders
 ) -> EventAnswer:
@@ -147,7 +176,36 @@ def _operation_of(data: EventRequest, sender: str, system_uids: frozenset[str]) 
     )
 
 
-@post("/message/eventsync", status_code=200, tags=["messages"])
+@post(
+    "/message/eventsync",
+    scope=Scope.READ,
+    tag="messages",
+    example=Example(
+        {**_EXAMPLE_OF_ALICE, "from_msg_event_seq": 0},
+        {
+            "data": {
+                "client_msg_no": "n-1",
+                "from_msg_event_seq": 0,
+                "next_msg_event_seq": 1,
+                "more": 0,
+                "events": [
+                    {
+                        "msg_event_seq": 1,
+                        "event_id": "e-1",
+                        "event_key": "main",
+                        "event_type": "stream.delta",
+                        "visibility": "public",
+                        "occurred_at": 0,
+                        "payload": _EXAMPLE_DELTA,
+                    }
+                ],
+                "filtered_by_event_key": "",
+            },
+            "status": 200,
+        },
+        "The events after from_msg_event_seq, in ascending order.",
+    ),
+)
 async def sync_events(data: EventSyncRequest, partitions: GivenPartitions) -> EventSyncAnswer:
     """Return the events of a message after from_msg_event_seq that from_uid may see. When a lane
     has ended, only its last event is left, with the snapshot of the lane."""

@@ -7,7 +7,7 @@ from typing import Annotated, Any, Literal
 from msgspec import Meta, Struct
 
 from zmqim.formats.json_reader import AMOUNT, JsonObject
-from zmqim.http_api.calls.shapes import Flag, OptionalText, SequenceNumber, Text, TypeNumber
+from zmqim.http_api.calls.shapes import Flag, OptionalText, SequenceNumber, Text, TypeNumber, about
 from zmqim.limits import EVENTS_PAGE_MAX
 
 
@@ -33,7 +33,9 @@ class EventRequest(JsonObject):
     visibility: Literal["", "public", "private", "restricted"] = ""
     occurred_at: Annotated[int, Meta(ge=0, le=2**53)] = 0
     payload: dict[str, Any] | None = None
-    headers: dict[str, Any] | None = None
+    headers: Annotated[
+        dict[str, Any] | None, about("Not supported: the call is refused if this has members.")
+    ] = None
     as_client: Flag = False
 
 
@@ -44,7 +46,7 @@ class EventDone(Struct):
     event_key: str
     event_id: str
     msg_event_seq: int
-    stream_status: str
+    stream_status: Annotated[str, about("Status of the lane: open, closed, error or cancelled.")]
     channel_id: str
     channel_type: int
     from_uid: str
@@ -67,7 +69,10 @@ class EventSyncRequest(JsonObject):
     event_key: OptionalText = ""
     from_msg_event_seq: SequenceNumber = 0
     limit: Annotated[int, Meta(ge=0, le=EVENTS_PAGE_MAX, extra=AMOUNT)] = 200
-    include_private: Flag = False
+    include_private: Annotated[
+        Flag,
+        about("1: also return private lanes, which otherwise only the sender of the message sees."),
+    ] = False
 
 
 class SyncedEvent(Struct):
@@ -88,10 +93,10 @@ class EventSyncData(Struct):
 
     client_msg_no: str
     from_msg_event_seq: int
-    next_msg_event_seq: int
+    next_msg_event_seq: Annotated[int, about("`from_msg_event_seq` for the next page.")]
     more: int
     events: list[SyncedEvent]
-    filtered_by_event_key: str
+    filtered_by_event_key: Annotated[str, about("`event_key` of the request.")]
 
 
 class EventSyncAnswer(Struct):

@@ -1,0 +1,48 @@
+"""All calls of the HTTP API. A new module with calls needs one line here, and a test fails if the
+line is missing."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from importlib import import_module
+from typing import Final
+
+from zmqim.http_api.calls.route import Route
+
+MODULES: Final = (
+    "users.handlers",
+    "users.system_uids",
+    "channels.handlers",
+    "channels.temporary",
+    "messages.send",
+    "messages.send_batch",
+    "messages.history",
+    "messages.look_up",
+    "messages.streams.handlers",
+    "messages.deletion",
+    "conversations.handlers",
+    "conversations.commands",
+    "server.handlers",
+    "server.connections",
+    "server.webhooks",
+    "cluster.status",
+    "cluster.metrics",
+    "cluster.connections",
+    "cluster.trace",
+    "cluster.details",
+    "cluster.dead_letters",
+    "server.bench",
+)
+"""The modules that declare calls, in the order of the page /docs."""
+
+
+def routes_in(module: str) -> Iterator[Route]:
+    """Yield the calls that a module of this package declares, alone or in a tuple."""
+    found = import_module(f"{__package__}.{module}")
+    for value in vars(found).values():
+        for one in value if isinstance(value, tuple) else (value,):
+            if isinstance(one, Route) and one.fn.__module__ == found.__name__:
+                yield one
+
+
+ROUTES: Final = tuple(route for module in MODULES for route in routes_in(module))
