@@ -20,12 +20,13 @@ from time import perf_counter
 from typing import Any
 
 from zmqim.bus import messages as bus
+from zmqim.bus.arrivals import Arrival, Buffer, Connected, FromAccepted, FromDialed
 from zmqim.bus.effects import Peer
 from zmqim.bus.endpoint import Endpoint, feed, perform_send
 from zmqim.bus.frames.envelope import Codec
 from zmqim.bus.frames.outbox import Outbox
 from zmqim.bus.peers.admission import routing_id
-from zmqim.bus.sockets import Arrival, Buffer, Connected, FromAccepted, FromDialed, Sent
+from zmqim.bus.sockets import Sent
 from zmqim.chat.channels import person_channel_id, route_key_of_channel
 from zmqim.chat.encoding import encode
 from zmqim.chat.notices import MessageNotice

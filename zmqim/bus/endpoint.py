@@ -15,6 +15,18 @@ from typing import Final, NamedTuple, Protocol, assert_never
 
 import msgspec
 
+from zmqim.bus.arrivals import (
+    Arrival,
+    Buffer,
+    Connected,
+    FromAccepted,
+    FromDialed,
+    FromPublisher,
+    KeyRefused,
+    Lost,
+    LostRoute,
+    NameFaults,
+)
 from zmqim.bus.effects import Peer, ProcessSeen, Send, View
 from zmqim.bus.frames.codes import MESSAGE_CODES
 from zmqim.bus.frames.envelope import Codec
@@ -61,21 +73,7 @@ from zmqim.bus.peers.strangers import (
     key_refusal,
     version_refusal,
 )
-from zmqim.bus.sockets import (
-    TOPIC,
-    Arrival,
-    Buffer,
-    Connected,
-    FromAccepted,
-    FromDialed,
-    FromPublisher,
-    KeyRefused,
-    Lost,
-    LostRoute,
-    NameFaults,
-    Sent,
-    Sockets,
-)
+from zmqim.bus.sockets import TOPIC, Sent, Sockets
 from zmqim.errors import NotAdmitted, TopologyError
 from zmqim.gossip.membership import Expected, Membership
 from zmqim.ids import HLC_COUNTER_BITS, ClusterId, Milliseconds, NodeName, WallMilliseconds

@@ -38,13 +38,25 @@ from contextlib import suppress
 from enum import Enum, auto
 from random import Random
 from struct import Struct
-from typing import ClassVar, Final, NamedTuple
+from typing import Final
 
 import zmq
 import zmq.backend
 from zmq.utils import z85
 
 from zmqim.bus.addresses import name_in, targets_of
+from zmqim.bus.arrivals import (
+    Arrival,
+    Buffer,
+    Connected,
+    FromAccepted,
+    FromDialed,
+    FromPublisher,
+    KeyRefused,
+    Lost,
+    LostRoute,
+    NameFaults,
+)
 from zmqim.bus.frames.codes import MESSAGE_CODES
 from zmqim.bus.frames.envelope import TYPE_OFFSET
 from zmqim.bus.keys import NO_KEY, KeyReader, caller_secret, port_secret, without_key
@@ -122,81 +134,6 @@ _NOBLOCK_MORE: Final = int(zmq.NOBLOCK | zmq.SNDMORE)
 """Plain numbers, because combining pyzmq's flags costs more than sending a frame."""
 _send: Final = zmq.backend.Socket.send
 """`zmq.Socket.send` without its wrapper in Python, which only adds options that we do not use."""
-
-Buffer = bytes | bytearray | memoryview
-
-
-class FromDialed:
-    """A frame on a connection that this process opened to `name`.
-
-    This class and the next one are plain classes for the same reason as `zmqim.bus.effects.Send`.
-    """
-
-    __slots__ = ("frame", "name")
-    __match_args__: ClassVar = ("name", "frame")
-
-    def __init__(self, name: NodeName, frame: Buffer) -> None:
-        self.name = name
-        self.frame = frame
-
-
-class FromAccepted:
-    """A frame on a connection that the peer opened."""
-
-    __slots__ = ("frame", "route")
-    __match_args__: ClassVar = ("route", "frame")
-
-    def __init__(self, route: bytes, frame: Buffer) -> None:
-        self.route = route
-        self.frame = frame
-
-
-class FromPublisher(NamedTuple):
-    """A frame that another process published."""
-
-    frame: Buffer
-
-
-class Connected(NamedTuple):
-    """A connection that this process opened is up."""
-
-    name: NodeName
-
-
-class Lost(NamedTuple):
-    """A connection that this process opened is down."""
-
-    name: NodeName
-
-
-class LostRoute(NamedTuple):
-    """A connection that the peer opened is down."""
-
-    route: bytes
-
-
-class KeyRefused(NamedTuple):
-    """A process accepts none of the valid bus keys. This event comes again after each attempt."""
-
-    name: NodeName
-
-
-class NameFaults(NamedTuple):
-    """The problems with host names have changed. There is a sentence for each present problem."""
-
-    sentences: list[str]
-
-
-Arrival = (
-    FromDialed
-    | FromAccepted
-    | FromPublisher
-    | Connected
-    | Lost
-    | LostRoute
-    | KeyRefused
-    | NameFaults
-)
 
 
 class Sent(Enum):

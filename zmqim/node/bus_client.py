@@ -16,11 +16,12 @@ from typing import Any, Final, Self
 import msgspec
 
 from zmqim import limits
+from zmqim.bus.arrivals import Connected, FromDialed, KeyRefused, Lost
 from zmqim.bus.frames.envelope import Codec
 from zmqim.bus.frames.frame_errors import FrameError
 from zmqim.bus.messages import CommandAnswer, CommandQuery, JoinRefused
 from zmqim.bus.peers.admission import routing_id
-from zmqim.bus.sockets import Connected, FromDialed, KeyRefused, Lost, Sent, Sockets
+from zmqim.bus.sockets import Sent, Sockets
 from zmqim.ids import ClusterId, Incarnation, NodeName, NodeUuid
 
 LATER_SECONDS: Final = 0.2

@@ -15,6 +15,7 @@ from helpers.real import bus_world
 from helpers.real.bus_world import BusWorld, now_ms, topology_text
 
 from tools.ports import free_port
+from zmqim.bus.arrivals import FromDialed
 from zmqim.bus.effects import Peer, Send, View
 from zmqim.bus.endpoint import ACK_DELAY_MS_MAX, Endpoint, ViewChanged, feed, perform_send
 from zmqim.bus.frames.codes import MESSAGE_CODES
@@ -33,7 +34,7 @@ from zmqim.bus.messages import (
     Welcome,
 )
 from zmqim.bus.peers.link_events import PeerDown, PeerUp, Received
-from zmqim.bus.sockets import FromDialed, Sent
+from zmqim.bus.sockets import Sent
 from zmqim.errors import EXIT_REFUSED, PortInUse
 from zmqim.ids import ClusterId, Incarnation, Milliseconds, NodeName, NodeUuid, WallMilliseconds
 from zmqim.limits import LINK_SILENCE_MS_MAX, PEER_QUEUE_MESSAGES_MAX

@@ -16,11 +16,12 @@ from helpers.real.bus_world import BusWorld, topology_text
 from zmq.utils import z85
 
 from tools.ports import free_port
+from zmqim.bus.arrivals import KeyRefused
 from zmqim.bus.frames.envelope import Codec
 from zmqim.bus.keys import NO_KEY, without_key
 from zmqim.bus.messages import DeliverAck, Hello, Propose, RoutedItem
 from zmqim.bus.peers.strangers import STRANGERS_MAX
-from zmqim.bus.sockets import BUS_KEY_ROUNDS, KeyRefused, Sockets
+from zmqim.bus.sockets import BUS_KEY_ROUNDS, Sockets
 from zmqim.errors import EXIT_REFUSED
 from zmqim.ids import Incarnation, NodeName, NodeUuid
 from zmqim.topology import parse

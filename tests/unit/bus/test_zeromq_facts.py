@@ -19,11 +19,7 @@ import pytest
 import zmq
 
 from tools.ports import free_port
-from zmqim.bus.frames.envelope import Codec
-from zmqim.bus.messages import Hello
-from zmqim.bus.sockets import (
-    BUS_RECEIVE_FRAMES_MAX,
-    TURN_BYTES_MAX,
+from zmqim.bus.arrivals import (
     Arrival,
     Connected,
     FromAccepted,
@@ -31,9 +27,10 @@ from zmqim.bus.sockets import (
     FromPublisher,
     Lost,
     LostRoute,
-    Sent,
-    Sockets,
 )
+from zmqim.bus.frames.envelope import Codec
+from zmqim.bus.messages import Hello
+from zmqim.bus.sockets import BUS_RECEIVE_FRAMES_MAX, TURN_BYTES_MAX, Sent, Sockets
 from zmqim.errors import PortInUse, UsageError
 from zmqim.ids import ClusterId, Incarnation, NodeName, NodeUuid
 from zmqim.limits import (
@@ -477,7 +474,8 @@ def test_frames_that_zeromq_accepted_are_silently_lost_with_the_receiver(
 BUSY_CLIENT = """
 import sys
 from random import Random
-from zmqim.bus.sockets import Connected, Sockets
+from zmqim.bus.arrivals import Connected
+from zmqim.bus.sockets import Sockets
 s = Sockets(b"client:1", router=None, publisher=sys.argv[2], dialed={"server": sys.argv[1]},
             heard={}, random=Random(1))
 while Connected("server") not in s.receive():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from random import Random
 
-from zmqim.bus.sockets import Connected, FromAccepted, FromDialed, FromPublisher, Lost, LostRoute
+from zmqim.bus.arrivals import Connected, FromAccepted, FromDialed, FromPublisher, Lost, LostRoute
 from zmqim.ids import NodeName
 from zmqim.sim.cluster.network import Network, SimulatedSockets, Weather
 from zmqim.sim.world import MS, SECOND, World

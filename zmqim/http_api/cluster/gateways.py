@@ -17,10 +17,13 @@ from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.cluster.sealed import SEALED_PATH, Seal, SealedCall, keys_for_calls
 from zmqim.limits import GATEWAY_ANSWER_MS, MB
+from zmqim.system.http_resolver import new_connector
 from zmqim.topology.values import is_any_address, is_loopback
 
 GATEWAY_ANSWER_BYTES_MAX = 4 * MB
 """Maximum size of such an answer. When reached: the gateway counts as silent."""
+CONNECTIONS_MAX: Final = 100
+"""Maximum number of gateways that one call asks at a time. When reached: the others wait."""
 
 _TOLD: Final = (400, 404)
 """Refusals that the caller should see. A 401 would tell the caller that the caller's key is
@@ -65,7 +68,9 @@ def address_of(port: GatewayPort, name: str) -> str:
 
 
 def _new_session(ms: int) -> aiohttp.ClientSession:
-    return aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=ms / 1_000))
+    return aiohttp.ClientSession(
+        connector=new_connector(CONNECTIONS_MAX), timeout=aiohttp.ClientTimeout(total=ms / 1_000)
+    )
 
 
 async def ask_others(port: GatewayPort, path: str, body: Mapping[str, Any]) -> Answered:

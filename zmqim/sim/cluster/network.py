@@ -15,10 +15,7 @@ from dataclasses import dataclass
 from functools import partial
 from random import Random
 
-from zmqim.bus.frames.codes import MESSAGE_CODES
-from zmqim.bus.frames.envelope import TYPE_OFFSET
-from zmqim.bus.messages import Hello
-from zmqim.bus.sockets import (
+from zmqim.bus.arrivals import (
     Arrival,
     Buffer,
     Connected,
@@ -29,8 +26,11 @@ from zmqim.bus.sockets import (
     Lost,
     LostRoute,
     NameFaults,
-    Sent,
 )
+from zmqim.bus.frames.codes import MESSAGE_CODES
+from zmqim.bus.frames.envelope import TYPE_OFFSET
+from zmqim.bus.messages import Hello
+from zmqim.bus.sockets import Sent
 from zmqim.ids import NodeName
 from zmqim.limits import (
     BUS_SEND_FRAMES_MAX,
