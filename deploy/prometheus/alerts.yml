@@ -72,11 +72,11 @@ groups:
           description: "The panel \"Where a message waits\" of the dashboard shows the slow stage."
 
       - alert: ZmqimClientsTurnedAway
-        expr: increase(zmqim_gateway_connections_turned_away_total[5m]) > 0
+        expr: increase(zmqim_gateway_connections_turned_away_total[5m]) > 0 or increase(zmqim_gateway_http_turned_away_total[5m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} turns clients away"
-          description: "All its client connections are taken. Add a gateway, or raise `ulimit -n` and sessions_max."
+          description: "All its client or HTTP connections are taken. Add a gateway, or raise `ulimit -n` and sessions_max."
 
       - alert: ZmqimWebhookFailing
         expr: rate(zmqim_gateway_webhook_posts_failed_total[5m]) > 0

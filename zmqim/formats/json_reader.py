@@ -26,6 +26,7 @@ import json
 import re
 from collections.abc import Callable
 from functools import cached_property, partial
+from itertools import islice
 from typing import Any, Final, Generic, TypeVar
 
 import msgspec
@@ -46,6 +47,11 @@ AMOUNT: Final = {"amount": True}
 its range is no error then."""
 BASE64: Final = {"base64": True}
 """`Meta(extra=BASE64)` marks text that holds bytes in base64."""
+
+LIST_TOO_LONG: Final = "Expected `array` of length <="
+"""Part of the error for a list above its bound."""
+ERROR_CHARACTERS_MAX: Final = 200
+"""Maximum length of an error's text, which may quote the wrong value. When reached: it is cut."""
 
 BYTE_ORDER_MARK: Final = b"\xef\xbb\xbf"
 _BYTE_MAX: Final = 255
@@ -81,7 +87,9 @@ class JsonReader(Generic[T]):
         """Return the value in `text`. Raise `WireError` if the text cannot be read."""
         try:
             value: T = self._decode(text)
-        except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
+        except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
+            if isinstance(error, msgspec.ValidationError) and str(error).startswith(LIST_TOO_LONG):
+                raise WireError(sentence_of(error, self._name)) from None
             value = self.fit(self._decode_again(plain_text(text)))
         return value
 
@@ -161,7 +169,7 @@ def sentence_of(error: msgspec.ValidationError, name: str) -> str:
     missing = _MISSING.match(said)
     if missing:
         return f"{where}.{missing[1]} is missing" if where else f"{missing[1]} is missing"
-    return f"{where or name}: {said}"
+    return f"{where or name}: {said[:ERROR_CHARACTERS_MAX]}"
 
 
 def _fit_of(kind: inspect.Type) -> _Fit:
@@ -176,9 +184,9 @@ def _fit_of(kind: inspect.Type) -> _Fit:
         case inspect.StructType(fields=fields):
             members = {one.encode_name: (_fit_of(one.type), one.required) for one in fields}
             return partial(_members, members)
-        case inspect.ListType(item_type=item):
+        case inspect.ListType(item_type=item, max_length=most):
             is_byte = isinstance(item, inspect.IntType) and item.le == _BYTE_MAX
-            return partial(_items, _fit_of(item), isinstance(item, inspect.StrType), is_byte)
+            return partial(_items, _fit_of(item), isinstance(item, inspect.StrType), is_byte, most)
         case inspect.UnionType(types=types) if len(types) == 2 and inspect.NoneType() in types:
             return _fit_of(next(one for one in types if one != inspect.NoneType()))
         case inspect.DictType():
@@ -233,7 +241,7 @@ def _members(members: dict[str, tuple[_Fit, bool]], value: object) -> object:
     return found
 
 
-def _items(fit: _Fit, are_names: bool, are_bytes: bool, value: object) -> object:
+def _items(fit: _Fit, are_names: bool, are_bytes: bool, most: int | None, value: object) -> object:
     if value is None or value == {}:
         return []
     if are_bytes and isinstance(value, str):
@@ -243,8 +251,10 @@ def _items(fit: _Fit, are_names: bool, are_bytes: bool, value: object) -> object
             return value
     if not isinstance(value, list):
         return value
-    fitted = [fit(one) for one in value if not (are_names and one == "")]
-    return [one for one in fitted if one is not _LEFT_OUT]
+    fitted = (fit(one) for one in value if not (are_names and one == ""))
+    kept = (one for one in fitted if one is not _LEFT_OUT)
+    # One item too many is enough for `msgspec.convert` to refuse the list.
+    return list(islice(kept, None if most is None else most + 1))
 
 
 def _number(value: object) -> int | None:

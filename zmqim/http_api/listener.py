@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 import aiofastnet
 
 from zmqim.errors import PortInUse
-from zmqim.gateway.listeners.bounded_socket import BoundedSocket, Places, bound_sockets
+from zmqim.gateway.listeners.bounded_socket import BoundedSocket, bound_sockets
 from zmqim.gateway.listeners.entrance import Entrance, Server
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
@@ -39,16 +39,13 @@ class HttpListener:
         self._settings = settings
         self._bound = ""
         self._entrance: Entrance | None = None
-        self._places_max = file_shares(0).http
-        self._places = Places(self._has_room, partial(port.count, "http_turned_away"))
         app = make_app(
             port,
             bench_is_on=bool(settings.get("bench")),
             needs_key=settings.get("key") != "no",
             has_pages=settings.get("pages") != "no",
         )
-        # Some places stay free of calls, so that further callers can get their refusals.
-        self._connections = Connections(app, self._places_max - self._places_max // 8, port.count)
+        self._connections = Connections(app, file_shares(0).http, port.count)
 
     @property
     def bound(self) -> str:
@@ -70,10 +67,7 @@ class HttpListener:
             ) from error
         host, number = bound[0].getsockname()[:2]
         self._bound = f"{host}:{number}"
-        await self._entrance.open(bound, self._places)
-
-    def _has_room(self) -> bool:
-        return self._places.taken < self._places_max or self._connections.make_room()
+        await self._entrance.open(bound, self._connections.places)
 
     async def _serve_on(self, listening: BoundedSocket, **tls: Any) -> Server:
         if tls:  # This time begins when the client may still have to read a large answer.

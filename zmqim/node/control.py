@@ -21,6 +21,7 @@ from zmqim import limits
 from zmqim.errors import DeadlinePassed, NotRunning
 from zmqim.limits import MB
 from zmqim.telemetry.json_line import json_line
+from zmqim.telemetry.memory import own_bytes
 
 CONTROL_CLIENTS_MAX = 16
 """Maximum number of open requests per control socket. When reached: the oldest is closed."""
@@ -47,7 +48,7 @@ class ControlServer:
     ) -> None:
         """`answers` has a function for each question.
 
-        The answer to "status" has `facts` and the result of the function given to `serve`.
+        The answer to "status" has `facts`, the memory, and the result of the function of `serve`.
         """
         self._answers = dict(answers)
         self._answers_about: dict[str, AnswerAbout] = {}
@@ -98,7 +99,7 @@ class ControlServer:
 
     def _answer(self, status: Answer, question: str) -> Mapping[str, object]:
         if question == "status":
-            return {**self._facts, **status()}
+            return {**self._facts, "own_memory_bytes": own_bytes(), **status()}
         if question in self._answers:
             return self._answers[question]()
         word, _, name = question.partition(" ")

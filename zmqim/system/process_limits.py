@@ -11,8 +11,8 @@ from zmqim.limits import HEAR_ALL_MAX, MB
 
 HTTP_CONNECTIONS_MAX = 4_096
 """Maximum number of connections to the HTTP API per gateway, or fewer if the gateway may open few
-files. When reached: a new connection is closed at once. Above seven eighths of the maximum, calls
-get HTTP 503."""
+files. When reached: the connection that has been idle for the longest time is closed. If seven
+eighths of the maximum have open calls, further calls get HTTP 503."""
 CLIENT_LISTENERS_LINGERING_MAX = 400
 """Maximum number of ended connections per listener that wait for their clients to close them, or
 fewer if the gateway may open few files. When reached: ended connections are closed at once."""

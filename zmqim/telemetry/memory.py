@@ -15,6 +15,11 @@ def resident_bytes() -> int:
     return _size(1)
 
 
+def own_bytes() -> int:
+    """Return `resident_bytes` without mapped files, which the kernel can take back at any time."""
+    return _size(1) - _size(2)
+
+
 def virtual_bytes() -> int:
     """Return the size of this process's address space, or 0 if that is unknown."""
     return _size(0)

@@ -62,6 +62,8 @@ HELP: Final = {
     "gateway_command_acks_dropped": "Acknowledgements of commands that were not stored.",
     "gateway_connection_faults": "Connections closed because the code of the gateway or of a "
     "plug-in failed.",
+    "gateway_requests_turned_away": "SENDs and requests refused because a queue was full.",
+    "gateway_sends_too_fast": "SENDs refused because their client sent too fast.",
     "gateway_http_turned_away": "HTTP connections and calls refused because the listener was full.",
     "gateway_connections_turned_away": "Connections refused because all client connections were "
     "taken.",

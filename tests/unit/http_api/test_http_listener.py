@@ -17,7 +17,7 @@ import pytest
 from helpers.cores.http_rig import KEY, HttpRig
 from helpers.machine.certificates import Authority
 
-from zmqim.gateway.listeners import entrance
+from zmqim.gateway.listeners import bounded_socket, entrance
 from zmqim.gateway.plugin import Answer
 from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
 from zmqim.http_api import listener as http_listener
@@ -391,3 +391,29 @@ def test_a_connection_goes_on_after_a_large_answer(has_tls, tmp_path, monkeypatc
         return found
 
     assert asyncio.run(received()).count(b"200 OK") == 2
+
+
+def test_connections_that_begin_no_tls_handshake_make_room(tmp_path, monkeypatch):
+    monkeypatch.setattr(http_listener, "file_shares", lambda _: FileShares(1, 8, 1))
+    monkeypatch.setattr(bounded_socket, "STALLED_SECONDS", 0)
+    authority = Authority(tmp_path)
+    cert, key = authority.issue("server")
+
+    async def received():
+        files = {"tls_cert": str(cert), "tls_key": str(key)}
+        listener = HttpListener("https://127.0.0.1:0", HttpRig().gateway_port, files)
+        await listener.start()
+        address, tls = listener.bound.split(":"), authority.client_context()
+        opened, found = [], []
+        for _ in range(2):
+            opened += [await asyncio.open_connection(*address) for _ in range(10)]
+            opened.append(await asyncio.open_connection(*address, ssl=tls))
+            for reader, writer in opened[10::11]:
+                writer.write(REQUEST)
+                found.append(await reader.readuntil(ANSWER))
+        for _, writer in opened:
+            writer.close()
+        await listener.close()
+        return found
+
+    assert [one[9:12] for one in asyncio.run(received())] == [b"200"] * 3

@@ -65,7 +65,9 @@ def test_a_question_can_name_a_thing(serving: Serving) -> None:
 
 
 def test_status_is_answered_with_the_facts_in_front(serving: Serving) -> None:
-    assert ask(serving.folder, "router-1", "status") == {"name": "router-1", "sessions": 3}
+    answer = dict(ask(serving.folder, "router-1", "status"))
+    assert answer.pop("own_memory_bytes") > 1_000_000
+    assert answer == {"name": "router-1", "sessions": 3}
 
 
 def test_an_answer_larger_than_the_sockets_buffers_arrives_whole(serving: Serving) -> None:
@@ -123,7 +125,7 @@ def test_a_waiting_question_is_answered_in_one_turn(
         client.connect("storage-1.sock")
         client.sendall(b"status\n")
         control.serve(dict)
-        assert client.recv(9, socket.MSG_DONTWAIT) == b"{}\n"
+        assert client.recv(99, socket.MSG_DONTWAIT).endswith(b"}\n")
 
 
 def test_without_a_free_descriptor_a_waiting_client_causes_no_work(
@@ -151,4 +153,4 @@ def test_without_a_free_descriptor_a_waiting_client_causes_no_work(
             client.sendall(b"status\n")
         while poll.poll(0):
             control.serve(dict)
-        assert [client.recv(9) for client in (waiting, later)] == [b"{}\n", b"{}\n"]
+        assert all(client.recv(99).endswith(b"}\n") for client in (waiting, later))

@@ -54,8 +54,7 @@ class Approvals:
         if not self._sender.passes(now, session, packet):
             return
         if len(self._asked) >= limits.HOOK_WAITING_MAX:
-            inbound.refused_in = self._sender.turn
-            self._sender.refuse(session, packet, Reason.RATE_LIMITED)
+            self._sender.refuse_as_busy(session, packet)
             return
         channel_id = canonical_channel_id(packet.channel_type, packet.channel_id, session.uid)
         name = (session.number, packet.channel_type, channel_id)

@@ -143,6 +143,13 @@ class Sender:
         lane = session.inbound.lanes.get((packet.channel_type, packet.channel_id))
         self._accept(now, session, packet, lane)
 
+    def refuse_as_busy(self, session: Session, packet: Send) -> None:
+        """Refuse a SEND for which a queue has no room, and the session's further SENDs of this
+        turn."""
+        self._counters.count("requests_turned_away")
+        session.inbound.refused_in = self.turn
+        self.refuse(session, packet, Reason.RATE_LIMITED)
+
     def _passes(self, now: int, session: Session, packet: Send, lane: Lane | None) -> bool:
         self._counters.sends += 1
         reason = self._refusal(now, session, packet, lane)
@@ -150,6 +157,8 @@ class Sender:
             return True
         if reason == Reason.RATE_LIMITED:
             session.inbound.refused_in = self.turn
+            is_too_fast = session.inbound.tokens < 1_000
+            self._counters.count("sends_too_fast" if is_too_fast else "requests_turned_away")
         self.refuse(session, packet, reason)
         return False
 
@@ -337,6 +346,7 @@ class Sender:
             waiting.proposed = False
             self._retry(now, waiting.lane, code)
         elif code == BUSY:
+            self._counters.count("requests_turned_away")
             self._finish(now, waiting, 0, 0, Reason.RATE_LIMITED)
             self._refuse_queue(now, waiting.lane, Reason.RATE_LIMITED)
         elif code == DISK_FULL:

@@ -10,11 +10,15 @@ import asyncio
 import errno
 import os
 import socket
+import time
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any, Final
 
 from zmqim.system.listening import listening_sockets
 
+STALLED_SECONDS: Final = 1.0
+"""Time after which a connection without a complete handshake counts as idle."""
 _OUT_OF_RESOURCES: Final = (errno.EMFILE, errno.ENFILE, errno.ENOBUFS, errno.ENOMEM)
 
 
@@ -26,7 +30,7 @@ async def bound_sockets(host: str, port: int, backlog: int) -> list[socket.socke
 class Places:
     """Counts the open connections of a listener, from accept until their sockets are closed."""
 
-    __slots__ = ("has_room", "taken", "turned_away")
+    __slots__ = ("has_room", "newcomers", "taken", "turned_away")
 
     def __init__(self, has_room: Callable[[], bool], turned_away: Callable[[], None]) -> None:
         self.has_room = has_room
@@ -35,6 +39,21 @@ class Places:
         """Function that is called after a connection was turned away."""
         self.taken = 0
         """Number of open connections."""
+        self.newcomers: dict[int, tuple[float, socket.socket]] | None = None
+        """The connections that have not finished their handshake, by descriptor, with the time of
+        their accept. None unless the listener removes each connection after its handshake."""
+
+    def end_stalled_handshake(self) -> bool:
+        """End the oldest of `newcomers` if it has stalled. Return False if none has."""
+        if not self.newcomers:
+            return False
+        fd, (since, connection) = next(iter(self.newcomers.items()))
+        if time.monotonic() - since < STALLED_SECONDS:
+            return False
+        del self.newcomers[fd]
+        with suppress(OSError):
+            connection.shutdown(socket.SHUT_RDWR)  # Its transport then closes the socket.
+        return True
 
 
 class BoundedSocket(socket.socket):
@@ -87,6 +106,8 @@ class AcceptedSocket(socket.socket):
         )
         self._places = places
         places.taken += 1
+        if places.newcomers is not None:
+            places.newcomers[self.fileno()] = time.monotonic(), self
         self.client: tuple[str, int] | None = None
         """Address of the client, if a proxy named it."""
 
@@ -98,4 +119,6 @@ class AcceptedSocket(socket.socket):
         """Close the socket."""
         if self.fileno() >= 0:
             self._places.taken -= 1
+            if self._places.newcomers:
+                self._places.newcomers.pop(self.fileno(), None)
         super().close()

@@ -5,17 +5,24 @@ from __future__ import annotations
 from typing import Any, Final
 
 from zmqim.errors import WireError
-from zmqim.formats.json_reader import JsonReader
+from zmqim.formats.json_reader import LIST_TOO_LONG, JsonReader
 from zmqim.formats.packed_bytes import GZIP_START, Damaged, Incomplete, TooLarge, unpack
 from zmqim.http_api.calls.problems import bad_request, too_large
 from zmqim.http_api.wire.exchange import (
     Headers,
     header,
 )
-from zmqim.limits import HTTP_BODY_BYTES_MAX
+from zmqim.limits import HTTP_BODY_BYTES_MAX, HTTP_LIST_MAX
 
 _UNPACKED: Final = frozenset({b"", b"identity", b"gzip", b"x-gzip"})
 """Values of `Content-Encoding` that the API supports."""
+VALUES_MAX: Final = 10 * HTTP_LIST_MAX
+"""Maximum number of values in a body, counted by their commas. A short value takes 20 times more
+memory than its text. When reached: status 400, before the body is decoded."""
+CONTAINERS_MAX: Final = 3 * HTTP_LIST_MAX
+"""Maximum number of objects and lists in a body, counted by their brackets. When reached: as for
+VALUES_MAX."""
+_SPLIT: Final = "split a long list over several calls"
 
 
 class BodyReader:
@@ -28,6 +35,8 @@ class BodyReader:
         """Return the value in `body`. Raise `Problem` if the body cannot be read."""
         if body.startswith(GZIP_START):  # The header `Content-Encoding` may be missing.
             body = unpacked(body)
+        if len(body) > CONTAINERS_MAX:
+            _check_counts(body)
         try:
             return self._reader.read(body)
         except WireError as error:
@@ -37,7 +46,20 @@ class BodyReader:
                 raise bad_request(
                     f"the body is packed with {name!r}", "send it unpacked, or with gzip"
                 ) from None
-            raise bad_request(str(error), "see /docs") from None
+            raise bad_request(str(error), _hint_for(str(error))) from None
+
+
+def _check_counts(body: bytes) -> None:
+    if body.count(b",") > VALUES_MAX:
+        raise bad_request(f"the body has more than {VALUES_MAX} values", _SPLIT)
+    if body.count(b"{") + body.count(b"[") > CONTAINERS_MAX:
+        raise bad_request(f"the body has more than {CONTAINERS_MAX} objects and lists", _SPLIT)
+
+
+def _hint_for(fault: str) -> str:
+    if fault.startswith("payload: Expected `str`, got"):
+        return 'send the payload as base64 text: {"type":1} becomes "eyJ0eXBlIjoxfQ=="'
+    return _SPLIT if LIST_TOO_LONG in fault else "see /docs"
 
 
 def unpacked(body: bytes) -> bytes:

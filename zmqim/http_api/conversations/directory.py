@@ -13,6 +13,7 @@ from functools import lru_cache, partial
 from typing import Final, NamedTuple, TypeVar
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
@@ -42,6 +43,7 @@ from zmqim.chat.results import (
     decode_head,
 )
 from zmqim.chat.views.conversation_list import corrected_for_named_user
+from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.partitions.bundles import BundleReader, PageT, RoutedQuery
 from zmqim.http_api.partitions.requests import PartitionCalls
@@ -51,6 +53,8 @@ WantedT = TypeVar("WantedT", HeadWanted, CommandsWanted)
 ROW_BYTES_MAX: Final = 256
 """Maximum size of a conversation row whose decoded form is cached. A full cache takes about 10 MB.
 When reached: the row is decoded each time."""
+FEWER: Final = 4
+"""Divisor of the number of messages per channel, after too large an answer."""
 _NEVER = 1 << 63
 
 
@@ -130,11 +134,16 @@ class Directory:
         return found if row is found.row else StoredRow(row, encode(row))
 
     async def heads(self, uid: str, wanted: Sequence[HeadWanted]) -> Heads:
-        """Return the latest state of each channel for the reader `uid`."""
+        """Return the latest state of each channel for the reader `uid`. Raise `AnswerTooLarge` if
+        the messages do not fit into an answer."""
         views: list[bytes | None] = [None] * len(wanted)
         promise = _NEVER
         pages = await self._read_pages(
-            wanted, lambda some: HeadsQuery(uid, some), PackedHeads, lambda page: len(page.heads)
+            wanted,
+            lambda some: HeadsQuery(uid, some),
+            PackedHeads,
+            lambda page: len(page.heads),
+            AnswerRoom(),
         )
         for numbers, page in pages:
             if isinstance(page, Problem):
@@ -150,6 +159,7 @@ class Directory:
         query_of: Callable[[list[WantedT]], HeadsQuery | CommandsQuery],
         expected: type[PageT],
         count_of: Callable[[PageT], int],
+        room: AnswerRoom | None,
     ) -> list[tuple[list[int], PageT | Problem]]:
         """Query the partitions of all channels in `wanted`.
 
@@ -164,7 +174,7 @@ class Directory:
                 some = [wanted[number] for number in numbers[: limits.HEADS_PER_QUERY_MAX]]
                 key = route_key_of_channel(some[0].channel_type, some[0].channel_id)
                 queries.append(RoutedQuery(partition, key, query_of(some)))
-            pages = await self._bundle_reader.read_each(queries, expected)
+            pages = await self._bundle_reader.read_each(queries, expected, room)
             following = {}
             for (partition, numbers), page in zip(left.items(), pages, strict=True):
                 found.append((numbers, page))
@@ -188,7 +198,7 @@ class Directory:
     async def all_heads(self, uid: str, wanted: Sequence[HeadWanted]) -> tuple[list[bytes], int]:
         """Return an encoded `HeadView` of each channel for the reader `uid`, and the lowest
         promise. Raise `Problem` if a partition does not answer."""
-        views, promise = await self.heads(uid, wanted)
+        views, promise = await self._heads_that_fit(uid, wanted)
         found = [view for view in views if view is not None]
         if len(found) < len(views):
             raise Problem(
@@ -199,17 +209,29 @@ class Directory:
             )
         return found, promise
 
+    async def _heads_that_fit(self, uid: str, wanted: Sequence[HeadWanted]) -> Heads:
+        """Return `heads`, if necessary with fewer messages. Each channel keeps its newest one."""
+        while True:
+            try:
+                return await self.heads(uid, wanted)
+            except AnswerTooLarge:
+                count = max(one.messages for one in wanted)
+                if count <= 1:
+                    raise
+            wanted = [replace(one, messages=max(1, count // FEWER)) for one in wanted]
+
     async def commands(
         self, wanted: Sequence[CommandsWanted], limit: int
     ) -> list[tuple[CommandsWanted, MessageRow]]:
         """Return the oldest commands that `wanted` asks for, up to `limit` for each channel. Raise
-        `Problem` if a partition does not answer."""
+        `Problem` if a partition does not answer, and `AnswerTooLarge` if `limit` is too high."""
         found: list[tuple[CommandsWanted, MessageRow]] = []
         pages = await self._read_pages(
             wanted,
             lambda some: CommandsQuery(some, limit),
             CommandsPage,
             lambda page: len(page.channels),
+            AnswerRoom() if limit > 1 else None,  # The oldest command must stay within reach.
         )
         for numbers, page in pages:
             if isinstance(page, Problem):

@@ -13,15 +13,21 @@ from typing import Final, NamedTuple, TypeVar
 
 from zmqim.chat.queries import CommandsQuery, HeadsQuery, PartQuery, Together
 from zmqim.chat.results import Answers, CommandsPage, PackedHeads, decode_answer
+from zmqim.http_api.calls.answer_room import AnswerRoom
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.requests import PartitionCalls
-from zmqim.limits import HEADS_PER_QUERY_MAX
+from zmqim.limits import HEADS_PER_QUERY_MAX, MB
 
 PageT = TypeVar("PageT", PackedHeads, CommandsPage)
 
 ROUNDS_TOGETHER: Final = 3
 """Maximum number of rounds in which queries are bundled. When reached: each remaining query is sent
 separately."""
+LARGE_BYTES: Final = 1 * MB
+"""Size of the answers so far from which a call expects further large answers."""
+LARGE_AT_ONCE_MAX: Final = 2
+"""Maximum number of separate queries that such a call has open, because each answer may have 4 MB.
+When reached: the other queries wait for their turn."""
 _UNKNOWN: Final = -1
 
 
@@ -43,9 +49,10 @@ class BundleReader:
         last time. A wrong value costs one more round."""
 
     async def read_each(
-        self, queries: Sequence[RoutedQuery], expected: type[PageT]
+        self, queries: Sequence[RoutedQuery], expected: type[PageT], room: AnswerRoom | None = None
     ) -> list[PageT | Problem]:
-        """Return a page for each query, or a `Problem` if there is no answer."""
+        """Return a page for each query, or a `Problem` if there is no answer. Raise
+        `AnswerTooLarge` as soon as the pages do not fit into `room`."""
         found: dict[int, PageT | Problem] = {}
         left = list(range(len(queries)))
         alone: list[int] = []
@@ -55,10 +62,19 @@ class BundleReader:
                 break
             # If nobody answered a bundle, its other queries go alone: they waited long enough.
             alone += await self._round(queries, bundles, expected, found)
+            _count(room, [found[number] for number in left if number in found])
             left = [number for number in left if number not in found and number not in alone]
         alone += left
-        routed = [(queries[number].key, queries[number].query) for number in alone]
-        found.update(zip(alone, await self._partitions.read_each(routed, expected), strict=True))
+        is_large = room is not None and room.used > LARGE_BYTES
+        while alone:
+            count = LARGE_AT_ONCE_MAX if is_large else len(alone)
+            some, alone = alone[:count], alone[count:]
+            routed = [(queries[number].key, queries[number].query) for number in some]
+            pages = await self._partitions.read_each(routed, expected)
+            _count(room, pages)
+            found.update(zip(some, pages, strict=True))
+            if any(isinstance(page, Problem) for page in pages):
+                is_large = False  # The timeouts of silent partitions must not add up.
         return [found[number] for number in range(len(queries))]
 
     def _bundles(self, queries: Sequence[RoutedQuery], left: list[int]) -> list[list[int]]:
@@ -110,3 +126,13 @@ class BundleReader:
                 else:
                     self._homes.pop(queries[number].partition, None)
         return behind
+
+
+def _count(room: AnswerRoom | None, pages: Sequence[PackedHeads | CommandsPage | Problem]) -> None:
+    if room is None:
+        return
+    for page in pages:
+        if isinstance(page, PackedHeads):
+            room.take(sum(map(len, page.heads)))
+        elif isinstance(page, CommandsPage):
+            room.take(sum(len(one.operation) for of in page.channels for one in of.messages))

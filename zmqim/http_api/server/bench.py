@@ -257,7 +257,7 @@ async def _write(jobs: Sequence[Job]) -> None:
                 try:
                     await job()
                 except Problem as problem:
-                    refusals.append(problem)
+                    refusals.append(problem.with_traceback(None))  # Its frames have this list.
                     return
                 done += 1
 

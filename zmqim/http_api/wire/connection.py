@@ -14,6 +14,7 @@ from functools import lru_cache, partial
 from http import HTTPStatus
 from typing import Final, cast
 
+from zmqim.gateway.listeners.bounded_socket import Places
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.wire.exchange import Application, Origin, Request, Response, refusal
 from zmqim.http_api.wire.request_reader import RequestReader
@@ -54,10 +55,14 @@ _IDLE: Final = (_Wait.REQUEST, _Wait.HEAD, _Wait.LEFTOVER)
 class Connections:
     """The connections of one listener, and their open calls."""
 
-    def __init__(self, app: Application, calls_max: int, count: Callable[[str], None]) -> None:
+    def __init__(self, app: Application, places_max: int, count: Callable[[str], None]) -> None:
         """`count` increases a counter of the gateway."""
         self.app = app
-        self.calls_max = calls_max
+        self._places_max = places_max
+        self.places = Places(self._make_room, partial(count, "http_turned_away"))
+        self.places.newcomers = {}
+        self.calls_max = places_max - places_max // 8
+        """Some places stay free of calls, so that further callers can get their refusals."""
         self.count = count
         self.open: set[HttpConnection] = set()
         self.idle: OrderedDict[HttpConnection, None] = OrderedDict()
@@ -66,9 +71,11 @@ class Connections:
         """A call goes on when its client leaves."""
         self.is_stopping = False
 
-    def make_room(self) -> bool:
-        """Close the connection that has been idle for the longest time. Return False if no
-        connection is idle."""
+    def _make_room(self) -> bool:
+        """Return True if there is a place for a new connection. If all are taken, close the
+        connection that has been idle for the longest time."""
+        if self.places.taken < self._places_max or self.places.end_stalled_handshake():
+            return True
         if not self.idle:
             return False
         self.idle.popitem(last=False)[0].abort()
@@ -114,6 +121,8 @@ class HttpConnection(asyncio.Protocol):
         self._reader = RequestReader(origin, partial(_invite, self._transport))
         self._transport.set_write_buffer_limits(0)  # `resume_writing` then means: all is written.
         self._connections.open.add(self)
+        if newcomers := self._connections.places.newcomers:
+            newcomers.pop(transport.get_extra_info("socket").fileno(), None)
         self._advance()
 
     def connection_lost(self, exc: Exception | None) -> None:

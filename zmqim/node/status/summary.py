@@ -15,6 +15,7 @@ from typing import Any
 from zmqim.formats.words import listed
 from zmqim.node.status import partition_problems
 from zmqim.node.status.load_problems import load_problems, loads_of
+from zmqim.node.status.memory_problems import memory_problems
 from zmqim.node.status.partition_problems import Surroundings
 from zmqim.node.status.partitions import partitions_of, shares_of
 from zmqim.node.status.reach_problems import host_problems, reach_problems, silent_hosts
@@ -84,6 +85,7 @@ def merged(
     problems += partition_problems.problems(partitions, around)
     explained |= {row["name"] for row in rows if row["state"] not in ("alive", "suspect")}
     problems += reach_problems(answers, "unreached", explained)
+    problems += memory_problems(everywhere)
     problems += _told(everywhere, "problems")
     if host and not answers and all(row["host"] != host for row in rows):
         problems = [HOST_HAS_LEFT]

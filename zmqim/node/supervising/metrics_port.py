@@ -15,7 +15,7 @@ import sys
 import time
 from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from functools import partial
 from http.server import BaseHTTPRequestHandler
 from socketserver import ThreadingTCPServer
@@ -46,8 +46,10 @@ CLIENT_S: Final = 5.0
 """Maximum time for which a client may send and receive nothing. When reached: the thread closes the
 connection."""
 CLIENTS_MAX: Final = 32
-"""Maximum number of connections that the port serves at the same time. When reached: further
-connections wait."""
+"""Maximum number of connections that the port serves at the same time. When reached: the oldest
+connection without a complete request is closed. If there is none, further connections wait."""
+REQUEST_S: Final = 0.01
+"""Time for the threads to read requests that have just come, before a connection counts as idle."""
 _SERVES: Final = ("alive", "suspect")
 
 
@@ -92,7 +94,8 @@ class MetricsPort:
 
     def _accept(self, address: str, sockets: list[socket.socket]) -> None:
         """Serve on the sockets until the topology has another address. Then close them."""
-        handler, places = partial(_Request, self._data, Lock()), Semaphore(CLIENTS_MAX)
+        places = _Places()
+        handler = partial(_Request, self._data, Lock(), places)
         with ExitStack() as opened, selectors.DefaultSelector() as waiting:
             for one in sockets:
                 server = opened.enter_context(_Server(one, handler, places))
@@ -102,6 +105,35 @@ class MetricsPort:
                     ready.data.handle_request()
 
 
+class _Places:
+    """The places of the connections. Idle connections make room for new ones."""
+
+    def __init__(self) -> None:
+        self._free = Semaphore(CLIENTS_MAX)
+        self._lock = Lock()
+        self._idle: list[socket.socket] = []
+
+    def take(self, connection: socket.socket) -> None:
+        """Wait for a place for a new connection."""
+        if not self._free.acquire(timeout=REQUEST_S):
+            with self._lock, suppress(OSError):
+                if self._idle:
+                    self._idle.pop(0).shutdown(socket.SHUT_RDWR)  # Its thread then ends.
+            self._free.acquire()
+        with self._lock:
+            self._idle.append(connection)
+
+    def keep(self, connection: socket.socket) -> None:
+        """Let a connection keep its place, because its request has come."""
+        with self._lock, suppress(ValueError):
+            self._idle.remove(connection)
+
+    def free(self, connection: socket.socket) -> None:
+        """Free the place of a connection that ends."""
+        self.keep(connection)
+        self._free.release()
+
+
 class _Server(ThreadingTCPServer):
     """Unlike `HTTPServer`, this server does not ask the DNS for the name of its address. A DNS
     that does not answer would keep the port closed for seconds."""
@@ -109,7 +141,7 @@ class _Server(ThreadingTCPServer):
     daemon_threads = True
     timeout = LOOK_S
 
-    def __init__(self, listening: socket.socket, handler: Any, places: Semaphore) -> None:
+    def __init__(self, listening: socket.socket, handler: Any, places: _Places) -> None:
         super().__init__(listening.getsockname(), handler, bind_and_activate=False)
         self.socket.close()
         self.socket = listening
@@ -117,12 +149,12 @@ class _Server(ThreadingTCPServer):
 
     def process_request(self, request: Any, client_address: Any) -> None:
         """Wait for a free place, and start the thread of a connection."""
-        self._places.acquire()
+        self._places.take(request)
         super().process_request(request, client_address)
 
     def shutdown_request(self, request: Any) -> None:
         """Close a connection, and free its place."""
-        self._places.release()
+        self._places.free(request)
         super().shutdown_request(request)
 
     def handle_error(self, request: Any, client_address: Any) -> None:
@@ -134,13 +166,15 @@ class _Server(ThreadingTCPServer):
 class _Request(BaseHTTPRequestHandler):
     timeout = CLIENT_S
 
-    def __init__(self, data: DataFolder, asking: Lock, *arguments: Any) -> None:
+    def __init__(self, data: DataFolder, asking: Lock, places: _Places, *arguments: Any) -> None:
         self._data = data
         self._asking = asking
+        self._places = places
         super().__init__(*arguments)
 
     def do_GET(self) -> None:
         """Answer with the metrics."""
+        self._places.keep(self.request)
         if self.path.partition("?")[0] != "/metrics":
             self._answer(404, "text/plain", b"The metrics are at /metrics.\n")
             return

@@ -16,7 +16,7 @@ from zmqim.limits import PULL_BYTES_MAX
 class Bundle:
     """One request that reads several partitions, with the answers so far."""
 
-    __slots__ = ("_answers", "_left", "_room", "item", "source")
+    __slots__ = ("_answers", "_left", "_room", "is_full", "item", "source")
 
     def __init__(self, source: NodeName, item: RoutedItem, count: int) -> None:
         self.source = source
@@ -24,6 +24,8 @@ class Bundle:
         self._answers = [b""] * count
         self._left = count
         self._room = PULL_BYTES_MAX
+        self.is_full = False
+        """True if an answer was left out. Then the other parts are not worth reading."""
 
     def put(self, number: int, answer: bytes) -> None:
         """Store `answer` for the part `number`. Pass b"" if this storage cannot answer now.
@@ -34,6 +36,8 @@ class Bundle:
         if len(answer) <= self._room or self._room == PULL_BYTES_MAX:
             self._answers[number] = answer
             self._room -= len(answer)
+        else:
+            self.is_full = True
 
     @property
     def is_over(self) -> bool:

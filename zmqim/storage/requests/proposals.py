@@ -176,7 +176,7 @@ class Proposals:
         bundle = Bundle(source, item, len(query.parts))
         for number, part in enumerate(query.parts):
             replica = self._partitions.get(part.partition)
-            if replica is None or not replica.raft.accepts or replica.is_stuck:
+            if replica is None or not replica.raft.accepts or replica.is_stuck or bundle.is_full:
                 bundle.put(number, b"")
             elif self._is_current(replica):
                 bundle.put(number, self._read_at_once(replica, wall_ms, part.query))
@@ -327,7 +327,8 @@ class Proposals:
             elif isinstance(asked, SendMessage):
                 result = self._check_transient(replica, wall_ms, asked, item.body)
             elif isinstance(asked, Part):
-                asked.bundle.put(asked.number, self._read(replica, wall_ms, asked.query))
+                page = b"" if asked.bundle.is_full else self._read(replica, wall_ms, asked.query)
+                asked.bundle.put(asked.number, page)
                 self._put_bundle(asked.bundle)
                 continue
             elif isinstance(asked, OutboxQuery):

@@ -213,3 +213,10 @@ def test_a_query_parameter_without_a_value_counts_as_left_out(rig: HttpRig) -> N
     answer = rig.client.get("/channel/whitelist?channel_id=g&channel_type=", headers={"token": KEY})
     assert answer.status_code == 400
     assert "channel_type" in answer.json()["msg"]
+
+
+@pytest.mark.parametrize("path", ["/message/send", "/message/sendbatch"])
+def test_an_object_as_payload_gets_a_hint_about_base64(rig: HttpRig, path: str) -> None:
+    status, answer = rig.post(path, subscribers=["bob"], payload={"type": 1})
+    assert status == 400
+    assert "base64" in answer["hint"]

@@ -9,6 +9,7 @@ import threading
 import urllib.error
 import urllib.request
 from collections.abc import Iterator
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
@@ -65,13 +66,15 @@ def test_a_client_that_leaves_early_prints_nothing(
     assert "Traceback" not in capfd.readouterr().err
 
 
-def test_a_silent_client_does_not_delay_other_clients(
+def test_silent_clients_make_room_for_other_clients(
     metrics: MetricsPort, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(metrics_port._Request, "timeout", None)
     monkeypatch.setattr(metrics_port, "CLIENTS_MAX", 2)
     port = _open(metrics)
-    with socket.create_connection(("127.0.0.1", port)):
+    with ExitStack() as silent:
+        for _ in range(3):
+            silent.enter_context(socket.create_connection(("127.0.0.1", port)))
         assert [_status_of(port) for _ in range(3)] == [NO_CLUSTER] * 3
 
 
