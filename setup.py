@@ -51,11 +51,7 @@ GROUPS = {
 }
 """The folders and modules to compile. mypyc translates each group together, because calls within a
 group are fastest. A folder stands for the modules directly in it. The groups are built at the same
-time.
-
-A process loads a group as a whole, with all groups that the group imports. So `chat` and `bus`,
-which every process needs, stay apart from `machine` and `router`. Every process also imports parts
-of `store/folder`, so `log` has only the module of this folder that each turn needs."""
+time."""
 LEFT_OUT = (
     "__init__.py",
     "main.py",

@@ -5,8 +5,6 @@ from __future__ import annotations
 import ast
 import platform
 import runpy
-import subprocess
-import sys
 from collections.abc import Iterator
 from functools import cache
 from importlib import import_module
@@ -130,25 +128,6 @@ def test_exactly_what_can_be_compiled_is(compilable: set[str]) -> None:
     }
     in_c = {"wkproto/native_cipher.py"} if platform.machine() == "x86_64" else set()
     assert extensions == (compilable | in_c if is_compiled() else set())
-
-
-@pytest.mark.parametrize(
-    ("role", "groups"),
-    [
-        ("gateway", {"bus", "chat", "gateway"}),
-        ("router", {"bus", "chat", "router"}),
-        ("storage", {"bus", "chat", "log", "machine", "storage"}),
-    ],
-)
-def test_a_process_starts_with_only_the_groups_that_it_needs(
-    role: str, groups: set[str], group_of: dict[str, str]
-) -> None:
-    """A single import from another group costs the process about 1 MB of memory."""
-    program = f"import sys, zmqim.node.main, zmqim.{role}.shell; print(*sys.modules)"
-    names = subprocess.check_output([sys.executable, "-P", "-c", program], text=True).split()
-    assert {group_of[file] for file in map(_file_of, names) if file in group_of} == groups
-    libraries = {name for name in names if name.startswith("zmqim_")}
-    assert libraries == ({f"zmqim_{group}__mypyc" for group in groups} if is_compiled() else set())
 
 
 def _file_of(module: str) -> str:

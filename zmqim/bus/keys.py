@@ -13,6 +13,7 @@ connections without encryption.
 from __future__ import annotations
 
 from collections.abc import Callable
+from hmac import digest
 from typing import Final
 
 NO_KEY: Final = "none"
@@ -43,6 +44,4 @@ def call_secret(key: str) -> bytes:
 
 
 def _digest(key: str, text: str) -> bytes:
-    from hmac import digest  # Loads OpenSSL, which a bus without encryption does not need.
-
     return digest(key.encode(), text.encode(), "sha256")

@@ -110,8 +110,7 @@ _REFUSALS: Final = (
     | zmq.EVENT_HANDSHAKE_FAILED_AUTH
 )
 _MONITOR_EVENT: Final = Struct("=hi")
-"""The first part of a monitor's message: event and value. `zmq.utils.monitor` can read it too, but
-imports asyncio, which takes 3 MB of memory."""
+"""The first part of a monitor's message: event and value."""
 _MONITORED: Final = zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | _REFUSALS
 _HUNG_UP: Final = (errno.EPIPE, errno.ECONNRESET)
 """Values of EVENT_HANDSHAKE_FAILED_NO_DETAIL if the other side closed the connection, as it does

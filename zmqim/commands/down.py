@@ -20,10 +20,9 @@ from contextlib import suppress
 from zmqim import limits
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotRunning
 from zmqim.node.cluster import running_cluster
-from zmqim.node.control import ask
+from zmqim.node.control import SUPERVISOR, ask
 from zmqim.node.folders import DataFolder
 from zmqim.node.supervising.supervision import STOP_ORDER
-from zmqim.node.supervising.supervisor import SUPERVISOR
 
 GRACE_S = 5.0
 START_SECONDS_MAX = 15.0

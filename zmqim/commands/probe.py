@@ -22,10 +22,9 @@ from typing import Any
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotRunning, ZmqimError
 
 # Only this small module, because importing `zmqim.node.cluster` costs ten times as much.
-from zmqim.node.control import ask
+from zmqim.node.control import SUPERVISOR, ask
 from zmqim.system.paths import absolute_path
 
-SUPERVISOR = "supervisor"
 READY = "ready"
 
 

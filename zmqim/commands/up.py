@@ -36,10 +36,10 @@ from zmqim.commands.parts.start_checks import check_hook_secrets, check_stored_d
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.formats.words import listed
+from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.ids import NodeName
 from zmqim.layout import joined
 from zmqim.meta.zone_warnings import zone_warnings
-from zmqim.node.build_copy import same_build
 from zmqim.node.bus_keys import (
     BUS_KEY_VARIABLE,
     given_bus_key,
@@ -47,6 +47,8 @@ from zmqim.node.bus_keys import (
     read_bus_keys,
     write_bus_keys,
 )
+from zmqim.node.cluster import running_cluster
+from zmqim.node.control import SUPERVISOR
 from zmqim.node.folders import (
     DataFolder,
     api_key_path,
@@ -59,11 +61,12 @@ from zmqim.node.folders import (
 from zmqim.node.handover import Handover, taken_over
 from zmqim.node.supervising.ports import check_ports
 from zmqim.node.supervising.service_manager import tell_ready
-from zmqim.node.supervising.supervisor import REPLICAS_TO_GO_ON, SUPERVISOR, Supervisor
+from zmqim.node.supervising.supervisor import REPLICAS_TO_GO_ON, Supervisor
 from zmqim.process import NAMED_KEYS_FILE
 from zmqim.ring.document import birth_hash_of, key_digests
 from zmqim.ring.guarantee import guarantee, warnings
 from zmqim.store.folder.disk import free_reserve
+from zmqim.store.folder.identity import read_birth
 from zmqim.system.process_limits import raise_soft_limits, shortages, too_few_files
 from zmqim.system.resolver import RESOLVER
 from zmqim.telemetry.logs import file_logger
@@ -106,8 +109,6 @@ def run(arguments: Mapping[str, str | None]) -> int:
     processes = topology.processes(host)
     check_hook_secrets(hooks_of(topology, processes))
     if any(listener.has_tls for one in topology.gateways for listener in one.listeners):
-        from zmqim.gateway.listeners.certificate import check_certificates
-
         check_certificates(processes)
     if not data.locked():
         check_stored_data(topology, data, processes)
@@ -147,8 +148,6 @@ def run(arguments: Mapping[str, str | None]) -> int:
 
 def _go_on(before: Handover) -> int:
     """Supervise the processes of an earlier version of `zmqim up`, which this one replaces."""
-    from zmqim.node.cluster import running_cluster
-
     running = running_cluster(before.data)
     topology = running.topology()
     path = Path(orjson.loads(running.folder.cluster.read_bytes())["topology"])
@@ -171,19 +170,18 @@ def _supervise(
 ) -> int:
     logger = file_logger(data.log(SUPERVISOR), SUPERVISOR)
     try:
-        with same_build(data.modules(SUPERVISOR), logger):
-            code = Supervisor(
-                topology.processes(host),
-                data,
-                lock_fd,
-                terminal,
-                logger,
-                elsewhere=_elsewhere(topology, host),
-                is_replicated=topology.replicas >= REPLICAS_TO_GO_ON,
-                topology=topology,
-                host=host,
-                before=before,
-            ).run()
+        code = Supervisor(
+            topology.processes(host),
+            data,
+            lock_fd,
+            terminal,
+            logger,
+            elsewhere=_elsewhere(topology, host),
+            is_replicated=topology.replicas >= REPLICAS_TO_GO_ON,
+            topology=topology,
+            host=host,
+            before=before,
+        ).run()
     finally:
         with suppress(OSError):  # The disk may be read-only.
             data.cluster.unlink()
@@ -267,8 +265,6 @@ def _moved_ports(topology: Topology, data: DataFolder) -> list[str]:
 def _birth_hash(data: DataFolder, topology: Topology) -> bytes | None:
     """Return the hash of the ring with which the storages here were born; None if there is no
     storage with data."""
-    from zmqim.store.folder.identity import read_birth
-
     for storage in topology.storages:
         with suppress(DamagedData, DiskError, OSError):
             birth = read_birth(data.path / storage.name)

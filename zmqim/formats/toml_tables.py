@@ -6,6 +6,7 @@ first.
 
 from __future__ import annotations
 
+import difflib
 import re
 import tomllib
 import unicodedata
@@ -168,8 +169,6 @@ def dotted(path: Path) -> str:
 
 def did_you_mean(word: str, known: Iterable[str]) -> str:
     """Return `` (did you mean …?)`` if a known word is similar, else an empty string."""
-    import difflib  # Only for a wrong word: it would take memory in every process.
-
     plain = {_plain(one): one for one in known}
     near = difflib.get_close_matches(_plain(word), tuple(plain), n=1, cutoff=0.6)
     return f" (did you mean {plain[near[0]]!r}?)" if near else ""

@@ -54,6 +54,7 @@ from zmqim.gateway.plugin import (
 from zmqim.gateway.plugin_calls import PluginCalls
 from zmqim.gateway.plugin_port import port_for
 from zmqim.gateway.plugin_search import make_listener
+from zmqim.gateway.webhooks.before_send import hook_of
 from zmqim.ids import Milliseconds, WallMilliseconds
 from zmqim.process import ProcessContext
 from zmqim.ring.document import ring_of
@@ -212,8 +213,6 @@ class Shell:
         me = context.me
         assert isinstance(me, Gateway), f"{me.name} is no gateway"
         if context.topology.before_send is not None:
-            from zmqim.gateway.webhooks.before_send import hook_of  # Imports aiohttp: 6 MB.
-
             self._hook = hook_of(context.topology.before_send, self, context.logger)
             self._core.use_hook()
         for described in me.listeners:

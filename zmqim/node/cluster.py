@@ -15,12 +15,11 @@ import orjson
 from zmqim.errors import DeadlinePassed, NotRunning, ZmqimError
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import QUESTION
-from zmqim.node.control import ask
+from zmqim.node.control import SUPERVISOR, ask
 from zmqim.node.folders import DataFolder, is_paused, read_api_key
 from zmqim.node.status.reach_problems import with_reach_problems
 from zmqim.node.status.summary import merged, seen_alive
 from zmqim.node.supervising.supervision import Condition
-from zmqim.node.supervising.supervisor import SUPERVISOR
 from zmqim.system.resolver import RESOLVER
 from zmqim.topology import Topology, load
 

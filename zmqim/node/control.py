@@ -23,6 +23,9 @@ from zmqim.limits import MB
 from zmqim.telemetry.json_line import json_line
 from zmqim.telemetry.memory import own_bytes
 
+SUPERVISOR = "supervisor"
+"""The name of `zmqim up` among the processes, for its control socket and its log."""
+
 CONTROL_CLIENTS_MAX = 16
 """Maximum number of open requests per control socket. When reached: the oldest is closed."""
 CONTROL_BYTES_MAX = 4 * MB

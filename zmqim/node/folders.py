@@ -6,7 +6,7 @@
     <data>/run/            lock, cluster.json, topology.toml, <process>.pid, <process>.sock,
                            <process>.toml (a newer topology that the process has learned),
                            addresses/ (the last addresses of host names),
-                           <process>.modules/ (see `build_copy`), follow.lock (`zmqim.backup.locks`)
+                           follow.lock (`zmqim.backup.locks`)
 
 The supervisor holds the lock, and each of its children inherits it. So no second `up` can start on
 the same data while a process of an earlier run is alive.
@@ -17,6 +17,7 @@ from __future__ import annotations
 import errno
 import fcntl
 import os
+import tempfile
 import time
 from base64 import urlsafe_b64encode
 from collections.abc import Mapping
@@ -140,10 +141,6 @@ class DataFolder:
         """Return the path of the newest description of the cluster that a process has learned."""
         return self.run / f"{name}.toml"
 
-    def modules(self, name: str) -> Path:
-        """Return the folder in which a process keeps a copy of its modules."""
-        return self.run / f"{name}.modules"
-
     def process_names(self) -> list[str]:
         """Return the names of the processes that run, without the supervisor. Killed processes may
         be among them."""
@@ -247,8 +244,6 @@ def remove_unfinished(folder: Path) -> None:
 
 def _new_locked_file(path: Path) -> tuple[int, str]:
     """Create and lock a temporary file beside `path`. Return its descriptor and its path."""
-    import tempfile  # Takes 1 MB of memory, and most processes write no such file.
-
     while True:
         fd, beside = tempfile.mkstemp(_UNFINISHED, f".{path.name}.", path.parent)
         with suppress(OSError):  # Where locks do not work, nobody removes the file either.

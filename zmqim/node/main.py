@@ -24,7 +24,6 @@ import signal
 import sys
 import uuid
 from collections.abc import Callable, Mapping
-from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 from pathlib import Path
 from types import TracebackType
@@ -37,6 +36,7 @@ from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_OK, DamagedData, ZmqimError
 from zmqim.ids import Incarnation, NodeUuid
 from zmqim.node.bus_keys import QUESTION, BusKeys
+from zmqim.node.cluster import ask_all, running_cluster
 from zmqim.node.control import Answer, ControlServer
 from zmqim.node.folders import DataFolder, api_key_path, read_api_key
 from zmqim.node.joining import secrets_of
@@ -145,33 +145,19 @@ def _run(
     gc.collect()
     gc.freeze()
     try:
-        with _same_build(me, data, logger):
-            go_first()  # Ask after the imports, so that they do not delay other processes.
-            run(context)
+        go_first()  # Ask after the imports, so that they do not delay other processes.
+        run(context)
     finally:
         control.close()
         gc.freeze()  # Python's last search for garbage would keep a core busy for 100 ms.
 
 
-def _same_build(
-    me: Process, data: DataFolder, logger: FilteringBoundLogger
-) -> AbstractContextManager[None]:
-    """Return a context in which the process imports only modules of its own build."""
-    if me.role is not Role.GATEWAY:
-        return nullcontext()  # Routers and storages import all their modules at the start.
-    from zmqim.node.build_copy import same_build
-
-    return same_build(data.modules(me.name), logger)
-
-
 def _cluster_status(data: DataFolder) -> Mapping[str, object]:
-    from zmqim.node.cluster import ask_all, running_cluster  # Only the console needs them.
-
     return ask_all(running_cluster(data.path))
 
 
 def _shell_of(role: Role) -> Callable[[ProcessContext], None]:
-    # Import only the libraries of this role.
+    """Import the code of one role. All three roles would double the time of a restart."""
     match role:
         case Role.GATEWAY:
             from zmqim.gateway.shell import run

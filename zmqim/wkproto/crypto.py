@@ -16,8 +16,6 @@ block, and D decrypts one block.
 
 Compiled packages do the same work in `native_cipher.c`, if the processor can run that module. The
 Python code then only reads the payloads that `native_cipher.c` does not accept.
-
-The library cryptography takes 6 MB of memory. So a gateway imports it with the first client.
 """
 
 from __future__ import annotations
@@ -26,7 +24,12 @@ from binascii import Error as Base64Error
 from binascii import a2b_base64, b2a_base64
 from collections.abc import Callable
 from hmac import compare_digest
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey, X25519PublicKey
+from cryptography.hazmat.primitives.ciphers import Cipher
+from cryptography.hazmat.primitives.ciphers.algorithms import AES
+from cryptography.hazmat.primitives.ciphers.modes import CBC
 
 from zmqim.formats.base64_text import base64_bytes
 
@@ -43,10 +46,6 @@ except ImportError:
     has_native_cipher = False
 else:
     has_native_cipher = True
-
-if TYPE_CHECKING:
-    from cryptography.hazmat.primitives.ciphers import Cipher
-    from cryptography.hazmat.primitives.ciphers.modes import CBC
 
 KEY_BYTES: Final = 32
 SALT_BYTES: Final = 16
@@ -87,8 +86,6 @@ class KeyPair:
     __slots__ = ("_private", "public_text")
 
     def __init__(self, private_key: bytes) -> None:
-        from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
-
         self._private = X25519PrivateKey.from_private_bytes(private_key)
         public = self._private.public_key().public_bytes_raw()
         self.public_text = b2a_base64(public, newline=False).decode()
@@ -98,8 +95,6 @@ class KeyPair:
 
         Raise `UnusableKey` if the key or the salt is invalid.
         """
-        from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PublicKey
-
         try:
             peer = X25519PublicKey.from_public_bytes(base64_bytes(peer_text))
             shared = self._private.exchange(peer)
@@ -113,10 +108,6 @@ class KeyPair:
 
 
 def _cipher(key: bytes, initial_vector: bytes) -> Cipher[CBC]:
-    from cryptography.hazmat.primitives.ciphers import Cipher
-    from cryptography.hazmat.primitives.ciphers.algorithms import AES
-    from cryptography.hazmat.primitives.ciphers.modes import CBC
-
     return Cipher(AES(key), CBC(initial_vector))
 
 

@@ -44,10 +44,6 @@ ORDERS = "user.power"
 FORGET_ALL = -1
 BLOCK_BYTES = 4096
 FREE_BLOCKS = 4 * 2**30 // BLOCK_BYTES
-MODULE_COPY_SUFFIX = ".modules"
-"""The disk refuses folders with this suffix, so processes run without a copy of their modules
-(`zmqim/node/build_copy.py`). The supervisor's copy takes over a thousand changes before the first
-storage starts. So few power cuts in a start would hit a storage."""
 MOUNT_OPTIONS = {
     "foreground": True,
     "nothreads": True,
@@ -315,8 +311,6 @@ class PowerCutFiles:
         self._tree.add(path, mode)
 
     def mkdir(self, path: str, mode: int) -> None:
-        if path.endswith(MODULE_COPY_SUFFIX):
-            raise OSError(errno.EPERM, path)
         self._tree.step()
         self._tree.add(path, None)
 

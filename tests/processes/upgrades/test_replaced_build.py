@@ -17,7 +17,6 @@ from websockets.sync.client import connect
 import zmqim
 from tools.ports import free_port
 from zmqim.client.http import call
-from zmqim.node.build_copy import COMPILED_GROUPS
 
 pytestmark = pytest.mark.compiled
 
@@ -26,7 +25,7 @@ def install(folder: Path) -> None:
     """Copy the build under test into a new folder."""
     package = Path(zmqim.__file__).parent
     shutil.copytree(package, folder / package.name)
-    for library in package.parent.glob(COMPILED_GROUPS):
+    for library in package.parent.glob("zmqim_*__mypyc.*.so"):
         shutil.copy(library, folder)
 
 
@@ -72,12 +71,11 @@ def get(cluster: RunningCluster, path: str) -> bytes:
 
 
 def stop_without_errors(cluster: RunningCluster) -> None:
-    """Check that no process has restarted or logged an error, and that no copy is left."""
+    """Check that no process has restarted or logged an error."""
     assert cluster.is_untouched
     names = [*cluster.states(), "supervisor"]
     cluster.down()
     assert [one for name in names for one in cluster.log(name) if one["level"] == "error"] == []
-    assert not list((cluster.data / "run").glob("*.modules"))
 
 
 @pytest.mark.promise("P6")
@@ -106,10 +104,3 @@ def test_the_supervisor_opens_a_new_port_for_metrics(replaced: RunningCluster) -
 
     assert b"zmqim_" in wait_for(metrics, 20, replaced.output)
     stop_without_errors(replaced)
-
-
-def test_the_supervisor_removes_the_copy_of_a_killed_gateway(replaced: RunningCluster) -> None:
-    copy = replaced.data / "run" / "gateway-1.modules"
-    assert copy.is_dir()
-    replaced.kill("gateway-1")  # The replaced build cannot start, so no gateway removes the copy.
-    wait_for(lambda: not copy.exists(), 20, "the copy is removed")

@@ -6,9 +6,12 @@ reach gets such a link.
 
 from __future__ import annotations
 
+import secrets
 import time
 from typing import Final
 
+from zmqim.commands.parts.key_file import add_key
+from zmqim.http_api.scopes import Scope
 from zmqim.node.folders import DataFolder
 from zmqim.topology import Listener, Topology, is_loopback
 
@@ -35,12 +38,6 @@ def new_link(data: DataFolder, listener: Listener) -> str:
     address = f"{listener.url}/chat/"
     if not listener.needs_key:
         return address
-    # These load OpenSSL, which `zmqim up` does not need without a terminal.
-    import secrets
-
-    from zmqim.commands.parts.key_file import add_key
-    from zmqim.http_api.scopes import Scope
-
     name = f"link-{secrets.token_hex(4)}"
     expires = int(time.time()) + LINK_SECONDS
     return f"{address}#key={add_key(data, name, tuple(Scope), size=KEY_BYTES, expires=expires)}"

@@ -21,9 +21,9 @@ from zmqim.node.bus_keys import (
     write_bus_keys,
 )
 from zmqim.node.cluster import running_cluster
-from zmqim.node.control import ask
+from zmqim.node.control import SUPERVISOR, ask
 from zmqim.node.folders import DataFolder
-from zmqim.node.supervising.supervisor import SUPERVISOR, VARIABLE
+from zmqim.node.supervising.supervisor import VARIABLE
 from zmqim.topology import load
 
 

@@ -7,9 +7,12 @@ from contextlib import suppress
 
 from zmqim.bus.messages import Role
 from zmqim.errors import DamagedData, DiskError, UsageError, ZmqimError
+from zmqim.gateway.webhooks.secret import secret_of
 from zmqim.ids import ClusterId
 from zmqim.node.folders import DataFolder
 from zmqim.ring.document import ring_of
+from zmqim.storage.birth_check import check_birth
+from zmqim.store.folder.identity import cluster_of, read_birth
 from zmqim.topology import Gateway, Process, Topology, load
 from zmqim.topology.webhook_settings import HookSettings, WebhookSettings, settings_of
 
@@ -21,10 +24,6 @@ def check_stored_data(topology: Topology, data: DataFolder, processes: Sequence[
     folders = [folder for folder in folders if folder.exists()]
     if not folders:
         return
-    # Most first starts need neither of the two.
-    from zmqim.storage.birth_check import check_birth
-    from zmqim.store.folder.identity import cluster_of, read_birth
-
     births = {}
     for folder in folders:
         with suppress(DamagedData, DiskError, OSError):
@@ -85,8 +84,6 @@ def check_hook_secrets(hooks: Sequence[WebhookSettings | HookSettings]) -> None:
     """Raise a UsageError that names every secret that is missing or too short."""
     if not hooks:
         return
-    from zmqim.gateway.webhooks.secret import secret_of
-
     faults: dict[str, str] = {}
     for one in hooks:
         try:

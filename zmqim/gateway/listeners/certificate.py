@@ -16,6 +16,8 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Final
 
+from cryptography import x509
+
 from zmqim.errors import UsageError
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.system.paths import absolute_path
@@ -74,8 +76,6 @@ class CertificateFiles:
     def load(self) -> Certificate:
         """Return the certificate. Raise `UsageError` if the files are missing or do not fit
         together."""
-        from cryptography import x509  # This takes memory, which only listeners with TLS need.
-
         content = _content(self.cert, "tls_cert")
         key = content if self.key == self.cert else _content(self.key, "tls_key")
         try:

@@ -130,45 +130,6 @@ class Entrance:
             server.close()
 
 
-class LateServer:
-    """A server that starts when the first client connects, because its libraries take much
-    memory. Until then the client waits in the queue of the listening socket."""
-
-    def __init__(self, listening: socket.socket, start: Callable[[Any], Awaitable[Server]]) -> None:
-        """`start` gets the listening socket, and starts the server on it."""
-        self._listening = listening
-        self._start = start
-        self._starting: asyncio.Task[None] | None = None
-        self._server: Server | None = None
-        self._is_closed = False
-        asyncio.get_running_loop().add_reader(listening.fileno(), self._begin)
-
-    @property
-    def sockets(self) -> Sequence[socket.socket]:
-        """The listening socket."""
-        return [self._listening]
-
-    def close(self) -> None:
-        """Accept no more connections. The open ones continue."""
-        self._is_closed = True
-        if self._server is not None:
-            self._server.close()
-        elif self._starting is None and self._listening.fileno() >= 0:
-            asyncio.get_running_loop().remove_reader(self._listening.fileno())
-            self._listening.close()
-
-    def _begin(self) -> None:
-        loop = asyncio.get_running_loop()
-        loop.remove_reader(self._listening.fileno())
-        self._starting = loop.create_task(self._serve())
-        self._starting.add_done_callback(_raise_fault)
-
-    async def _serve(self) -> None:
-        self._server = await self._start(self._listening)
-        if self._is_closed:
-            self._server.close()
-
-
 def _raise_fault(task: asyncio.Task[None]) -> None:
     """Raise the exception that ended the task, so that the loop reports the bug."""
     if not task.cancelled():

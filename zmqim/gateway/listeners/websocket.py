@@ -1,25 +1,16 @@
-"""`ws://HOST:PORT`: WKProto or JSON-RPC over WebSocket, and `wss://HOST:PORT`: the same with TLS.
-
-The server starts when the first client connects. Until then the gateway needs 4 MB less memory.
-"""
+"""`ws://HOST:PORT`: WKProto or JSON-RPC over WebSocket, and `wss://HOST:PORT`: the same with
+TLS."""
 
 from __future__ import annotations
 
 import asyncio
-import socket
 from collections.abc import Sequence
-from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from zmqim.gateway.listeners.bounded_socket import BoundedSocket
-from zmqim.gateway.listeners.entrance import LateServer, Server
+from zmqim.gateway.listeners.entrance import Server
 from zmqim.gateway.listeners.server import ServerListener
-
-if TYPE_CHECKING:
-    from zmqim.gateway.listeners.websocket_server import (
-        WebSocketConnection,  # noqa: F401 - The base class of the listener names it.
-        WebSocketServers,
-    )
+from zmqim.gateway.listeners.websocket_server import WebSocketConnection, WebSocketServers
 
 LOOK_PAUSE_SECONDS: Final = 2.0
 """Pause between two looks for connections that their clients have ended."""
@@ -29,7 +20,7 @@ LOOK_BREAK_SECONDS, so that messages do not wait."""
 LOOK_BREAK_SECONDS: Final = 0.1
 
 
-class WebSocketListener(ServerListener["WebSocketConnection"]):
+class WebSocketListener(ServerListener[WebSocketConnection]):
     """The listener for the schemes ``ws`` and ``wss``."""
 
     _looking: asyncio.Task[None] | None = None
@@ -60,16 +51,5 @@ class WebSocketListener(ServerListener["WebSocketConnection"]):
                     await asyncio.sleep(LOOK_BREAK_SECONDS)
 
     async def _serve_on(self, listening: BoundedSocket, **tls: Any) -> Server:
-        return LateServer(listening, partial(self._start_server, **tls))
-
-    async def _start_server(self, listening: socket.socket, **tls: Any) -> Server:
-        # The import takes a thread, so that clients notice nothing.
-        servers = await asyncio.to_thread(_servers_class)
-        own = servers(self._port, self._sharing, self._connections, self._proxies)
+        own = WebSocketServers(self._port, self._sharing, self._connections, self._proxies)
         return await own.start(listening, **tls)
-
-
-def _servers_class() -> type[WebSocketServers]:
-    from zmqim.gateway.listeners.websocket_server import WebSocketServers  # Imports picows: 4 MB.
-
-    return WebSocketServers

@@ -12,6 +12,8 @@ import asyncio
 from collections.abc import Sequence
 from typing import Any, cast
 
+import aiofastnet
+
 from zmqim import limits
 from zmqim.gateway.listeners.bounded_socket import BoundedSocket, bound_sockets
 from zmqim.gateway.listeners.client_protocols import WkprotoClient
@@ -34,8 +36,6 @@ class WkprotoListener(ServerListener["_Connection"]):
         ]
 
     async def _serve_on(self, listening: BoundedSocket, **tls: Any) -> Server:
-        import aiofastnet  # Takes 1 MB of memory. Only TLS and PROXY headers need it.
-
         loop = asyncio.get_running_loop()
         return await aiofastnet.create_server(
             loop, self._connection, sock=listening, backlog=BACKLOG, **tls

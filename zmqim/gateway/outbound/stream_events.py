@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import PUBLIC, ChannelType, EventType, StreamStatus
+from zmqim.chat.features.streams.views import key_shown
 from zmqim.chat.notices import PushedEvent, PushedEvents
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.sessions.sessions import OPEN, Sessions
@@ -116,8 +117,6 @@ def _advance_cursor(cursors: dict[int, int], event: PushedEvent) -> bool:
 
 
 def _packet(event: PushedEvent, channel_id: str, channel_type: int) -> Event:
-    from zmqim.chat.features.streams.views import key_shown  # Takes 1 MB of memory.
-
     data = EventData(
         event.client_msg_no,
         channel_id,

@@ -30,14 +30,14 @@ from zmqim import limits
 from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_FAILED, ZmqimError
 from zmqim.ids import Milliseconds, NodeName
-from zmqim.node.build_copy import remove_copy
 from zmqim.node.bus_keys import read_bus_keys
 from zmqim.node.changes.process_changes import host_changes, hosts_before
-from zmqim.node.control import ControlServer, ask
+from zmqim.node.control import SUPERVISOR, ControlServer, ask
 from zmqim.node.folders import DataFolder, api_key_path, read_api_key, write_whole
 from zmqim.node.handover import SIGNALS, Adopted, Handover, can_hand_over, hand_over
 from zmqim.node.learned_topology import RETRY_MS
 from zmqim.node.reports import ReportReader
+from zmqim.node.supervising.metrics_port import MetricsPort
 from zmqim.node.supervising.rights import is_port_forbidden, why_unreadable
 from zmqim.node.supervising.supervision import (
     FROM_OUTSIDE,
@@ -62,12 +62,9 @@ from zmqim.version import build_text
 if TYPE_CHECKING:
     from structlog.typing import FilteringBoundLogger
 
-    from zmqim.node.supervising.metrics_port import MetricsPort
-
 LOG_TAIL_LINES = 20
 """Number of log lines that `zmqim up` prints of a process that it gave up."""
 
-SUPERVISOR = "supervisor"
 RESTART = "restart"
 RENEW = "renew"
 """The question that asks the supervisor to change to the installed version."""
@@ -210,9 +207,6 @@ class Supervisor:
     def _serve_metrics(self) -> None:
         address = "" if self._topology is None else self._topology.metrics
         if address and self._metrics is None:
-            # Imports Prometheus, which is slow.
-            from zmqim.node.supervising.metrics_port import MetricsPort
-
             self._metrics = MetricsPort(self._data, self._logger)
         if self._metrics is not None:
             self._metrics.listen(address)
@@ -533,7 +527,6 @@ class Supervisor:
             self._data.pid(name).unlink(missing_ok=True)
         except OSError as error:
             self._logger.warning("pid file not removed", name=name, reason=error.strerror)
-        remove_copy(self._data.modules(name))  # A killed process cannot remove its copy.
         how = _how_it_ended(code)
         if code:
             told = self._errors.get(name, "")
