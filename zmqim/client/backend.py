@@ -231,7 +231,10 @@ class Backend:
             "pull_mode": int(upwards),
         }
         page = await self.call("/channel/messagesync", body)
-        return [message_of_row(row) for row in page["messages"]]
+        # The server does not count deleted messages towards the limit, but this call does.
+        rows, count = page["messages"], limit or 50
+        rows = rows[:count] if upwards and (start or end) else rows[-count:]
+        return [message_of_row(row) for row in rows]
 
 
 def has_wrong_direction(start: int, end: int, *, upwards: bool) -> bool:

@@ -37,11 +37,14 @@ from zmqim.http_api.conversations.shapes import (
     CommandsRequest,
 )
 from zmqim.http_api.document.example import DONE, MESSAGE, TEAM, Example
-from zmqim.http_api.messages.expiry import EXPIRED_PAGES_MAX, has_expired, wall_clock_ms
+from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import channel_of, check_group, check_uid
 from zmqim.http_api.scopes import Scope
 
+EXPIRED_PAGES_MAX: Final = 16
+"""Maximum number of reads of /message/sync through expired commands. When reached: the answer is
+empty, and the next call goes on."""
 NOTED_TRIES = 5
 """Maximum number of tries of /message/sync to give numbers to new commands. A try fails if another
 call for the person was faster. When reached: the call is refused with 503."""

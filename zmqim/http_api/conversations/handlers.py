@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import binascii
+from collections.abc import Sequence
 from operator import attrgetter
 from typing import Final, NamedTuple
 
@@ -63,7 +64,8 @@ from zmqim.http_api.partitions.json_cache import (
     ShownConversation,
     answer_without_messages,
 )
-from zmqim.http_api.partitions.requests import channel_of, check_uid
+from zmqim.http_api.partitions.readers import may_read
+from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, check_uid
 from zmqim.http_api.scopes import Scope
 from zmqim.ids import HLC_COUNTER_BITS
 
@@ -188,7 +190,10 @@ async def conversation_sync(
     ),
 )
 async def sync_by_channels(
-    data: ConversationsByChannelsRequest, directory: GivenDirectory, json_cache: GivenJsonCache
+    data: ConversationsByChannelsRequest,
+    partitions: GivenPartitions,
+    directory: GivenDirectory,
+    json_cache: GivenJsonCache,
 ) -> list[ConversationAnswer]:
     """Return one row for each channel in the request, in the same order, even if the channel is not
     among the person's conversations. `recents` is empty if there are no messages that the person
@@ -198,7 +203,7 @@ async def sync_by_channels(
     check_uid(uid)
     found, promise, _ = await directory.rows(uid)
     known = {_channel(one.row): one for one in found}
-    channels = [_channel_or_none(uid, one) for one in data.channels]
+    channels = await _readable(partitions, uid, data.channels)
     rows = [channel and (known.get(channel) or _empty_row(*channel)) for channel in channels]
     readable = [one for one in rows if one and not _is_removed(one.row)]
     count = data.msg_count
@@ -254,7 +259,7 @@ async def sync_messages(
     group, so your backend must check the membership."""
     uid = data.uid
     check_uid(uid)
-    channels = [_channel_or_none(uid, one) for one in data.channels]
+    channels = await _readable(partitions, uid, data.channels)
     rows = [ConversationRow(*channel) for channel in channels if channel]
     heads, _ = await _heads(directory, uid, rows, 1)
     head_of = dict(zip(filter(None, channels), heads, strict=True))
@@ -588,6 +593,19 @@ def _key(uid: str, row: ConversationRow) -> ChannelKey:
 
 def _channel_of(uid: str, key: ChannelKey) -> tuple[int, str]:
     return key.channel_type, channel_of(key.channel_type, key.channel_id, uid)
+
+
+async def _readable(
+    partitions: PartitionCalls, uid: str, names: Sequence[NamedChannel | KnownChannel]
+) -> list[tuple[int, str] | None]:
+    """Return type and canonical id of each channel, or None for one that `uid` may not read."""
+    slots = asyncio.Semaphore(limits.HTTP_ASKS_AT_ONCE_MAX)
+
+    async def checked(channel: tuple[int, str] | None) -> tuple[int, str] | None:
+        async with slots:
+            return channel if channel and await may_read(partitions, *channel, uid) else None
+
+    return await asyncio.gather(*[checked(_channel_or_none(uid, one)) for one in names])
 
 
 def _channel_or_none(uid: str, named: NamedChannel | KnownChannel) -> tuple[int, str] | None:

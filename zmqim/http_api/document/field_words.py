@@ -72,7 +72,7 @@ FIELD_WORDS: Final = {
     "`message_seq` from /message/sync that the person received.",
     "last_msg_event_seq": "msg_event_seq of the last event.",
     "last_msg_seq": "Sequence of the last message.",
-    "limit": "Maximum number of rows.",
+    "limit": "Maximum number of rows. On a page of history, deleted messages do not count.",
     "login_uid": "The user who reads. A removed member does not see later messages. If a call does "
     "not require login_uid, it shows everything without it. A person channel then needs both uids "
     "in channel_id.",

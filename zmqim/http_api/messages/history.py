@@ -1,7 +1,7 @@
 """Calls that read the history of channels.
 
-The partition decides which messages a reader may see. This module only checks that `login_uid` is
-one of the two users of a person channel.
+The partition decides which messages a reader may see. This module only checks that `login_uid`
+belongs to a channel whose id names a user.
 """
 
 from __future__ import annotations
@@ -18,7 +18,8 @@ from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import ChannelId, LoginUid, TypeOfChannel
 from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, TEAM, Example
-from zmqim.http_api.messages.expiry import ShownPage, read_page, wall_clock_ms
+from zmqim.http_api.messages.expiry import wall_clock_ms
+from zmqim.http_api.messages.paging import ShownPage, read_page
 from zmqim.http_api.messages.shapes import (
     MaxSequenceAnswer,
     MessageSyncAnswer,
@@ -30,6 +31,7 @@ from zmqim.http_api.messages.shapes import (
     SyncItem,
 )
 from zmqim.http_api.partitions.json_cache import JsonCache, with_streams
+from zmqim.http_api.partitions.readers import check_reader
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, channel_read_by
 from zmqim.http_api.scopes import Scope
 from zmqim.limits import MB
@@ -57,7 +59,8 @@ async def message_sync(
 ) -> MessageSyncAnswer:
     """Return a page of history, in ascending order. If start_message_seq and end_message_seq are
     both 0, the page has the newest messages. A removed member sees the messages from before the
-    removal. Expired messages are left out, so their sequences are missing."""
+    removal. Expired messages are left out, so their sequences are missing. Deleted messages are on
+    the page with `is_deleted` 1, but do not count towards `limit`."""
     page, messages = await page_of(partitions, json_cache, data.login_uid, data)
     first = page.first_sequence if page.first_sequence > 1 else 0
     return MessageSyncAnswer(
@@ -71,6 +74,7 @@ async def page_of(
     """Return a page of history, and its messages with their streams as `login_uid` sees them."""
     is_basic = wanted.event_summary_mode == "basic"
     channel_id = channel_of(wanted.channel_type, wanted.channel_id, login_uid)
+    await check_reader(partitions, wanted.channel_type, channel_id, login_uid)
     query = MessagesQuery(
         wanted.channel_type,
         channel_id,
@@ -194,7 +198,10 @@ async def _newest(
     channel_id: str,
     login_uid: str,
 ) -> tuple[ShownPage, list[StoredMessage]]:
+    await check_reader(partitions, channel_type, channel_id, login_uid)
     query = MessagesQuery(channel_type, channel_id, login_uid, limit=1, streams=WITH_SNAPSHOTS)
     name = channel_shown(channel_type, channel_id, login_uid)
-    page = await read_page(partitions, json_cache, query, name, wall_clock_ms())
+    page = await read_page(
+        partitions, json_cache, query, name, wall_clock_ms(), counts_markers=True
+    )
     return page, with_streams(page.messages, page.streams, name, basic=False)

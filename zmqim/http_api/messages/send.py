@@ -29,7 +29,7 @@ from zmqim.http_api.document.example import PAYLOAD, Example
 from zmqim.http_api.messages.shapes import MessageHeader, SendAnswer, SendData, SendRequest
 from zmqim.http_api.partitions.requests import (
     PartitionCalls,
-    channel_of,
+    channel_written_by,
     check_group,
     check_uid,
     send_again,
@@ -168,7 +168,7 @@ def _channel_of(data: SendRequest, sender: str) -> tuple[int, str]:
             "send both, or a command (sync_once) with subscribers",
         )
     try:
-        channel_id = channel_of(data.channel_type, data.channel_id, sender)
+        channel_id = channel_written_by(data.channel_type, data.channel_id, sender)
         if data.channel_type != ChannelType.PERSON:
             check_group(data.channel_type, channel_id)
     except Problem as problem:

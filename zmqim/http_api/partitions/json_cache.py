@@ -20,6 +20,7 @@ from zmqim.chat.results import HeadView, StreamView, decode_head, decode_message
 from zmqim.chat.views.conversation_list import changed_at, is_listed, read_to, unread_of, version_of
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.conversations.shapes import ConversationAnswer
+from zmqim.http_api.partitions.known_gaps import KnownGaps
 from zmqim.ids import expiry_of, is_over, seconds_of
 
 JSON_CACHE_ROW_BYTES_MAX = 768
@@ -42,6 +43,7 @@ class ShownMessage(Struct, frozen=True, gc=False):
     sequence: int
     answer: StoredMessage
     until_ms: int
+    is_deleted: bool
 
 
 def shown_message(packed: bytes, channel_id: str) -> ShownMessage:
@@ -49,7 +51,7 @@ def shown_message(packed: bytes, channel_id: str) -> ShownMessage:
     row = decode_message(packed)
     (message,) = stored_messages([row], [], channel_id, basic=False)
     ends = expiry_of(row.hlc, message.expire)
-    return ShownMessage(packed, row.sequence, _as_json(message), ends)
+    return ShownMessage(packed, row.sequence, _as_json(message), ends, message.is_deleted == 1)
 
 
 def with_streams(
@@ -155,9 +157,10 @@ def _answer(
 
 
 class JsonCache:
-    """Caches the JSON of the messages and conversations that were used last."""
+    """Caches the JSON of the messages and conversations that were used last, and long gaps."""
 
     def __init__(self) -> None:
+        self.gaps = KnownGaps()
         self._message = lru_cache(limits.JSON_CACHE_ROWS_MAX // 2)(shown_message)
         self._shown = lru_cache(limits.JSON_CACHE_ROWS_MAX)(shown_conversation)
 

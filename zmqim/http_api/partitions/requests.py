@@ -214,13 +214,26 @@ def check_members(channel_type: int, channel_id: str) -> bytes:
 
 def channel_of(channel_type: int, channel_id: str, uid: str) -> str:
     """Return the canonical id of the channel that `uid` calls `channel_id`. Raise `Problem` for a
-    person channel of two other users, or with an invalid uid."""
+    person or agent channel of two other users. An empty `uid` may name any agent channel."""
+    canonical = channel_written_by(channel_type, channel_id, uid)
+    if channel_type == ChannelType.AGENT and uid and uid not in peers_of(canonical):
+        raise _third_user(uid, channel_id)
+    return canonical
+
+
+def _third_user(uid: str, channel_id: str) -> Problem:
+    return bad_request(f"{uid[:64]!r} is not one of the two users of {channel_id[:64]!r}")
+
+
+def channel_written_by(channel_type: int, channel_id: str, uid: str) -> str:
+    """Return the canonical id of a channel for a sender. Raise `Problem` for a person channel of
+    two other users, or with an invalid uid. A backend may write to other channels in any name."""
     canonical = canonical_channel_id(channel_type, channel_id, uid)
     if channel_type == ChannelType.PERSON:
         both = peers_of(canonical)
         check_uids(both)
         if uid not in both:
-            raise bad_request(f"{uid[:64]!r} is not one of the two users of {channel_id[:64]!r}")
+            raise _third_user(uid, channel_id)
     return canonical
 
 

@@ -13,7 +13,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.operations import AddMembers, SendMessage
 from zmqim.chat.queries import MessagesQuery, decode_query
 from zmqim.gateway.plugin import Answer, GatewayPort
-from zmqim.http_api.messages import expiry as expiring
+from zmqim.http_api.messages import paging
 from zmqim.http_api.partitions.json_cache import JsonCache
 from zmqim.http_api.partitions.requests import PartitionCalls
 
@@ -44,7 +44,7 @@ def read(port: Port, wall_ms: int = LATER, **fields: int) -> tuple[list[int], bo
     """Return (sequences, more) of a page."""
     query = MessagesQuery(2, "g", "ann", **fields)  # type: ignore[arg-type]
     partitions = PartitionCalls(cast(GatewayPort, port))
-    page = asyncio.run(expiring.read_page(partitions, JsonCache(), query, "g", wall_ms))
+    page = asyncio.run(paging.read_page(partitions, JsonCache(), query, "g", wall_ms))
     assert page.last_sequence == 30
     return [row.sequence for row in page.messages], page.more
 
@@ -96,8 +96,8 @@ def test_without_expired_messages_a_page_needs_one_query() -> None:
 def test_the_reads_through_expired_messages_are_bounded(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(expiring, "PULL_MESSAGES_MAX", 2)
-    monkeypatch.setattr(expiring, "EXPIRED_PAGES_MAX", 3)
+    monkeypatch.setattr(paging, "READ_MESSAGES_MAX", 2)
+    monkeypatch.setattr(paging, "READS_MAX", 3)
     port = Port(range(5, 30))
     assert read(port, limit=2) == ([30], True)
     assert len(port.asked) == 3

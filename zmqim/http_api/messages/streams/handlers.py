@@ -36,7 +36,8 @@ from zmqim.http_api.messages.streams.shapes import (
     EventSyncRequest,
     SyncedEvent,
 )
-from zmqim.http_api.partitions.requests import PartitionCalls, channel_of
+from zmqim.http_api.partitions.readers import check_reader
+from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, channel_written_by
 from zmqim.http_api.scopes import Scope
 from zmqim.ids import is_over
 
@@ -161,7 +162,7 @@ def _operation_of(data: EventRequest, sender: str, system_uids: frozenset[str]) 
         )
     return AppendEvent(
         data.channel_type,
-        channel_of(data.channel_type, data.channel_id, sender),
+        channel_written_by(data.channel_type, data.channel_id, sender),
         sender,
         data.client_msg_no,
         data.message_id,
@@ -209,7 +210,7 @@ def _operation_of(data: EventRequest, sender: str, system_uids: frozenset[str]) 
 async def sync_events(data: EventSyncRequest, partitions: GivenPartitions) -> EventSyncAnswer:
     """Return the events of a message after from_msg_event_seq that from_uid may see. When a lane
     has ended, only its last event is left, with the snapshot of the lane."""
-    channel_id = channel_of(data.channel_type, data.channel_id, data.from_uid or SYSTEM_UID)
+    channel_id = await _channel_of_reader(data, partitions)
     query = EventsQuery(
         data.channel_type,
         channel_id,
@@ -235,6 +236,23 @@ async def sync_events(data: EventSyncRequest, partitions: GivenPartitions) -> Ev
             data.event_key,
         )
     )
+
+
+async def _channel_of_reader(data: EventSyncRequest, partitions: PartitionCalls) -> str:
+    """Return the canonical id. Raise `Problem` if from_uid has nothing to do with the message."""
+    channel_type, uid = data.channel_type, data.from_uid or SYSTEM_UID
+    channel_id = channel_written_by(channel_type, data.channel_id, uid)
+    if uid == SYSTEM_UID:
+        return channel_id
+    try:
+        await check_reader(partitions, channel_type, channel_of(channel_type, channel_id, uid), uid)
+    except Problem:
+        # A backend may stream in the name of a robot that does not belong to the channel.
+        query = MessagesBy(channel_type, channel_id, client_msg_nos=[data.client_msg_no])
+        found, is_cut = await find_messages(partitions, query, all_of_them=True)
+        if is_cut or {one.from_uid for one in found} != {uid}:
+            raise
+    return channel_id
 
 
 def _shown(event: EventView) -> SyncedEvent:

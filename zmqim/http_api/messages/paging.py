@@ -1,0 +1,165 @@
+"""Pages of history that reach across deleted and expired messages.
+
+The phone SDKs hide markers, and ask for the page before the oldest message that they show. After a
+page of markers they would ask for the same page for ever. So only *live* messages count towards the
+limit. Markers stay on the page, and expired messages are left out.
+
+Example: of 100 messages, 81 to 100 are deleted. With limit 20, the newest page has 61 to 100.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from msgspec.structs import replace
+
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.features.streams.views import size_of
+from zmqim.chat.operations import DELETED_FLAG, decode_send
+from zmqim.chat.queries import MessagesQuery
+from zmqim.chat.results import PackedMessages, StreamView, decode_message
+from zmqim.http_api.partitions.json_cache import JsonCache, ShownMessage
+from zmqim.http_api.partitions.known_gaps import Gap
+from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.ids import expiry_of, is_over
+from zmqim.limits import PULL_BYTES_MAX, PULL_MESSAGES_MAX
+
+READ_MESSAGES_MAX = 2_000
+"""Maximum number of messages per further read, so that the storage serves others in between."""
+READS_MAX = 100
+"""Maximum number of reads for one page. When reached: the page is short, and the next call goes on
+where this one stopped."""
+GAP_MARKERS_MAX = 1_000
+"""Maximum number of markers in a row on a page with a lower limit. When reached: the page leaves
+out the markers up to the next live message."""
+
+_DELETED: Final = int(DELETED_FLAG)
+
+
+class ShownPage(NamedTuple):
+    """A `MessagesPage` as a reader sees it."""
+
+    messages: list[ShownMessage]
+    more: bool
+    last_sequence: int
+    streams: list[StreamView]
+    first_sequence: int
+
+
+async def read_page(
+    partitions: PartitionCalls,
+    json_cache: JsonCache,
+    query: MessagesQuery,
+    channel_id: str,
+    wall_ms: int,
+    *,
+    counts_markers: bool = False,
+) -> ShownPage:
+    """Return the page for `query` at the time `wall_ms`. `channel_id` is the channel's id as the
+    reader sees it. With `counts_markers`, a marker counts as a live message."""
+    key = route_key_of_channel(query.channel_type, query.channel_id)
+    page = await partitions.read(key, query, PackedMessages)
+    found = [json_cache.message(bytes(packed), channel_id) for packed in page.messages]
+    if not any(one.is_deleted or is_over(one.until_ms, wall_ms) for one in found):
+        return ShownPage(found, page.more, page.last_sequence, page.streams, page.first_sequence)
+    builder = _PageBuilder(json_cache, query, wall_ms, counts_markers)
+    following = builder.take(page)
+    for _ in range(READS_MAX - 1):
+        if following is None:
+            break
+        page = await partitions.read(key, following, PackedMessages)
+        following = builder.take(page)
+    return builder.page(page, channel_id)
+
+
+class _PageBuilder:
+    """Collects the messages of one page from several reads, in the direction of the page."""
+
+    def __init__(
+        self, json_cache: JsonCache, query: MessagesQuery, wall_ms: int, counts_markers: bool
+    ) -> None:
+        self._json_cache = json_cache
+        self._query = query
+        self._wall_ms = wall_ms
+        self._counts_markers = counts_markers
+        self._step = 1 if query.pull_mode == 1 and (query.start or query.end) else -1
+        self._read_count = query.limit
+        self._markers_max = max(GAP_MARKERS_MAX, query.limit)
+        self._rows: list[bytes] = []
+        self._streams: list[StreamView] = []
+        self._bytes = 0
+        self._live = 0
+        self._rows_to_last_live = 0
+        self._sequence = 0
+        """The last sequence that was read."""
+        self._gap = 0
+        """Number of sequences since the last live message."""
+        self._more = False
+
+    def take(self, page: PackedMessages) -> MessagesQuery | None:
+        """Take the answer to a read. Return the next query, or None if the page is complete."""
+        streams = {view.sequence: view for view in page.streams}
+        self._more = page.more
+        for count, packed in enumerate(page.messages[:: self._step], 1):
+            self._add(bytes(packed), streams)
+            if self._is_full():
+                self._more = page.more or count < len(page.messages)
+                return None
+        if self._gap >= self._markers_max:
+            self._jump()
+        start = self._sequence + self._step
+        if not page.more or not start:
+            self._more = False
+            return None
+        self._read_count = min(2 * self._read_count, READ_MESSAGES_MAX)
+        pull_mode = int(self._step > 0)
+        return replace(self._query, start=start, limit=self._read_count, pull_mode=pull_mode)
+
+    def _add(self, packed: bytes, streams: dict[int, StreamView]) -> None:
+        row = decode_message(packed)
+        send = decode_send(row.operation)
+        self._sequence = row.sequence
+        self._gap += 1
+        if is_over(expiry_of(row.hlc, send.expire), self._wall_ms):
+            return
+        if self._counts_markers or not send.flags & _DELETED:
+            self._gap = 0
+            self._live += 1
+            self._rows_to_last_live = len(self._rows) + 1
+        elif self._gap > self._markers_max or self._bytes >= PULL_BYTES_MAX:
+            return
+        self._rows.append(packed)
+        self._bytes += len(row.operation)
+        if row.sequence in streams:
+            self._streams.append(streams[row.sequence])
+            self._bytes += size_of(streams[row.sequence])
+
+    def _is_full(self) -> bool:
+        is_large = self._bytes >= PULL_BYTES_MAX or len(self._rows) >= PULL_MESSAGES_MAX
+        return self._live == self._query.limit or (is_large and not self._gap)
+
+    def _jump(self) -> None:
+        """Go to the far end of the present gap, as far as earlier readers have read it."""
+        history = (self._query.channel_type, self._query.channel_id, self._counts_markers)
+        first, last = sorted((self._sequence, self._sequence - self._step * (self._gap - 1)))
+        known = self._json_cache.gaps.join(Gap(history, first, last, self._wall_ms))
+        end = known.last if self._step > 0 else known.first
+        self._gap += abs(end - self._sequence)
+        self._sequence = end
+
+    def page(self, last_read: PackedMessages, channel_id: str) -> ShownPage:
+        """Return the page. It is longer than its limit only to reach a live message."""
+        rows = self._rows[: max(self._rows_to_last_live, self._query.limit)]
+        messages = [self._json_cache.message(one, channel_id) for one in rows[:: self._step]]
+        is_cut = len(rows) < len(self._rows) or self._has_left_out_markers
+        # A reader cannot continue from an empty page, so an empty page is the last one.
+        more = bool(rows) and (self._more or is_cut)
+        return ShownPage(
+            messages, more, last_read.last_sequence, self._streams, last_read.first_sequence
+        )
+
+    @property
+    def _has_left_out_markers(self) -> bool:
+        """True if the rows end with markers, and further markers may have found no room."""
+        has_no_room = self._gap > self._markers_max or self._bytes >= PULL_BYTES_MAX
+        return has_no_room and len(self._rows) > self._rows_to_last_live

@@ -1,0 +1,48 @@
+"""Long gaps in the history of channels. A *gap* is a run of deleted or expired messages.
+
+Such messages do not come back. So a gateway reads through a gap once, and later readers jump.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+GAPS_MAX: Final = 1_000
+"""Maximum number of gaps that a gateway remembers. When reached: it forgets the least used gap."""
+GAP_AGE_MS_MAX: Final = 3_600_000
+"""Maximum age of a gap, because a repair can restore messages. When reached: it is read again."""
+
+History = tuple[int, str, bool]
+"""Channel type, canonical id, and True if markers count as messages."""
+
+
+class Gap(NamedTuple):
+    """The sequences `first` to `last`. `found_ms` is in milliseconds since 1970."""
+
+    history: History
+    first: int
+    last: int
+    found_ms: int
+
+
+class KnownGaps:
+    """The gaps that readers met last."""
+
+    def __init__(self) -> None:
+        self._gaps: list[Gap] = []
+
+    def join(self, gap: Gap) -> Gap:
+        """Remember a new gap. Return it joined with all gaps that it touches."""
+        history, first, last, found_ms = gap
+        others = []
+        for known in self._gaps:
+            if abs(gap.found_ms - known.found_ms) > GAP_AGE_MS_MAX:
+                continue
+            if known.history == history and known.first <= last + 1 and first <= known.last + 1:
+                first, last = min(first, known.first), max(last, known.last)
+                found_ms = min(found_ms, known.found_ms)
+            else:
+                others.append(known)
+        joined = Gap(history, first, last, found_ms)
+        self._gaps = [*others, joined][-GAPS_MAX:]
+        return joined
