@@ -100,7 +100,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
     reporter = session.config.pluginmanager.get_plugin("terminalreporter")
-    if left_out.is_strict() and reporter is not None and reporter.stats.get("skipped"):
+    if reporter is not None and left_out.fails_the_run(reporter):
         session.exitstatus = pytest.ExitCode.TESTS_FAILED
 
 

@@ -1,11 +1,13 @@
 """Make a data folder with a released version of zmqim, for the test that later versions open it.
 
-    python tools/released_folder.py ZMQIM NAME [--storages N] [--kill]
+    python tools/released_folder.py ZMQIM NAME [--storages N] [--kill] [--backup]
 
 ZMQIM is the `zmqim` command of the released version, in an environment of its own. The tool starts
 a cluster with it, fills the cluster over HTTP, asks the questions below, stops or kills the cluster
 and writes `tests/data/NAME.tar.xz` and `tests/data/NAME.json`: topology, questions and answers.
-`tests/processes/upgrades/test_released_folders.py` opens every such pair.
+`tests/processes/upgrades/test_released_folders.py` opens every such pair. With --backup, the
+data has segments and an erased user, and `tests/data/NAME.backup.tar.xz` has a backup with an
+archived log. The tool needs release 0.2 or later.
 """
 
 from __future__ import annotations
@@ -39,6 +41,8 @@ GROUP, COMMUNITY, TOPIC = 2, 4, 5
 TEAM = {"channel_id": "team", "channel_type": GROUP}
 NEWS = {"channel_id": "village@news", "channel_type": TOPIC}
 DEADLINE_S = 60
+ARCHIVE_S = 20
+"""Time in which `backup follow` has surely started, or has archived a change."""
 
 
 def topology_text(webhook_port: int, storages: int) -> str:
@@ -82,7 +86,7 @@ class Application:
                 body = json.loads(self.rfile.read(int(self.headers["content-length"])))
                 is_refused = any(message["from_uid"] == "eve" for message in body)
                 texts.update(text_of(message) for message in body)
-                self.send_response(400 if is_refused else 200)
+                self.send_response(422 if is_refused else 200)
                 self.send_header("content-length", "0")
                 self.end_headers()
 
@@ -175,6 +179,8 @@ def fill(api: Api, application: Application) -> None:
     _stream(api)
     _lists_and_conversations(api)
     wait_for(lambda: "team message 119" in application.texts, "the webhook has taken everything")
+    api.post("/message/delete", **TEAM, message_seqs=[20, 21])
+    api.post("/channel/clear", channel_id="crowd", channel_type=GROUP, message_seq=2)
     api.post("/channel", channel_id="letters", channel_type=GROUP, subscribers=["eve", "dan"])
     api.send("eve", "refused", "letter-1", channel_id="letters", channel_type=GROUP)
     wait_for(lambda: "refused" in application.texts, "the webhook has got the refused message")
@@ -214,6 +220,21 @@ def _lists_and_conversations(api: Api) -> None:
     api.post("/message/syncack", uid="ada", last_message_seq=shown[-1]["message_seq"])
 
 
+def back_up(api: Api, zmqim: str, data: Path, backups: Path) -> None:
+    """Make segments and a backup. Then archive a log with changes that the backup lacks."""
+    api.send("fay", "erase me", "erased-1", channel_id="dan", channel_type=1)
+    api.post("/user/erase", uid="fay")
+    subprocess.run([zmqim, "segment", "seal", "--data", data], check=True)
+    subprocess.run([zmqim, "backup", "create", backups, "--data", data], check=True)
+    words = [zmqim, "backup", "follow", str(backups), "--every", "1", "--data", str(data)]
+    with subprocess.Popen(words) as follow:
+        time.sleep(ARCHIVE_S)
+        api.send("ada", "after the backup", "archived-1", **TEAM)
+        api.post("/message/delete", **TEAM, message_seqs=[30])
+        time.sleep(ARCHIVE_S)
+        follow.terminate()
+
+
 def questions() -> Iterator[tuple[str, str, object]]:
     """Yield the method, path and body of calls that only read."""
     seen = [
@@ -225,6 +246,7 @@ def questions() -> Iterator[tuple[str, str, object]]:
         ("ada", "bob", 1),
         ("bob", "ada", 1),
         ("dan", "cid", 1),
+        ("dan", "fay", 1),
         ("robot", "ada", 1),
     ]
     for uid, channel_id, channel_type in seen:
@@ -270,6 +292,7 @@ def main() -> None:
     parser.add_argument("name", help="of the files in tests/data")
     parser.add_argument("--storages", type=int, default=1)
     parser.add_argument("--kill", action="store_true", help="end the cluster as a power cut does")
+    parser.add_argument("--backup", action="store_true", help="make a backup too")
     given = parser.parse_args()
     with tempfile.TemporaryDirectory() as place:
         folder, application = Path(place), Application()
@@ -286,6 +309,9 @@ def main() -> None:
             api = Api(found["gateways"][0]["http"], key)
             wait_for(lambda: _is_ready(api), "the cluster serves")
             fill(api, application)
+            if given.backup:
+                back_up(api, given.zmqim, data, folder / "backups")
+                pack(folder / "backups", DATA / f"{given.name}.backup.tar.xz")
             time.sleep(3)  # Conversations and commands follow a moment later.
             asked = [(*question, api.call(*question)) for question in questions()]
             if given.kill:
@@ -296,7 +322,6 @@ def main() -> None:
         finally:
             up.terminate()
             up.wait()
-        DATA.mkdir(exist_ok=True)
         pack(data, DATA / f"{given.name}.tar.xz")
         lines = ",\n".join(json.dumps(one, separators=(",", ":")) for one in asked)
         text = json.dumps(topology.read_text())

@@ -2,7 +2,7 @@
 
 A test that needs more than Python is marked `needs_…`. Such a test is also `slow`, so `make test`
 runs the same tests on every machine. With ZMQIM_NOTHING_LEFT_OUT=1 (CI) a skipped test fails the
-run.
+run, unless it only lacks the history of the repository, which no installation can provide.
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ from pathlib import Path
 import pytest
 from helpers.disks.power_cut import PowerCutDisk
 from helpers.real import chromium
+from helpers.real.two_builds import NO_HISTORY
 from helpers.repository import TESTS
 
 from tools.chaos.cluster import clock_can_be_set
@@ -68,9 +69,11 @@ def summary(terminal: pytest.TerminalReporter) -> None:
         terminal.line(f"{count} × {reason.removeprefix('Skipped: ')}")
 
 
-def is_strict() -> bool:
-    """Return True if a skipped test must fail the run."""
-    return os.environ.get(STRICT_VARIABLE, "") not in ("", "0")
+def fails_the_run(terminal: pytest.TerminalReporter) -> bool:
+    """Return True if a test was skipped that had to run."""
+    is_strict = os.environ.get(STRICT_VARIABLE, "") not in ("", "0")
+    skipped = terminal.stats.get("skipped", [])
+    return is_strict and any(NO_HISTORY not in str(report.longrepr) for report in skipped)
 
 
 @cache

@@ -1,7 +1,7 @@
-"""A data folder that a released version wrote opens whole, and the cluster goes on with it.
+"""A data folder or a backup that a release wrote opens whole, and the cluster goes on with it.
 
-`tools/released_folder.py` made `tests/data/`: each folder with the answers that the released
-version gave at its end. `one-storage-0.1.0` was stopped in order, `three-storages-0.1.0` killed.
+`tools/released_folder.py` made `tests/data/`: each folder with the answers that the release gave at
+its end. The clusters with one storage were stopped in order, those with three were killed.
 """
 
 from __future__ import annotations
@@ -17,13 +17,14 @@ from zlib import crc32
 import pytest
 from helpers.clients.http_calls import Api
 from helpers.clients.raw_client import reason_for
-from helpers.disks.released_data import DATA, NAMES, unpack
+from helpers.disks.released_data import BACKUPS, DATA, NAMES, unpack
 from helpers.real.running_cluster import RunningCluster, wait_for, zmqim
 from helpers.real.webhook_application import SECRET, Application
 
 from tools.ports import free_ports
 from zmqim.client import Client
 
+QUICK = ("one-storage-0.1.0", "three-storages-0.2.0")
 TEAM = {"channel_id": "team", "channel_type": 2}
 CHANGED_BY_TIME = {"event_meta", "end", "end_reason", "error"}
 """Fields of a message whose stream was left open: after 30 minutes the stream is broken."""
@@ -32,7 +33,7 @@ RISING = (".version", ".coverage")
 """Positions in the log of a person's partition: they never go back."""
 
 CORRECTED = [(".event_key", "main", "__finish__"), (".completed", True, False)]
-"""Corrected answers of the released version: the field, the old answer and today's."""
+"""Corrected answers of release 0.1: the field, the old answer and today's."""
 
 
 def adopt(folder: Path) -> None:
@@ -52,22 +53,42 @@ def moved(topology: str, webhook_port: int) -> str:
     )
 
 
+def restore(name: str, cluster: RunningCluster) -> None:
+    """Verify a backup, and restore it with its archived log."""
+    backups = cluster.folder / "backups"
+    unpack(name, backups)
+    target = [str(cluster.topology), "--data", str(cluster.data), "--at", "latest"]
+    for words in (["verify", str(backups)], ["restore", str(backups), *target]):
+        done = zmqim("backup", *words)
+        assert done.returncode == 0, done.stdout + done.stderr
+
+
 class Opened:
     """A released folder under today's version, with what the released version answered."""
 
     def __init__(self, name: str, place: Path, application: Application) -> None:
-        kept = json.loads((DATA / f"{name}.json").read_text())
+        kept = json.loads((DATA / f"{name.removesuffix('.backup')}.json").read_text())
         self.answers: list[tuple[str, str, Any, Any]] = kept["answers"]
         self.application = application
+        self.dead_letters = 0 if name in BACKUPS else 1  # A backup has no files of gateways.
         self.cluster = RunningCluster(place, moved(kept["topology"], application.port))
-        unpack(name, self.cluster.data)
-        for node in self.cluster.data.glob("*/NODE"):
-            adopt(node.parent)
+        if name in BACKUPS:
+            restore(name, self.cluster)
+        else:
+            unpack(name, self.cluster.data)
+            for node in self.cluster.data.glob("*/NODE"):
+                adopt(node.parent)
         self.cluster.up()
         self.api = Api(self.cluster.http, self.cluster.api_key)
 
 
-@pytest.fixture(scope="module", params=NAMES)
+@pytest.fixture(
+    scope="module",
+    params=[
+        pytest.param(name, marks=[] if name in QUICK else [pytest.mark.slow])
+        for name in NAMES + BACKUPS
+    ],
+)
 def opened(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Opened]:
@@ -103,15 +124,20 @@ def differences(was: Any, now: Any, where: str = "") -> list[str]:
     return [f"{where}: {str(was)[:200]} became {str(now)[:200]}"]
 
 
+def drop_timeout(stream: dict[str, Any]) -> None:
+    """Remove the error that ends an open stream once the data is 30 minutes old."""
+    if stream["events"][-1]["event_type"] == "stream.error":
+        stream["events"].pop()
+        stream["next_msg_event_seq"] -= 1
+
+
 def test_every_question_has_the_answer_that_the_released_version_gave(opened: Opened) -> None:
     assert len(opened.answers) > 40
     for method, path, body, was in opened.answers:
         status, now = opened.api.call(method, path, body)
         assert status == 200, (path, body, now)
         if path == "/message/eventsync" and body["client_msg_no"] == "stream-open":
-            # This stream has been silent for more than 30 minutes.
-            assert now["data"]["events"].pop()["event_type"] == "stream.error"
-            now["data"]["next_msg_event_seq"] -= 1
+            drop_timeout(now["data"])
         assert differences(was, now) == [], (path, body)
 
 
@@ -130,7 +156,7 @@ def test_the_webhook_goes_on_where_it_was_and_its_dead_letter_is_there(opened: O
     wait_for(lambda: late <= set(opened.application.texts()), 30, "the messages that waited")
     assert "team message 3" not in opened.application.texts()
     letters = zmqim("webhooks", "list", "--json", "--data", str(opened.cluster.data))
-    assert len(json.loads(letters.stdout)) == 1, letters.stdout + letters.stderr
+    assert len(json.loads(letters.stdout)) == opened.dead_letters, letters.stdout + letters.stderr
 
 
 def test_a_repeated_send_gets_its_first_answer_and_a_new_one_the_next_sequence(

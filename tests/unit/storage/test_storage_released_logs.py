@@ -25,6 +25,9 @@ from zmqim.store.interface import END_OF_KEYS
 from zmqim.store.memory import MemoryRowStore
 from zmqim.topology import parse
 
+SEALED = "one-storage-0.2.0"
+"""The messages of this folder have moved from the rows into segments."""
+
 
 def with_new_fields(old: ChatState, key: bytes, body: bytes) -> bytes:
     """Return a stored row with the fields that later versions added at its end, as these read
@@ -36,7 +39,7 @@ def with_new_fields(old: ChatState, key: bytes, body: bytes) -> bytes:
     return body
 
 
-@pytest.mark.parametrize("name", NAMES)
+@pytest.mark.parametrize("name", [name for name in NAMES if name != SEALED])
 def test_applying_a_released_log_makes_the_same_rows_again(name: str, tmp_path: Path) -> None:
     topology = parse(json.loads((DATA / f"{name}.json").read_text())["topology"], name)
     unpack(name, tmp_path)
@@ -59,7 +62,8 @@ def test_applying_a_released_log_makes_the_same_rows_again(name: str, tmp_path: 
                     new.skip(entry.index, entry.term, entry.hlc)
                     if entry.kind == CONFIG:
                         new.put_config(entry.index, entry.payload)
-            new.applied.unsealed = 0
+            if name.endswith("0.1.0"):  # Release 0.1 had no segments.
+                new.applied.unsealed = 0
             new.flush()
             rows.write(list(view.changes.items()))
             stored = [
