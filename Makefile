@@ -65,9 +65,10 @@ wheel: .venv/.compiler  ## Build a compiled and a plain package for pip in dist/
 	done
 	@ls dist/*.whl
 
-format: $(TESTS)  ## Format the source.
+format: $(TESTS)  ## Format the source, and renew the table of limits.
 	@$(BIN)/ruff format .
 	@$(BIN)/ruff check --fix .
+	@$(BIN)/python tools/limits.py --write
 
 lint: $(TESTS)  ## Check style, types and layers.
 	$(BIN)/ruff check .
@@ -109,6 +110,7 @@ processes: $(ALL)  ## Run only the tests with real processes and clients.
 
 check: lint  ## Run lint, and check that each promise has a test.
 	$(BIN)/python tools/promises.py --check
+	$(BIN)/python tools/limits.py --check
 
 coverage:  ## Run the quick tests, and measure the coverage of the cores.
 	@$(MAKE) --no-print-directory test COVERAGE=1
