@@ -8,13 +8,12 @@ COPY setup.py setup.cfg pyproject.toml README.md LICENSE deploy/constraints.txt 
 COPY tools/build_backend.py /source/tools/
 COPY topology /source/topology
 COPY zmqim /source/zmqim
-# ZMQIM_COMPILE=1 ends the build if zmqim cannot be compiled to C. litestar installs polyfactory and
-# Faker, and needs them only in tests. compileall writes the .pyc files here, because a container
-# cannot write into its image.
+# ZMQIM_COMPILE=1 ends the build if zmqim cannot be compiled to C. compileall writes the .pyc files
+# here, because a container cannot write into its image.
 RUN python3 -m venv /opt/zmqim \
  && export PIP_CONSTRAINT=/source/constraints.txt PIP_BUILD_CONSTRAINT=/source/constraints.txt \
  && ZMQIM_COMPILE=1 /opt/zmqim/bin/pip install --quiet --no-cache-dir --no-compile /source \
- && /opt/zmqim/bin/pip uninstall --quiet --yes polyfactory Faker setuptools pip \
+ && /opt/zmqim/bin/pip uninstall --quiet --yes setuptools pip \
  && find /opt/zmqim -name '*.so*' -type f -exec strip --strip-unneeded {} + \
  && python3 -m compileall -q --invalidation-mode unchecked-hash /opt/zmqim
 

@@ -13,7 +13,6 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-import litestar.exceptions
 import pytest
 from coverage import Coverage
 from helpers.hooks import dealing, left_out, surroundings
@@ -41,12 +40,6 @@ os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 def pytest_configure(config: pytest.Config) -> None:
     surroundings.reset()
     gc.set_threshold(*GC_THRESHOLDS)
-    # litestar 2.23 and later warn about names that have no replacement in the lowest version that
-    # setup.cfg allows. That version does not know the warning.
-    if hasattr(litestar.exceptions, "LitestarDeprecationWarning"):
-        config.addinivalue_line(
-            "filterwarnings", "ignore::litestar.exceptions.LitestarDeprecationWarning"
-        )
     # How long an example takes says how busy the machine is. A failure is to be seen again.
     settings.register_profile(
         "zmqim", deadline=None, suppress_health_check=[HealthCheck.too_slow], print_blob=True

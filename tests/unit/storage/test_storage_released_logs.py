@@ -14,7 +14,7 @@ import pytest
 from helpers.disks.released_data import DATA, NAMES, unpack
 
 from zmqim.chat.encoding import encode
-from zmqim.chat.machine.rows.row_structs import User
+from zmqim.chat.features.users.model import User
 from zmqim.chat.machine.state import ChatState
 from zmqim.limits import MB
 from zmqim.raft.entry import CONFIG, OPERATION, decode_entry

@@ -202,7 +202,7 @@ def _dismiss(port: GatewayPort, data: ConnRequest, kick: bool) -> Ok:
         {
             "server_id": "1",
             "server_name": "gateway-1",
-            "version": "0.1.0",
+            "version": "0.3.0",
             "connections": 1,
             "uptime": "1d0h3m7s",
             "mem": 91226112,
