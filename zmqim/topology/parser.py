@@ -46,6 +46,7 @@ WEIGHT_MAX = 1_000
 DATA_FOLDER_DEFAULT = "zmqim-data"
 
 _NAME = re.compile(r"[a-z0-9][a-z0-9-]{0,31}")
+_METRICS_ADDRESS = re.compile(r"(?:tcp://)?(\[[0-9a-fA-F:.]+\]|[^:/\s]+):(\d{1,5})")
 _ADDRESS = re.compile(r"(?:tcp://)?([^:/\s]+):(\d{1,5})")
 _RESERVED = ("logs", "run", "secrets", "supervisor", "cluster", "lock", "topology")
 _TOP_KEYS = (
@@ -209,7 +210,7 @@ def _metrics(root: Table) -> str:
     address = root.text("metrics", "")
     if not address:
         return ""
-    found = _ADDRESS.fullmatch(address)
+    found = _METRICS_ADDRESS.fullmatch(address)
     if not found or not 1 <= int(found.group(2)) <= 65_535:
         root.fault("metrics", f"{address!r} is not an address: write HOST:PORT")
         return ""
@@ -377,9 +378,10 @@ def _check_ports(
             path = (*reader.table.path, key)
             line = reader.table.document.line_of_text(path, text)
             if other != what:
-                reader.table.document.fault(
-                    path, f"port {port} of {what} is taken by {other}", line=line
-                )
+                sentence = f"port {port} of {what} is taken by {other}"
+                if ("//[" in what) != ("//[" in other) and other.startswith("listener"):
+                    sentence += "; one listener on [::] serves both IPv6 and IPv4"
+                reader.table.document.fault(path, sentence, line=line)
 
     for role in Role:
         for reader in readers[role]:
