@@ -15,7 +15,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
-from urllib.parse import urlsplit
 
 from rich.table import Table
 
@@ -35,7 +34,6 @@ from zmqim.topology import (
     given_api_key,
     load,
 )
-from zmqim.topology.values import is_any_address
 
 
 def run(arguments: Mapping[str, str]) -> int:
@@ -73,13 +71,8 @@ def _about_certificates(topology: Topology) -> Iterator[str]:
                     continue
                 if problem := certificate.problem(datetime.now(UTC)):
                     yield f"the certificate of {name} {problem}"
-                host = urlsplit(f"//{listener.advertise.rpartition('//')[2]}").hostname or ""
-                if not is_any_address(host) and not certificate.is_for(host):
-                    known = ", ".join(certificate.names) or "no address"
-                    yield (
-                        f"the certificate of {name} is for {known}. Clients connect to {host} and "
-                        "refuse it: use another certificate, or correct advertise"
-                    )
+                if doubt := certificate.doubt(listener.advertised_host):
+                    yield f"the certificate of {name} {doubt}"
 
 
 def _more(process: Process) -> str:

@@ -56,10 +56,7 @@ class Listener:
     @property
     def advertised_host(self) -> str:
         """The host in `advertise`. Empty if `advertise` is not an address."""
-        try:
-            return urlsplit(f"//{self.advertise.split('//', 1)[-1]}").hostname or ""
-        except ValueError:
-            return ""
+        return host_in(self.advertise)
 
     @property
     def local_address(self) -> str:
@@ -281,6 +278,14 @@ class Topology:
                 "or keep it on a private network"
             )
         return tuple(found)
+
+
+def host_in(address: str) -> str:
+    """Return the host in a URL or in ``HOST:PORT``. Return an empty string for other text."""
+    try:
+        return urlsplit(f"//{address.split('//', 1)[-1]}").hostname or ""
+    except ValueError:
+        return ""
 
 
 def is_any_address(host: str) -> bool:

@@ -92,7 +92,7 @@ def _certificates_of(cluster: Running) -> ssl.SSLContext | None:
     are not checked, because a command connects to 127.0.0.1. Return None if there is no such
     certificate."""
     files = {
-        CertificateFiles(dict(listener.settings)).cert
+        CertificateFiles(dict(listener.settings))
         for gateway in cluster.topology().gateways
         for listener in gateway.listeners
         if listener.has_tls and cluster.host in ("", gateway.host)
@@ -102,11 +102,6 @@ def _certificates_of(cluster: Running) -> ssl.SSLContext | None:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
-    for path in files:
-        try:
-            context.load_verify_locations(path)
-        except OSError as error:
-            raise UsageError(
-                f"The certificate {str(path)!r} of a gateway cannot be read: {error}."
-            ) from None
+    for one in files:
+        context.load_verify_locations(cadata=one.chain().pem.decode())
     return context

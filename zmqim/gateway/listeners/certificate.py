@@ -1,9 +1,10 @@
 """The TLS certificate of a listener, and its renewal while the gateway runs.
 
-The topology names two files in PEM format: `tls_cert` with the certificate and the certificates
+The topology names two files: `tls_cert` with the certificate and the certificates
 that signed it, and `tls_key` with the private key. Programs such as certbot replace these files, or
 a symbolic link to them. The gateway looks at the files every two seconds and takes over new ones.
-If it cannot use the new files, the old certificate stays in use, and `zmqim status` says why.
+If it cannot use the new files, or clients would refuse them, the old certificate stays in use, and
+`zmqim status` says why.
 """
 
 from __future__ import annotations
@@ -11,17 +12,18 @@ from __future__ import annotations
 import os
 import ssl
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
+from functools import cached_property
 from pathlib import Path
 from typing import Final
 
-from cryptography import x509
-
 from zmqim.errors import UsageError
+from zmqim.gateway.listeners.certificate_chain import Chain, chain_in, key_in
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.system.paths import absolute_path
-from zmqim.topology.values import Gateway, Process
+from zmqim.topology.values import Gateway, Process, host_in, is_any_address
 
 LOOK_SECONDS: Final = 2.0
 """Interval between two looks at the files."""
@@ -31,14 +33,25 @@ quarter of its life if that is shorter. Programs that renew certificates do so e
 
 _PROTECTED: Final = b"ENCRYPTED"
 """This word stands in a PEM file whose private key is protected by a password."""
+_MISMATCH: Final = ("KEY_VALUES_MISMATCH", "KEY_TYPE_MISMATCH", "NO_CERTIFICATE_ASSIGNED")
+_WEAK: Final = {
+    "CA_MD_TOO_WEAK": "is signed with a weak hash, such as SHA-1",
+    "EE_KEY_TOO_SMALL": "is for a key that is too short",
+    "CA_KEY_TOO_SMALL": "is signed with a key that is too short",
+}
+_LACKS_ISSUER: Final = (
+    "comes without the certificate that signed it, so many clients refuse it: use the file with "
+    "the whole chain, such as fullchain.pem"
+)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Certificate:
     """A certificate with its private key."""
 
     context: ssl.SSLContext
     """For the connections of clients."""
+    chain: Chain
     begins: datetime
     expires: datetime
     names: tuple[str, ...] = ()
@@ -49,9 +62,24 @@ class Certificate:
         host = host.lower()
         return any(name in (host, f"*.{host.partition('.')[2]}") for name in self.names)
 
-    def problem(self, now: datetime) -> str:
-        """Return a sentence if clients refuse the certificate now or will do so soon. Otherwise
-        return an empty string."""
+    @cached_property
+    def is_trusted(self) -> bool:
+        """True if a client with the authorities of this machine accepts the chain."""
+        trusting = ssl.create_default_context()
+        trusting.check_hostname = False
+        there, back = ssl.MemoryBIO(), ssl.MemoryBIO()
+        client = trusting.wrap_bio(back, there)
+        server = self.context.wrap_bio(there, back, server_side=True)
+        try:
+            for side in (client, server) * 3:
+                with suppress(ssl.SSLWantReadError):
+                    side.do_handshake()
+        except ssl.SSLError:
+            return False
+        return True
+
+    def refusal(self, now: datetime) -> str:
+        """Return a sentence if all clients refuse the certificate now, or an empty string."""
         if now >= self.expires:
             return f"expired on {self.expires:%Y-%m-%d}, so clients refuse it: renew it"
         if now < self.begins:
@@ -59,6 +87,48 @@ class Certificate:
                 f"is valid only from {self.begins:%Y-%m-%d %H:%M} UTC on, so clients refuse it: "
                 "check the clock of this machine"
             )
+        above = self.chain.intermediate
+        if above is not None and now >= above.not_valid_after_utc:
+            return (
+                "comes with an intermediate certificate that expired on "
+                f"{above.not_valid_after_utc:%Y-%m-%d}, so clients refuse it: get the current chain"
+            )
+        if not self.chain.is_for_servers:
+            return "is not meant for servers, so clients refuse it: get one with serverAuth"
+        return ""
+
+    def doubt(self, host: str) -> str:
+        """Return a sentence if clients that connect to `host` probably refuse the certificate, or
+        an empty string. A proxy in between may accept the certificate."""
+        if host and not is_any_address(host) and not self.is_for(host):
+            return (
+                f"is for {', '.join(self.names) or 'no address'}. Clients connect to {host} and "
+                "refuse it: use another certificate, or correct advertise"
+            )
+        return _LACKS_ISSUER if self.chain.lacks_issuer and self.chain.links_to_issuer else ""
+
+    def loss_against(self, old: Certificate, host: str) -> str:
+        """Return a sentence if clients that accept `old` would refuse this certificate, or an empty
+        string."""
+        if not self.is_for(host):
+            needed = (host,) if old.is_for(host) else old.names
+            if needed and not any(self.is_for(name) for name in needed):
+                return f"is for {', '.join(self.names) or 'no address'}, and not for {needed[0]}"
+        if self.is_trusted and not self.chain.lacks_issuer:
+            return ""
+        if self.chain.lacks_issuer and old.chain.intermediate is not None:
+            return _LACKS_ISSUER
+        if self.chain.is_self_signed and not old.chain.is_self_signed:
+            return "is signed only by itself, so clients refuse it"
+        if old.is_trusted and not self.is_trusted:
+            return "is from an authority that this machine does not trust, such as one for tests"
+        return ""
+
+    def problem(self, now: datetime) -> str:
+        """Return a sentence if clients refuse the certificate now or will do so soon. Otherwise
+        return an empty string."""
+        if refusal := self.refusal(now):
+            return refusal
         left = self.expires - now
         if left < min(WARNING_TIME, (self.expires - self.begins) / 4):
             return f"expires on {self.expires:%Y-%m-%d}, in {left.days} days: renew it"
@@ -72,48 +142,52 @@ class CertificateFiles:
         self.cert = absolute_path(settings["tls_cert"])
         named = settings.get("tls_key", "")
         self.key = absolute_path(named) if named else self.cert
+        self.host = host_in(settings.get("advertise", ""))
+        """The host to which clients connect. Empty if it is unknown."""
+
+    def chain(self) -> Chain:
+        """Return the certificates without the key. Raise `UsageError` if there are none."""
+        try:
+            return chain_in(_content(self.cert, "tls_cert"))
+        except ValueError as error:
+            raise UsageError(
+                f"The file {str(self.cert)!r} (tls_cert) {error}.",
+                hint="A certificate begins with the line -----BEGIN CERTIFICATE-----. Convert a "
+                ".cer file with `openssl x509 -inform der -in FILE`, and add its chain. Convert a "
+                ".pfx file with `openssl pkcs12 -nodes -in FILE`.",
+            ) from None
 
     def load(self) -> Certificate:
         """Return the certificate. Raise `UsageError` if the files are missing or do not fit
         together."""
-        content = _content(self.cert, "tls_cert")
-        key = content if self.key == self.cert else _content(self.key, "tls_key")
-        try:
-            [leaf, *_] = x509.load_pem_x509_certificates(content)
-        except ValueError:
-            raise UsageError(
-                f"The file {str(self.cert)!r} (tls_cert) has no certificate in PEM format.",
-                hint="A certificate begins with the line -----BEGIN CERTIFICATE-----.",
-            ) from None
+        chain, key = self.chain(), _content(self.key, "tls_key")
         if _PROTECTED in key:
             raise UsageError(
                 f"The private key in {str(self.key)!r} (tls_key) is protected by a password.",
                 hint=f"Write it without one: openssl pkey -in {self.key} -out NEW_FILE",
             )
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.minimum_version = ssl.TLSVersion.TLSv1_2
-        context.options |= ssl.OP_NO_RENEGOTIATION
         try:
-            context.load_cert_chain(self.cert, self.key, password="")
+            with suppress(ssl.SSLError):
+                return _certificate_of(chain, key_in(key))
+            return _certificate_of(chain.in_order(), key_in(key))
         except ssl.SSLError as error:
             raise self._misfit(error) from None
-        except OSError as error:  # The file was replaced a moment ago.
+        except OSError as error:  # For example too many open files.
             raise UsageError(
-                f"The files of the certificate {str(self.cert)!r} cannot be read: {error.strerror}."
+                f"The certificate {str(self.cert)!r} cannot be loaded: {error.strerror}."
             ) from None
-        try:
-            named = leaf.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
-            names = tuple(str(name.value).lower() for name in named)
-        except (ValueError, x509.ExtensionNotFound):
-            names = ()
-        return Certificate(context, leaf.not_valid_before_utc, leaf.not_valid_after_utc, names)
 
     def _misfit(self, error: ssl.SSLError) -> UsageError:
-        if error.reason == "KEY_VALUES_MISMATCH":
+        if error.reason in _WEAK:
+            return UsageError(
+                f"A certificate in {str(self.cert)!r} (tls_cert) {_WEAK[error.reason]}.",
+                hint="Clients refuse such a certificate. Get a new one.",
+            )
+        if error.reason in _MISMATCH:
             return UsageError(
                 f"The private key in {str(self.key)!r} (tls_key) does not belong to the first "
                 f"certificate in {str(self.cert)!r} (tls_cert).",
-                hint="The server's own certificate must be the first one in its file.",
+                hint="Name the key with which the server's certificate was requested.",
             )
         if self.key == self.cert:
             return UsageError(
@@ -143,6 +217,10 @@ class CertificateWatch:
         """The fault that the last look found in the new files."""
         self._told = ""
         self.certificate = files.load()
+        self._newest = self._marks, self.certificate
+        """The last certificate that was loaded, so that refused files are loaded only once."""
+        if doubt := self.certificate.doubt(files.host):
+            port.context.logger.warning(f"the certificate of {url} {doubt}")
         self._tell(self._sentence(datetime.now(UTC)))
 
     def look(self) -> None:
@@ -154,14 +232,17 @@ class CertificateWatch:
             self._tell(self._sentence(now))
             return
         try:
-            found = self._files.load()
-            if found.expires <= now < self.certificate.expires:
-                raise UsageError(f"The new certificate {found.problem(now)}.")
+            if marks != self._newest[0]:
+                self._newest = marks, self._files.load()
+            found = self._newest[1]
+            self._check_renewal(found, now)
         except UsageError as error:
             # Other programs write the certificate and the key one after the other. So the operator
             # hears only of a fault that is still there at the next look.
             if error.what == self._fault:
-                self._tell(f"{self._url}: {error.what} The old certificate stays in use.")
+                ending = self.certificate.problem(now)
+                ending = ending and f" It {ending}."
+                self._tell(f"{self._url}: {error.what} The old certificate stays in use.{ending}")
             self._fault = error.what
             return
         self._marks, self._fault, self.certificate = marks, "", found
@@ -171,6 +252,17 @@ class CertificateWatch:
             expires=f"{found.expires:%Y-%m-%d}",
         )
         self._tell(self._sentence(now))
+
+    def _check_renewal(self, found: Certificate, now: datetime) -> None:
+        """Raise `UsageError` if the certificate in use serves clients better than `found`."""
+        old, path = self.certificate, str(self._files.cert)
+        if old.refusal(now):
+            return
+        if why := found.refusal(now) or found.loss_against(old, self._files.host):
+            raise UsageError(
+                f"The new certificate {why}. Its file is {path!r}. The gateway's next start takes "
+                "this file as it is."
+            )
 
     def _sentence(self, now: datetime) -> str:
         problem = self.certificate.problem(now)
@@ -200,6 +292,21 @@ def check_certificates(processes: Iterable[Process]) -> None:
         raise UsageError("\n".join(faults), hint=next(iter(faults.values())))
 
 
+def _certificate_of(chain: Chain, key: bytes) -> Certificate:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.minimum_version = ssl.TLSVersion.TLSv1_2
+    context.options |= ssl.OP_NO_RENEGOTIATION
+    # `ssl` reads only files. A file in memory keeps the key off the disk.
+    with open(os.memfd_create("certificate"), "wb") as file:
+        file.write(chain.pem + key)
+        file.flush()
+        context.load_cert_chain(f"/proc/self/fd/{file.fileno()}", password="")
+    leaf = chain.leaf
+    return Certificate(
+        context, chain, leaf.not_valid_before_utc, leaf.not_valid_after_utc, chain.names
+    )
+
+
 def _content(path: Path, key: str) -> bytes:
     try:
         return path.read_bytes()
@@ -220,4 +327,4 @@ def _marks_of(path: Path) -> tuple[int, ...]:
         found = os.stat(path)
     except OSError:
         return ()
-    return found.st_dev, found.st_ino, found.st_size, found.st_mtime_ns
+    return found.st_dev, found.st_ino, found.st_size, found.st_ctime_ns  # `cp -p` keeps the mtime.
