@@ -104,6 +104,8 @@ class ProcessContext:
     """Keeps a newer description of the cluster for the next start, and tells the supervisor."""
     api_key: str = field(default="", repr=False)
     """Key of the HTTP API; empty in routers and storages."""
+    api_key_notes: Callable[[], list[str]] = list
+    """Returns a sentence if the file of the API key now has another key."""
     bus_keys: KeyReader = without_key
     """Returns the keys that encrypt the bus."""
     secrets: Callable[[], Mapping[str, object]] = dict

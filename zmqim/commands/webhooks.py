@@ -20,8 +20,8 @@ Options:
 A dead letter is on the disk of the gateway that sent the event. So look on each host that has a
 gateway with the webhook. The cluster need not run.
 
-`replay` posts each event once, with a new signature. If the application accepts the event, the dead
-letter is dropped. Otherwise it stays.
+`replay` posts each event with a new signature, and splits a batch that the application does not
+accept as a whole. A dead letter keeps only the refused items. Without such items it is dropped.
 
 `forget` removes the position that the cluster keeps for a webhook. Use it after you removed the
 webhook from the topology, and the gateways of all hosts have restarted. A gateway that still runs
@@ -45,9 +45,9 @@ from rich.table import Table
 from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts.access import access_of
 from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError
-from zmqim.gateway.webhooks.http_post import Poster, Taken
-from zmqim.gateway.webhooks.letters import TAKEN_BY_ANOTHER, DeadLetters, Letter, all_letters
-from zmqim.gateway.webhooks.replay import poster_of
+from zmqim.gateway.webhooks.http_post import Poster
+from zmqim.gateway.webhooks.letters import DeadLetters, Letter, all_letters
+from zmqim.gateway.webhooks.replay import post_letter, poster_of
 from zmqim.node.folders import DataFolder
 from zmqim.topology import load
 
@@ -192,8 +192,8 @@ async def _replay(
             place = (one.gateway, letter.webhook)
             if place not in posters:
                 posters[place] = poster_of(topology, *place)
-            why = await _post(posters[place], one, letter)
-            if why is None:
+            why = await post_letter(posters[place].post, one.letters, one.name)
+            if not why:
                 done.append(one.title)
             else:
                 left.append((one.title, why))
@@ -201,19 +201,3 @@ async def _replay(
         for poster in posters.values():
             await poster.close()
     return done, left
-
-
-async def _post(poster: Poster, one: _Found, letter: Letter) -> str | None:
-    """Post a letter, and drop the letter if the application accepts it. Otherwise return why the
-    letter stays."""
-    lock = one.letters.lock(one.name)
-    if lock is None:
-        return TAKEN_BY_ANOTHER
-    try:
-        verdict = await poster.post(letter.event, letter.content)
-        if verdict.taken is not Taken.YES:
-            return verdict.why
-        one.letters.drop(one.name)
-        return None
-    finally:
-        lock.release()

@@ -446,7 +446,7 @@ class Shell:
             **self._endpoint.seen(),
             "problems": problems,
             "not_ready": self.not_ready(),
-            "notes": [few_files] if few_files else [],
+            "notes": ([few_files] if few_files else []) + self.context.api_key_notes(),
             **self._core.gauges(),
         }
 

@@ -308,6 +308,17 @@ def api_key_path(topology: Topology, data: DataFolder) -> Path | None:
     return data.api_key
 
 
+def api_key_notes(path: Path | None, used: str, gateway: str) -> list[str]:
+    """Return a sentence if the file no longer has the API key that a gateway uses."""
+    with suppress(UsageError):  # The supervisor names a file that cannot be used.
+        if read_api_key(path) != used:
+            return [
+                f"the API key in {str(path)!r} has changed. The gateway uses the old key until its "
+                f"next start: run `zmqim restart {gateway}`"
+            ]
+    return []
+
+
 def read_api_key(path: Path | None) -> str:
     """Return the API key. Raise UsageError if it is missing or too short."""
     if path is None:

@@ -38,7 +38,7 @@ from zmqim.ids import Incarnation, NodeUuid
 from zmqim.node.bus_keys import QUESTION, BusKeys
 from zmqim.node.cluster import ask_all, running_cluster
 from zmqim.node.control import Answer, ControlServer
-from zmqim.node.folders import DataFolder, api_key_path, read_api_key
+from zmqim.node.folders import DataFolder, api_key_notes, api_key_path, read_api_key
 from zmqim.node.joining import secrets_of
 from zmqim.node.learned_topology import LearnedTopology
 from zmqim.node.reports import ReportWriter
@@ -135,6 +135,7 @@ def _run(
         logger=logger,
         metrics=metrics,
         api_key=key,
+        api_key_notes=partial(api_key_notes, api_key_path(topology, data), key, me.name),
         bus_keys=bus_keys,
         secrets=partial(secrets_of, data, bus_keys),
         cluster_status=partial(_cluster_status, data),

@@ -8,6 +8,7 @@ import json
 from collections.abc import Callable, Sequence
 from typing import Any, cast
 
+import structlog
 from helpers.cores.storage_world import StorageWorld, ring
 
 from zmqim.bus.effects import View
@@ -15,7 +16,7 @@ from zmqim.bus.messages import OnlineSession, OutcomeCode
 from zmqim.chat.operations import decode_operation
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import Answer, GatewayPort
-from zmqim.gateway.webhooks.delivery import WEBHOOK_TRIES_MAX, Delivery
+from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.follower import Place, WebhookFollower
 from zmqim.gateway.webhooks.http_post import Taken, Verdict, judge
 from zmqim.ids import NodeName
@@ -23,6 +24,7 @@ from zmqim.limits import WEBHOOK_BOOK_MS
 from zmqim.storage.sizes import Sizes
 from zmqim.topology.webhook_settings import EVENTS, WebhookSettings
 
+OTHER_PARTITION = b"[]"
 ME, OTHER = NodeName("gateway-1"), NodeName("gateway-2")
 
 
@@ -52,8 +54,11 @@ class Gateway:
         self.is_reachable = True
         self.now = 10 * WEBHOOK_BOOK_MS
         settings = WebhookSettings("im", "s", "", events, 1, False)
+        logger = structlog.wrap_logger(structlog.ReturnLogger())
+        self.delivery = Delivery("im", "", self.post, cast(Any, None), self, logger, self.pause)
+        self.delivery.bury = self.bury  # type: ignore[method-assign]
         self.follower = WebhookFollower(
-            cast(GatewayPort, self), settings, [ME, OTHER], cast(Delivery, self), partitions
+            cast(GatewayPort, self), settings, [ME, OTHER], self.delivery, partitions
         )
         self.places = self.follower._places
         self.place: Place = self.places[0]
@@ -61,35 +66,20 @@ class Gateway:
     async def post_once(self, event: str, body: bytes) -> None:
         self.told.append((event, json.loads(body)))
 
-    async def attempt(self, event: str, body: bytes) -> Verdict:
-        if not self.refuses(json.loads(body)):
+    async def post(self, event: str, body: bytes) -> Verdict:
+        if body != OTHER_PARTITION:
+            if self.refuses(json.loads(body)):
+                return self.refusal
             self.told.append((event, json.loads(body)))
-            return Verdict(Taken.YES)
-        return self.refusal
+        return Verdict(Taken.YES)
+
+    async def pause(self, seconds: float) -> None:
+        """Let the application accept an event of another partition."""
+        await self.delivery.attempt("msg.notify", OTHER_PARTITION)
+        await asyncio.sleep(0)
 
     async def bury(self, event: str, body: bytes, why: str) -> None:
         self.buried.append(json.loads(body))
-
-    async def deliver(
-        self,
-        event: str,
-        body: bytes,
-        tries_max: int = WEBHOOK_TRIES_MAX,
-        *,
-        gives_way: bool = False,
-    ) -> bool:
-        """Deliver an event. Return False if the application refuses the event and `gives_way` is
-        set. Otherwise return True when the event is accepted, or when `tries_max` tries have
-        failed."""
-        for _ in range(tries_max):
-            if not self.refuses(json.loads(body)):
-                self.told.append((event, json.loads(body)))
-                return True
-            if gives_way:
-                return False
-            await asyncio.sleep(0)
-        self.buried.append(json.loads(body))
-        return True
 
     async def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
         if not self.is_reachable:

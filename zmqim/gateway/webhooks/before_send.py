@@ -33,7 +33,7 @@ from zmqim.gateway.plugin import ALLOWED, Draft, HookVerdict
 from zmqim.gateway.stored_message import HeaderAnswer
 from zmqim.gateway.webhooks.delivery import Reporter
 from zmqim.gateway.webhooks.http_post import Poster, Taken, Verdict
-from zmqim.gateway.webhooks.secret import secret_of
+from zmqim.gateway.webhooks.secret import SecretWatch, secret_of
 from zmqim.limits import HOOK_ASKED_MAX, PAYLOAD_BYTES_MAX
 from zmqim.topology.webhook_settings import HookSettings
 
@@ -104,9 +104,15 @@ def hook_of(settings: HookSettings, port: Reporter, logger: FilteringBoundLogger
     """Return the hook that the topology describes. Raise UsageError if its secret is missing or too
     short."""
     poster = Poster(settings.url, settings, secret_of(settings), HOOK_ASKED_MAX)
+    watching = asyncio.create_task(SecretWatch(settings, poster, port, logger).run())
+
+    async def close() -> None:
+        watching.cancel()
+        await poster.close()
+
     return BeforeSend(
         poster.exchange,
-        poster.close,
+        close,
         port,
         logger,
         settings.timeout_ms,

@@ -2,7 +2,8 @@
 
 An event becomes a dead letter after WEBHOOK_TRIES_MAX failed tries, or earlier if the application
 refuses it for good. So one bad event does not stop the later events for ever. Changes of the online
-status, and events about messages with `no_persist`, are dropped instead.
+status, and events about messages with `no_persist`, are dropped instead. A batch is split before
+any of its items is given up (`zmqim.gateway.webhooks.batch`).
 
 A try without a connection to the application does not count, because the event is not at fault. The
 later events then wait in the log of their partition (ADR 0012).
@@ -17,6 +18,7 @@ from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Protocol
 
 from zmqim.errors import DiskError
+from zmqim.gateway.webhooks.batch import Batch, EncodedBatch, Item
 from zmqim.gateway.webhooks.http_post import Taken, Verdict
 from zmqim.gateway.webhooks.letters import DeadLetters, letter_of
 from zmqim.limits import WEBHOOK_RETRY_MS_MAX, WEBHOOK_RETRY_MS_MIN
@@ -55,6 +57,31 @@ class Reporter(Protocol):
         """See `zmqim.gateway.plugin.GatewayPort`."""
 
 
+class _Tries:
+    """The tries of a batch since the application last accepted a part."""
+
+    def __init__(self, count: int) -> None:
+        self._count = count
+        self.renew()
+
+    def renew(self) -> None:
+        self.left = self._count
+        self._pause_ms = WEBHOOK_RETRY_MS_MIN
+        self._taken_at_refusal: int | None = None
+
+    def next_pause(self) -> float:
+        """Return the seconds before the next try."""
+        pause_ms, self._pause_ms = self._pause_ms, min(2 * self._pause_ms, WEBHOOK_RETRY_MS_MAX)
+        return pause_ms / 1000
+
+    def note_refusal(self, taken_before: int, taken_after: int) -> bool:
+        """Return True if the application accepted other events between the first refusal and this
+        POST. The arguments count the accepted events before and after this POST."""
+        if self._taken_at_refusal is None:
+            self._taken_at_refusal = taken_after
+        return taken_before > self._taken_at_refusal
+
+
 class Delivery:
     """Delivers the events of one webhook of this gateway."""
 
@@ -84,51 +111,72 @@ class Delivery:
         body: bytes,
         tries_max: int = WEBHOOK_TRIES_MAX,
         *,
-        gives_way: bool = False,
-    ) -> bool:
-        """Post an event, with retries. Return True once the application accepts the event or the
-        gateway gives it up.
+        aside: Callable[[str, bytes], Awaitable[None]] | None = None,
+    ) -> None:
+        """Post an event, with retries. The items that the gateway gives up become one dead letter.
 
-        With `gives_way`, return False as soon as the event seems to be at fault: the application
-        refuses it twice, and accepts another event of the same type in between.
+        Only an accepted part renews the tries. So an application that fails for long costs
+        `tries_max` tries for the first item, and one try for each further item.
+
+        `aside` takes over a refused msg.offline. It also takes over an item that seems to be at
+        fault: the application refuses it twice, and accepts another event of this type in between.
         """
-        pause, tries = WEBHOOK_RETRY_MS_MIN, 0
-        taken_at_refusal: int | None = None
-        while True:
-            taken = self._taken[event]
-            verdict = await self.attempt(event, body)
-            if verdict.taken is Taken.YES:
-                return True
-            tries += verdict.taken is not Taken.NOBODY
-            if verdict.taken is Taken.NEVER or tries >= tries_max:
-                await self.bury(event, body, verdict.why)
-                return True
-            if verdict.taken is Taken.REFUSED and gives_way:
-                if taken_at_refusal is None:
-                    taken_at_refusal = self._taken[event]
-                elif taken > taken_at_refusal:
-                    return False
-            await self._sleep(pause / 1000)
-            pause = min(2 * pause, WEBHOOK_RETRY_MS_MAX)
+        batch, tries = EncodedBatch(event, body), _Tries(tries_max)
+        while batch.waiting:
+            part, taken = batch.body_of(batch.part), self._taken[event]
+            verdict = await self.attempt(event, part)
+            if aside is not None and verdict.taken is Taken.REFUSED:
+                if event == MESSAGE_OFFLINE:
+                    await aside(event, batch.body_of(batch.waiting))
+                    break
+                if len(batch.part) == 1 and tries.note_refusal(taken, self._taken[event]):
+                    await aside(event, part)
+                    verdict = Verdict(Taken.YES)
+            if verdict.taken is Taken.NOBODY:
+                await self._sleep(tries.next_pause())
+            else:
+                # An application may take the parts of an msg.offline for repeats, because they have
+                # the same `message_id`. So this event is split only to avoid a dead letter.
+                stays_whole = event == MESSAGE_OFFLINE and part == body
+                await self._act_on(verdict, batch, tries, stays_whole=stays_whole)
+        if batch.failed:
+            await self.bury(event, batch.body_of(batch.failed), batch.why)
 
-    async def offer(self, event: str, make_body: Callable[[], Awaitable[bytes]]) -> bool:
-        """Post an event up to WEBHOOK_STATUS_TRIES_MAX times, then drop it. Call `make_body` for
-        each try. Return True if the application accepted the event."""
-        pause = WEBHOOK_RETRY_MS_MIN
-        for number in range(WEBHOOK_STATUS_TRIES_MAX):
-            if number:
-                await self._sleep(pause / 1000)
-                pause = min(2 * pause, WEBHOOK_RETRY_MS_MAX)
-            verdict = await self.attempt(event, await make_body())
-            if verdict.taken in (Taken.YES, Taken.NEVER):
-                return verdict.taken is Taken.YES
-        return False
+    async def offer(
+        self, event: str, batch: Batch[Item], make_body: Callable[[list[Item]], Awaitable[bytes]]
+    ) -> None:
+        """Post a batch with up to WEBHOOK_STATUS_TRIES_MAX tries, and store no dead letter. Call
+        `make_body` for each try."""
+        tries = _Tries(WEBHOOK_STATUS_TRIES_MAX)
+        while batch.waiting:
+            await self._act_on(await self.attempt(event, await make_body(batch.part)), batch, tries)
+
+    async def _act_on(
+        self, verdict: Verdict, batch: Batch[Item], tries: _Tries, *, stays_whole: bool = False
+    ) -> None:
+        """Choose the next part of a batch, and wait until its POST is due."""
+        if verdict.taken is Taken.YES:
+            batch.advance()
+            tries.renew()
+        elif verdict.taken is Taken.NEVER or tries.left == 1:
+            batch.settle(verdict)
+        elif not stays_whole and batch.split(verdict):
+            await self._sleep(WEBHOOK_RETRY_MS_MIN / 1000)
+        else:
+            tries.left -= 1
+            await self._sleep(tries.next_pause())
 
     async def post_once(self, event: str, body: bytes) -> None:
-        """Post an event that has no value later, so that a retry is of no use."""
-        verdict = await self._post(event, body)
-        taken = verdict.taken is Taken.YES
-        self._port.count("webhook_posts" if taken else "webhook_posts_failed")
+        """Post an event that has no value later, so that a retry is of no use. Split the event
+        unless the application may still work on it."""
+        batch = EncodedBatch(event, body)
+        while batch.waiting:
+            verdict = await self._post(event, batch.body_of(batch.part))
+            taken = verdict.taken is Taken.YES
+            self._port.count("webhook_posts" if taken else "webhook_posts_failed")
+            if verdict.is_late:
+                return
+            batch.settle(verdict)
 
     async def attempt(self, event: str, body: bytes) -> Verdict:
         """Post an event once. Show the problem in `zmqim status` if a later try may help."""

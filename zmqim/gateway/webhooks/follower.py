@@ -31,7 +31,6 @@ from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.events import gap_body, offline_body, stored_body
-from zmqim.gateway.webhooks.http_post import Taken
 from zmqim.gateway.webhooks.recipients import Unanswered, offline_of
 from zmqim.ids import NodeName, PartitionId
 from zmqim.limits import (
@@ -74,7 +73,7 @@ class Place:
         """True if the application has got events that come after the stored position, or if the
         log no longer reaches back to this position."""
         self.booked_at = 0
-        self.aside: dict[asyncio.Task[bool], int] = {}
+        self.aside: dict[asyncio.Task[None], int] = {}
         """The tasks that retry events aside. The stored position must not pass the log index of an
         unfinished task."""
 
@@ -199,34 +198,13 @@ class WebhookFollower:
         if page.lost_upto:
             self._port.count("webhook_gaps")
             await deliver(GAP, gap_body(name, place.partition, page.lost_from, page.lost_upto))
-        before = max(place.upto, page.position)
+        aside = partial(self._retry_aside, place, max(place.upto, page.position))
         if rows and MESSAGE_STORED in events:
-            await self._tell_stored(place, before, rows)
+            await deliver(MESSAGE_STORED, stored_body(rows), aside=aside)
         if offline is not None:
             for row in rows:
                 for uids in offline.slices(row):
-                    await self._tell_offline(place, before, offline_body(row, uids))
-
-    async def _tell_stored(self, place: Place, before: int, rows: list[MessageRow]) -> None:
-        body = stored_body(rows)
-        if await self._delivery.deliver(MESSAGE_STORED, body, gives_way=True):
-            return
-        if len(rows) == 1:
-            await self._retry_aside(place, before, MESSAGE_STORED, body)
-            return
-        for row in rows:
-            await self._tell_stored(place, before, [row])
-
-    async def _tell_offline(self, place: Place, before: int, body: bytes) -> None:
-        verdict = await self._delivery.attempt(MESSAGE_OFFLINE, body)
-        if verdict.taken is Taken.YES:
-            return
-        if verdict.taken is Taken.NEVER:
-            await self._delivery.bury(MESSAGE_OFFLINE, body, verdict.why)
-        elif verdict.taken is Taken.REFUSED:
-            await self._retry_aside(place, before, MESSAGE_OFFLINE, body)
-        else:
-            await self._delivery.deliver(MESSAGE_OFFLINE, body)
+                    await deliver(MESSAGE_OFFLINE, offline_body(row, uids), aside=aside)
 
     async def _retry_aside(self, place: Place, before: int, event: str, body: bytes) -> None:
         # If too many events are retried aside already, this one gets only one more try.
@@ -238,7 +216,7 @@ class WebhookFollower:
         self._aside_count += 1
         task.add_done_callback(partial(self._settled, place))
 
-    def _settled(self, place: Place, task: asyncio.Task[bool]) -> None:
+    def _settled(self, place: Place, task: asyncio.Task[None]) -> None:
         self._aside_count -= 1
         place.aside.pop(task, None)
         if not task.cancelled():

@@ -60,6 +60,8 @@ class Verdict(NamedTuple):
 
     taken: Taken
     why: str = ""
+    is_late: bool = False
+    """True if no answer came in time. The application may still work on the event."""
 
 
 def signature(secret: bytes, timestamp: str, body: bytes) -> str:
@@ -94,7 +96,7 @@ class Poster:
         self.address = f"{host}:{parts.port}"
         """Host and port without the path, because the path may be a secret."""
         self._url = f"{'https' if settings.tls else 'http'}://{self.address}{parts.path}"
-        self._secret = secret
+        self.secret = secret
         seconds = settings.timeout_ms / 1000
         self._session = aiohttp.ClientSession(
             connector=new_connector(connections_max),
@@ -125,7 +127,7 @@ class Poster:
         headers = {
             "Content-Type": "application/json",
             TIMESTAMP_HEADER: timestamp,
-            SIGNATURE_HEADER: signature(self._secret, timestamp, body),
+            SIGNATURE_HEADER: signature(self.secret, timestamp, body),
         }
         try:
             try:
@@ -140,7 +142,7 @@ class Poster:
         except (aiohttp.ClientConnectorError, aiohttp.ConnectionTimeoutError):
             verdict = Verdict(Taken.NOBODY, "the gateway cannot connect to it")
         except TimeoutError:
-            verdict = Verdict(Taken.LATER, "no answer in time")
+            verdict = Verdict(Taken.LATER, "no answer in time", is_late=True)
         except aiohttp.ClientError as error:
             verdict = Verdict(Taken.LATER, f"no HTTP answer ({type(error).__name__})")
         return verdict, b"", ""

@@ -15,6 +15,7 @@ import os
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
+from tempfile import mkstemp
 
 import msgspec
 
@@ -128,6 +129,24 @@ class DeadLetters:
             return lock
         lock.release()
         return None
+
+    def replace(self, name: str, letter: Letter) -> None:
+        """Replace a letter if it is still there. The file keeps its owner, also if root calls."""
+        path = self.folder / f"{name}{_SUFFIX}"
+        with disk_errors(path), suppress(FileNotFoundError):
+            old = path.stat()
+            descriptor, temporary = mkstemp(_SUFFIX + TEMPORARY_SUFFIX, dir=self.folder)
+            try:
+                with open(descriptor, "wb") as file:
+                    with suppress(PermissionError):
+                        os.fchown(descriptor, old.st_uid, old.st_gid)
+                    file.write(msgspec.json.encode(letter))
+                    file.flush()
+                    os.fsync(descriptor)
+                os.replace(temporary, path)
+            finally:
+                Path(temporary).unlink(missing_ok=True)
+            sync_folder(self.folder)
 
     def drop(self, name: str) -> None:
         """Delete a letter if it is still there."""

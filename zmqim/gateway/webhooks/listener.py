@@ -10,7 +10,7 @@ from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.follower import WebhookFollower
 from zmqim.gateway.webhooks.http_post import Poster
 from zmqim.gateway.webhooks.letters import letters_of
-from zmqim.gateway.webhooks.secret import secret_of
+from zmqim.gateway.webhooks.secret import SecretWatch, secret_of
 from zmqim.gateway.webhooks.statuses import Statuses
 from zmqim.gateway.webhooks.transients import Transients
 from zmqim.ids import NodeName
@@ -47,6 +47,8 @@ class WebhookListener:
         name, address = settings.name, poster.address
         delivery = Delivery(name, address, poster.post, letters, self._port, context.logger)
         self._tasks.append(asyncio.create_task(delivery.watch_letters()))
+        secret = SecretWatch(settings, poster, self._port, context.logger)
+        self._tasks.append(asyncio.create_task(secret.run()))
         if settings.follows_logs:
             sharing = sharing_of(context.topology, name)
             partitions = context.topology.partitions

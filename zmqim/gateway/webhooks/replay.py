@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
+
 from zmqim.errors import UsageError
-from zmqim.gateway.webhooks.http_post import Poster, Taken
-from zmqim.gateway.webhooks.letters import Letter
+from zmqim.gateway.webhooks.batch import EncodedBatch
+from zmqim.gateway.webhooks.delivery import Post
+from zmqim.gateway.webhooks.http_post import Poster
+from zmqim.gateway.webhooks.letters import TAKEN_BY_ANOTHER, DeadLetters, letter_of
 from zmqim.gateway.webhooks.secret import secret_of
+from zmqim.limits import WEBHOOK_TIMEOUT_MS_MAX
 from zmqim.topology.values import Topology
 from zmqim.topology.webhook_settings import settings_of
 
@@ -25,12 +30,38 @@ def poster_of(topology: Topology, gateway: str, webhook: str) -> Poster:
     )
 
 
-async def replay(topology: Topology, gateway: str, letter: Letter) -> str:
-    """Post the event of a dead letter once. Return the reason why the application did not accept
-    it, or an empty string if it did."""
-    poster = poster_of(topology, gateway, letter.webhook)
+async def replay(topology: Topology, gateway: str, letters: DeadLetters, name: str) -> str:
+    """Call `post_letter` for a caller who waits no longer than the longest timeout of a webhook."""
+    poster = poster_of(topology, gateway, letters.folder.name)
     try:
-        verdict = await poster.post(letter.event, letter.content)
+        async with asyncio.timeout(WEBHOOK_TIMEOUT_MS_MAX / 1_000):
+            return await post_letter(poster.post, letters, name)
+    except TimeoutError:
+        return "the application needs more time: use `zmqim webhooks replay`"
     finally:
         await poster.close()
-    return "" if verdict.taken is Taken.YES else verdict.why
+
+
+async def post_letter(post: Post, letters: DeadLetters, name: str) -> str:
+    """Post a dead letter, in parts if needed. The letter keeps only the items that the application
+    did not accept. Return why the letter stays, or an empty string if it is dropped."""
+    lock = await asyncio.to_thread(letters.lock, name)
+    if lock is None:
+        return TAKEN_BY_ANOTHER
+    try:
+        letter = await asyncio.to_thread(letters.read, name)
+        batch = EncodedBatch(letter.event, letter.content, tries_each_uid=True)
+        try:
+            while batch.waiting:
+                batch.settle(await post(letter.event, batch.body_of(batch.part)))
+        finally:
+            left = batch.failed + batch.waiting
+            if not left:
+                await asyncio.to_thread(letters.drop, name)
+            elif (body := batch.body_of(left)) != letter.content:
+                why = batch.why or letter.why
+                rest = letter_of(letter.webhook, letter.event, why, letter.at, body)
+                await asyncio.to_thread(letters.replace, name, rest)
+        return batch.why
+    finally:
+        lock.release()

@@ -23,6 +23,7 @@ from typing import Final, Protocol
 from zmqim.bus.messages import OnlineSession
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import SessionChanged
+from zmqim.gateway.webhooks.batch import Batch
 from zmqim.gateway.webhooks.delivery import Delivery, Reporter
 from zmqim.gateway.webhooks.events import status_of, statuses_body
 from zmqim.limits import WEBHOOK_STATUSES_BATCH_MAX, WEBHOOK_STATUSES_MAX
@@ -98,14 +99,15 @@ class Statuses:
             batch.append(self._waiting.popleft())
         if not batch:
             return False
-        changes = [change for _, change in batch]
+        changes = Batch([change for _, change in batch])
         try:
-            is_accepted = await self._delivery.offer(USER_ONLINE, lambda: self._body_of(changes))
+            await self._delivery.offer(USER_ONLINE, changes, self._body_of)
         except DeadlinePassed:
-            self._waiting.extendleft(reversed(batch))
+            self._waiting.extendleft((now, change) for change in reversed(changes.waiting))
             return False
-        if not is_accepted:
-            self._port.count("webhook_statuses_dropped", len(batch))
+        finally:
+            if changes.failed:
+                self._port.count("webhook_statuses_dropped", len(changes.failed))
         return True
 
     async def _body_of(self, changes: Sequence[SessionChanged]) -> bytes:

@@ -14,7 +14,7 @@ import msgspec
 
 from zmqim.errors import ZmqimError
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.gateway.webhooks.letters import TAKEN_BY_ANOTHER, DeadLetters, all_letters
+from zmqim.gateway.webhooks.letters import DeadLetters, all_letters
 from zmqim.gateway.webhooks.replay import replay
 from zmqim.http_api.calls.dependencies import GivenPort
 from zmqim.http_api.calls.problems import Problem
@@ -108,18 +108,8 @@ async def replay_dead_letter(data: LetterRequest, port: GivenPort) -> LetterAnsw
         return msgspec.convert(answer, LetterAnswer)
     try:
         letters = await asyncio.to_thread(_folder_of, port, data)
-        lock = await asyncio.to_thread(letters.lock, data.name)
-        if lock is None:
-            return LetterAnswer(0, TAKEN_BY_ANOTHER)
-        try:
-            letter = await asyncio.to_thread(letters.read, data.name)
-            why = await replay(port.context.topology, port.name, letter)
-            if why:
-                return LetterAnswer(0, why)
-            await asyncio.to_thread(letters.drop, data.name)
-            return LetterAnswer(1)
-        finally:
-            lock.release()
+        why = await replay(port.context.topology, port.name, letters, data.name)
+        return LetterAnswer(0, why) if why else LetterAnswer(1)
     except ZmqimError as error:
         raise Problem(400, "bad_request", error.what, hint=error.hint) from error
 

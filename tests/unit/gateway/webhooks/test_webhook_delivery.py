@@ -217,17 +217,20 @@ class Picky(Told):
 def test_an_event_gives_way_when_only_it_is_refused_again(
     letters: DeadLetters,
 ) -> None:
-    async def both(told: Picky) -> list[bool]:
+    async def both(told: Picky) -> list[bytes]:
+        async def aside(event: str, body: bytes) -> None:
+            found.append(body)
+
+        found: list[bytes] = []
         deliver = told.delivery.deliver
-        return await asyncio.gather(
-            *[deliver("msg.notify", body, gives_way=True) for body in (b"bad", b"good")]
-        )
+        await asyncio.gather(*[deliver("msg.notify", one, aside=aside) for one in (b"bad", b"ok")])
+        return found
 
     told = Picky(letters, [])
-    assert asyncio.run(both(told)) == [False, True]
+    assert asyncio.run(both(told)) == [b"bad"]
     assert len(told.posts) == 3
     told.has_database = False
-    assert asyncio.run(both(told)) == [True, True]
+    assert asyncio.run(both(told)) == []
     assert len(letters.names()) == 2, "the application took nothing in all of the tries"
 
 
@@ -529,3 +532,13 @@ def test_statuses_that_are_not_accepted_are_dropped_and_counted(letters: DeadLet
     assert comings.told.counts["webhook_statuses_dropped"] == 2
     assert json.loads(statuses_body(["a"])) == ["a"]
     assert letters.names() == []
+
+
+def test_only_the_rest_of_split_statuses_waits_for_a_router(letters: DeadLetters) -> None:
+    comings = Comings(letters, [NEVER, YES, LATER])
+    for uid in ("ada", "bob"):
+        comings.statuses.add(SessionChanged(uid, 0, False, 7, 0, 0))
+    comings.told.on_pause = lambda: setattr(comings, "has_router", False)
+    comings.tell()
+    comings.has_router = True
+    assert comings.tell() == ["bob-0-0-7-0-0"]
