@@ -32,11 +32,14 @@ from zmqim.backup.folder import (
     StoredFile,
     StoredPartition,
     check_folder,
+    manifest_paths,
     manifests,
+    remove_rows,
     unfinished_backups,
     write_manifest,
 )
-from zmqim.backup.locks import Waiting, lock_for_backup, lock_storages
+from zmqim.backup.locks import Waiting, lock_files, lock_for_backup, lock_storages
+from zmqim.backup.owner import Owner, owner_of_backups
 from zmqim.backup.rows_file import Row, RowsWriter
 from zmqim.backup.segment_file import copy_segment
 from zmqim.errors import DamagedData, DeadlinePassed, NotRunning, UsageError, ZmqimError
@@ -47,7 +50,7 @@ from zmqim.ring.document import ring_of
 from zmqim.ring.partitions import ranges
 from zmqim.storage.segments.requested_check import HELD_QUESTION
 from zmqim.storage.snapshots.backup_choice import Held, choose_snapshots
-from zmqim.store.folder.files import create_folder
+from zmqim.store.folder.files import create_folder, disk_errors
 from zmqim.store.folder.identity import read_birth
 from zmqim.store.folder.names import SEGMENTS_NAME
 from zmqim.topology import Storage, Topology
@@ -97,13 +100,14 @@ def create_backup(
     """Make a backup of the running cluster in `folder`."""
     topology = running.topology()
     check_place(running, folder, topology)
+    owner, host = owner_of_backups(folder, running.folder), running.host or topology.cluster
     create_folder(folder)
-    with (
-        lock_for_backup(folder, running.host or topology.cluster, waiting),
-        lock_storages(running.folder, waiting),
-    ):
-        # `zmqim apply` may have changed the topology while this command waited.
-        return _Backup(running, running.topology(), folder, progress).make(with_key=with_key)
+    with lock_for_backup(folder, host, waiting):
+        owner.give(*lock_files(folder, host))
+        with lock_storages(running.folder, waiting):
+            # `zmqim apply` may have changed the topology while this command waited.
+            backup = _Backup(running, running.topology(), folder, progress, owner)
+            return backup.make(with_key=with_key)
 
 
 def check_place(running: Running, folder: Path, topology: Topology) -> None:
@@ -116,7 +120,7 @@ def check_place(running: Running, folder: Path, topology: Topology) -> None:
     if folder.exists() and not folder.is_dir():
         raise UsageError(f"{folder} is no folder.", hint="Name a folder for backups.")
     check_folder(folder)
-    if any(folder.glob("*" + SUFFIX)):
+    if manifest_paths(folder):
         for one in manifests(folder)[0][:1]:
             if one.cluster_id != topology.cluster_id.hex():
                 raise UsageError(
@@ -146,12 +150,13 @@ class _Backup:
     """One backup that is being made."""
 
     def __init__(
-        self, running: Running, topology: Topology, folder: Path, progress: Progress
+        self, running: Running, topology: Topology, folder: Path, progress: Progress, owner: Owner
     ) -> None:
         self._running = running
         self._topology = topology
         self._folder = folder
         self._progress = progress
+        self._owner = owner
         self._storages = storages_of(running, topology)
         ring = ring_of(topology)
         self._expected = {number for one in self._storages for number in ring.held_by(one)}
@@ -197,6 +202,7 @@ class _Backup:
             ]
             manifest = self._manifest(name, moment, partitions, with_key=with_key)
             write_manifest(self._folder, manifest)
+            self._owner.give(self._folder / (name + SUFFIX))
         except BaseException:
             # A manifest must never lose its rows.
             if name and not (self._folder / (name + SUFFIX)).exists():
@@ -280,11 +286,13 @@ class _Backup:
 
     def _remove_unfinished(self) -> None:
         for name in unfinished_backups(self._folder, self._running.host):
-            rmtree(self._folder / ROWS / name)
+            with disk_errors(self._folder / ROWS / name):
+                remove_rows(self._folder, name)
 
     def _write_rows(self, held: Held, number: int, name: str) -> StoredFile:
         for left in reversed(range(TRIES_MAX)):
             writer = RowsWriter(self._folder, name)
+            self._owner.give(self._folder / name)
             try:
                 for rows in self._rows(held, number):
                     writer.add(rows)
@@ -342,9 +350,12 @@ class _Backup:
             found = [path for path in sources if path.exists()]
             if not found and self._is_read(held.storage, place):
                 raise DamagedData(f"{sources[0]} is missing.", path=str(sources[0]), hint=_REPAIR)
+            create_folder(target.parent)
+            self._owner.give(target.parent)
             self._copy_any(found, target)
             self._copied += 1
             self._copied_bytes += target.stat().st_size
+        self._owner.give(target)
         name = f"{SEGMENTS}/{place}"
         return StoredFile(name, target.stat().st_size, segment["digest"])
 

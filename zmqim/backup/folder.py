@@ -11,6 +11,8 @@ backup uses its segments.
 Each host of a cluster makes its own backups, which may lack partitions that only other hosts
 have. So a restore puts together a `BackupSet`: one backup, and the missing partitions from other
 backups of the cluster.
+
+A NAS, a file manager or a sync tool may add its own files anywhere. They do not count.
 """
 
 from __future__ import annotations
@@ -23,6 +25,7 @@ from datetime import UTC, datetime, timedelta
 from hashlib import sha256
 from pathlib import Path
 from shlex import quote
+from shutil import rmtree
 from typing import Final, NamedTuple
 
 import msgspec
@@ -38,11 +41,21 @@ ROWS: Final = "rows"
 SEGMENTS: Final = "segments"
 LOG: Final = "log"
 LOCKS: Final = ".lock"
-_KNOWN: Final = frozenset((ROWS, SEGMENTS, LOG, "lost+found"))
+READERS_LOCK: Final = f"_readers{LOCKS}"
+"""The name of the readers' lock. No name of a host begins with an underscore."""
+PLAIN_NAME: Final = r"[a-z0-9][a-z0-9-]*"
+"""The name of a host or a cluster."""
+_KNOWN: Final = frozenset((ROWS, SEGMENTS, LOG))
+_LITTER: Final = re.compile(
+    r"[.@#$~].*|lost\+found|thumbs\.db|desktop\.ini|system volume information"
+    r"|network trash folder|temporary items",
+    re.IGNORECASE,
+)
+"""The names that file systems, file managers and sync tools put into every folder."""
 TIME_FORMAT: Final = "%Y-%m-%dT%H:%M:%SZ"
 TIME_LENGTH: Final = 15
 """Length of the time at the start of the names of backups and of log files."""
-NAME: Final = r"\d{8}-\d{6}(?:-(?P<host>.+))?"
+NAME: Final = r"\d{8}-\d{6}(?:-(?P<host>[a-z0-9-]+))?"
 """The name of a backup, and of a file of the archived log without its endings."""
 
 
@@ -141,9 +154,12 @@ class BackupSet(NamedTuple):
 
 
 def check_folder(folder: Path) -> None:
-    """Raise `UsageError` if the folder has anything but backups and `lost+found`."""
+    """Raise `UsageError` if the folder has somebody's files, and was never used for backups."""
     with disk_errors(folder):
         names = sorted(entry.name for entry in folder.iterdir()) if folder.exists() else []
+    if READERS_LOCK in names or manifest_paths(folder):
+        return
+    names = [name for name in names if not _LITTER.fullmatch(name)]
     endings = SUFFIX, LOCKS, SUFFIX + TEMPORARY_SUFFIX  # A crash can leave a temporary manifest.
     strange = [name for name in names if name not in _KNOWN and not name.endswith(endings)]
     if strange:
@@ -151,6 +167,40 @@ def check_folder(folder: Path) -> None:
             f"{folder} is no folder of backups: it has {', '.join(strange[:3])}.",
             hint="Name an empty folder, or one that `zmqim backup create` made.",
         )
+
+
+def own_files(folder: Path, name: str, suffix: str, start: bytes) -> list[Path]:
+    """Return the files with this suffix that zmqim wrote, in order.
+
+    A file counts if its name matches the pattern `name`. With another plain name, its content must
+    begin with the pattern `start`. So ``._NAME``, ``NAME (copy)`` and ``rsync.log`` do not count.
+    """
+    found = []
+    for path in sorted(folder.glob("*" + suffix)):
+        stem = path.name.removesuffix(suffix)
+        if re.fullmatch(name, stem):
+            found.append(path)
+        elif re.fullmatch(PLAIN_NAME, stem) and path.is_file():
+            with suppress(OSError), path.open("rb") as file:
+                if re.match(start, file.peek()):
+                    found.append(path)
+    return found
+
+
+def manifest_paths(folder: Path) -> list[Path]:
+    """Return the manifests in a folder."""
+    return own_files(folder, NAME, SUFFIX, rb'\{\s*"format"')
+
+
+def remove_rows(folder: Path, name: str) -> int:
+    """Remove the rows of a backup, and return their size. Files of other programs go too if this
+    user may remove them."""
+    size = 0
+    for path in list((folder / ROWS / name).glob("[0-9]*.rows")):
+        size += path.stat().st_size
+        path.unlink()
+    rmtree(folder / ROWS / name, ignore_errors=True)
+    return size
 
 
 def write_manifest(folder: Path, manifest: Manifest) -> None:
@@ -191,7 +241,7 @@ def manifests(folder: Path) -> tuple[list[Manifest], list[DamagedData]]:
 
     Raise `UsageError` if the folder has no backup.
     """
-    paths = sorted(folder.glob("*" + SUFFIX)) if folder.is_dir() else []
+    paths = manifest_paths(folder) if folder.is_dir() else []
     if not paths:
         unfinished = (folder / ROWS).is_dir() or (folder / SEGMENTS).is_dir()
         raise UsageError(
@@ -219,7 +269,7 @@ def unfinished_backups(folder: Path, host: str | None = None) -> list[str]:
         if (found := re.fullmatch(NAME, rows.name))
         and host in (None, found["host"] or "")
         and not (folder / (rows.name + SUFFIX)).exists()
-        and all(path.suffix == ".rows" for path in rows.iterdir())
+        and all(path.suffix == ".rows" or _LITTER.fullmatch(path.name) for path in rows.glob("*"))
     ]
 
 

@@ -16,7 +16,7 @@ control sockets, and a second such command is refused, whichever folder it names
 
 from __future__ import annotations
 
-import fcntl
+import re
 import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, suppress
@@ -24,8 +24,9 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from zmqim.backup.folder import LOCKS, LOG
-from zmqim.errors import AlreadyRunning, NotRunning
+from zmqim.backup.folder import LOCKS, LOG, PLAIN_NAME, READERS_LOCK
+from zmqim.backup.share_lock import share_lock
+from zmqim.errors import AlreadyRunning, DiskError, NotRunning
 from zmqim.node.folders import DataFolder
 from zmqim.store.folder.files import FileLock, disk_errors
 
@@ -34,8 +35,6 @@ WAIT_SECONDS_MAX: Final = 3_600
 _LOOK_SECONDS: Final = 0.2
 _GATE: Final = LOCKS
 """The name of the gate. Each host has a name, so no host has this lock."""
-_READERS: Final = f"_readers{LOCKS}"
-"""The name of the readers' lock. No name of a host begins with an underscore."""
 _FOLLOW: Final = "follow.lock"
 
 Waiting = Callable[[], None]
@@ -49,7 +48,7 @@ def lock_for_backup(folder: Path, host: str, waiting: Waiting) -> ExitStack:
     """
     with _awaited(folder, waiting, lambda: [folder / _GATE]):
         with disk_errors(folder), suppress(FileExistsError):
-            (folder / _READERS).touch(0o600, exist_ok=False)
+            (folder / READERS_LOCK).touch(0o600, exist_ok=False)
         try:
             return _locked(folder, [folder / f"{host}{LOCKS}"])
         except AlreadyRunning:
@@ -57,6 +56,11 @@ def lock_for_backup(folder: Path, host: str, waiting: Waiting) -> ExitStack:
                 f"This host already makes a backup in {folder}.",
                 hint="Wait for its end. `zmqim backup follow` also makes backups.",
             ) from None
+
+
+def lock_files(folder: Path, host: str) -> list[Path]:
+    """Return the files that `lock_for_backup` creates."""
+    return [folder / _GATE, folder / READERS_LOCK, folder / f"{host}{LOCKS}"]
 
 
 def lock_storages(data: DataFolder, waiting: Waiting) -> ExitStack:
@@ -82,7 +86,10 @@ def lock_for_removal(folder: Path, waiting: Waiting) -> ExitStack:
     def paths() -> Iterator[Path]:
         # A removal creates no lock, because it may run as another user than the backups.
         yield from folder.glob(_GATE)
-        yield from folder.glob(f"?*{LOCKS}")
+        yield from folder.glob(READERS_LOCK)
+        for path in folder.glob(f"*{LOCKS}"):
+            if re.fullmatch(PLAIN_NAME, path.stem) and path.is_file() and not path.stat().st_size:
+                yield path
 
     return _awaited(folder, waiting, paths)
 
@@ -91,7 +98,7 @@ def lock_for_reading(folders: Iterable[Path], waiting: Waiting) -> ExitStack:
     """Wait until no removal runs in these folders, and return locks that make removals wait."""
     with ExitStack() as held:
         for folder in folders:
-            held.enter_context(_retried(folder, waiting, partial(_shared, folder / _READERS)))
+            held.enter_context(_retried(folder, waiting, partial(_shared, folder / READERS_LOCK)))
         return held.pop_all()
 
 
@@ -145,17 +152,16 @@ def _locked(folder: Path, paths: Iterable[Path]) -> ExitStack:
     """Return all these locks, or raise `AlreadyRunning` and hold none."""
     with ExitStack() as held:
         for path in paths:
-            held.callback(FileLock(path, folder, create=path.name.endswith(LOCKS)).release)
+            if path.name.endswith(LOCKS):
+                held.enter_context(share_lock(path))
+            else:
+                held.callback(FileLock(path, folder, create=False).release)
         return held.pop_all()
 
 
 def _shared(path: Path) -> ExitStack:
     """Return a shared lock on the file. Raise `AlreadyRunning` if a removal has the lock."""
-    with ExitStack() as held:
-        try:
-            fcntl.flock(held.enter_context(path.open("rb")), fcntl.LOCK_SH | fcntl.LOCK_NB)
-        except BlockingIOError:
-            raise AlreadyRunning(f"{path} is locked.") from None
-        except OSError:
-            return ExitStack()  # A restore must also work from a copy without the file or locks.
-        return held.pop_all()
+    try:
+        return share_lock(path, is_shared=True)
+    except DiskError:
+        return ExitStack()  # A restore must also work from a copy without the file or locks.

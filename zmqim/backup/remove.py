@@ -8,26 +8,26 @@ from collections.abc import Collection, Sequence
 from contextlib import suppress
 from pathlib import Path
 from shlex import quote
-from shutil import rmtree
 from typing import Final, NamedTuple
 
 from zmqim.backup.folder import (
     LOG,
     NAME,
-    ROWS,
     SEGMENTS,
     SUFFIX,
     Manifest,
     latest_times_first,
     manifests,
     name_in,
+    remove_rows,
     unfinished_backups,
 )
 from zmqim.backup.locks import Waiting, lock_for_removal, lock_of_follower
 from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.log_file import LogFile
+from zmqim.backup.share_lock import share_lock
 from zmqim.errors import AlreadyRunning, DamagedData, TopologyError, UsageError
-from zmqim.store.folder.files import FileLock, disk_errors, sync_folder
+from zmqim.store.folder.files import disk_errors, sync_folder
 from zmqim.store.folder.names import TEMPORARY_SUFFIX
 from zmqim.topology import read_learned
 
@@ -113,14 +113,11 @@ def remove_backups(
                 (folder / (name + SUFFIX)).unlink()
             sync_folder(folder)
             size = _remove_unfinished_log(folder)
-            for path in folder.glob("*" + SUFFIX + TEMPORARY_SUFFIX):  # It can have the API key.
+            for path in folder.glob(f"[!.]*{SUFFIX}{TEMPORARY_SUFFIX}"):  # It can have the API key.
                 size += path.stat().st_size
                 path.unlink()
             for name in {*chosen, *unfinished_backups(folder)}:
-                rows = folder / ROWS / name
-                if rows.exists():
-                    size += sum(path.stat().st_size for path in rows.iterdir())
-                    rmtree(rows)
+                size += remove_rows(folder, name)
             if not left:
                 size += _remove_segments(folder, kept) + _remove_log(folder, kept)
     return Removed(chosen, size, left, of_gone_hosts(kept), in_doubt)
@@ -133,13 +130,9 @@ def _remove_unfinished_log(folder: Path) -> int:
     for path in (folder / LOG).glob("*"):
         found = re.fullmatch(NAME + r"\.log\.tmp", path.name)
         if found and (lock_path := lock_of_follower(folder, found["host"] or "")).exists():
-            with suppress(AlreadyRunning, FileNotFoundError):
-                lock = FileLock(lock_path, folder)
-                try:
-                    size += path.stat().st_size
-                    path.unlink()
-                finally:
-                    lock.release()
+            with suppress(AlreadyRunning, FileNotFoundError), share_lock(lock_path):
+                size += path.stat().st_size
+                path.unlink()
     return size
 
 
@@ -152,7 +145,7 @@ def _remove_segments(folder: Path, kept: Collection[Manifest]) -> int:
         for segment in partition.segments
     }
     size = 0
-    for path in (folder / SEGMENTS).glob("*/*"):
+    for path in (folder / SEGMENTS).glob("[0-9]*/*"):
         if path not in needed and re.fullmatch(_SEGMENT, path.name):
             size += path.stat().st_size
             path.unlink()

@@ -47,6 +47,8 @@ def copy_segment(source: Path, target: Path, progress: Callable[[int], None], ho
     create_folder(target.parent)
     temporary = target.with_name(f"{target.name}.{host}{TEMPORARY_SUFFIX}")
     try:
+        with disk_errors(target):
+            temporary.unlink(missing_ok=True)  # A killed run of another user may have left it.
         with opened(source) as old, disk_errors(target), open(temporary, "wb") as new:
             while part := _read_next(old, source):
                 new.write(part)

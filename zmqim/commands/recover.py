@@ -159,7 +159,7 @@ def _show(remains: Remains) -> None:
             state = "needs --force" if left.needs_force else "cannot be read"
             table.add_row(str(left.partition), "-", "-", "-", state)
     print_table(table)
-    print(f"Left here: {', '.join(storage.name for storage in remains.storages)}.")
+    print(f"Left here: {', '.join(one.name for one in remains.storages if one.has_data)}.")
     if remains.missing:
         print(f"Not here: {', '.join(remains.missing)}.")
     for fault in remains.faults:

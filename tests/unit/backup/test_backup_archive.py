@@ -117,7 +117,7 @@ def test_a_damaged_file_is_named_and_gives_no_wrong_entry(tmp_path: Path) -> Non
     old.archive(tmp_path, "1")
     end = talk(old)
     old.archive(tmp_path, "2")
-    path = tmp_path / "log" / "2.log"
+    path = (tmp_path / "log" / "2.log").rename(tmp_path / "log" / "20260101-040000.log")
     whole = path.read_bytes()
     path.write_bytes(whole[:20] + b"?" + whole[21:])
     (damage,) = check_log([tmp_path], lambda size: None)

@@ -169,6 +169,25 @@ def two_of_three(tmp_path: Path) -> Topology:
     return topology
 
 
+def test_a_storage_that_started_on_an_empty_disk_counts_as_lost(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    topology = two_of_three(tmp_path)
+    node = open_node(tmp_path / "storage-3", topology.cluster_id, os.urandom)
+    create_stores(tmp_path / "storage-3", node.node_uuid, topology, read_birth(tmp_path / NAME))
+    node.lock.release()
+    assert main(["recover", str(tmp_path / "new.toml"), "--data", str(tmp_path), "--dry-run"]) == 0
+    assert "Left here: storage-1, storage-2.\nNot here: storage-3." in capsys.readouterr().out
+
+
+@pytest.mark.needs_root
+def test_a_recovery_by_root_keeps_the_owner_of_the_data(tmp_path: Path) -> None:
+    two_of_three(tmp_path)
+    os.chown(tmp_path, 1_234, 1_234)
+    aside = recovered(tmp_path).aside
+    assert {path.stat().st_uid for path in (aside, *(tmp_path / NAME).rglob("*"))} == {1_234}
+
+
 def test_the_lost_storages_are_the_last_voters_and_not_the_first(tmp_path: Path) -> None:
     topology = two_of_three(tmp_path)
     shutil.rmtree(tmp_path / "storage-2")

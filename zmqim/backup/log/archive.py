@@ -22,13 +22,16 @@ from msgspec.structs import astuple
 
 from zmqim.backup.folder import (
     LOG,
+    NAME,
+    PLAIN_NAME,
     TIME_LENGTH,
     Manifest,
     Source,
     all_manifests,
     latest_times_first,
+    own_files,
 )
-from zmqim.backup.log.log_file import SUFFIX, UNTIL, LogFile, LogRange
+from zmqim.backup.log.log_file import MAGIC, SUFFIX, UNTIL, LogFile, LogRange
 from zmqim.backup.log.moment import text_of
 from zmqim.backup.rows_file import damaged_file
 from zmqim.errors import DamagedData, UsageError
@@ -342,7 +345,7 @@ def host_in(path: Path) -> str:
 
 def log_paths(folder: Path) -> list[Path]:
     """Return the files of the archived log in a folder of backups, the oldest first."""
-    return sorted((folder / LOG).glob("*" + SUFFIX))
+    return own_files(folder / LOG, f"{NAME}|{UNTIL}(-{PLAIN_NAME})?", SUFFIX, MAGIC)
 
 
 def unless_removed(path: Path) -> LogFile | None:

@@ -45,6 +45,8 @@ from zmqim.backup.log.log_file import (
     LogWriter,
     write_until,
 )
+from zmqim.backup.owner import owner_of_backups
+from zmqim.backup.share_lock import share_lock
 from zmqim.errors import (
     AlreadyRunning,
     DeadlinePassed,
@@ -62,7 +64,7 @@ from zmqim.storage.snapshots.log_source import (
     LOG_QUESTION,
     LogState,
 )
-from zmqim.store.folder.files import FileLock, create_folder
+from zmqim.store.folder.files import create_folder
 from zmqim.store.folder.names import TEMPORARY_SUFFIX
 
 FILE_BYTES_MAX: Final = 64_000_000
@@ -119,17 +121,19 @@ class Follower:
         check_place(self._running, folder, self._running.topology())
         lock_logs(self._running.folder).close()  # A refused command creates no folder.
         self._logs_lock = ExitStack()
+        self._owner = owner_of_backups(folder, self._running.folder)
         create_folder(folder / LOG)
         host = self._running.host
         self._ending = f"-{host}{SUFFIX}" if host else SUFFIX
         try:
-            self._lock = FileLock(lock_of_follower(folder, host), folder)
+            self._lock = share_lock(lock_of_follower(folder, host))
         except AlreadyRunning:
             raise AlreadyRunning(
                 f"`zmqim backup follow` already archives into {folder}.",
                 hint="One such command for each host is enough.",
             ) from None
-        for path in (folder / LOG).glob(f"*{self._ending}{TEMPORARY_SUFFIX}"):
+        self._owner.give(lock_of_follower(folder, host))
+        for path in (folder / LOG).glob(f"[!.]*{self._ending}{TEMPORARY_SUFFIX}"):
             if host_in(path.with_suffix("")) == host:  # The host "db" also matches "eu-db".
                 path.unlink()
         self._writer: LogWriter | None = None
@@ -248,7 +252,7 @@ class Follower:
         if self._writer is not None:
             self._writer.close()
         self._maker.shutdown()
-        self._lock.release()
+        self._lock.close()
         self._logs_lock.close()
 
     def _states(self) -> dict[int, Holders]:
@@ -369,9 +373,12 @@ class Follower:
         if self._writer is not None:
             size = self._writer.finish(self._info(self._written))
             name = self._writer.path.name
+            self._owner.give(self._writer.path)
             self._writer = None
         self._written = dict(self._read)
-        write_until(self._folder / LOG / (UNTIL + self._ending), self._info(self._written))
+        until = self._folder / LOG / (UNTIL + self._ending)
+        write_until(until, self._info(self._written))
+        self._owner.give(until)
         self._until_written = self._complete_until()
         self._end_at = time.monotonic() + self._file_seconds
         return name, size

@@ -13,6 +13,7 @@ Only ``until.log`` changes. It has no entries, and says up to which time the arc
 
 from __future__ import annotations
 
+import errno
 import os
 from collections.abc import Iterator
 from contextlib import suppress
@@ -24,7 +25,7 @@ import zstandard
 from xxhash import xxh3_64_digest
 
 from zmqim.backup.rows_file import opened
-from zmqim.errors import DamagedData
+from zmqim.errors import DamagedData, DiskError
 from zmqim.segments.layout import END, END_MAGIC
 from zmqim.store.folder.files import create_folder, disk_errors, sync_folder, write_file
 from zmqim.store.folder.names import TEMPORARY_SUFFIX
@@ -36,6 +37,8 @@ MAGIC: Final = b"zmqimlog"
 BLOCK_BYTES: Final = 256_000
 """Size of the entries of a partition at which a block ends."""
 LEVEL: Final = 3
+_NOT_REPLACED: Final = (errno.EEXIST, errno.EPERM)
+"""The errors of shares on which a renamed file cannot replace another file."""
 _HINT: Final = "`zmqim backup list` shows the moments that can be restored without this file."
 
 
@@ -147,8 +150,16 @@ class LogWriter:
 
 
 def write_until(path: Path, info: LogInfo) -> None:
-    """Replace the file without entries."""
-    write_file(path, MAGIC + _end_of(info, len(MAGIC)))
+    """Replace the file without entries. The archive is also valid without this file."""
+    content = MAGIC + _end_of(info, len(MAGIC))
+    try:
+        write_file(path, content)
+    except DiskError as error:
+        if getattr(error.__cause__, "errno", None) not in _NOT_REPLACED:
+            raise
+        with disk_errors(path):
+            path.unlink(missing_ok=True)
+        write_file(path, content)
 
 
 class LogFile:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import socket
 from typing import Final
 
+from zmqim.backup.owner import give_storages
 from zmqim.errors import AlreadyRunning, UsageError
 from zmqim.node.folders import DataFolder
 from zmqim.store.folder.identity import adopt_copy, read_birth
@@ -57,6 +58,7 @@ def adopt(data: DataFolder, *, is_forced: bool = False) -> str:
     if not is_forced:
         _check_original(data)
     adopt_copy(folders[0])
+    give_storages(data, [folders[0].name])
     return folders[0].name
 
 

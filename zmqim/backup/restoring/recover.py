@@ -20,6 +20,7 @@ from shutil import rmtree
 from typing import Final, NamedTuple
 
 from zmqim.backup.folder import FORMAT, TIME_FORMAT, Manifest, Source, StoredFile, StoredPartition
+from zmqim.backup.owner import give_storages
 from zmqim.backup.restoring.distribution import copies_of, whole_block
 from zmqim.backup.restoring.gaps import Lost
 from zmqim.backup.restoring.restore import Restored, move_unstarted, write_storages
@@ -66,7 +67,7 @@ class Remains(NamedTuple):
     storages: list[StoppedStorage]
     partitions: list[Left]
     missing: list[str]
-    """The storages of the cluster that are not here."""
+    """The storages of the cluster whose data is not here."""
     faults: list[str]
     is_majority: bool
     """True if every group has a majority of its replicas here, so that `zmqim up` can
@@ -137,7 +138,7 @@ def _compared(storages: list[StoppedStorage], faults: list[str]) -> Remains:
             end, name = LogPlace(0, 0, 0), ""  # The whole logs lack more than the damaged one.
         needs_force = not name and bool(held_back)
         partitions.append(Left(number, name, end, is_whole, needs_force))
-    names = {storage.name for storage in storages}
+    names = {storage.name for storage in storages if storage.has_data}
     return Remains(
         record,
         storages,
@@ -309,6 +310,7 @@ def _swap(remains: Remains, topology: Topology, data: DataFolder, aside: Path) -
         sync_folder(place)
         for name in sorted(names):
             (place / _NEW / name).rename(data.path / name)
+        give_storages(data, [*names, place.name])
         sync_folder(data.path)
         _replace_layout(topology, data)
         (place / _NEW).rmdir()

@@ -13,6 +13,7 @@ from shutil import rmtree
 from typing import Final, NamedTuple
 
 from zmqim.backup.folder import BackupSet, Source
+from zmqim.backup.owner import give_storages
 from zmqim.backup.restoring.agreement import Agreement
 from zmqim.backup.restoring.distribution import Distribution
 from zmqim.backup.restoring.gaps import Lost
@@ -186,4 +187,5 @@ def _move_in(found: BackupSet, topology: Topology, data: DataFolder) -> None:
             data.secrets.chmod(0o700)
         write_whole(data.api_key, found.main.api_key.encode() + b"\n")
     with disk_errors(data.path):
+        give_storages(data, [storage.name for storage in topology.storages])
         sync_folder(data.path)

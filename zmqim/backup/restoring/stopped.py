@@ -160,6 +160,11 @@ class StoppedStorage:
         self.faults += self._segments.faults.values()
 
     @property
+    def has_data(self) -> bool:
+        """False for a storage that started on an empty disk and has not got any replica yet."""
+        return bool(self.configs or self.ends or self.held_back)
+
+    @property
     def newest(self) -> int:
         """The latest stamp in all logs."""
         return max((end.hlc for end in self.ends.values()), default=0)

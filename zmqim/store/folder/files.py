@@ -43,6 +43,10 @@ def sync_folder(folder: Path) -> None:
     descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
     try:
         os.fsync(descriptor)
+    except OSError as error:
+        # Network shares may not have this call for folders.
+        if error.errno not in (errno.EINVAL, errno.EOPNOTSUPP, errno.ENOSYS):
+            raise
     finally:
         os.close(descriptor)
 
@@ -73,8 +77,8 @@ def write_file(path: Path, content: bytes) -> None:
             file.write(content)
             file.flush()
             os.fsync(file.fileno())
-            os.rename(temporary, path)
-            sync_folder(path.parent)
+        os.rename(temporary, path)  # An SMB share may refuse to rename an open file.
+        sync_folder(path.parent)
     except OSError as error:
         # A caller may retry under another name for as long as the disk is full.
         with suppress(OSError):
