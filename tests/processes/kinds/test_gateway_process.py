@@ -99,7 +99,8 @@ def test_clients_that_leave_in_the_same_moment_harm_nobody(cluster: RunningClust
 def test_a_client_that_never_reads_holds_nobody_back(cluster: RunningCluster) -> None:
     names = [fresh(name) for name in ("ada", "bob")]
     ada, slow = (Tcp(cluster).login(cluster, name) for name in names)
-    slow.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4_096)
+    # With a buffer below the announced window, TCP drops packets and repeats them ever later.
+    slow.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65_536)
     payload = b"x" * 30_000
     for seq in range(1, 201):
         ada.put(Send(seq, f"no-{seq}", names[1], 1, payload))
