@@ -14,6 +14,7 @@ from typing import Any
 from flask import Flask, abort, request, send_from_directory, session
 
 from zmqim.client import WEB, BlockingBackend
+from zmqim.errors import ZmqimError
 
 HERE = Path(__file__).parent
 API_KEY = os.environ["ZMQIM_API_KEY"].strip()
@@ -38,6 +39,12 @@ def me() -> str:
     if "uid" not in session:
         abort(401)
     return str(session["uid"])
+
+
+@app.errorhandler(ZmqimError)
+def problem(error: ZmqimError) -> Any:
+    """Tell the page why a call failed, for example a wrong API key. A real app only logs this."""
+    return {"problem": str(error)}, 502
 
 
 @app.get("/")
@@ -100,13 +107,13 @@ def conversations() -> Any:
 
 @app.get("/history/<int:kind>/<channel>")
 def history(kind: int, channel: str) -> Any:
-    """Return the newest messages of a person chat or of the lobby."""
+    """Return a page of a person chat or of the lobby: the newest, or from `?start=` downwards."""
     # zmqim lets everybody read a group, except removed members. So the backend checks the group.
     if kind != PERSON and channel != LOBBY:
         abort(403)
     return [
         {"seq": one.message_seq, "from": one.from_uid, "text": one.text}
-        for one in im.history(me(), channel, kind)
+        for one in im.history(me(), channel, kind, start=request.args.get("start", 0, int))
     ]
 
 

@@ -1,8 +1,13 @@
 // The page of the web chat: the SDK sends and receives, and the backend knows the rest.
 
+const at = (selector) => document.querySelector(selector);
+const tell = (text) => Object.assign(at("#problem"), { textContent: text, hidden: !text });
+
+addEventListener("unhandledrejection", ({ reason }) => tell(reason.message));
+if (!window.wk) tell("The SDK is missing. Run `npm install` in the folder of this example.");
+
 const { WKSDK, Channel, ConnectStatus, MessageText } = wk;
 const sdk = WKSDK.shared();
-const at = (selector) => document.querySelector(selector);
 
 // Text stays text, whatever a user writes.
 function element(tag, ...content) {
@@ -11,7 +16,10 @@ function element(tag, ...content) {
   return made;
 }
 
-let open = { id: "lobby", type: 2 };
+const LOBBY = { id: "lobby", type: 2 };
+const isSame = (one, other) => one.id === other.id && one.type === other.type;
+const lines = () => [...document.querySelectorAll("#messages p")];
+let open = LOBBY;
 
 async function call(method, path, body) {
   const answer = await fetch(path, {
@@ -19,7 +27,11 @@ async function call(method, path, body) {
     headers: body && { "content-type": "application/json" },
     body: body && JSON.stringify(body),
   });
-  if (!answer.ok) throw new Error(`${path}: ${answer.status}`);
+  if (!answer.ok) {
+    const { problem } = await answer.json().catch(() => ({}));
+    throw new Error(problem ?? `${path}: ${answer.status}`);
+  }
+  tell("");
   return answer.json();
 }
 
@@ -31,6 +43,8 @@ async function start() {
   at("#chat").hidden = !me.uid;
   if (!me.uid) return;
   at("#me").textContent = me.uid;
+  if (!me.address) throw new Error("The topology has no ws:// listener.");
+  at("#status").textContent = `connecting to ${me.address} …`;
   Object.assign(sdk.config, { uid: me.uid, token: me.token, addr: me.address });
   sdk.connect();
 }
@@ -52,7 +66,8 @@ at("#logout").addEventListener("click", async () => {
 sdk.connectManager.addConnectStatusListener(async (status) => {
   const isOnline = status === ConnectStatus.Connected;
   // After the server has ended or refused the login, the SDK does not connect again.
-  const away = sdk.connectManager.needReconnect ? "connecting …" : "logged out elsewhere";
+  const { needReconnect } = sdk.connectManager;
+  const away = needReconnect ? `connecting to ${sdk.config.addr} …` : "logged out elsewhere";
   at("#status").textContent = isOnline ? "online" : away;
   if (isOnline) await show(open); // Messages of the time without a connection are in the history.
 });
@@ -68,7 +83,7 @@ sdk.chatManager.addMessageListener(async (message) => {
   const isOpen = channelID === open.id && channelType === open.type;
   const text = message.content.text ?? "(not a text)";
   const { clientSeq, fromUID: from, messageSeq: seq } = message;
-  if (isOpen) add({ seq, from, text, clientSeq });
+  if (isOpen) add({ seq, from, text, clientSeq })?.scrollIntoView();
   if (!seq) return; // Our own message, which is just being sent.
   if (isOpen) await markRead();
   await list();
@@ -98,25 +113,43 @@ at("#find").addEventListener("submit", async (event) => {
 });
 
 async function show(channel) {
-  if (channel !== open) at("#messages").replaceChildren();
+  if (channel !== open) lines().forEach((line) => line.remove());
   open = channel;
-  const messages = await call("GET", `history/${open.type}/${encodeURIComponent(open.id)}`);
-  if (channel !== open) return; // The user has opened another one meanwhile.
-  messages.forEach(add);
+  at("#older").hidden = true;
+  const messages = await load(0);
+  if (!messages) return;
+  // After a long time without a connection, a gap would follow the older lines.
+  for (const line of lines()) if (Number(line.dataset.seq) < messages[0]?.seq) line.remove();
+  lines().at(-1)?.scrollIntoView();
   await markRead();
   await list();
+}
+
+at("#older").addEventListener("click", async () => {
+  const [oldest] = lines();
+  if (await load(oldest.dataset.seq - 1)) oldest.scrollIntoView();
+});
+
+// Shows and returns a page of history, from the number `start` downwards. 0 means the newest.
+async function load(start) {
+  const channel = open;
+  const path = `history/${open.type}/${encodeURIComponent(open.id)}?start=${start}`;
+  const messages = await call("GET", path);
+  if (channel !== open) return null; // The user has opened another one meanwhile.
+  messages.forEach(add);
+  at("#older").hidden = messages.length === 0 || messages[0].seq === 1;
+  return messages;
 }
 
 // Shows a message in its place, once: the history and the connection may both bring it. A message
 // of our own has no number `seq` until it is stored.
 function add({ seq, from, text, clientSeq = "" }) {
-  if (seq && at(`[data-seq="${seq}"]`)) return;
+  if (seq && at(`[data-seq="${seq}"]`)) return null;
   const line = element("p", element("small", from), text);
   Object.assign(line.dataset, { seq: seq || Infinity, client: clientSeq });
   line.classList.toggle("mine", from === sdk.config.uid);
-  const lines = at("#messages");
-  lines.insertBefore(line, [...lines.children].find((one) => Number(one.dataset.seq) > seq) ?? null);
-  line.scrollIntoView();
+  const next = lines().find((one) => Number(one.dataset.seq) > (seq || Infinity));
+  return at("#messages").insertBefore(line, next ?? null);
 }
 
 const markRead = () => call("POST", `read/${open.type}/${encodeURIComponent(open.id)}`);
@@ -128,7 +161,10 @@ async function list() {
   const number = ++listsAsked;
   const rows = await call("GET", "conversations");
   if (number !== listsAsked) return; // A later call brings a newer list.
-  if (!rows.some((row) => row.id === open.id)) rows.unshift({ ...open, unread: 0, last: "" });
+  // zmqim lists only conversations that have a message.
+  for (const one of [LOBBY, open]) {
+    if (!rows.some((row) => isSame(row, one))) rows.unshift({ ...one, unread: 0, last: "" });
+  }
   const content = JSON.stringify([rows, open]);
   if (content === listShown) return; // New buttons would lose a click that has just begun.
   listShown = content;
@@ -136,7 +172,7 @@ async function list() {
     ...rows.map((row) => {
       const name = element("div", element("span", row.id), element("small", row.last));
       const button = element("button", name, ...(row.unread ? [element("b", row.unread)] : []));
-      if (row.id === open.id) button.setAttribute("aria-current", "true");
+      if (isSame(row, open)) button.setAttribute("aria-current", "true");
       button.addEventListener("click", () => show({ id: row.id, type: row.type }));
       return button;
     }),

@@ -70,6 +70,19 @@ def test_two_people_chat_after_one_click_and_a_reload_keeps_everything(
     assert (me(alice), me(bob)) == names
 
 
+@pytest.mark.parametrize("browser", ["Chrome", "Safari"])
+def test_the_enter_of_an_input_method_sends_nothing(people, browser):
+    alice, bob = people
+    alice.write("#text", browser)
+    alice.call("Input.imeSetComposition", text="ni", selectionStart=2, selectionEnd=2)
+    if browser == "Safari":  # It reports the key after the composition.
+        alice.call("Input.insertText", text="ni")
+    alice.call("Input.dispatchKeyEvent", type="rawKeyDown", key="Enter", windowsVirtualKeyCode=229)
+    alice.call("Input.insertText", text="hao" if browser == "Safari" else "nihao")
+    alice.press("Enter")
+    wait_texts(bob, [f"{browser}nihao"])
+
+
 def test_a_dead_gateway_loses_no_message(
     cluster: RunningCluster, people: tuple[Page, Page]
 ) -> None:

@@ -51,13 +51,15 @@ class Tab:
     def __init__(self, cluster: RunningCluster, page: Page) -> None:
         self.cluster = cluster
         self.page = page
-        self.uid = f"user-{secrets.token_hex(4)}"
+        self.uid = f"demo-{secrets.token_hex(4)}"
         page.call("Page.addScriptToEvaluateOnNewDocument", source=DELAYS)
 
     def chat(self) -> Page:
         """Open the chat with Zoe, and wait until the page has read everything."""
-        self.receive("Zoe", "hello", red_dot=0)
-        self.page.go(f"{self.cluster.http}/chat/#key={self.cluster.api_key}&as={self.uid}&with=Zoe")
+        self.receive("demo-zoe", "hello", red_dot=0)
+        self.page.go(
+            f"{self.cluster.http}/chat/#key={self.cluster.api_key}&as={self.uid}&with=demo-zoe"
+        )
         self.page.wait_text("hello", "#messages")
         self.page.wait("asked.filter(path => path === '/conversation/sync').length === 2")
         self.settle()
@@ -133,7 +135,7 @@ def test_a_picture_goes_to_the_conversation_in_which_it_was_chosen(tab: Tab) -> 
     page.click("text=Yan")
     tab.release()
     assert page.run("document.querySelector('.message img') === null")
-    page.click("text=Zoe")
+    page.click("text=demo-zoe")
     page.wait("document.querySelector('.message.sent img') !== null")
 
 
@@ -147,7 +149,7 @@ def test_the_next_person_gets_no_message_and_no_draft_of_the_last_one(tab: Tab) 
     page.wait("held.length === 1")
     page.run("addEventListener('beforeunload', () => held.shift()())")
     tab.uid += "-next"
-    tab.receive("Zoe", "welcome")
+    tab.receive("demo-zoe", "welcome")
     page.click("#me")
     page.run(f"document.querySelector('#your-name').value = {tab.uid!r}")
     page.press("Enter")
@@ -157,13 +159,13 @@ def test_the_next_person_gets_no_message_and_no_draft_of_the_last_one(tab: Tab) 
 
 def test_a_reconnect_during_paging_leaves_no_gap(tab: Tab) -> None:
     for number in range(41):
-        tab.receive("Zoe", str(number))
+        tab.receive("demo-zoe", str(number))
     page = tab.chat()
     tab.hold("messagesync")
     page.run("document.querySelector('#scroll').scrollTop = 0")
     tab.wait_held()
     tab.log_out()
-    tab.receive("Zoe", "missed")
+    tab.receive("demo-zoe", "missed")
     tab.log_in()
     page.wait_text("missed", "#conversations")
     tab.release()
@@ -176,7 +178,7 @@ def test_history_from_before_a_reconnect_is_read_again(tab: Tab) -> None:
     tab.hold("messagesync")
     page.click("text=Yan")
     tab.wait_held()
-    page.click("text=Zoe")
+    page.click("text=demo-zoe")
     tab.log_out()
     tab.receive("Yan", "missed")
     tab.log_in()
@@ -188,14 +190,14 @@ def test_history_from_before_a_reconnect_is_read_again(tab: Tab) -> None:
 
 def test_a_conversation_is_read_only_when_its_messages_are_shown(tab: Tab) -> None:
     tab.receive("Yan", "hi")
-    tab.receive("Zoe", "line\n" * 100, red_dot=0)
+    tab.receive("demo-zoe", "line\n" * 100, red_dot=0)
     page = tab.chat()
     tab.hold("messagesync")
     page.click("text=Yan")
     tab.wait_held()
-    page.click("text=Zoe")
+    page.click("text=demo-zoe")
     page.run("document.querySelector('#scroll').scrollTop = 0")
-    tab.receive("Zoe", "below the window")
+    tab.receive("demo-zoe", "below the window")
     page.wait_text("below the window", "#messages")
     tab.release()
     assert page.run("document.querySelector('#scroll').scrollTop") == 0
@@ -223,7 +225,7 @@ def test_a_late_acknowledgement_puts_the_message_in_its_place(tab: Tab) -> None:
     tab.hold("messageSeq")
     page.click("#send")
     tab.wait_held()
-    tab.receive("Zoe", "answer")
+    tab.receive("demo-zoe", "answer")
     page.wait_text("answer", "#messages")
     tab.release()
     assert page.run(TEXTS) == ["hello", "question", "answer"]
@@ -255,9 +257,9 @@ def test_a_late_group_does_not_replace_the_conversation_opened_meanwhile(tab: Ta
 
 
 def test_a_double_click_removes_one_refused_message(tab: Tab) -> None:
-    tab.receive("Zoe", "line\n" * 100)
+    tab.receive("demo-zoe", "line\n" * 100)
     page = tab.chat()
-    tab.post("/channel/blacklist_add", channel_id="Zoe", channel_type=1, uids=[tab.uid])
+    tab.post("/channel/blacklist_add", channel_id="demo-zoe", channel_type=1, uids=[tab.uid])
     for text in ("one", "two"):
         tab.say(text)
     page.wait("document.querySelectorAll('.failed').length === 2")

@@ -20,6 +20,7 @@ from helpers.real.running_cluster import RunningCluster, wait_for
 from helpers.repository import ROOT, TESTS
 
 from tools.ports import free_port, free_ports
+from zmqim.client import BlockingBackend
 
 EXAMPLE = ROOT / "examples" / "web-chat"
 MODULES = TESTS / "clients" / "node_modules"
@@ -148,3 +149,24 @@ def test_a_tab_says_that_another_tab_logged_out(web_chat: WebChat, chromium: Chr
     first.click("#logout")
     second.wait("wk.WKSDK.shared().connectManager.status === wk.ConnectStatus.Disconnect")
     assert second.run("document.querySelector('#status').textContent") == "logged out elsewhere"
+
+
+@pytest.mark.needs_chromium
+@pytest.mark.needs_node
+def test_the_empty_lobby_stays_and_older_history_loads(web_chat, chromium):
+    texts = [str(number) for number in range(103)]
+    backend = BlockingBackend(web_chat.cluster.http, web_chat.cluster.api_key)
+    for text in texts:
+        backend.send("bob", "ada", text)
+    page = web_chat.page(chromium, "127.0.0.1")
+    log_in(page, "Ada")
+    page.click("text=bob")
+    page.wait_text("bob", "#list [aria-current]")
+    page.wait_text("lobby", "#list")
+    for count in (50, 100):
+        wait_messages(page, *texts[-count:])
+        page.click("#older")
+    wait_messages(page, *texts)
+    assert page.run("document.querySelector('#older').hidden")
+    page.run("void call('GET', 'history/1/a%23b')")
+    page.wait_text("a#b", "#problem")

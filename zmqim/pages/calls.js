@@ -7,12 +7,19 @@ import { textsOf } from "./words.js";
 
 const say = textsOf({
   unreachable: ["The gateway of this page does not answer ({why})", "此页面的网关没有响应（{why}）"],
+  notTheApi: [
+    "Another server than zmqim answered {path}, with status {status}. Let your proxy pass all paths on to the gateway.",
+    "响应 {path} 的不是 zmqim，状态码为 {status}。请让代理把所有路径转发给网关。",
+  ],
+  impossibleKey: ["An API key cannot have such characters.", "API 密钥不能包含这些字符。"],
 });
 
 /** The address of the API. The pages can also lie below a path of a reverse proxy. */
 export const API = new URL(".", import.meta.url);
 const CALLS_MAX = 200;
 const SECONDS_MAX = 20;
+/** No answer, or what a gateway or its proxy answers during an outage. */
+const AWAY = [0, 502, 503, 504];
 const KEY = "api-key";
 
 /** The last calls, oldest first: { method, path, body, status, answer, ms }. Body and answer are the
@@ -22,25 +29,31 @@ export const calls = [];
 export const callEvents = new EventTarget();
 let askForKey = null;
 
-const given = new URLSearchParams(location.hash.slice(1));
-if (given.has("key")) {
+takeKey();
+// If a link differs from the address of this tab only after the #, the browser loads nothing.
+addEventListener("hashchange", () => takeKey() && location.reload());
+
+/** Move the key out of the address. Return true if the address had one. */
+function takeKey() {
+  const given = new URLSearchParams(location.hash.slice(1));
+  if (!given.has("key")) return false;
   sessionStorage.setItem(KEY, given.get("key"));
   given.delete("key");
   const rest = given.toString();
   history.replaceState(null, "", location.pathname + location.search + (rest && `#${rest}`));
+  return true;
 }
 
 /** A refusal of the API, or a gateway that cannot be reached (`status` 0). */
 export class Refusal extends Error {
-  constructor(status, { msg, code = "", hint = "", reason = 0 }) {
+  constructor(status, { message, msg = message, code = "", hint = "", reason = 0 }) {
     super(msg);
     Object.assign(this, { status, code, hint, reason });
   }
 }
 
 /** True if the cluster could not answer a call, but may do so soon. */
-export const isAway = (error) =>
-  error instanceof Refusal && (error.status === 0 || error.status === 503);
+export const isAway = (error) => error instanceof Refusal && AWAY.includes(error.status);
 
 export const currentKey = () => sessionStorage.getItem(KEY) ?? "";
 export const keepKey = (key) => sessionStorage.setItem(KEY, key);
@@ -73,6 +86,8 @@ export async function call(path, body = null) {
 
 /** The same with a given key, and without asking for another one. */
 export async function callOnce(path, body, key) {
+  // `fetch` would refuse such a header with the same error as for a gateway that is down.
+  if (/[^ -\xff]/.test(key)) throw new Refusal(401, { msg: say("impossibleKey"), code: "no_key" });
   const method = body === null ? "GET" : "POST";
   const made = { method, path, body: body && JSON.stringify(body), status: 0, answer: "", ms: 0 };
   const began = performance.now();
@@ -93,7 +108,12 @@ export async function callOnce(path, body, key) {
     made.ms = Math.round(performance.now() - began);
     record(made);
   }
-  const found = isJson ? JSON.parse(made.answer) : made.answer;
-  if (made.status >= 400) throw new Refusal(made.status, isJson ? found : { msg: made.answer });
+  const { status } = made;
+  if (!isJson) {
+    const text = AWAY.includes(status) ? "unreachable" : "notTheApi";
+    throw new Refusal(status, { msg: say(text, { path, status, why: status }) });
+  }
+  const found = JSON.parse(made.answer);
+  if (status >= 400) throw new Refusal(status, found);
   return found;
 }

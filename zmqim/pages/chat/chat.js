@@ -1,6 +1,6 @@
 // The chat page: it connects its parts, and decides what is open and what is read.
 
-import { currentKey } from "../calls.js";
+import { callOnce, currentKey, forgetKey } from "../calls.js";
 import { element, icon, toast } from "../elements.js";
 import "../frame.js";
 import "../login.js";
@@ -16,10 +16,12 @@ import { askPeople, askPerson } from "./dialogs.js";
 import { face, listed, nameOf, newGroupId } from "./faces.js";
 import { drawMessages } from "./message_list.js";
 import { Outbox } from "./outbox.js";
-import { ASSISTANT, become, freeName, personHere, randomDigits } from "./person.js";
+import {
+  ASSISTANT, become, freeName, isDemo, linkedUid, personHere, randomDigits,
+} from "./person.js";
 import { picturePayload } from "./pictures.js";
 import {
-  addPeople, conversationsOf, GROUP, historyOf, markRead, PERSON, sendAs, socketAddress,
+  addPeople, conversationsOf, GROUP, historyOf, markRead, PERSON, sendAs, socketAddress, WrongSetup,
 } from "./server.js";
 import { say } from "./texts.js";
 
@@ -27,8 +29,11 @@ const BANNED = 19;
 const COMMAND = 99;
 const GROUP_CREATED = 1001;
 const PEOPLE_ADDED = 1002;
+const INPUT_METHOD_KEY = 229;
 const TYPING_PAUSE_MS = 3_000;
 const LOST_SHOWN_AFTER_MS = 1_000;
+/** After so many sockets that a ready cluster did not get, the page blames the address. */
+const ATTEMPTS_MAX = 2;
 const NEAR_PX = 80;
 const WIDE = matchMedia("(min-width: 1200px)");
 const PHONE = matchMedia("(max-width: 719px)");
@@ -48,22 +53,14 @@ for (const [name, drawing] of Object.entries({
 const wishes = new URLSearchParams(location.hash.slice(1));
 history.replaceState(null, "", location.pathname);
 // Calls that nobody waits for end here if they fail.
-addEventListener("unhandledrejection", ({ reason }) => tellProblem(reason));
-const person = await personHere(wishes.get("as")).catch((error) => {
-  tellProblem(error);
-  throw error;
-});
+addEventListener("unhandledrejection", ({ reason }) => page.hidden || tellProblem(reason));
+const person = await personHere(wishes.get("as")).catch(giveUp);
 const me = person.uid;
 const conversations = new Conversations();
 let lastAddress = "";
-const connection = new Connection(person, async () => {
-  // While a gateway is away, the page tries the address that it knows.
-  lastAddress = await socketAddress(me).catch((error) => {
-    if (!lastAddress) throw error;
-    return lastAddress;
-  });
-  return lastAddress;
-});
+let attempts = 0;
+let wrongSetup = "";
+const connection = new Connection(person, nextAddress);
 const outbox = new Outbox(connection, conversations, outcome);
 let open = null;
 let drawing = 0;
@@ -73,6 +70,50 @@ let unseen = 0;
 
 part("me").append(face({ type: PERSON, id: me }), element("strong", { class: "truncate" }, me));
 part("me").setAttribute("aria-label", `${me}: ${say("changePerson")}`);
+
+// ---- a wrong set-up ------------------------------------------------------------------------------
+
+/** Return the address for the next attempt to connect, and show what is wrong with the set-up. */
+async function nextAddress() {
+  let found = "";
+  try {
+    lastAddress = await socketAddress(me);
+    if (!connection.hasOpened && ++attempts > ATTEMPTS_MAX) {
+      await callOnce("/readyz", null, "");
+      found = say("noSocket", { address: lastAddress });
+    }
+  } catch (error) {
+    attempts = 0;
+    if (error instanceof WrongSetup) found = error.message;
+    // While a gateway is away, the page tries the address that it knows.
+    if (!lastAddress) throw error;
+  } finally {
+    if (found !== wrongSetup) {
+      wrongSetup = found;
+      showLost();
+    }
+  }
+  return lastAddress;
+}
+
+/** Replace the chat by the reason why it cannot start, for example a key with too few scopes. */
+function giveUp(error) {
+  const onclick = () => {
+    forgetKey();
+    location.reload();
+  };
+  const reason = element(
+    "section",
+    { class: "card stack", role: "alert" },
+    element("h1", {}, say("cannotStart")),
+    element("p", {}, error.message),
+    element("p", { class: "hint" }, error.hint),
+    element("p", {}, element("button", { class: "button", onclick }, say("otherKey"))),
+  );
+  page.hidden = true;
+  page.after(element("main", { class: "main" }, reason));
+  throw error;
+}
 
 // ---- what arrives --------------------------------------------------------------------------------
 
@@ -248,14 +289,19 @@ function showConnection() {
     bar.hidden = true;
   } else if (state === "ended") {
     const logIn = element("button", { class: "button small", onclick: logInHere }, say("logInHere"));
-    bar.replaceChildren(say(connection.reason === BANNED ? "banned" : "elsewhere", { name: me }), logIn);
+    const why = connection.refusal;
+    let text = why ? "loginRefused" : "elsewhere";
+    if (connection.reason === BANNED) text = "banned";
+    bar.replaceChildren(say(text, { name: me, why }), logIn);
     bar.hidden = false;
   } else if (bar.hidden) {
-    lostTimer = setTimeout(() => {
-      bar.replaceChildren(say("lost"));
-      bar.hidden = false;
-    }, LOST_SHOWN_AFTER_MS);
+    lostTimer = setTimeout(showLost, LOST_SHOWN_AFTER_MS);
   }
+}
+
+function showLost() {
+  part("connection").replaceChildren(wrongSetup || say("lost"));
+  part("connection").hidden = false;
 }
 
 async function logInHere() {
@@ -339,11 +385,14 @@ function tellProblem(error) {
   toast(error.message, "bad");
 }
 
+/** True if a key belongs to an input method, such as the Enter that confirms a Chinese word. Safari
+ * reports this key after the composition has ended, so only the key code tells. */
+const isComposing = (event) => event.isComposing || event.keyCode === INPUT_METHOD_KEY;
+
 part("composer").addEventListener("submit", sendText);
 part("text").addEventListener("input", tellTyping);
 part("text").addEventListener("keydown", (event) => {
-  // Enter also ends the input of a Chinese word.
-  if (event.key === "Enter" && !event.shiftKey && !event.isComposing) sendText(event);
+  if (event.key === "Enter" && !event.shiftKey && !isComposing(event)) sendText(event);
 });
 part("text").addEventListener("paste", (event) => {
   const file = [...event.clipboardData.files].find(({ type }) => type.startsWith("image/"));
@@ -411,7 +460,10 @@ async function tellAdded(group, people, uids, type) {
 }
 
 const knownPeople = () =>
-  conversations.listed(null).filter(({ type, id }) => type === PERSON && id !== ASSISTANT).map(({ id }) => id);
+  conversations
+    .listed(null)
+    .filter(({ type, id }) => type === PERSON && isDemo(id) && id !== ASSISTANT)
+    .map(({ id }) => id);
 
 part("second-person").addEventListener("click", async () => {
   const tab = window.open("about:blank"); // Now, because browsers allow it only during a click.
@@ -445,13 +497,13 @@ WIDE.addEventListener("change", showCallsIfWide);
 showCallsIfWide();
 addEventListener("keydown", (event) => {
   const isAbove = !WIDE.matches && !callsPanel.hidden && !document.querySelector("dialog[open]");
-  if (event.key === "Escape" && isAbove) changeCalls(false);
+  if (event.key === "Escape" && isAbove && !isComposing(event)) changeCalls(false);
 });
 
 // ---- the first view ------------------------------------------------------------------------------
 
 page.inert = false; // Nobody could click before everything here was ready.
-await refresh();
+await refresh().catch(giveUp);
 assistant.resume(me)?.catch(tellProblem);
 if (!open) await chooseFirst();
 
@@ -459,7 +511,7 @@ async function chooseFirst() {
   const before = JSON.parse(sessionStorage.getItem("open") ?? "null");
   const partner = wishes.get("with");
   const [newest] = conversations.listed(null);
-  if (partner) await choose(conversations.at({ type: PERSON, id: partner }));
+  if (partner) await choose(conversations.at({ type: PERSON, id: await linkedUid(partner) }));
   else if (before) await choose(conversations.at(before), { focus: false });
   else if (!newest) {
     await choose(conversations.at({ type: PERSON, id: ASSISTANT }));

@@ -28,6 +28,10 @@ export class Connection extends EventTarget {
   state = "connecting";
   /** The reason code with which the server ended or refused the login. */
   reason = 0;
+  /** The words with which the server refused the login, if it did. */
+  refusal = "";
+  /** True once a socket has opened. From then on the address is known to be right. */
+  hasOpened = false;
   #person;
   #address;
   #socket = null;
@@ -84,11 +88,12 @@ export class Connection extends EventTarget {
   }
 
   async #logIn() {
+    this.hasOpened = true;
     const { uid, token, device } = this.#person;
     try {
       await this.request("connect", { uid, token, deviceId: device, deviceFlag: 1 });
     } catch (error) {
-      if (error instanceof RequestRefused) this.#end(error.code);
+      if (error instanceof RequestRefused) this.#end(error.code, error.message);
       return;
     }
     this.#pause = PAUSE_MS;
@@ -139,7 +144,8 @@ export class Connection extends EventTarget {
     this.#pause = Math.min(2 * this.#pause, PAUSE_MS_MAX);
   }
 
-  #end(reason) {
+  #end(reason, refusal = "") {
+    this.refusal = refusal;
     this.reason = reason;
     this.#change("ended");
     this.#drop();

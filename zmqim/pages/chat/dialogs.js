@@ -1,7 +1,7 @@
 // The dialogs of the chat: a new chat or group, more people for a group, and another person.
 
 import { element } from "../elements.js";
-import { isName } from "./person.js";
+import { demoUid, isName } from "./person.js";
 import { listed } from "./faces.js";
 import { say } from "./texts.js";
 
@@ -10,7 +10,8 @@ import { say } from "./texts.js";
 export function askPeople({ title, button, known, withGroup = true }) {
   const people = element("input", { id: "people", required: true, list: "known", autocomplete: "off" });
   const name = element("input", { id: "group-name", autocomplete: "off", maxlength: 60 });
-  const names = () => [...new Set(people.value.split(/[,，、;\n]/).map((one) => one.trim()).filter(Boolean))];
+  const typed = () => people.value.split(/[,，、;\n]/).map((one) => one.trim()).filter(Boolean);
+  const names = () => [...new Set(typed().map(demoUid))];
   const group = field("group-name", "groupName", name);
   group.hidden = true;
   people.addEventListener("input", () => {
@@ -45,7 +46,7 @@ export function askPerson(me, known) {
     read() {
       const found = name.value.trim();
       if (!isName(found)) throw new Error(say("wrongName", { name: found }));
-      return found;
+      return found === me ? me : demoUid(found);
     },
   });
 }

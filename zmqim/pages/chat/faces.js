@@ -1,7 +1,7 @@
 // Names and faces of people and groups, and how a list changes on the page.
 
 import { element } from "../elements.js";
-import { ASSISTANT, randomDigits } from "./person.js";
+import { ASSISTANT, randomDigits, withoutDemo } from "./person.js";
 import { GROUP } from "./server.js";
 import { say } from "./texts.js";
 
@@ -20,7 +20,7 @@ export function nameOf({ type, id }) {
 
 /** Return a round picture with the first letter of a name. */
 export function face(channel) {
-  const name = nameOf(channel);
+  const name = withoutDemo(nameOf(channel));
   const sum = [...channel.id].reduce((total, sign) => (31 * total + sign.codePointAt(0)) % 9973, 0);
   const kind = `face ${channel.type === GROUP ? "group" : ""} colour-${(sum % COLOURS) + 1}`;
   return element("span", { class: kind, "aria-hidden": "true" }, [...name][0].toUpperCase());

@@ -2,23 +2,42 @@
 //
 // A chat server knows only uids. An app would keep names and pictures in its own database. This
 // page has none, so the uid is the name.
+//
+// The cluster may have real users. A login as one of them would replace their token and read their
+// messages. So the uids of this page begin with "demo-".
 
-import { register, whoIsOnline } from "./server.js";
+import { isKnown, register, whoIsOnline } from "./server.js";
 
-const NAMES = ["Alice", "Bob", "Carol", "David", "Emma", "Frank", "Grace", "Henry", "Iris", "Jack"];
-export const ASSISTANT = "Assistant";
+const DEMO = "demo-";
+export const isDemo = (uid) => uid.startsWith(DEMO);
+export const withoutDemo = (uid) => (isDemo(uid) && uid.slice(DEMO.length)) || uid;
+/** Return the uid for a name that somebody typed: Zoe is demo-zoe. */
+export const demoUid = (name) => (isDemo(name) ? name : DEMO + withoutDemo(name.toLowerCase()));
+
+const NAMES = ["alice", "bob", "carol", "david", "emma", "frank", "grace", "henry"].map(demoUid);
+export const ASSISTANT = demoUid("assistant");
+
+/** Return the uid for a name in the address, as in #as=zoe. The name stays as it is only if the
+ * cluster did not know it when this tab first asked. */
+export async function linkedUid(name) {
+  if (isDemo(name) || sessionStorage.getItem(`unused ${name}`)) return name;
+  if (await isKnown(name)) return demoUid(name);
+  sessionStorage.setItem(`unused ${name}`, "yes");
+  return name;
+}
 
 /** True if a person or a group can have this name. The server refuses @, # and &. */
 export const isName = (name) => /^[^@#&\p{C}]{1,60}$/u.test(name) && name.trim() === name;
 
 /** Return the person of this tab: `as`, the one from before a reload, or somebody who is free. */
 export async function personHere(as) {
-  if (as && as !== sessionStorage.getItem("person")) forgetPerson();
-  const uid = as || sessionStorage.getItem("person") || (await freeName());
-  sessionStorage.setItem("person", uid);
+  const before = sessionStorage.getItem("person");
+  const uid = await linkedUid(as || before || (await freeName()));
+  if (uid !== before) forgetPerson();
   // Each tab is a device of its own. A second session of one device would end the first.
   const person = { uid, token: tokenOf(uid), device: randomDigits() };
   await register(person);
+  sessionStorage.setItem("person", uid);
   return person;
 }
 
@@ -39,7 +58,7 @@ function forgetPerson() {
 export async function freeName(me = "") {
   const online = await whoIsOnline(NAMES);
   const number = Math.floor(1000 * Math.random());
-  return NAMES.find((name) => name !== me && !online.has(name)) ?? `${NAMES[0]} ${number}`;
+  return NAMES.find((name) => name !== me && !online.has(name)) ?? `${NAMES[0]}-${number}`;
 }
 
 /** Return 32 random hexadecimal digits. */

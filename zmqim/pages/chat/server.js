@@ -2,6 +2,7 @@
 
 import { call, callOnce, currentKey, isAway } from "../calls.js";
 import { encoded } from "../payloads.js";
+import { say } from "./texts.js";
 
 export const PERSON = 1;
 export const GROUP = 2;
@@ -27,6 +28,13 @@ const repeat = (path, body) => untilServed(() => call(path, body));
 export const register = ({ uid, token }) =>
   repeat("/user/token", { uid, token, device_flag: WEB, device_level: 0 });
 
+/** True if the cluster has a token, a ban or a conversation of this uid. */
+export const isKnown = async (uid) =>
+  (await repeat("/cluster/user", { uid })).exists === 1 || (await conversationsOf(uid)).length > 0;
+
+/** The topology does not let this page connect, so waiting does not help. */
+export class WrongSetup extends Error {}
+
 /** Return those of `uids` who are connected now. */
 export async function whoIsOnline(uids) {
   const devices = await repeat("/user/onlinestatus", uids);
@@ -38,9 +46,13 @@ export async function whoIsOnline(uids) {
 export async function socketAddress(uid) {
   const found = await callOnce(`/route?uid=${encodeURIComponent(uid)}`, null, currentKey());
   const isSecure = location.protocol === "https:";
-  const address = new URL(isSecure ? found.wss_addr : found.ws_addr || found.wss_addr);
+  if (!found.ws_addr && !found.wss_addr) throw new WrongSetup(say("noListener"));
+  if (isSecure && !found.wss_addr) throw new WrongSetup(say("noSecureListener"));
+  const named = isSecure ? found.wss_addr : found.ws_addr || found.wss_addr;
+  if (!/^wss?:\/\//.test(named)) throw new WrongSetup(say("noSocket", { address: named }));
+  const address = new URL(named);
   // A gateway without `advertise` names its own loopback address.
-  if (["127.0.0.1", "0.0.0.0", "localhost"].includes(address.hostname)) {
+  if (["127.0.0.1", "0.0.0.0", "[::1]", "[::]", "localhost"].includes(address.hostname)) {
     address.hostname = location.hostname;
   }
   return address.href;

@@ -42,6 +42,21 @@ const TEXTS = {
     "No connection. You can go on writing: your messages are sent as soon as it is back.",
     "连接已断开。您可以继续输入，连接恢复后会自动发送。",
   ],
+  noListener: [
+    "This gateway has no WebSocket listener. Add a ws:// listener to it in the topology.",
+    "此网关没有 WebSocket 监听器。请在拓扑文件中为它添加 ws:// 监听器。",
+  ],
+  noSecureListener: [
+    "A page with HTTPS needs a wss:// address. Add a wss:// listener, or let the ws:// listener advertise the wss:// address of your proxy.",
+    "HTTPS 页面需要 wss:// 地址。请添加 wss:// 监听器，或将 ws:// 监听器的 advertise 设为代理的 wss:// 地址。",
+  ],
+  noSocket: [
+    "The cluster is ready, but this browser cannot reach {address}. Check the listener's “advertise” and certificate, and that its port is open or forwarded.",
+    "集群已就绪，但此浏览器无法连接 {address}。请检查监听器的 advertise 和证书，以及端口是否已开放或转发。",
+  ],
+  loginRefused: ["The server refused the login of {name}: {why}", "服务器拒绝了 {name} 的登录：{why}"],
+  cannotStart: ["The chat cannot start", "聊天无法启动"],
+  otherKey: ["Log in again", "重新登录"],
   again: ["Connected again", "已重新连接"],
   elsewhere: [
     "{name} was logged out, or has logged in elsewhere with another token.",
@@ -57,15 +72,18 @@ const TEXTS = {
   who: ["Who do you want to write to?", "您想和谁聊天？"],
   people: ["People", "成员"],
   peopleHint: [
-    "One or more names, with commas between them. Anybody can log in with such a name.",
-    "一个或多个名字，用逗号分隔。任何人都可以用这些名字登录。",
+    "One or more names, with commas between them. Zoe becomes demo-zoe, so no real user gets a message.",
+    "一个或多个名字，用逗号分隔。Zoe 会变成 demo-zoe，因此真实用户不会收到消息。",
   ],
   groupName: ["Name of the group", "群聊名称"],
   start: ["Start", "开始"],
   add: ["Add", "添加"],
   cancel: ["Cancel", "取消"],
   yourName: ["Your name", "您的名字"],
-  nameHint: ["Letters, digits and spaces, but not @, # and &.", "可用文字、数字和空格，不可用 @、# 和 &。"],
+  nameHint: [
+    "Zoe becomes demo-zoe. A name cannot have @, # or &.",
+    "Zoe 会变成 demo-zoe。名字中不可用 @、# 和 &。",
+  ],
   change: ["Change", "更改"],
   wrongName: ["{name} cannot be a name.", "{name} 不能用作名字。"],
   // calls

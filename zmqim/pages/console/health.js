@@ -1,6 +1,6 @@
 // Whether the cluster works: the verdict with all problems, rates and latencies, and each process.
 
-import { call } from "../calls.js";
+import { call, isAway } from "../calls.js";
 import { element, icon } from "../elements.js";
 import { Chart } from "./chart.js";
 import { say } from "./texts.js";
@@ -49,13 +49,16 @@ function showVerdict(verdict, problems, status) {
   const found = status.refusal ? [status.refusal.message] : status.problems;
   const notes = status.notes ?? [];
   const running = (status.processes ?? []).filter((one) => GOOD.includes(one.state)).length;
+  let title = found.length ? say("problems", { count: found.length }) : say("works");
+  // A key without the scope, or a wrong proxy, says nothing about the cluster.
+  if (status.refusal && !isAway(status.refusal)) title = say("cannotAsk");
   verdict.classList.toggle("bad", found.length > 0);
   verdict.replaceChildren(
     icon(found.length ? "warning" : "tick"),
     element(
       "div",
       {},
-      element("h2", {}, found.length ? say("problems", { count: found.length }) : say("works")),
+      element("h2", {}, title),
       element("p", { class: "muted" }, status.refusal ? "" : say("running", { running, total: status.processes.length, cluster: status.cluster })),
     ),
   );

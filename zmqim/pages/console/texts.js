@@ -18,6 +18,7 @@ export const say = textsOf({
 
   // Health
   health: ["Health", "健康状况"],
+  cannotAsk: ["This page cannot ask the cluster", "此页面无法查询集群"],
   works: ["Everything works", "一切正常"],
   problems: ["Problems: {count}", "发现 {count} 个问题"],
   running: ["{running} of {total} processes of {cluster} run.", "{cluster} 的 {total} 个进程中有 {running} 个在运行。"],
