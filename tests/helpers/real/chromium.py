@@ -80,7 +80,8 @@ class Chromium:
             start_new_session=True,
         )
         self._closing = ExitStack()
-        connecting = connect(self._address(folder), max_size=None)
+        # Between two tests nobody reads the events, so a pong could wait behind them.
+        connecting = connect(self._address(folder), max_size=None, ping_interval=None)
         self._socket = self._closing.enter_context(connecting)
         self._numbers = itertools.count(1)
         self._pages: dict[str, Page] = {}
