@@ -265,5 +265,5 @@ def _more(answer: Mapping[str, Any]) -> str:
     return "  ".join(
         f"{name.replace('_', ' ')} {value}"
         for name, value in facts
-        if isinstance(value, int | float | str)
+        if isinstance(value, int | float | str) and value != ""
     )
