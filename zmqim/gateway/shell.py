@@ -54,6 +54,7 @@ from zmqim.gateway.plugin import (
 from zmqim.gateway.plugin_calls import PluginCalls
 from zmqim.gateway.plugin_port import port_for
 from zmqim.gateway.plugin_search import make_listener
+from zmqim.gateway.turned_away import NOTES, PROBLEMS, TurnedAway
 from zmqim.gateway.webhooks.before_send import hook_of
 from zmqim.ids import Milliseconds, WallMilliseconds
 from zmqim.process import ProcessContext
@@ -169,6 +170,7 @@ class Shell:
         """For each listener: the URL scheme, the listener, and the address that clients use."""
         self._watchers: list[Callable[[SessionChanged], None]] = []
         self._transient_watchers: list[Callable[[TransientSent], None]] = []
+        self._turned_away = TurnedAway()
         self._reports: dict[str, str] = {}
         self._hook: BeforeSend | None = None
         self._hook_tasks: set[asyncio.Task[None]] = set()
@@ -368,6 +370,8 @@ class Shell:
                     if session in connections:
                         self._call_connection(session, connections[session].set_reading, on)
                 case Answered(token, code, result):
+                    if code == OutcomeCode.BUSY:
+                        self.count("requests_turned_away")
                     self._answer(token, Answer(code, result))
                 case OnlineFound(token, sessions):
                     self._answer(token, sessions)
@@ -402,6 +406,7 @@ class Shell:
         self._load_at = Milliseconds(now + LOAD_PAUSE_MS)
         sizes = self._core.gauges()
         counters, durations = self._core.counters, self._core.durations
+        self._turned_away.look(now, counters.by_name)
         sends, writes = (
             durations[f"gateway_{kind}_seconds"].take_recent() for kind in ("send", "write")
         )
@@ -441,12 +446,16 @@ class Shell:
                 f"all {self._sessions_max:,} client connections are taken, so further clients are "
                 "turned away: add a gateway, or raise the limit (sessions_max, `ulimit -n`)"
             )
+        now = _now()
+        self._turned_away.look(now, self._core.counters.by_name)
+        problems += self._turned_away.recent(now, PROBLEMS)
+        notes = self._turned_away.recent(now, NOTES)
         few_files = too_few_files(self.context.topology.limits.sessions_max)
         return {
             **self._endpoint.seen(),
             "problems": problems,
             "not_ready": self.not_ready(),
-            "notes": ([few_files] if few_files else []) + self.context.api_key_notes(),
+            "notes": ([*notes, few_files] if few_files else notes) + self.context.api_key_notes(),
             **self._core.gauges(),
         }
 

@@ -12,6 +12,7 @@ from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.operations import ChangeList, SetUser, UpsertChannel
 from zmqim.chat.queries import ChannelQuery, ListQuery, OutboxQuery
 from zmqim.chat.results import ChannelRow, Done, MembersPage
+from zmqim.http_api.calls.answer_room import AnswerRoom
 from zmqim.http_api.calls.dependencies import GivenPartitions
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import Route, get, post
@@ -243,9 +244,11 @@ async def _read_list(
 ) -> list[str]:
     key = _list_key(channel_type, channel_id)
     uids: list[str] = []
+    room = AnswerRoom()
     while True:
         query = ListQuery(channel_type, channel_id, which, uids[-1] if uids else "")
         page = await partitions.read(key, query, MembersPage)
+        room.take(sum(len(uid.encode()) for uid in page.uids))
         uids.extend(page.uids)
         if not page.more:
             return uids

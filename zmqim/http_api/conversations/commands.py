@@ -26,11 +26,12 @@ from zmqim.chat.queries import CommandsWanted
 from zmqim.chat.results import MessageRow
 from zmqim.chat.views.command_list import chosen, commands_wanted
 from zmqim.gateway.stored_message import StoredMessage, stored_message
+from zmqim.http_api.calls.answer_room import AnswerTooLarge
 from zmqim.http_api.calls.dependencies import GivenDirectory
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
-from zmqim.http_api.conversations.directory import Directory
+from zmqim.http_api.conversations.directory import FEWER, Directory
 from zmqim.http_api.conversations.shapes import (
     CommandChannelRequest,
     CommandsAckRequest,
@@ -129,16 +130,21 @@ async def unbind(data: CommandChannelRequest, directory: GivenDirectory) -> Ok:
 async def _oldest(directory: Directory, uid: str, limit: int) -> list[StoredMessage]:
     # Expired commands get numbers too, so /message/syncack covers them and leaves no gaps.
     wall_ms, count = wall_clock_ms(), limit
+    count_max = limits.COMMANDS_SHOWN_MAX
     for _ in range(EXPIRED_PAGES_MAX):
         pending = await directory.pending(uid)
         rows = [one.row for one in (await directory.rows(uid)).rows]
-        found = await directory.commands(commands_wanted(uid, rows), count)
+        try:
+            found = await directory.commands(commands_wanted(uid, rows), count)
+        except AnswerTooLarge:
+            count = count_max = max(1, count // FEWER)
+            continue
         page, new = chosen(pending, found, count)
         if not page:
             break
         shown = [one for one in page if not has_expired(one[1], wall_ms)][:limit]
-        if len(shown) < len(page) == count < limits.COMMANDS_SHOWN_MAX:
-            count = limits.COMMANDS_SHOWN_MAX
+        if len(shown) < len(page) == count < count_max:
+            count = count_max
         elif shown:
             new = new[: max(0, shown[-1][0] - pending.last_number)]
             if new:

@@ -29,6 +29,7 @@ from zmqim.chat.views.conversation_list import (
     version_of,
 )
 from zmqim.gateway.stored_message import channel_shown
+from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.dependencies import GivenDirectory, GivenJsonCache, GivenPartitions
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
@@ -261,17 +262,21 @@ async def sync_messages(
     check_uid(uid)
     channels = await _readable(partitions, uid, data.channels)
     rows = [ConversationRow(*channel) for channel in channels if channel]
-    heads, _ = await _heads(directory, uid, rows, 1)
+    heads, _ = await _heads(directory, uid, rows, 0)
     head_of = dict(zip(filter(None, channels), heads, strict=True))
     count = _recents_of_each(data.msg_count, len(rows))
     slots = asyncio.Semaphore(limits.HTTP_ASKS_AT_ONCE_MAX)
+    room = AnswerRoom()
 
     async def messages_of(one: KnownChannel, channel: tuple[int, str] | None) -> RecentMessages:
         if channel is None:
             return RecentMessages(one.channel_id, one.channel_type, [], 0)
         item = _recents_wanted(one, count, newest=bool(data.order_by_last))
         async with slots:
-            _, messages = await page_of(partitions, json_cache, uid, item)
+            if room.is_full:  # The call is refused already.
+                raise AnswerTooLarge
+            page, messages = await page_of(partitions, json_cache, uid, item)
+            room.take(page.size)
         if data.order_by_last:
             messages.reverse()
         sent = decode_head(head_of[channel]).sent

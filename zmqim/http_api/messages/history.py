@@ -13,6 +13,7 @@ from zmqim import limits
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
 from zmqim.chat.queries import MessagesQuery
 from zmqim.gateway.stored_message import StoredMessage, channel_shown
+from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.dependencies import GivenJsonCache, GivenPartitions
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import get, post
@@ -34,11 +35,6 @@ from zmqim.http_api.partitions.json_cache import JsonCache, with_streams
 from zmqim.http_api.partitions.readers import check_reader
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, channel_read_by
 from zmqim.http_api.scopes import Scope
-from zmqim.limits import MB
-
-HTTP_ANSWER_BYTES_MAX = 16 * MB
-"""Maximum size of the messages in one answer about many channels. When reached: each of the other
-channels has an error that says so."""
 
 LIMIT_DEFAULT: Final = 50
 """Number of messages on a page whose limit is 0."""
@@ -126,25 +122,27 @@ class _BatchReader:
         self._json_cache = json_cache
         self._login_uid = login_uid
         self._slots = asyncio.Semaphore(limits.HTTP_ASKS_AT_ONCE_MAX)
-        self._bytes = 0
+        self._room = AnswerRoom()
 
     async def page(self, item: SyncItem) -> SyncBatchPage:
         answer = SyncBatchPage(
             item.channel_id, item.channel_type, item.start_message_seq, item.end_message_seq
         )
         async with self._slots:
-            if self._bytes > HTTP_ANSWER_BYTES_MAX:
-                answer.more = 1
-                answer.error = "the answer is full: read this channel with another call"
-                return answer
             try:
+                if self._room.is_full:
+                    raise AnswerTooLarge
                 page, messages = await page_of(
                     self._partitions, self._json_cache, self._login_uid, item
                 )
+                self._room.take(page.size)
+            except AnswerTooLarge:
+                answer.more = 1
+                answer.error = "the answer is full: read this channel with another call"
+                return answer
             except Problem as problem:
                 answer.error = problem.msg
                 return answer
-        self._bytes += sum(len(one.packed) for one in page.messages)
         answer.more = int(page.more)
         answer.messages = messages
         return answer

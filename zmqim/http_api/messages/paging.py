@@ -45,6 +45,11 @@ class ShownPage(NamedTuple):
     streams: list[StreamView]
     first_sequence: int
 
+    @property
+    def size(self) -> int:
+        """The stored size of the messages and their streams, in bytes."""
+        return sum(len(one.packed) for one in self.messages) + sum(map(size_of, self.streams))
+
 
 async def read_page(
     partitions: PartitionCalls,

@@ -112,7 +112,8 @@ class PartitionCalls:
             try:
                 results.append(_expected(await answer, expected))
             except Problem as problem:
-                results.append(problem)
+                # Its traceback would lead back to this list, and the cycle would keep all pages.
+                results.append(problem.with_traceback(None))
         return results
 
     async def send(self, key: bytes, message: SendMessage, kind: ItemKind) -> Result:

@@ -1,0 +1,63 @@
+"""Answers have a bound in bytes, and no list lacks a part without a sign."""
+
+import pytest
+from helpers.cores.http_rig import HttpRig
+
+from zmqim.http_api.calls import answer_room
+from zmqim.http_api.partitions import bundles
+
+PEERS = [f"peer{number}" for number in range(5)]
+CHANNELS = [{"channel_id": uid, "channel_type": 1} for uid in PEERS]
+ASKED = {"uid": "ada", "msg_count": 8, "channels": CHANNELS}
+
+
+def send_eight_to_each(rig, **more):
+    for _ in range(8):
+        rig.done(
+            "/message/sendbatch", from_uid="ada", subscribers=PEERS, payload="A" * 1_200, **more
+        )
+
+
+@pytest.fixture
+def rig(monkeypatch):
+    """Return a gateway with 40 messages of 1 KB, and room for 15."""
+    monkeypatch.setattr(answer_room, "ANSWER_BYTES_MAX", 15_000)
+    with HttpRig() as rig:
+        send_eight_to_each(rig)
+        yield rig
+
+
+@pytest.mark.parametrize("rounds", [0, 3], ids=["separate queries", "bundles"])
+@pytest.mark.parametrize("path", ["/conversation/sync", "/conversation/syncByChannels"])
+def test_each_conversation_keeps_its_newest_messages(rig, path, rounds, monkeypatch):
+    monkeypatch.setattr(bundles, "ROUNDS_TOGETHER", rounds)
+    monkeypatch.setattr(bundles, "LARGE_BYTES", -1)
+    rows = rig.done(path, ASKED)
+    found = {row["channel_id"]: [one["message_seq"] for one in row["recents"]] for row in rows}
+    assert found == {uid: [8, 7] for uid in PEERS}
+
+
+@pytest.mark.parametrize("call", ["sync", "syncByChannels", "syncMessages", "list", "retry"])
+def test_a_list_that_cannot_be_complete_is_refused(rig, call, monkeypatch):
+    monkeypatch.setattr(answer_room, "ANSWER_BYTES_MAX", 3_000)
+    status, answer = rig.post(f"/conversation/{call}", ASKED)
+    assert (status, answer["code"]) == (400, "answer_too_large")
+    assert len(rig.done("/conversation/sync", uid="ada", page=1, page_size=2)) == 2
+
+
+@pytest.mark.parametrize("room", [15_000, 100])
+def test_all_commands_come_in_smaller_answers(rig, room, monkeypatch):
+    monkeypatch.setattr(answer_room, "ANSWER_BYTES_MAX", room)
+    send_eight_to_each(rig, header={"sync_once": 1})
+    found = []
+    while page := rig.done("/message/sync", uid="ada", limit=100):
+        assert len(page) <= 15
+        found += [one["message_id"] for one in page]
+        rig.done("/message/syncack", uid="ada", last_message_seq=page[-1]["message_seq"])
+    assert len(found) == len(set(found)) == 40
+
+
+def test_a_whitelist_is_refused_and_not_cut(rig):
+    channel = {"channel_id": "ada", "channel_type": 1}
+    rig.done("/channel/whitelist_add", **channel, uids=[f"{one:0200}" for one in range(100)])
+    assert rig.get("/channel/whitelist", **channel)[1]["code"] == "answer_too_large"
