@@ -317,7 +317,8 @@ class Sockets:
             self.dial(name, address)
 
     def dial(self, name: NodeName, address: str) -> None:
-        """Open the connection to a process."""
+        """Open the connection to a process. To try several addresses of one process, add a colon
+        and a label to its name."""
         self.hang_up(name)
         socket = self._socket(zmq.DEALER)
         socket.set(zmq.ROUTING_ID, self._routing_id)
@@ -453,7 +454,7 @@ class Sockets:
             public, secret = _pair(caller_secret(key))
             socket.set(zmq.CURVE_PUBLICKEY, public)
             socket.set(zmq.CURVE_SECRETKEY, secret)
-            socket.set(zmq.CURVE_SERVERKEY, _pair(port_secret(key, line.name))[0])
+            socket.set(zmq.CURVE_SERVERKEY, _pair(port_secret(key, line.name.partition(":")[0]))[0])
         self._unsure[socket] = None
         targets = targets_of(line.address)
         if targets and line.target not in targets:

@@ -237,11 +237,11 @@ listeners = ["wkproto://127.0.0.1:5100", "http://127.0.0.1:5001"]
     pods.start(ONE_MORE)
     pods.wait_ready([ONE_MORE])
     pods.wait_whole(ONE_MORE)
-    pods.send(ONE_MORE)
 
     pods.stop(ONE_MORE)
     shutil.rmtree(pods.folder / ONE_MORE)
     pods.render(four_hosts)  # This file has other ports than the cluster, and no placement.
     pods.start(ONE_MORE)
+    pods.wait_ready([ONE_MORE])
     pods.wait_whole(ONE_MORE)
     pods.send(ONE_MORE)

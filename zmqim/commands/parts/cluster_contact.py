@@ -4,15 +4,18 @@ description of the cluster."""
 from __future__ import annotations
 
 import signal
+import socket
 import sys
 import time
 from collections.abc import Sequence
-from concurrent.futures import wait
+from concurrent.futures import ThreadPoolExecutor, wait
+from contextlib import suppress
 from typing import Final
 
 import msgspec
 
 from zmqim.errors import EXIT_OK
+from zmqim.ids import NodeName
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import read_bus_keys
 from zmqim.node.folders import DataFolder
@@ -27,6 +30,14 @@ OWN_NAME_S_MAX: Final = 120
 OTHER_NAMES_S_MAX: Final = 5
 """Maximum time until the names of other hosts are resolved. When reached: `ask_cluster` asks only
 the hosts that have an address."""
+ASKED_PROCESSES_MAX: Final = 12
+"""Maximum number of processes that a new host asks. When reached: it asks a sample."""
+PORTS_MAX: Final = 24
+"""Maximum number of ports that a new host tries per process. When reached: it tries the nearest."""
+CONNECT_S_MAX: Final = 1.5
+"""Maximum time until a port accepts a connection. When reached: the port counts as closed."""
+ANSWER_S_MAX: Final = 8
+"""Maximum time until an open port answers. When reached: the host starts from its own file."""
 _LOOK_S: Final = 0.2
 
 
@@ -50,11 +61,42 @@ def wait_for_own_name(processes: Sequence[Process]) -> None:
 def ask_cluster(topology: Topology, host: str, data: DataFolder) -> Introduction:
     """Return the newest answer that the other hosts give a new host. The answer is empty if no
     other host runs."""
-    others = [one for one in (*topology.storages, *topology.routers) if one.host != host]
     keys = read_bus_keys(topology, data)
+    with BusClient(topology.cluster_id, _contacts(topology, host), keys) as bus:
+        found = bus.ask("join", seconds=ANSWER_S_MAX).values()
+    answers = [msgspec.convert(one, Introduction) for one in found]
+    return max(answers, key=lambda one: one.version, default=Introduction())
+
+
+def _contacts(topology: Topology, host: str) -> dict[NodeName, str]:
+    """Return the addresses at which processes of other hosts may listen, by ``NAME:PORT``.
+
+    A file numbers the ports anew, but running processes keep theirs. For example, after a fourth
+    gateway joined, the file gives router-1 the port 5608, while router-1 still listens on 5606.
+    """
+    others = [one for one in (*topology.routers, *topology.storages) if one.host != host]
+    others = others[:: 1 + len(others) // ASKED_PROCESSES_MAX]
     names = {one.bus_host for one in others if is_host_name(one.bus_host)}
     wait([RESOLVER.refresh(name) for name in names], timeout=OTHER_NAMES_S_MAX)
-    addresses = {one.name: one.address for one in others}
-    with BusClient(topology.cluster_id, addresses, keys) as bus:
-        answers = [msgspec.convert(one, Introduction) for one in bus.ask("join").values()]
-    return max(answers, key=lambda one: one.version, default=Introduction())
+    guesses = [(one, port) for one in others for port in _ports_near(topology, one.bus_port)]
+    places = list({(one.bus_host, port) for one, port in guesses})
+    with ThreadPoolExecutor(2 * PORTS_MAX) as together:
+        is_open = dict(zip(places, together.map(_is_open, places), strict=True))
+    return {
+        NodeName(f"{one.name}:{port}"): f"tcp://{one.bus_host}:{port}"
+        for one, port in guesses
+        if is_open[one.bus_host, port]
+    }
+
+
+def _ports_near(topology: Topology, port: int) -> list[int]:
+    ports = {one.bus_port for one in topology.processes()}
+    return sorted(ports, key=lambda one: abs(one - port))[:PORTS_MAX]
+
+
+def _is_open(place: tuple[str, int]) -> bool:
+    host, port = place
+    for address in RESOLVER.answer(host).addresses if is_host_name(host) else [host.strip("[]")]:
+        with suppress(OSError), socket.create_connection((address, port), CONNECT_S_MAX):
+            return True
+    return False

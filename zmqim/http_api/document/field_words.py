@@ -63,7 +63,7 @@ FIELD_WORDS: Final = {
     "id": "Number of the row, or id of the connection.",
     "in_msgs": "Number of messages that clients sent.",
     "intranet": "1: return the addresses where the gateway listens, instead of the advertised "
-    "ones.",
+    "ones. The address of its host takes the place of 0.0.0.0.",
     "is_deleted": "1: the message was deleted for everybody, and its payload is empty. Other "
     "messages do not have this field.",
     "items": "One item for each channel, in the order of the request.",
