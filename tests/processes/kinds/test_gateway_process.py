@@ -156,6 +156,7 @@ def test_a_flood_of_connects_is_turned_away_at_its_bound(new_cluster: ClusterMak
         except ConnectionResetError:
             turned_away += 1
     assert turned_away == 40
+    assert "connects_pending_max" in " ".join(cluster.status()["problems"])
     ada.put(Ping())
     assert ada.get() == Pong()
     for one in flood:
