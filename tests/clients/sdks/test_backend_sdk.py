@@ -114,3 +114,15 @@ def test_both_forms_have_the_same_methods() -> None:
         return {name for name, _ in inspect.getmembers(kind, callable) if name[0] != "_"}
 
     assert methods(Backend) == methods(BlockingBackend)
+
+
+def test_history_keeps_its_limit_with_deleted_messages(backend: BlockingBackend) -> None:
+    ada, group = fresh("ada"), fresh("group")
+    backend.create_group(group, [ada])
+    for number in range(5):
+        backend.send(ada, group, f"{number}", 2)
+    deleted = {"channel_id": group, "channel_type": 2, "message_seqs": [2, 4]}
+    backend.call("/message/delete", deleted)
+    newest = backend.history(ada, group, 2, limit=2)
+    oldest = backend.history(ada, group, 2, limit=2, start=1, upwards=True)
+    assert [one.message_seq for one in oldest + newest] == [1, 2, 4, 5]
