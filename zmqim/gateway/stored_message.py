@@ -113,7 +113,7 @@ def stored_message(row: MessageRow, login_uid: str) -> StoredMessage:
 
 
 def _shown(row: MessageRow, message: SendMessage, channel_id: str) -> StoredMessage:
-    return StoredMessage(
+    shown = StoredMessage(
         _HEADERS[message.flags & 0xFF],  # An older storage took any flags from other gateways.
         message.setting,
         row.message_id,
@@ -129,6 +129,11 @@ def _shown(row: MessageRow, message: SendMessage, channel_id: str) -> StoredMess
         binascii.b2a_base64(message.payload, newline=False).decode(),
         1 if message.flags & DELETED_FLAG else 0,
     )
+    if not row.extras:
+        return shown
+    # A newer storage can send fields that this gateway does not know.
+    extras = msgspec.msgpack.decode(row.extras).items()
+    return replace(shown, **{name: value for name, value in extras if hasattr(shown, name)})
 
 
 def stored_messages(

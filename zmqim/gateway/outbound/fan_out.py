@@ -23,10 +23,11 @@ from zmqim.bus.messages import (
     UserChanged,
 )
 from zmqim.chat.codes import Reason
-from zmqim.chat.notices import PushedEvents, decode_pushed
+from zmqim.chat.notices import ChannelEvent, PushedEvents, decode_pushed
 from zmqim.chat.operations import SendMessage
 from zmqim.errors import WireError
 from zmqim.gateway.counters import Counters
+from zmqim.gateway.outbound.channel_events import push_channel_event
 from zmqim.gateway.outbound.pusher import Message, Pusher
 from zmqim.gateway.outbound.stream_events import Events
 from zmqim.gateway.plugin import CloseReason
@@ -115,7 +116,10 @@ class FanOut:
         if type(operation) is PushedEvents:
             self._events.push(operation, audience)
             return
-        assert isinstance(operation, SendMessage)
+        if not isinstance(operation, SendMessage):
+            assert isinstance(operation, ChannelEvent)
+            push_channel_event(operation, audience, self._sessions, self._counters)
+            return
         message = Message(item.sequence, item.message_id, item.hlc, operation)
         message.member_version = item.member_version
         age_ms = now + self._pusher.wall_offset_ms - (item.hlc >> HLC_COUNTER_BITS)
