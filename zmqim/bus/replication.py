@@ -161,9 +161,10 @@ class NodeHeartbeat(Body, frozen=True):
 
 SEGMENTS_LOG_VERSION: Final = 1
 """Version of the log in which segments were added."""
-LOG_VERSION: Final = 2
+LOG_VERSION: Final = 3
 """Version of the log entries that this process knows. A leader uses new kinds of entries only when
-all replicas know them. Since version 2, a `Merge` without sources gives up a merge."""
+all replicas know them. Since version 2, a `Merge` without sources gives up a merge. Since
+version 3, a partition records its version, and its markers keep no hash."""
 
 
 class NodeHeartbeatEcho(Body, frozen=True):

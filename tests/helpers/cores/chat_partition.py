@@ -11,11 +11,13 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.members.model import HeadRow
 from zmqim.chat.features.messages.body import is_marker
 from zmqim.chat.machine.reading import answer
+from zmqim.chat.machine.rows.keys import PREFIX_BYTES
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.notices import Notice
 from zmqim.chat.operations import Erased, Merge, Operation, Seal, Sealed, decode_send
 from zmqim.chat.queries import Query
 from zmqim.chat.results import Result, decode_result
+from zmqim.chat.schema.catalog import kind_of_row
 from zmqim.replicated.view import RowView, digest_of
 from zmqim.segments.layout import SegmentInfo, segment_name
 from zmqim.storage.segments.builder import MergeBuilder, SegmentBuilder
@@ -31,6 +33,8 @@ _notice = msgspec.msgpack.Decoder(Notice)
 class Partition:
     """Applies operations as log entries. `turn` writes the rows, as the storage does."""
 
+    number, partitions = PARTITION, PARTITIONS
+
     def __init__(self, heads_max: int = 100) -> None:
         self.store = MemoryRowStore()
         self.segments = MemorySegments()
@@ -40,17 +44,33 @@ class Partition:
         self.notices: list[tuple[int, Notice]] = []
         self.open()
 
+    @classmethod
+    def copy_of(cls, state: ChatState) -> Partition:
+        """Return a partition that goes on from the rows of `state`."""
+        copy = cls()
+        copy.number, copy.partitions, copy.hlc = (
+            state.partition,
+            state.partitions,
+            state.applied.hlc,
+        )
+        copy.store.write(state.view.scan(state.keys.prefix, state.keys.stop))
+        copy.open()
+        copy.state.applied.index = 0  # The copy has a log of its own.
+        return copy
+
     def open(self) -> None:
         """Drop everything except the stored rows, as after a restart."""
         self.view = RowView(self.store)
         self.state = ChatState(
-            PARTITION, PARTITIONS, 1, self.view, self.heads_max, segments=self.segments
+            self.number, self.partitions, 1, self.view, self.heads_max, segments=self.segments
         )
 
     def turn(self) -> None:
         """End the turn: write its rows to the store."""
         self.state.flush()
         self.state.heads.trim()
+        undeclared = [key for key in self.view.changes if not kind_of_row(key[PREFIX_BYTES:])]
+        assert not undeclared, "these rows have no RowKind in a FEATURE"
         self.store.write(list(self.view.changes.items()))
         self.view.forget()
 
@@ -94,7 +114,7 @@ class Partition:
         assert task is not None
         self._build(MergeBuilder(self.state, task))
         assert sealed.take_replaced()
-        self.segments.keep_only(PARTITION, {segment_name(one.info) for one in sealed.held})
+        self.segments.keep_only(self.number, {segment_name(one.info) for one in sealed.held})
 
     def _build(self, builder: SegmentBuilder | MergeBuilder) -> None:
         """Write a segment, log its digest, and hold it."""
@@ -114,10 +134,10 @@ class Partition:
     def _write(self, builder: SegmentBuilder | MergeBuilder) -> SegmentInfo:
         while builder.info is None:
             part = builder.step(3)
-            self.segments.write(PARTITION, "building", builder.offset, part)
+            self.segments.write(self.number, "building", builder.offset, part)
             builder.offset += len(part)
         if builder.info.count:
-            self.segments.finish(PARTITION, "building", segment_name(builder.info))
+            self.segments.finish(self.number, "building", segment_name(builder.info))
         return builder.info
 
     def _hold(self, builder: SegmentBuilder | MergeBuilder) -> None:

@@ -23,6 +23,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery
 from zmqim.chat.results import ConversationsPage, MessagesPage, Sent
 from zmqim.chat.schema import catalog
+from zmqim.chat.schema.feature import Sender
 from zmqim.gateway.stored_message import stored_messages
 
 AWKWARD: dict[type, tuple[object, ...]] = {
@@ -57,7 +58,7 @@ OPERATIONS = [
     ops.Unfollow("hook"),
     ops.AppendEvent(GROUP, "g", "ada", "first", 0, FRESH, EventType.OPEN, "main"),
 ]
-OF_LEADERS = {ops.Notified, ops.OutboxDone, ops.Seal, ops.Sealed, ops.Merge, ops.Erased, ops.Expire}
+OF_LEADERS = {one.struct for one in catalog.OPERATIONS.values() if one.sender is Sender.LEADER}
 SESSION = entry(1, "ada", level=1)
 TO_ROUTERS = [
     bus.Submit([bus.Item(1, b"key", 0, b"body")]),

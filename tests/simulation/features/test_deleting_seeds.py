@@ -17,6 +17,7 @@ from helpers.cores.seeds import assert_promises_hold, seeds
 from helpers.mutants.reading_mutants import streaming_while_deleting
 
 from zmqim.chat.features.deletions.rows import Deletions
+from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.segments.segment import Segment
 from zmqim.sim.cluster.faults import Plan, draw
@@ -95,6 +96,21 @@ def _calm_plan(seed: int) -> Plan:
     return replace(calm, deletes=True, manners=manners, sizes=sizes)
 
 
-def test_content_that_stays_on_a_disk_is_noticed() -> None:
-    reports = (run(seed, Cores(storage=KeepsLastContent), _calm_plan(seed)) for seed in range(10))
+class _Hashing(LogVersion):
+    def is_hashless_at(self, stamp: int) -> bool:
+        return False
+
+
+class KeepsHashes(StorageCore):
+    """Writes the hash of each deleted payload into its marker."""
+
+    def __init__(self, *arguments: Any, **more: Any) -> None:
+        super().__init__(*arguments, **more)
+        for group in self.partitions.values():
+            group.state.version.__class__ = _Hashing
+
+
+@pytest.mark.parametrize("storage", [KeepsLastContent, KeepsHashes])
+def test_content_that_stays_on_a_disk_is_noticed(storage) -> None:
+    reports = (run(seed, Cores(storage=storage), _calm_plan(seed)) for seed in range(10))
     assert any("on the disk of" in one for report in reports for one in report.violations)

@@ -26,9 +26,10 @@ from zmqim.chat.features.deletions.retention import Expiry, Retention, decode_bo
 from zmqim.chat.features.deletions.rows import Deletions
 from zmqim.chat.features.followers.model import FOLLOWER, FollowerRow
 from zmqim.chat.features.members.model import HEAD, HeadRow, decode_head_row
-from zmqim.chat.features.messages.body import is_marker, row_of
+from zmqim.chat.features.messages.body import is_marker, row_of, without_hash
 from zmqim.chat.features.messages.model import MESSAGE
-from zmqim.chat.features.partition.model import APPLIED, OUTBOX, OutboxRow
+from zmqim.chat.features.partition.model import APPLIED, OUTBOX, VERSION, OutboxRow
+from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import name_of
 from zmqim.chat.features.streams.rows import StreamRows
 from zmqim.chat.machine.rows.declared import DeclaredRows
@@ -195,6 +196,9 @@ class Distribution:
                 # channels.
                 for partition in self._new.partitions:
                     Retention(partition.keys, partition.view).expire(self._expiry.bounds)
+            case VERSION.tag:
+                for partition in self._new.partitions:
+                    LogVersion(DeclaredRows(partition.keys, partition.view)).restore(body)
             case APPLIED.tag if rest:
                 self._skipping.add(rest.decode())
             case APPLIED.tag:
@@ -236,7 +240,7 @@ class Distribution:
                 StreamRows(partition.keys, partition.view).erase(chan16 + sequence)
                 DeclaredRows(partition.keys, partition.view).delete_of_message(chan16 + sequence)
         keys, view = partition.keys, partition.view
-        view.put(keys.message_tag + chan16 + sequence, body)
+        view.put(keys.message_tag + chan16 + sequence, without_hash(body))
         # A newer message can have the client_msg_no of a message that is too old to exist.
         if not (self._expiry.highest and self._expiry.covers(body)):
             view.put(keys.duplicate_tag + name_of(chan16, body), sequence)

@@ -20,10 +20,18 @@ from zmqim.chat.channels import members_channel
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.encoding import Operation, Result, encode
 from zmqim.chat.features.conversations.rows import first_message_reports
-from zmqim.chat.features.messages.model import MessageRow, SendMessage, Sent, Strangers
+from zmqim.chat.features.messages.model import (
+    DELETED_FLAG,
+    MessageRow,
+    SendMessage,
+    Sent,
+    Strangers,
+    decode_send,
+)
 from zmqim.chat.features.messages.permissions import are_strangers, judge
 from zmqim.chat.features.messages.rows import next_message_id
 from zmqim.chat.features.partition.model import (
+    HASHLESS_VERSION,
     Derived,
     Done,
     OutboxRow,
@@ -115,7 +123,12 @@ class ChatState(Tables):
             operation = decode_logged(payload)
         if isinstance(operation, SendMessage):
             return self._send(hlc, operation, payload, quiet)
-        if OPERATIONS[type(operation)].sender is not Sender.GATEWAY:
+        kind = OPERATIONS[type(operation)]
+        if kind.log_version >= HASHLESS_VERSION:
+            if self.keeps_hashes:
+                self.deletions.delete_hashes(hlc)
+            self.version.raise_to(kind.log_version, hlc)
+        if kind.sender is not Sender.GATEWAY:
             self._run_rule(operation)
             return _DONE
         result, notice = self._apply_once(index, hlc, operation)
@@ -311,7 +324,10 @@ class ChatState(Tables):
         return self.heads.find(send.channel_type, send.channel_id, command)
 
     def _repeated_answer(self, send: SendMessage, first: MessageRow) -> bytes:
-        if self.messages.has_payload(self._channel_of(send), first.sequence, send.payload):
+        # Replicas remove a deleted payload at different times, so no replica may compare it.
+        is_gone = not self.keeps_hashes and bool(decode_send(first.operation).flags & DELETED_FLAG)
+        channel = self._channel_of(send)
+        if is_gone or self.messages.has_payload(channel, first.sequence, send.payload):
             return encode(Sent(first.sequence, first.message_id, first.hlc, duplicate=True))
         return encode(
             Rejected(Reason.IDEMPOTENCY_CONFLICT, "this client_msg_no was used for another payload")

@@ -21,6 +21,8 @@ from zmqim.chat.features.followers.rows import Followers
 from zmqim.chat.features.members.rows import MemberSets, Membership
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, decode_send
 from zmqim.chat.features.messages.rows import MessageRows, size_of_messages
+from zmqim.chat.features.partition.model import HASHLESS_VERSION
+from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.chat.features.streams.events import Streams
 from zmqim.chat.features.users.rows import Users
@@ -57,6 +59,7 @@ class Tables:
         self.keys = Keys(partition, install)
         self.applied = read_applied(self.keys.applied, view)
         self.rows = DeclaredRows(self.keys, view)
+        self.version = LogVersion(self.rows)
         self.heads = Heads(self.keys, view, heads_max)
         self.sets = MemberSets(self.keys, view, heads_max)
         self.users = Users(self.keys, view)
@@ -76,6 +79,11 @@ class Tables:
 
     def _numbers_of(self, start: bytes, stop: bytes) -> deque[int]:
         return deque(self.keys.number_of(key) for key, _ in self.view.scan(start, stop))
+
+    @property
+    def keeps_hashes(self) -> bool:
+        """True if the partition has messages, and their markers would have hashes."""
+        return self.version.number < HASHLESS_VERSION and self.applied.last_message_id > 0
 
     def membership(self, uid: str, channel_type: int, channel_id: str) -> Membership | None:
         """Return how `uid` last joined or left the members who get the channel's messages. Return

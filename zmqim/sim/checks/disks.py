@@ -14,6 +14,8 @@ from zmqim.segments.segment import Segment
 from zmqim.sim.cluster.disk import Disk
 from zmqim.sim.cluster.nodes import StorageNode
 
+_HASH: Final = slice(24, 40)
+"""The bytes of a marker that must be zero."""
 _WORD: Final = re.compile(rb"<(http-\d+)>")
 """Finds the client_msg_no in a word of a `DeletedTeller`."""
 
@@ -32,8 +34,9 @@ def contents_on(storages: Sequence[StorageNode]) -> dict[int, str]:
 
 
 def contents_in(state: ChatState) -> list[int]:
-    """Return the ids of the messages whose content a replica has in a row or in a segment."""
-    return [id_in(body) for body in _bodies(state) if not is_marker(body)]
+    """Return the ids of the messages whose content a replica has in a row or in a segment. The
+    hash of a payload counts as content."""
+    return [id_in(body) for body in _bodies(state) if not is_marker(body) or any(body[_HASH])]
 
 
 def words_on(storages: Sequence[StorageNode]) -> dict[str, str]:

@@ -124,7 +124,9 @@ class Partition(Replica):
         version = OPERATIONS[struct].log_version
         # A replica that is down cannot tell its version, but it knows the entries of the past.
         used = SEGMENTS_LOG_VERSION if self.state.sealed.sealing.number else 0
-        return version <= used or multi_raft.know_log(self.partition, version)
+        return version <= max(used, self.state.version.number) or multi_raft.know_log(
+            self.partition, version
+        )
 
     # ---- applying --------------------------------------------------------------------------------
 

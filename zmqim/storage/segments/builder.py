@@ -7,7 +7,7 @@ from heapq import merge
 from typing import Final
 
 from zmqim.chat.features.deletions.retention import Expiry
-from zmqim.chat.features.messages.body import stamp_in
+from zmqim.chat.features.messages.body import is_marker, stamp_in, without_hash
 from zmqim.chat.features.sealing.rows import SegmentTask, name_of
 from zmqim.chat.machine.state import ChatState
 from zmqim.segments.layout import SegmentInfo
@@ -89,8 +89,8 @@ class SegmentBuilder:
                 continue
             last_row = row_key if stamp <= high else b""
             if low < stamp <= high:
-                if deletions.count:
-                    marker = deletions.applied(chan16, _sequence_in(key), body, task.stamp)
+                if deletions.count or is_marker(body):
+                    marker = _sealed_body(self.state, chan16, _sequence_in(key), body, task.stamp)
                     if marker is not body:
                         self.markers.append((row_key, marker))
                         body = marker
@@ -155,8 +155,8 @@ class MergeBuilder:
             if self._expiry.highest and self._expiry.covers(body):
                 continue
             key = chan16 + sequence.to_bytes(8, "big")
-            if deletions.count:
-                marker = deletions.applied(chan16, sequence, body, self._stamp)
+            if deletions.count or is_marker(body):
+                marker = _sealed_body(self.state, chan16, sequence, body, self._stamp)
                 if marker is not body:
                     row_key = self.state.keys.message_tag + key
                     if self.state.view.get(row_key) is not None:
@@ -164,6 +164,12 @@ class MergeBuilder:
                     body = marker
             writer.add(key, body, number_hash(name_of(chan16, body)))
         return writer.take()
+
+
+def _sealed_body(state: ChatState, chan16: bytes, sequence: int, body: bytes, stamp: int) -> bytes:
+    """Return a message as a segment that began at `stamp` must have it."""
+    body = state.deletions.applied(chan16, sequence, body, stamp)
+    return without_hash(body) if state.version.is_hashless_at(stamp) else body
 
 
 def _records(segment: Segment) -> Iterator[tuple[bytes, int, bytes]]:

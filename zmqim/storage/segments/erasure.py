@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from zmqim.chat.features.messages.body import is_marker
+from zmqim.chat.features.messages.body import has_hash, is_marker
 from zmqim.chat.machine.rows.declared import KeyValues
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.schema.catalog import DELETED_WITH_MESSAGE
@@ -92,10 +92,15 @@ class ErasureSearch:
         """Read the blocks that can have deleted messages. Yield True when one is found."""
         deletions = self.state.deletions
         channels = deletions.channels
+        is_hashless = self.state.version.is_hashless_at(self.upto)
         blocks = range(segment.block_count) if channels is None else segment.blocks_of(channels)
         for place, number in enumerate(blocks, 1):
             for chan16, sequence, body in segment.read_block(number).records():
-                if not is_marker(body) and deletions.covers(chan16, sequence, body, self.upto):
+                if is_marker(body):
+                    has_content = is_hashless and has_hash(body)
+                else:
+                    has_content = deletions.covers(chan16, sequence, body, self.upto)
+                if has_content:
                     yield True
                     return
             if not place % BLOCKS_MAX:

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
+from zmqim.chat.features.deletions.model import DropHashes
 from zmqim.chat.features.deletions.retention import Expiry
 from zmqim.chat.operations import Erased, Expire, Merge, Seal
 from zmqim.errors import SegmentDamaged
@@ -35,7 +36,7 @@ STEADY_DAYS: Final = 1 / 24
 """Part of a day for which the wall clock must run without a jump before old messages are removed.
 So a clock that is wrong when the machine starts, and is soon corrected, removes no messages."""
 
-SegmentOperation = Seal | Merge | Erased | Expire
+SegmentOperation = Seal | Merge | Erased | Expire | DropHashes
 
 
 class Planner:
@@ -134,6 +135,8 @@ class Planner:
             return self._merge(replica, sealed.sealing.number, ())
         if not sealed.can_begin:
             return None
+        if self._must_drop_hashes(replica, wall_ms):
+            return DropHashes()
         number = sealed.sealing.number + 1
         seal = Seal(number, self._segment_bytes) if self._is_seal_due(replica) else None
         if sealed.sealing.high or self._request.must_seal(replica):
@@ -154,6 +157,23 @@ class Planner:
                 return removal
         self._rounds_first.discard(replica.partition)
         return seal
+
+    def _must_drop_hashes(self, replica: Partition, wall_ms: int) -> bool:
+        """Return True if the partition should stop keeping hashes in its markers.
+
+        Version 0.2 cannot follow afterwards. So this waits for an erasure or `zmqim segment seal`.
+        """
+        if not replica.state.keeps_hashes:
+            return False
+        is_due = self._request.covers(replica) or self._is_erasure_due(replica, wall_ms)
+        return is_due and replica.may_log(DropHashes, self._multi_raft)
+
+    def _is_erasure_due(self, replica: Partition, wall_ms: int) -> bool:
+        deletions = replica.state.deletions
+        if not deletions.count:
+            return False
+        age = wall_ms - (deletions.first >> HLC_COUNTER_BITS)
+        return self._request.must_erase(replica) or age >= self._erase_wait_ms
 
     def _merge(self, replica: Partition, number: int, sources: tuple[int, ...]) -> Merge | None:
         """Return the operation that merges these segments, or None if the merge must wait.
@@ -215,13 +235,14 @@ class Planner:
         state, partition = replica.state, replica.partition
         deletions, sealing = state.deletions, state.sealed.sealing
         search = self._searches.get(partition)
+        if search is not None and 0 < search.upto < deletions.hashes_at:
+            search = None  # This search has passed markers with hashes.
         if search is None or search.state is not state:
             if not deletions.count or deletions.last <= sealing.erased:
                 # Replicas have the same rows `L` until the first `Erased`.
                 is_due = self._request.take_confirmation(replica) and sealing.erased > 0
                 return Erased(state.applied.hlc) if is_due else None
-            age = wall_ms - (deletions.first >> HLC_COUNTER_BITS)
-            if not self._request.must_erase(replica) and age < self._erase_wait_ms:
+            if not self._is_erasure_due(replica, wall_ms):
                 return None
             search = self._searches[partition] = ErasureSearch(state, deletions.last)
         if sealing.low < search.upto and (state.applied.unsealed or not sealing.number):
@@ -238,6 +259,8 @@ class Planner:
         if search.streams:
             streams, search.streams = search.streams, []
             return Erased(0, streams)
+        if search.upto and state.keeps_hashes and not replica.may_log(Merge, self._multi_raft):
+            return None  # A replica has not told its version. If it is new, the hashes can go too.
         if search.is_done and search.left_out.isdisjoint(state.sealed.damaged):
             # If the damaged segments are whole again, the next search reads them.
             del self._searches[partition]

@@ -21,11 +21,24 @@ class SealRequest:
         """For each partition that is not done: the stamp of the last covered entry."""
         self._unconfirmed: set[int] = set()
         """The partitions for which `take_confirmation` has not returned True since the request."""
+        self._resting: set[int] = set()
+        """The partitions that are done, except that their markers may have hashes. The request
+        does not wait for an upgrade of their replicas, but goes on after a `DropHashes`."""
 
     def begin(self) -> None:
         """Cover all present messages and deletions."""
         self._stamps = {number: one.raft.log.hlc for number, one in self._partitions.items()}
         self._unconfirmed = set(self._partitions)
+        self._resting = set()
+
+    def covers(self, replica: Partition) -> bool:
+        return replica.partition in self._stamps
+
+    def extend(self, replica: Partition) -> None:
+        """Also cover the entry that the leader has just logged."""
+        if self.covers(replica):
+            self._stamps[replica.partition] = replica.raft.log.hlc
+            self._resting.discard(replica.partition)
 
     def must_seal(self, replica: Partition) -> bool:
         """Return True if covered messages may be in no finished segment."""
@@ -38,6 +51,10 @@ class SealRequest:
     def must_erase(self, replica: Partition) -> bool:
         """Return True if segments may have the content of covered deletions."""
         deletions, stamp = replica.state.deletions, self._stamps.get(replica.partition, 0)
+        if stamp and deletions.hashes_at:
+            if deletions.count == 1 and replica.state.sealed.damaged:
+                return False  # Nobody has asked for a deletion, and the search could not end.
+            stamp = max(stamp, deletions.hashes_at)
         if not deletions.count or deletions.first > stamp:
             return False
         return replica.state.sealed.sealing.erased < min(deletions.last, stamp)
@@ -68,7 +85,7 @@ class SealRequest:
         """
         for number, stamp in self._stamps.items():
             replica = self._partitions.get(number)
-            if replica is None:
+            if replica is None or (number in self._resting and replica.state.keeps_hashes):
                 continue
             is_applying = replica.raft.leader > 0 and _is_behind(replica, stamp)
             if replica.duties is not None or is_applying or _has_work(replica.state.sealed, stamp):
@@ -92,7 +109,10 @@ class SealRequest:
         for number, stamp in list(self._stamps.items()):
             replica = self._partitions.get(number)
             if replica is None or self._is_done(replica, stamp):
-                del self._stamps[number]
+                if replica is not None and replica.state.keeps_hashes:
+                    self._resting.add(number)
+                else:
+                    del self._stamps[number]
 
     def _is_done(self, replica: Partition, stamp: int) -> bool:
         if _is_behind(replica, stamp) or _has_work(replica.state.sealed, stamp):

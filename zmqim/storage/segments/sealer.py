@@ -14,6 +14,7 @@ from collections.abc import Collection, Mapping
 from typing import Final, NamedTuple
 
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.deletions.model import DropHashes
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import Sealed
 from zmqim.errors import SegmentDamaged
@@ -176,6 +177,8 @@ class Sealer:
             self._is_working = self._is_tidy_due = True
             for replica, due in self.planner.plan(now, stamp, peers.earliest(now, wall_ms)):
                 replica.raft.propose(encode(due), stamp)
+                if isinstance(due, DropHashes):
+                    self._request.extend(replica)
                 found.append(replica)
         return found
 

@@ -7,6 +7,7 @@ from typing import Final
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.deletions.model import (
     DeleteMessages,
+    DropHashes,
     Erased,
     EraseUser,
     Erasure,
@@ -54,6 +55,10 @@ def _expire(state: Tables, operation: Expire) -> None:
     state.heads.forget_newest()
 
 
+def _drop_hashes(state: Tables, operation: DropHashes) -> None:
+    """Do nothing more, because each operation raises the partition to its declared version."""
+
+
 def _erasure(state: Tables, query: ErasureQuery, hlc: int) -> Erasure:
     return Erasure(state.deletions.is_erasing(query.uid), state.users.was_erased(query.uid))
 
@@ -64,6 +69,7 @@ RULES: Final = Rules(
         EraseUser: _erase_user,
         Erased: _erased,
         Expire: _expire,
+        DropHashes: _drop_hashes,
     },
     queries={ErasureQuery: _erasure},
 )

@@ -20,6 +20,7 @@ DELETION: Final = RowKind(
     m chan16 seq8   this message
     b chan16 seq8   all messages up to this one
     u uid hlc8      all messages that this user had sent at that time
+    h               the hashes in all earlier markers
 """
 RETENTION: Final = RowKind(b"P", (), Backup.CONVERTED, with_message=Fate.KEPT, with_user=Fate.KEPT)
 """The `Bounds` up to which messages are too old to exist."""
@@ -75,6 +76,10 @@ class Expire(Operation, tag=84, frozen=True):
     bounds: tuple[tuple[int, int], ...]
 
 
+class DropHashes(Operation, tag=85, frozen=True):
+    """Raise the partition to the log version whose markers keep no hash of the deleted payload."""
+
+
 class ErasureQuery(Query, tag=8, frozen=True):
     """Ask whether the partition still has content of messages of an
     erased user. Answer: `Erasure`."""
@@ -107,6 +112,7 @@ FEATURE: Final = Feature(
         ),
         OperationKind(Erased, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=1),
         OperationKind(Expire, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=1),
+        OperationKind(DropHashes, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=3),
     ],
     queries=[QueryKind(ErasureQuery, no_check)],
     results=[Erasure],

@@ -16,11 +16,13 @@ from collections.abc import Iterable
 from struct import Struct
 from typing import Final
 
+from zmqim.chat.features.deletions.model import DELETION
 from zmqim.chat.features.messages.body import is_marker, marker_of, send_in, stamp_in
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, DELETED, ERASED, Keys
 from zmqim.replicated.view import RowView
 
 _STAMP: Final = Struct(">Q")
+_HASHES: Final = b"h"
 NOW: Final = (1 << 64) - 1
 """A stamp that is higher than the stamp of every log entry."""
 FORGOTTEN_MAX: Final = 1_000
@@ -39,6 +41,8 @@ class Deletions:
         """For each chan16, the deletions of all messages up to a sequence: (sequence, stamp)."""
         self._senders: dict[str, list[int]] = {}
         """Stamps at which all messages of a sender were deleted, ascending."""
+        self.hashes_at = 0
+        """Stamp at which the hashes in all markers were deleted. 0 if that is not under way."""
         found: list[tuple[int, bytes]] = []
         for key, body in view.scan(*keys.deletions()):
             (stamp,) = _STAMP.unpack(body)
@@ -62,7 +66,9 @@ class Deletions:
     @property
     def channels(self) -> list[bytes] | None:
         """The chan16 of all channels that rows `L` concern, or None if that can be any channel."""
-        return None if self._senders else sorted({*self._messages, *self._beginnings})
+        if self._senders or self.hashes_at:
+            return None
+        return sorted({*self._messages, *self._beginnings})
 
     def is_erasing(self, uid: str) -> bool:
         """Return True if messages of the erased user `uid` may still be on the disk."""
@@ -79,6 +85,9 @@ class Deletions:
 
     def erase(self, hlc: int, uid: str) -> None:
         self._put(hlc, self._keys.erased_sender(uid, hlc))
+
+    def delete_hashes(self, hlc: int) -> None:
+        self._put(hlc, self._keys.prefix + DELETION.key_of(_HASHES))
 
     def forget(self, upto: int) -> None:
         """Remove some rows `L` up to this stamp. The content of their
@@ -100,6 +109,9 @@ class Deletions:
 
     def _note(self, stamp: int, key: bytes) -> None:
         kind = self._keys.kind_of_deletion(key)
+        if kind == _HASHES:
+            self.hashes_at = stamp
+            return
         if kind == ERASED:
             self._senders.setdefault(self._keys.erased_sender_of(key), []).append(stamp)
             return
@@ -111,6 +123,9 @@ class Deletions:
 
     def _unnote(self, stamp: int, key: bytes) -> None:
         kind = self._keys.kind_of_deletion(key)
+        if kind == _HASHES:
+            self.hashes_at = 0
+            return
         if kind == ERASED:
             uid = self._keys.erased_sender_of(key)
             self._senders[uid].remove(stamp)

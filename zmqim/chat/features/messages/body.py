@@ -5,8 +5,10 @@
 The third number counts the channel's messages with the flag RED_DOT, including this message.
 
 When a message is deleted, a marker takes its place, so that the sequences have no gap. In a marker,
-the highest bit of the third number is 1, and a hash of the deleted payload comes before the
-`SendMessage`. With this hash the partition recognizes a retry of the deleted message.
+the highest bit of the third number is 1, and 16 zero bytes come before the `SendMessage`.
+
+Until its log has version 3, a partition writes a hash of the deleted payload in place of the zeros,
+because replicas of version 0.2 do so. A hash gives a short payload away, so an erasure removes it.
 """
 
 from __future__ import annotations
@@ -33,6 +35,7 @@ _STAMP: Final = Struct(">8xQ")
 _FLAG_AT: Final = 16
 _FLAG: Final = 1 << 63
 _RED_COUNT: Final = _FLAG - 1
+_NO_HASH: Final = bytes(16)
 _PAYLOAD: Final = b"{}"
 
 pack_numbers: Final = _NUMBERS.pack
@@ -75,16 +78,26 @@ def send_in(body: bytes) -> SendMessage:
 
 
 def has_payload(body: bytes, payload: bytes) -> bool:
-    """Return True if the message was stored with this payload."""
+    """Return True if the message was stored with this payload, or if nobody can tell any more."""
     if is_marker(body):
-        return body[_HEAD_BYTES:_MARKER_HEAD_BYTES] == xxh3_128_digest(payload)
+        return body[_HEAD_BYTES:_MARKER_HEAD_BYTES] in (_NO_HASH, xxh3_128_digest(payload))
     return send_in(body).payload == payload
+
+
+def has_hash(body: bytes) -> bool:
+    """Return True if the body is a marker with the hash of its deleted payload."""
+    return is_marker(body) and body[_HEAD_BYTES:_MARKER_HEAD_BYTES] != _NO_HASH
+
+
+def without_hash(body: bytes) -> bytes:
+    """Return a marker without its hash, and any other body as it is."""
+    return body[:_HEAD_BYTES] + _NO_HASH + body[_MARKER_HEAD_BYTES:] if has_hash(body) else body
 
 
 def marker_of(body: bytes) -> bytes:
     """Return the marker that replaces the body of a deleted message.
 
-    The marker keeps the names and the numbers, but not the content.
+    The marker keeps the names and the numbers, but not the content. It still has the hash.
     """
     if is_marker(body):
         return body

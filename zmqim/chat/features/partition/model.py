@@ -35,6 +35,19 @@ REQUEST_AGE: Final = RowKind(
 """Finds old request ids by their stamps."""
 
 
+VERSION: Final = RowKind(b"F", (), Backup.CONVERTED, with_message=Fate.KEPT, with_user=Fate.KEPT)
+
+HASHLESS_VERSION: Final = 3
+"""The first log version that a partition records. From this version on, markers keep no hash."""
+
+
+class VersionRow(msgspec.Struct, array_like=True, frozen=True):
+    """Row `F`: the partition's log version, and the stamp at which it reached HASHLESS_VERSION."""
+
+    number: int
+    hashless_from: int
+
+
 class Derived(NamedTuple):
     """An operation for another partition: the route key, and the encoded operation."""
 
@@ -125,7 +138,7 @@ def _check_parts(query: Together) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[APPLIED, CONFIG, NOTICE, OUTBOX, REQUEST, REQUEST_AGE],
+    rows=[APPLIED, CONFIG, NOTICE, OUTBOX, REQUEST, REQUEST_AGE, VERSION],
     operations=[
         OperationKind(OutboxDone, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=0),
         OperationKind(Notified, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=0),
