@@ -1,0 +1,84 @@
+"""Each row kind, operation, query and result has one complete declaration."""
+
+from __future__ import annotations
+
+import dataclasses
+from importlib import import_module
+from itertools import permutations
+from pkgutil import iter_modules, walk_packages
+
+import pytest
+
+from zmqim.bus.replication import LOG_VERSION
+from zmqim.chat import features
+from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.features.members.model import AddMembers
+from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.features.partition.model import OUTBOX, Together
+from zmqim.chat.machine.rule_book import ALL_RULES, READER_OF, RULE_OF
+from zmqim.chat.schema.catalog import FEATURES, OPERATIONS, QUERIES, RESULTS, ROW_KINDS
+from zmqim.chat.schema.feature import Feature, OperationKind, QueryKind, Route
+from zmqim.chat.schema.row_kinds import Backup, Fate, RowKind
+
+MODULES = [
+    import_module(one.name) for one in walk_packages(features.__path__, "zmqim.chat.features.")
+]
+DEFINED = [value for module in MODULES for value in vars(module).values()]
+
+
+def structs_of(base):
+    return {one for one in DEFINED if isinstance(one, type) and issubclass(one, base)} - {base}
+
+
+@pytest.mark.parametrize("name", [one.name for one in iter_modules(features.__path__)])
+def test_each_feature_is_in_the_catalog_and_in_the_rule_book(name):
+    assert import_module(f"zmqim.chat.features.{name}.model").FEATURE in FEATURES
+    assert import_module(f"zmqim.chat.features.{name}.apply").RULES in ALL_RULES
+
+
+def test_each_row_kind_is_declared_under_a_tag_of_its_own():
+    assert {one for one in DEFINED if isinstance(one, RowKind)} == set(ROW_KINDS.values())
+    tags = [kind.tag for feature in FEATURES for kind in feature.rows]
+    assert [(one, other) for one, other in permutations(tags, 2) if one.startswith(other)] == []
+    assert {len(tag) for tag in tags} == {1, 2}
+
+
+def test_each_operation_has_one_declaration_and_one_rule():
+    assert structs_of(Operation) == set(OPERATIONS) == {SendMessage, *RULE_OF}
+    assert sum(len(one.operations) for one in FEATURES) == len(OPERATIONS)
+    assert sum(len(one.operations) for one in ALL_RULES) == len(RULE_OF)
+    assert {struct for one in ALL_RULES for struct in one.before} <= set(RULE_OF)
+
+
+def test_an_operation_that_version_0_2_lacks_waits_for_newer_replicas():
+    released = {1, *range(10, 14), *range(20, 25), 30, 31, 32, *range(40, 45), 60, 61, 62, 70}
+    released |= set(range(80, 85))
+    for struct, kind in OPERATIONS.items():
+        assert (kind.log_version <= 2) == (struct.__struct_config__.tag in released), struct
+        assert kind.log_version <= LOG_VERSION, struct
+
+
+def test_each_query_and_result_is_declared():
+    assert structs_of(Query) == set(QUERIES) == {Together, *READER_OF}
+    undeclared = structs_of(Result) - set(RESULTS)
+    assert [one for one in undeclared if not one.__name__.startswith("Packed")] == []
+
+
+@pytest.mark.parametrize("form", [RowKind, OperationKind, QueryKind, Feature])
+def test_a_declaration_cannot_leave_out_a_field(form):
+    for field in dataclasses.fields(form):
+        assert field.default is field.default_factory is dataclasses.MISSING
+
+
+@pytest.mark.parametrize(
+    "change",
+    [{"backup": Backup.COPIED}, {"with_message": Fate.DELETED}, {"with_user": Fate.DELETED}],
+)
+def test_a_key_must_name_the_owner_that_its_declaration_needs(change):
+    with pytest.raises(ValueError, match="its key"):
+        dataclasses.replace(OUTBOX, **change)
+
+
+def test_an_operation_must_have_the_fields_of_its_route():
+    with pytest.raises(ValueError, match="needs the field uid"):
+        dataclasses.replace(OPERATIONS[AddMembers], route=Route.USER)
