@@ -5,7 +5,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from zmqim.sim.checks.history import MARKER, Added, ChannelKey, History, Seen, Sending, Served, Told
+from zmqim.chat.codes import Reason
+from zmqim.sim.checks.history import (
+    MARKER,
+    Acknowledged,
+    Added,
+    ChannelKey,
+    History,
+    Refused,
+    Seen,
+    Sending,
+    Served,
+    Told,
+)
 from zmqim.sim.world import SECOND
 
 PUSHED_WITHIN = 2 * SECOND
@@ -23,6 +35,24 @@ def is_excused(history: History, expected: Seen, found: Seen | None, sent: Sendi
         return is_before and may_be_too_old(history, sent, history.ended)
     is_marker = found == expected._replace(payload=MARKER)
     return is_marker and any(one.may_cover(expected) for one in history.deletions)
+
+
+def excuse_reused_numbers(history: History) -> None:
+    """P3: another payload under the client_msg_no of a deleted message may get that message's
+    answer. Nothing was stored, so change such an answer into a refusal for all checks."""
+    answered = [
+        (attempt.answer, attempt, sending)
+        for sending in history.sendings
+        for attempt in sending.attempts
+        if isinstance(attempt.answer, Acknowledged)
+    ]
+    firsts: dict[Seen, Sending] = {}
+    for answer, attempt, sending in sorted(answered, key=lambda one: one[0].at):
+        marker = sending.as_seen(answer)._replace(payload=MARKER)
+        is_reuse = firsts.setdefault(marker, sending) is not sending
+        earlier = (one for one in history.deletions if one.began <= answer.at)
+        if is_reuse and any(one.may_cover(marker) for one in earlier):
+            attempt.answer = Refused(answer.at, Reason.IDEMPOTENCY_CONFLICT)
 
 
 def may_be_too_old(history: History, sent: Sending, at: int) -> bool:

@@ -16,6 +16,7 @@ from zmqim.sim.checks.deletions import (
     deleted_is_gone,
     deleted_streams_are_gone,
     erased_stays_erased,
+    excuse_reused_numbers,
     is_excused,
     is_same,
     may_be_too_old,
@@ -52,6 +53,7 @@ Complaints = Iterator[str]
 
 def check(history: History) -> list[str]:
     """Return all violations, each with the number of its check."""
+    excuse_reused_numbers(history)
     return [f"{number} {sentence}" for number, ask in CHECKS.items() for sentence in ask(history)]
 
 
