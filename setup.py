@@ -25,7 +25,7 @@ GROUPS = {
         "store/leveldb",
         "store/stopped",
     ),
-    "chat": ("chat", "chat/schema/checks.py"),
+    "chat": ("chat",),
     "machine": ("chat/machine", "chat/machine/rows", "chat/features/*", "chat/views"),
     "storage": (
         "storage",
@@ -58,11 +58,15 @@ LEFT_OUT = (
     "plugin.py",
     "plugin_port.py",
     "spelling.py",
+    "operations.py",
+    "queries.py",
+    "results.py",
     "frame_errors.py",
 )
 """Modules that are not compiled. A plug-in may inherit from the protocols in `plugin.py`, which
 compiled protocols do not allow. In `spelling.py` mypyc treats a `Raw` as bytes. The docstrings of
-`plugin_port.py` and `frame_errors.py` give the reasons for these modules."""
+`plugin_port.py` and `frame_errors.py` give the reasons for these modules. The decoders of
+operations, queries and results only call msgspec."""
 OPTIMIZATION = "1"
 """Optimization level of the C compiler. With a higher level the compiler takes twice as long, and
 zmqim is not measurably faster."""
