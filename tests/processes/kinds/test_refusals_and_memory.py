@@ -28,10 +28,11 @@ def http_wrong_key(cluster):
 
 
 def http_refused_by_storage(cluster):
+    """A message without `no_persist` would pass the log, and fill LevelDB's write buffer."""
     api = Api(cluster.http, cluster.api_key)
-    api.done("/channel", channel_id="disbanded-for-refusals", channel_type=2, disband=1)
+    fields = {"channel_type": 2, "as_client": 1, "header": {"no_persist": 1}}
     for _ in range(LARGE // 60_000):
-        assert api.send("refused", "disbanded-for-refusals", "x" * 60_000, as_client=1)[0] == 400
+        assert api.send("refused", "nowhere", "x" * 60_000, **fields)[1]["reason"] == 5
 
 
 def http_half_a_body(cluster):
