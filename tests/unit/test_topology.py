@@ -399,9 +399,7 @@ def test_by_default_a_webhook_gets_all_events() -> None:
         (HOOK.replace(" }", ", events = [] }"), "names no event"),
         (HOOK.replace(" }", ", timeout_ms = 99999999 }"), "is not between"),
         (HOOK.replace(" }", ", advertise = 1 }"), "unknown key"),
-        (HOOK.replace("/im", "/im?token=1"), "has a query: write only webhook://HOST:PORT/PATH"),
         (HOOK.replace("/im", "/im#1"), "has a fragment: write only webhook://HOST:PORT/PATH"),
-        (HOOK.replace("//127", "//user:word@127"), "has a user name or password: write only"),
         (f"{HOOK}, {HOOK}", "two webhooks named 'im'"),
     ],
 )

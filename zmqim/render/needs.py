@@ -14,6 +14,7 @@ from zmqim.node.supervising.ports import PRIVILEGED_PORTS
 from zmqim.node.supervising.supervision import STOP_ORDER
 from zmqim.system.process_limits import files_for
 from zmqim.topology import API_KEY_VARIABLE, Topology
+from zmqim.topology.http_settings import wukongim_key_of
 from zmqim.topology.webhook_settings import settings_of
 
 MEMORY_MB = {Role.GATEWAY: 1_536, Role.ROUTER: 1_024, Role.STORAGE: 1_536}
@@ -58,7 +59,7 @@ def variables_of(topology: Topology) -> list[str]:
     if len(topology.hosts) > 1:
         found += [] if topology.api_key_file else [API_KEY_VARIABLE]
         found += [BUS_KEY_VARIABLE] if topology.needs_bus_key else []
-    found += [variable for variable, _ in _webhook_secrets(topology) if variable]
+    found += [variable for variable, _ in _secrets(topology) if variable]
     return list(dict.fromkeys(found))
 
 
@@ -92,15 +93,17 @@ def _files(topology: Topology) -> Iterator[str]:
         for listener in gateway.listeners:
             settings = dict(listener.settings)
             yield from (settings[key] for key in ("tls_cert", "tls_key") if settings.get(key))
-    yield from (file for _, file in _webhook_secrets(topology) if file)
+    yield from (file for _, file in _secrets(topology) if file)
 
 
-def _webhook_secrets(topology: Topology) -> Iterator[tuple[str, str]]:
-    """Yield the variable and the file of each webhook's secret. One of them is empty."""
+def _secrets(topology: Topology) -> Iterator[tuple[str, str]]:
+    """Yield the variable and the file of each secret. At least one of them is empty."""
     for gateway in topology.gateways:
         for listener in gateway.listeners:
             if listener.connects:
                 settings = settings_of(dict(listener.settings))
                 yield settings.secret_env, settings.secret_file
+            elif key := wukongim_key_of(dict(listener.settings)):
+                yield key.secret_env, key.secret_file
     if topology.before_send is not None:
         yield topology.before_send.secret_env, topology.before_send.secret_file

@@ -71,7 +71,7 @@ def _opened(listener: Any) -> Any:
     """Return a listener that other pods can reach."""
     if isinstance(listener, str):
         return _opened_url(listener)
-    if listener.get("key") is False:
+    if listener.get("key") is False or listener.get("wukongim_key") is False:
         return listener
     return {**listener, "url": _opened_url(listener["url"])}
 

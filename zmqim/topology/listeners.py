@@ -1,4 +1,4 @@
-"""Read and check the `listeners` of a gateway."""
+"""Read and check the `listeners` of a gateway, and the URLs of applications."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from zmqim.formats.toml_tables import Table, did_you_mean, odd_sign
-from zmqim.topology import webhook_settings
+from zmqim.topology import http_settings, webhook_settings
 from zmqim.topology.values import (
     TLS_SCHEMES,
     Listener,
@@ -49,7 +49,12 @@ def read_listener(
         document.fault(path, 'must be a URL, or { url = "…", advertise = "…" }')
         return None
     line = document.line_of_text((*gateway.path, "listeners"), url)
+    if is_webhook(url) and "grpc" not in settings:
+        url, private = _parted_url(url, has_tls=bool(settings["tls"]))
+        settings |= private
     faults = faults_of_url(url, schemes)
+    if not faults and "grpc" in settings and urlsplit(url).path.strip("/"):
+        faults.append(f"{url!r} has a path: for gRPC write only webhook://HOST:PORT")
     for sentence in faults:
         document.fault(path, sentence, line=line)
     if faults:
@@ -60,6 +65,34 @@ def read_listener(
     where = parts.path if is_webhook(url) else ""
     given = tuple(sorted(settings.items()))
     return Listener(parts.scheme, parts.hostname, parts.port, advertise or url, where, given)
+
+
+def _parted_url(url: str, *, has_tls: bool) -> tuple[str, dict[str, str]]:
+    """Return an application's URL as ``SCHEME://HOST:PORT/PATH``, and its query and login as
+    settings. These two often hold secrets, and commands print the URL."""
+    try:
+        parts = urlsplit(url)
+        has_port = parts.port is not None
+    except ValueError:
+        return url, {}
+    login, _, address = parts.netloc.rpartition("@")
+    if not has_port:
+        address = f"{address.removesuffix(':')}:{443 if has_tls else 80}"
+    private = {key: value for key, value in (("query", parts.query), ("login", login)) if value}
+    return parts._replace(netloc=address, query="").geturl(), private
+
+
+def read_datasource(table: Table) -> str:
+    """Read the table ``[datasource]``, and return its URL."""
+    table.only(("url",))
+    url = table.text("url", None).strip()
+    if url.startswith(("http://", "https://")):
+        public, _ = _parted_url(url, has_tls=url.startswith("https:"))
+        for sentence in faults_of_url("/".join(public.split("/")[:3]), None):
+            table.fault("url", sentence)
+    elif "url" in table:
+        table.fault("url", "must begin with http:// or https://")
+    return url
 
 
 def faults_of_url(url: str, schemes: AbstractSet[str] | None) -> list[str]:
@@ -137,12 +170,7 @@ def _listener_settings(
         if table.flag("proxy_protocol", False):
             settings["proxy_protocol"] = "yes"
     if plain == "http":
-        known += ["key", "bench", "pages"]
-        if table.flag("bench", False):
-            settings["bench"] = "yes"
-        if not table.flag("key", True):
-            settings["key"] = "no"
-        if not table.flag("pages", True):
-            settings["pages"] = "no"
+        known += http_settings.KEYS
+        settings |= http_settings.read_settings(table)
     table.only(known)
     return settings

@@ -27,7 +27,7 @@ from zmqim.formats.toml_tables import Document, Table, did_you_mean
 from zmqim.ids import NodeName
 from zmqim.layout import TABLE, Layout, read_layout
 from zmqim.topology import webhook_settings
-from zmqim.topology.listeners import faults_of_url, is_webhook, read_listener
+from zmqim.topology.listeners import faults_of_url, is_webhook, read_datasource, read_listener
 from zmqim.topology.values import (
     CHANNEL_TYPES,
     Gateway,
@@ -35,6 +35,7 @@ from zmqim.topology.values import (
     Limits,
     Listener,
     Process,
+    RouteAddresses,
     Storage,
     Topology,
 )
@@ -53,6 +54,7 @@ _TOP_KEYS = (
     "cluster", "id", "replicas", "partitions", "bus_port", "insecure_bus", "encrypt_bus",
     "api_key_file", "data", "host", "gateway", "router", "storage", "limits", "retention",
     "before_send", "trusted_proxies", "replace_after", "metrics", TABLE,
+    "check_tokens", "datasource",
 )  # fmt: skip
 
 
@@ -120,6 +122,8 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
         layout=layout,
         replace_after=root.integer("replace_after", 0, 0, _MINUTES_MAX),
         metrics=_metrics(root),
+        check_tokens=root.flag("check_tokens", True),
+        datasource=read_datasource(root.table("datasource")) if "datasource" in root else "",
     )
     _check_names(readers)
     _check_ports(root, readers, topology)
@@ -230,6 +234,12 @@ def _trusted_proxies(root: Table) -> tuple[str, ...]:
     return tuple(map(str, networks))
 
 
+def _route(table: Table) -> RouteAddresses:
+    keys = [field.name for field in fields(RouteAddresses)]
+    table.only(keys)
+    return RouteAddresses(*[table.text(key, "") for key in keys])
+
+
 def _limits(table: Table) -> Limits:
     table.only(field.name for field in fields(Limits))
     values: dict[str, Any] = {}
@@ -262,7 +272,7 @@ class _ProcessReader:
         self.bus: tuple[str, int] | None = self._address() if "address" in table else None
 
     def gateway(self, schemes: AbstractSet[str] | None) -> Gateway:
-        self.table.only(("name", "host", "address", "listeners"))
+        self.table.only(("name", "host", "address", "listeners", "route"))
         listeners = []
         for index, item in enumerate(self.table.array("listeners")):
             listener = read_listener(self.table, index, item, schemes)
@@ -270,7 +280,7 @@ class _ProcessReader:
                 listeners.append(listener)
         if not self.table.array("listeners"):
             self.table.fault("", "listeners is missing: a gateway needs at least one")
-        return Gateway(*self._common(), tuple(listeners))
+        return Gateway(*self._common(), tuple(listeners), _route(self.table.table("route")))
 
     def router(self) -> Process:
         self.table.only(("name", "host", "address"))

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import ipaddress
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from hashlib import blake2b
 from typing import Final
@@ -16,7 +17,7 @@ from zmqim.errors import UsageError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.ids import ClusterId, NodeName
 from zmqim.layout import FIRST_VERSION, Layout
-from zmqim.topology import webhook_settings
+from zmqim.topology import http_settings, webhook_settings
 
 _ANY_IPV4: Final = re.compile(r"(0x)?0+(\.(0x)?0+){0,3}", re.IGNORECASE)
 """The forms that the C library reads as 0.0.0.0."""
@@ -112,10 +113,27 @@ class Process:
 
 
 @dataclass(frozen=True, slots=True)
+class RouteAddresses:
+    """Addresses that `/route` gives out as they are. An empty one comes from the listeners."""
+
+    tcp_addr: str = ""
+    ws_addr: str = ""
+    wss_addr: str = ""
+    intranet_tcp_addr: str = ""
+
+    def covers(self, listener: Listener) -> bool:
+        """Return True if clients get one of these addresses in place of the listener's."""
+        if listener.plain_scheme == "wkproto":
+            return bool(self.tcp_addr)
+        return bool({"ws": self.ws_addr, "wss": self.wss_addr}.get(listener.scheme))
+
+
+@dataclass(frozen=True, slots=True)
 class Gateway(Process):
     """A process that holds client connections."""
 
     listeners: tuple[Listener, ...]
+    route: RouteAddresses = RouteAddresses()
 
 
 @dataclass(frozen=True, slots=True)
@@ -189,6 +207,10 @@ class Topology:
     """Minutes after which the other storages replace a storage that is away; 0: never."""
     metrics: str = ""
     """The address at which `zmqim up` serves the metrics of its host; empty for none."""
+    check_tokens: bool = True
+    """False if clients log in with any token."""
+    datasource: str = field(default="", repr=False)
+    """The URL of an application that names further system uids; empty for none."""
     text: str = field(default="", repr=False, compare=False)
     """The text from which this topology was read."""
 
@@ -246,12 +268,20 @@ class Topology:
                 "reaches its ports can read and change everything; keep them on a private "
                 "network, or use a bus key"
             )
+        if not self.check_tokens:
+            found.append(
+                "logins need no token (check_tokens = false): anyone who reaches a gateway can "
+                "read and write as any user"
+            )
         for gateway in self.gateways:
+            found += _open_settings(gateway)
             found += [
                 f"{one.url} of {gateway.name} has no advertise: clients that ask for an address "
                 f"get {one.advertised_host}, which they cannot reach"
                 for one in gateway.listeners
-                if one.plain_scheme != "http" and is_any_address(one.advertised_host)
+                if one.plain_scheme != "http"
+                and is_any_address(one.advertised_host)
+                and not gateway.route.covers(one)
             ]
             found += [
                 f"{one.url} of {gateway.name} advertises {one.advertise!r}: browsers need an "
@@ -278,6 +308,24 @@ class Topology:
                 "or keep it on a private network"
             )
         return tuple(found)
+
+
+def _open_settings(gateway: Gateway) -> Iterator[str]:
+    """Yield a sentence for each setting with which a listener gives up a protection."""
+    for listener in gateway.listeners:
+        name, settings = f"{listener.url} of {gateway.name}", dict(listener.settings)
+        if settings.get("wukongim_key") == "no":
+            yield (
+                f"{name} serves WuKongIM's calls without a key (wukongim_key = false): anyone who "
+                "reaches it can read and write as any user; let only your backends reach it"
+            )
+        if http_settings.ANY_ORIGIN in http_settings.origins_of(settings):
+            yield f'{name} lets every web page call it (cors_origins has "*"): name your origins'
+        if listener.connects and not (settings["secret_file"] or settings["secret_env"]):
+            yield (
+                f"{name} is not signed: the application cannot tell our events from forged ones; "
+                "let only the gateways reach it"
+            )
 
 
 def host_in(address: str) -> str:

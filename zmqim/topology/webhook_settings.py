@@ -1,4 +1,4 @@
-"""The settings of a webhook: an application that gateways tell of messages over HTTP.
+"""The settings of a webhook: an application that gateways tell of messages over HTTP or gRPC.
 docs/build/webhooks.md describes each key.
 
 A webhook stands in the gateway's list of listeners, but connects to the application instead of
@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from zmqim.formats.toml_tables import Table, did_you_mean
 from zmqim.limits import (
@@ -31,7 +31,7 @@ EVENTS = (MESSAGE_STORED, MESSAGE_OFFLINE, USER_ONLINE)
 GAP = "webhook.gap"
 """The event that reports messages which the webhook missed. `events` cannot switch it off."""
 HOOK_KEYS = ("url", "fail", "secret_file", "secret_env", "timeout_ms", "tls")
-KEYS = ("name", "secret_file", "secret_env", "events", "timeout_ms", "tls")
+KEYS = ("name", "secret_file", "secret_env", "events", "timeout_ms", "tls", "signed", "grpc")
 
 _NAME = re.compile(r"[a-z0-9][a-z0-9-]{0,31}")
 
@@ -44,10 +44,16 @@ class WebhookSettings:
     """The name under which each partition stores how far the webhook has come."""
     secret_file: str
     secret_env: str
-    """The secret is in the file `secret_file` or in the environment variable `secret_env`."""
+    """The secret is in the file `secret_file` or in the environment variable `secret_env`. Both
+    are empty if the calls are not signed."""
     events: tuple[str, ...]
     timeout_ms: int
     tls: bool
+    grpc: bool = False
+    query: str = field(default="", repr=False)
+    """The query of the URL."""
+    login: str = field(default="", repr=False)
+    """``USER:PASSWORD`` of the URL."""
 
     @property
     def title(self) -> str:
@@ -83,7 +89,8 @@ def read_settings(table: Table) -> dict[str, str]:
     name = table.text("name", None)
     if name and not _NAME.fullmatch(name):
         table.fault("name", f"{name!r} must be 1 to 32 of a-z, 0-9 and '-', not starting with '-'")
-    _check_secret(table)
+    is_grpc = table.flag("grpc", False)
+    _check_signing(table, is_grpc)
     events = table.array("events") if "events" in table else list(EVENTS)
     for event in events:
         if event not in EVENTS:
@@ -99,6 +106,7 @@ def read_settings(table: Table) -> dict[str, str]:
         "events": ",".join(map(str, events)),
         "timeout_ms": str(timeout_ms),
         "tls": "yes" if table.flag("tls", False) else "",
+        **({"grpc": "yes"} if is_grpc else {}),
     }
 
 
@@ -111,6 +119,9 @@ def settings_of(settings: Mapping[str, str]) -> WebhookSettings:
         tuple(settings["events"].split(",")),
         int(settings["timeout_ms"]),
         bool(settings["tls"]),
+        "grpc" in settings,
+        settings.get("query", ""),
+        settings.get("login", ""),
     )
 
 
@@ -135,10 +146,21 @@ def read_hook(table: Table) -> HookSettings:
     )
 
 
-def _check_secret(table: Table) -> None:
+def _check_signing(table: Table, is_grpc: bool) -> None:
+    is_signed = table.flag("signed", not is_grpc)
+    has_secret = "secret_file" in table or "secret_env" in table
+    if is_grpc and (is_signed or has_secret):
+        table.fault("grpc", "calls over gRPC have no signature: remove `signed` and the secret")
+    elif is_signed:
+        _check_secret(table, ". If it checks none, write signed = false")
+    elif has_secret:
+        table.fault("signed", "is false, so the secret has no effect: remove one of them")
+
+
+def _check_secret(table: Table, advice: str = "") -> None:
     if ("secret_file" in table) == ("secret_env" in table):
         table.fault(
             "",
             "needs secret_file (a path) or secret_env (a variable of the gateway's environment), "
-            "and not both: the application checks our signatures with this secret",
+            f"and not both: the application checks our signatures with this secret{advice}",
         )

@@ -149,7 +149,7 @@ def _other_changes(before: Topology, after: Topology) -> Iterator[str]:
             "the data does not move to the new [data] folder: move it yourself between `zmqim down`"
             " and the next `zmqim up`"
         )
-    for key in ("encrypt_bus", "insecure_bus"):
+    for key in ("encrypt_bus", "insecure_bus", "check_tokens"):
         value = getattr(after, key)
         if value != getattr(before, key):
             yield f"{key} becomes {str(value).lower()}"
@@ -176,6 +176,8 @@ def _process_changes(before: Topology, after: Topology) -> Iterator[str]:
         known = old.get(gateway.name)
         if not isinstance(known, Gateway):
             continue
+        if gateway.route != known.route:
+            yield f"/route gives other addresses for {gateway.name}"
         urls = [listener.url for listener in known.listeners]
         next_urls = [listener.url for listener in gateway.listeners]
         yield from (

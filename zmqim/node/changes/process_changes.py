@@ -71,6 +71,8 @@ def _settings(topology: Topology, process: Process) -> tuple[object, ...]:
         return (
             process.listeners,
             topology.before_send,
+            topology.check_tokens,
+            topology.datasource,
             topology.trusted_proxies,
             topology.api_key_file,
             _sharing(topology, process),

@@ -1,0 +1,64 @@
+"""The settings of an HTTP listener. docs/reference/topology.md describes each key."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Final
+
+from zmqim.formats.toml_tables import Table
+
+ANY_ORIGIN: Final = "*"
+_KEY_PLACES: Final = ("wukongim_key_file", "wukongim_key_env")
+KEYS: Final = ("key", "bench", "pages", "cors_origins", "wukongim_key", *_KEY_PLACES)
+
+_ORIGIN: Final = re.compile(r"[a-z][a-z0-9+.-]*://([a-z0-9_.-]+|\[[0-9a-f:.]+\])(:[0-9]{1,5})?")
+
+
+@dataclass(frozen=True, slots=True)
+class WukongimKey:
+    """The place of a key that allows only WuKongIM's calls, like WuKongIM's `managerToken`."""
+
+    secret_file: str
+    secret_env: str
+
+    @property
+    def title(self) -> str:
+        """The key's name in messages for the operator."""
+        return "wukongim_key_env" if self.secret_env else "wukongim_key_file"
+
+
+def read_settings(table: Table) -> dict[str, str]:
+    """Read an HTTP listener's table, and return the settings that differ from their defaults."""
+    settings = {key: table.text(key, "") for key in _KEY_PLACES if key in table}
+    if table.flag("bench", False):
+        settings["bench"] = "yes"
+    for key in ("key", "pages", "wukongim_key"):
+        if not table.flag(key, True):
+            settings[key] = "no"
+    rules = [key for key in ("key", "wukongim_key", *_KEY_PLACES) if key in settings]
+    if len(rules) > 1:
+        table.fault(rules[1], f"contradicts {rules[0]}: remove one of them")
+    if origins := [_origin(table, one) for one in table.array("cors_origins")]:
+        settings["cors_origins"] = " ".join(origins)
+    return settings
+
+
+def wukongim_key_of(settings: Mapping[str, str]) -> WukongimKey | None:
+    """Return the place of a listener's key for WuKongIM's calls, or None if it has no such key."""
+    file, variable = (settings.get(key, "") for key in _KEY_PLACES)
+    return WukongimKey(file, variable) if file or variable else None
+
+
+def origins_of(settings: Mapping[str, str]) -> list[str]:
+    """Return the origins whose web pages may call a listener."""
+    return settings.get("cors_origins", "").split()
+
+
+def _origin(table: Table, given: object) -> str:
+    """Return an origin as browsers write it."""
+    origin = str(given).lower().removesuffix("/")
+    if origin != ANY_ORIGIN and not _ORIGIN.fullmatch(origin):
+        table.fault("cors_origins", f"{given!r} is not an origin such as https://app.example.com")
+    return origin.removesuffix(":443" if origin.startswith("https:") else ":80")
