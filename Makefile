@@ -93,7 +93,7 @@ else
 endif
 	@echo "make test-all runs the other tests: slow ones, and those that need root, Node.js, Chromium, iptables, FUSE or libfaketime."
 
-test-all: $(ALL)  ## Run the slow tests. Some of them need root.
+test-all: $(ALL) .venv/.compiler  ## Run the slow tests. Some of them need root.
 	$(BIN)/python $(PYTEST) -m "$(SLOW)"
 
 test-compiled: .compiled/.installed  ## Test the compiled packages.
