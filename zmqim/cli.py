@@ -25,6 +25,7 @@ Commands:
   check     check a topology file
   render    write files for systemd, Docker Compose or Kubernetes
   probe     check whether the processes of this host answer
+  wukongim  replace WuKongIM, with its settings and its data
 
 Options:
   -h --help  Show this; `zmqim COMMAND --help` explains a command.
@@ -83,6 +84,7 @@ COMMANDS = (
     "check",
     "render",
     "probe",
+    "wukongim",
 )
 _ENDLESS = ("up", "top", "chat", "tail")
 """Commands that print until they are stopped, and must notice that nobody reads their output."""
@@ -203,7 +205,8 @@ def _dispatch(words: list[str]) -> int:
     _check_system(found["COMMAND"])
     command = importlib.import_module(f"zmqim.commands.{found['COMMAND']}")
     arguments = _arguments(command.__doc__ or "", words)
-    unread = nullcontext() if found["COMMAND"] in _ENDLESS else dropping_unread_output()
+    is_endless = found["COMMAND"] in _ENDLESS or arguments.get("up")
+    unread = nullcontext() if is_endless else dropping_unread_output()
     with unread, escaping_output():
         code = command.run(arguments)
     assert isinstance(code, int), "a command returns its exit code"

@@ -1,0 +1,107 @@
+"""Decide what `zmqim wukongim up` does with WuKongIM's data: import it once, or stop.
+
+The data folder keeps a digest of WuKongIM's files. So a later start notices that WuKongIM has run
+again, or that its data has appeared beside a cluster that began empty.
+"""
+
+from __future__ import annotations
+
+import os
+from hashlib import sha256
+from pathlib import Path
+
+from zmqim.errors import UsageError
+from zmqim.node.folders import DataFolder, write_whole
+from zmqim.topology import Topology
+from zmqim.wukongim.settings.node import Node
+from zmqim.wukongim.settings.source import default_root
+
+DIGEST_FILE = "wukongim.digest"
+TOPOLOGY_FILE = "wukongim.toml"
+CLUSTER_HINT = 'A cluster moves as a whole: see "Three nodes" in docs/start/move-from-wukongim.md.'
+_START_EMPTY = "To start without this data, add --no-import."
+
+
+def import_once(node: Node, file: Path | None, topology: Topology, data: DataFolder) -> None:
+    """Import WuKongIM's data if zmqim has none. Raise UsageError if a start would leave some of
+    WuKongIM's data behind. `file` is the settings file."""
+    digest = _digest(node.data, data)
+    has_data = not data.restoring.exists() and any(data.path.glob("storage-*"))
+    if not digest:
+        if not has_data:
+            _check_other_places(node, file, data)
+        return
+    noted = data.path / DIGEST_FILE
+    if not has_data:
+        _import(node.data, topology, data)
+    elif noted.exists() and noted.read_bytes() == digest:
+        return
+    elif noted.exists() or data.topology.exists():  # Otherwise an import has just ended.
+        raise UsageError(
+            f"WuKongIM's data in {str(node.data.absolute())!r} is new or has changed since zmqim "
+            "first started. zmqim cannot merge it with its own data.",
+            hint=f"To import it, move {str(data.path)!r} away. To go on with zmqim's data, start "
+            "once with --no-import.",
+        )
+    write_whole(noted, digest)
+
+
+def skip_import(node: Node, data: DataFolder) -> None:
+    """Note that the operator wants to start without WuKongIM's present data."""
+    if digest := _digest(node.data, data):
+        print(f"Warning: --no-import leaves out WuKongIM's data in {node.data.absolute()}.")
+        write_whole(data.path / DIGEST_FILE, digest)
+
+
+def _import(folder: Path, topology: Topology, data: DataFolder) -> None:
+    raise UsageError(f"{str(folder.absolute())!r} has data of WuKongIM.", hint=_START_EMPTY)
+
+
+def _clear_refused_start(data: DataFolder) -> None:
+    """Remove the files of a start that never served, because an import needs an empty folder."""
+    if data.path.is_dir():
+        for name in (DIGEST_FILE, TOPOLOGY_FILE):
+            (data.path / name).unlink(missing_ok=True)
+
+
+def _check_other_places(node: Node, file: Path | None, data: DataFolder) -> None:
+    """Raise UsageError if WuKongIM seems to have run with another working folder or `rootDir`."""
+    places = []
+    if file is not None:
+        places += [file.parent / node.data, file.parent.parent / node.data, file.parent / "data"]
+    if node.root == default_root():  # The settings in WuKongIM's own image name this folder.
+        places += [Path("wukongimdata/data"), node.root / "wukongimdata/data"]
+    for place in places:
+        if os.path.isdir(place / "db") and _digest(place, data):
+            raise UsageError(
+                f"The settings lead to {str(node.data.absolute())!r}, which has no data. But "
+                f"{str(place.absolute())!r} has data.",
+                hint=f"Start in WuKongIM's working folder, or set WK_ROOTDIR. {_START_EMPTY}",
+            )
+
+
+def _digest(folder: Path, data: DataFolder) -> bytes:
+    """Return a digest of the names and sizes of WuKongIM's files; nothing if there are no files.
+    Each start of WuKongIM makes files with new numbers, and a copy keeps the digest."""
+    folder = folder.resolve()
+    if os.path.isdir(folder / "db"):
+        folder /= "db"
+    foreign = (data.path.resolve(), folder / "lost+found")
+    files = []
+    for parent, folders, names in os.walk(folder, onerror=_refuse):
+        folders[:] = [name for name in folders if Path(parent, name) not in foreign]
+        for path in [Path(parent, name) for name in (*names, *folders) if name[0] != "."]:
+            try:
+                if path.is_symlink() or path.is_file():
+                    files.append((os.fsencode(path.relative_to(folder)), path.lstat().st_size))
+            except OSError as error:
+                _refuse(error)
+    return sha256(repr(sorted(files)).encode()).hexdigest().encode() if files else b""
+
+
+def _refuse(error: OSError) -> None:
+    if not isinstance(error, FileNotFoundError):
+        raise UsageError(
+            f"WuKongIM's data in {str(error.filename)!r} cannot be read: {error.strerror}.",
+            hint="Start zmqim as the user who ran WuKongIM.",
+        )

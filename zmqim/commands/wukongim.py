@@ -1,0 +1,154 @@
+"""Take the place of WuKongIM v2, with its settings and its data.
+
+Usage:
+  zmqim wukongim up [--config FILE] [--data DIR] [--no-import] [--ignore NAME]...
+                    [--cors ORIGIN]... [--bus-port PORT]
+  zmqim wukongim topology [--config FILE]... [--data DIR] [--ignore NAME]...
+                    [--cors ORIGIN]... [--bus-port PORT]
+
+Options:
+  --config FILE    WuKongIM's settings. Without it: ~/wukongim/wk.yaml, if this file exists.
+  --data DIR       The data folder of zmqim. `up` uses zmqim-data in WuKongIM's rootDir without it.
+  --no-import      Start without WuKongIM's data.
+  --ignore NAME    Go on without this setting or plug-in, although it may restrict access.
+  --cors ORIGIN    Let the pages of this origin call the HTTP API: https://chat.example.com
+  --bus-port PORT  The first port of zmqim's bus, which takes six for each node. Without it: 5600.
+  -h --help        Show this.
+
+`up` replaces a single node. It reads the file and the WK_* variables at each start, and says what
+it took and what it ignored. The first start imports WuKongIM's data, and never changes it.
+
+`topology` prints the same settings as a topology file for `zmqim up`. For a cluster, name the file
+of each node. docs/start/move-from-wukongim.md has all steps.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path
+from shlex import quote
+from typing import Any, TextIO
+
+from zmqim.commands import up
+from zmqim.commands.output.escaping import escaped_lines
+from zmqim.commands.parts.encodings import check_paths
+from zmqim.commands.parts.wukongim_old_data import (
+    CLUSTER_HINT,
+    TOPOLOGY_FILE,
+    import_once,
+    skip_import,
+)
+from zmqim.errors import EXIT_OK, TopologyError, UsageError
+from zmqim.node import handover
+from zmqim.node.folders import DataFolder, write_error, write_whole
+from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, load, read
+from zmqim.topology.parser import BUS_PORT_DEFAULT
+from zmqim.wukongim.settings.node import Node, take_node
+from zmqim.wukongim.settings.review import review
+from zmqim.wukongim.settings.source import Settings, default_file
+from zmqim.wukongim.settings.topology_text import TOKEN_VARIABLE, hosts_of, topology_text
+
+
+def run(arguments: Mapping[str, Any]) -> int:
+    """Run one of the sub-commands."""
+    if arguments["topology"]:
+        return _print_topology(arguments)
+    if os.environ.get(handover.VARIABLE):  # `zmqim restart --all`: the processes still run.
+        return up.run({})
+    return up.run({"TOPOLOGY": str(_prepare(arguments)), "--host": None, "--data": None})
+
+
+def _prepare(arguments: Mapping[str, Any]) -> Path:
+    """Fill the data folder for a start, and return the path of the topology file."""
+    (file,) = _files(arguments)
+    node = _read_node(file, arguments, sys.stdout)
+    if not node.is_single:
+        raise UsageError(
+            "The settings describe a cluster, and `zmqim wukongim up` replaces a single node.",
+            hint=CLUSTER_HINT,
+        )
+    if not arguments["--data"] and os.path.ismount(node.data) and not os.path.ismount(node.root):
+        raise UsageError(
+            f"{str(node.data)!r} is a volume, but {str(node.root)!r} is not. A new container would "
+            "lose the data that zmqim writes there.",
+            hint="Name a lasting folder outside WuKongIM's data with --data.",
+        )
+    if not arguments["--cors"]:
+        print("Web pages may call the HTTP API only if you name their origin with --cors.")
+    topology = _translate([node], arguments)
+    data = DataFolder(topology.data_folder)
+    data.check_access()
+    if data.locked():
+        os.close(data.lock())  # This raises AlreadyRunning, or waits for the rest of a killed run.
+    _check_no_own_topology(topology, data)
+    if not arguments["--no-import"]:
+        import_once(node, file, topology, data)
+    try:
+        data.path.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        raise write_error(data.path, error) from None
+    if arguments["--no-import"]:
+        skip_import(node, data)
+    path, text = data.path / TOPOLOGY_FILE, topology.text.encode()
+    if not path.exists() or path.read_bytes() != text:  # A cluster also starts on a full disk.
+        write_whole(path, text)
+    os.environ[TOKEN_VARIABLE] = node.rules.manager_token
+    sys.stdout.flush()
+    return path
+
+
+def _check_no_own_topology(wanted: Topology, data: DataFolder) -> None:
+    """Raise UsageError if the start would undo a `zmqim apply`, or would not use the settings."""
+    is_changed = up.has_changed(up.present_topology(wanted, data), wanted)
+    with suppress(UsageError, TopologyError):
+        last = load(data.topology, key_needed=False)
+        is_changed |= last.layout is not None and up.has_changed(last, wanted)
+    if is_changed:
+        raise UsageError(
+            "This cluster has got a topology of its own, which differs from WuKongIM's settings.",
+            hint=f"Start it with `zmqim up {quote(str(data.topology))} --data "
+            f"{quote(str(data.path))}`, and change it with `zmqim apply`.",
+        )
+
+
+def _print_topology(arguments: Mapping[str, Any]) -> int:
+    nodes = [_read_node(file, arguments, sys.stderr) for file in _files(arguments)]
+    print(_translate(nodes, arguments).text, end="")
+    for number in sorted(hosts_of(nodes).keys() - {node.number for node in nodes}):
+        print(
+            f"Warning: the node {number} got the settings of the node {nodes[0].number}. Check "
+            f"`route` and `listeners` of gateway-{number}, or name its file with another --config.",
+            file=sys.stderr,
+        )
+    if nodes[0].rules.manager_token:
+        print(f"Set {TOKEN_VARIABLE} to your managerToken for `zmqim up`.", file=sys.stderr)
+    return EXIT_OK
+
+
+def _files(arguments: Mapping[str, Any]) -> Sequence[Path | None]:
+    if not arguments["--config"]:
+        return [default_file()]
+    return [Path(name).absolute() for name in arguments["--config"]]
+
+
+def _read_node(file: Path | None, arguments: Mapping[str, Any], report: TextIO) -> Node:
+    settings = Settings(file, os.environ)
+    node = take_node(settings)
+    lines = review(settings, node, arguments["--ignore"])
+    print(escaped_lines("\n".join(lines)), file=report, flush=True)
+    return node
+
+
+def _translate(nodes: Sequence[Node], arguments: Mapping[str, Any]) -> Topology:
+    port = arguments["--bus-port"] or str(BUS_PORT_DEFAULT)
+    if not port.isdecimal() or len(port) > 5:
+        raise UsageError(f"--bus-port needs a port between 1 and 65534, not {port!r}.")
+    data = None
+    if arguments["--data"] or not hosts_of(nodes):
+        data = DataFolder(arguments["--data"] or nodes[0].root / DATA_FOLDER_DEFAULT).path
+        check_paths(data)
+    text = topology_text(nodes, data=data, origins=arguments["--cors"], bus_port=int(port))
+    return read(text, "the topology from WuKongIM's settings", key_needed=False)

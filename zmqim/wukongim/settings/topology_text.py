@@ -1,0 +1,151 @@
+"""Write the topology file for the nodes of WuKongIM. Each node becomes a host with a gateway, a
+router and a storage."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Sequence
+from dataclasses import fields, replace
+from pathlib import Path
+
+from zmqim.errors import UsageError
+from zmqim.topology.values import is_any_address, is_loopback
+from zmqim.wukongim.settings.addresses import Address, own_address
+from zmqim.wukongim.settings.node import Node, Rules
+from zmqim.wukongim.settings.source import variable_of
+
+TOKEN_VARIABLE = variable_of("managerToken")
+"""Gateways read the token from this variable, so that no topology file holds it."""
+
+
+def hosts_of(nodes: Sequence[Node]) -> dict[int, str]:
+    """Return the address of each node of a cluster by its number; nothing for a single node."""
+    hosts = dict(sorted(pair for node in nodes for pair in node.members.items()))
+    return hosts if len(hosts) > 1 else {}
+
+
+def topology_text(
+    nodes: Sequence[Node], *, data: Path | None, origins: Sequence[str], bus_port: int
+) -> str:
+    """Return the topology file. `origins` are the web pages that may call the HTTP API. Raise
+    UsageError if the nodes do not form one cluster."""
+    _check_agreement(nodes)
+    first, hosts = nodes[0], hosts_of(nodes)
+    parts = [
+        _table(
+            "# `zmqim wukongim` made this topology from WuKongIM's settings.",
+            cluster="wukongim",
+            replicas=min(first.replicas, len(hosts) or 1),
+            bus_port=bus_port,
+            check_tokens=first.rules.check_tokens,
+        ),
+        _table(
+            "[chat]",
+            friends_only=first.rules.friends_only,
+            unread_needs_red_dot=False,
+            removed_members_read_all=True,
+        ),
+    ]
+    if data is not None:
+        parts.append(_table("[data]", folder=str(data)))
+    if first.rules.datasource:
+        parts.append(_table("[datasource]", url=first.rules.datasource))
+    if not hosts:
+        parts += _processes(first, 1, own_address(), origins)
+    given = {node.number: node for node in nodes}
+    for number, address in hosts.items():
+        node = given.get(number) or _assumed(first, number, hosts)
+        parts.append(_table("[[host]]", name=f"node-{number}", address=address))
+        parts += _processes(node, number, address, origins, host=f"node-{number}")
+    return "\n".join(parts)
+
+
+def _check_agreement(nodes: Sequence[Node]) -> None:
+    numbers = {node.number for node in nodes}
+    if len(nodes) > 1 and (len(numbers) < len(nodes) or not numbers <= hosts_of(nodes).keys()):
+        raise UsageError(
+            "These files do not describe different nodes of one cluster.",
+            hint="Each needs its own cluster.nodeId, and cluster.initNodes must name the nodes. "
+            "A WK_* variable counts for all files.",
+        )
+    for node in nodes[1:]:
+        for rule in fields(Rules):
+            if getattr(node.rules, rule.name) != getattr(nodes[0].rules, rule.name):
+                raise UsageError(
+                    f"The nodes {nodes[0].number} and {node.number} differ in "
+                    f"{rule.metadata['key']}.",
+                    hint="In zmqim it counts for the whole cluster. Give all files the same value.",
+                )
+
+
+def _assumed(model: Node, number: int, hosts: dict[int, str]) -> Node:
+    """Return a node whose settings are not given: like `model`, on its own machine."""
+    address = hosts[number]
+    if list(hosts.values()).count(address) > 1:
+        raise UsageError(
+            f"The node {number} shares {address} with another node, so its ports are unknown.",
+            hint="Name the file of each node: --config FILE --config FILE ...",
+        )
+    listeners = {
+        kind: own
+        if is_any_address(own.host) or is_loopback(own.host)
+        else Address(address, own.port)
+        for kind, own in model.listeners.items()
+    }
+    return replace(model, number=number, listeners=listeners)
+
+
+def _processes(
+    node: Node, number: int, address: str, origins: Sequence[str], **place: str
+) -> list[str]:
+    gateway = _table("[[gateway]]", name=f"gateway-{number}", **place, route=_route(node, address))
+    listeners = "".join(f"  {_value(one)},\n" for one in _listeners(node, origins))
+    return [
+        f"{gateway}listeners = [\n{listeners}]\n",
+        _table("[[router]]", name=f"router-{number}", **place),
+        _table("[[storage]]", name=f"storage-{number}", **place),
+    ]
+
+
+def _route(node: Node, address: str) -> dict[str, str]:
+    route = {}
+    for key, kind, scheme in (
+        ("tcp_addr", "wkproto", ""),
+        ("ws_addr", "ws", "ws://"),
+        ("wss_addr", "wss", "wss://"),
+    ):
+        if own := node.listeners.get(kind):
+            host = node.external_ip or (address if is_any_address(own.host) else own.host)
+            route[key] = f"{scheme}{Address(host, own.port)}"
+    return route | node.route
+
+
+def _listeners(node: Node, origins: Sequence[str]) -> Iterator[object]:
+    yield f"wkproto://{node.listeners['wkproto']}"
+    yield f"ws://{node.listeners['ws']}"
+    if "wss" in node.listeners:
+        yield {"url": f"wss://{node.listeners['wss']}", **node.certificate}
+    # Only `manager.addr` serves the pages, because operators hide them with this setting.
+    api: dict[str, object] = {"url": f"http://{node.listeners['http']}", "pages": False}
+    if node.rules.manager_token:
+        api["wukongim_key_env"] = TOKEN_VARIABLE
+    else:
+        api["wukongim_key"] = False
+    if origins:
+        api["cors_origins"] = list(origins)
+    yield api
+    if "manager" in node.listeners:
+        yield f"http://{node.listeners['manager']}"
+    if node.rules.webhook:
+        yield node.rules.webhook
+
+
+def _table(head: str, /, **values: object) -> str:
+    return head + "\n" + "".join(f"{key} = {_value(value)}\n" for key, value in values.items())
+
+
+def _value(value: object) -> str:
+    """Return a value in TOML, which writes texts, numbers, booleans and lists as JSON does."""
+    if isinstance(value, dict):
+        return "{ " + ", ".join(f"{key} = {_value(item)}" for key, item in value.items()) + " }"
+    return json.dumps(value, ensure_ascii=False)
