@@ -12,6 +12,8 @@ reads the topology of a running cluster also finds its layout. Only zmqim writes
 from __future__ import annotations
 
 import re
+import tomllib
+from contextlib import suppress
 
 import msgspec
 
@@ -26,7 +28,9 @@ knows them."""
 LARGE_LEVEL = 3
 """The feature level that added clusters with more than HEAR_ALL_MAX processes. Earlier versions
 refuse their topology."""
-FEATURE_LEVEL = LARGE_LEVEL
+CHAT_LEVEL = 4
+"""The feature level that added the table `[chat]`, and plain ids for the channel types 3 and 5."""
+FEATURE_LEVEL = CHAT_LEVEL
 """Highest feature level that this version of zmqim knows."""
 FIRST_VERSION = 1
 """Version of a cluster that was never changed. It has no layout."""
@@ -75,8 +79,11 @@ class Layout(msgspec.Struct, array_like=True, frozen=True):
     they are back."""
 
 
-def level_of(layout: Layout) -> int:
-    """Return the feature level that a process needs to run a cluster with this layout."""
+def level_of(layout: Layout, text: str) -> int:
+    """Return the feature level that a process needs for this layout and this topology text."""
+    with suppress(tomllib.TOMLDecodeError):
+        if "chat" in tomllib.loads(text):
+            return CHAT_LEVEL
     return LARGE_LEVEL if len(layout.addresses) > HEAR_ALL_MAX else LAYOUT_LEVEL
 
 

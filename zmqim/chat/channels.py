@@ -19,6 +19,9 @@ TEMPORARY_SUFFIX: Final = "@tmp"
 SYSTEM_UID: Final = "____system"
 SYSTEM_UIDS: Final = (0, SYSTEM_UID)
 """Type and id of the internal channel whose members are the system uids."""
+NAMED_TYPE_MAX: Final = int(max(ChannelType))
+"""Channels of higher types act as groups."""
+_TOPIC: Final = int(ChannelType.COMMUNITY_TOPIC)
 CHANNEL_TYPE_MAX: Final = 255
 """A route key has one byte for the type of a channel."""
 FORBIDDEN_UID_CHARACTERS: Final = frozenset("@#&")
@@ -52,6 +55,12 @@ def shown_sender(uid: str) -> str:
     return "" if uid == SYSTEM_UID else uid
 
 
+def is_topic(channel_type: int, channel_id: str) -> bool:
+    """Return True for a topic that has the members of a community. With a plain id, a channel of
+    this type has its own members."""
+    return channel_type == _TOPIC and "@" in channel_id
+
+
 def named_in(channel_type: int, channel_id: str) -> tuple[str, ...]:
     """Return the uids that a canonical id names, for example both users of a person channel.
 
@@ -62,7 +71,7 @@ def named_in(channel_type: int, channel_id: str) -> tuple[str, ...]:
         return (one, other) if one != other else (one,)
     if channel_type == ChannelType.VISITORS:
         return (channel_id,)
-    if channel_type == ChannelType.CUSTOMER_SERVICE:
+    if channel_type == ChannelType.CUSTOMER_SERVICE and "|" in channel_id:
         return (channel_id.partition("|")[0],)
     return ()
 
@@ -70,7 +79,7 @@ def named_in(channel_type: int, channel_id: str) -> tuple[str, ...]:
 def members_channel(channel_type: int, channel_id: str) -> tuple[int, str]:
     """Return the channel whose members receive the messages of this channel. For a
     topic this is its community."""
-    if channel_type == ChannelType.COMMUNITY_TOPIC:
+    if is_topic(channel_type, channel_id):
         return int(ChannelType.COMMUNITY), channel_id.partition("@")[0]
     return channel_type, channel_id
 
@@ -112,11 +121,20 @@ def is_valid_uid(uid: str) -> bool:
 _PLAIN: Final = f"printable characters without @ # &, at most {UID_BYTES_MAX} bytes"
 _JOINED: Final = {
     int(ChannelType.PERSON): ("@", "two uids joined by @"),
-    int(ChannelType.CUSTOMER_SERVICE): ("|", "the visitor's uid, | and a name"),
-    int(ChannelType.COMMUNITY_TOPIC): ("@", "the community's id, @ and the topic's name"),
+    int(ChannelType.CUSTOMER_SERVICE): ("|", "a name, or the visitor's uid, | and a name"),
+    int(ChannelType.COMMUNITY_TOPIC): (
+        "@",
+        "a name, or the community's id, @ and the topic's name",
+    ),
     int(ChannelType.AGENT): ("@", "two uids joined by @"),
 }
 """For ids with two parts: the character between the parts, and a description of the id."""
+
+
+def has_optional_plain_id(channel_type: int, channel_id: str) -> bool:
+    """Return True if the id could name a visitor or a community, but is only a name."""
+    may_be_plain = channel_type in (ChannelType.CUSTOMER_SERVICE, _TOPIC)
+    return may_be_plain and _JOINED[channel_type][0] not in channel_id
 
 
 def fault_of_name(channel_type: int, channel_id: str) -> str:
@@ -125,7 +143,7 @@ def fault_of_name(channel_type: int, channel_id: str) -> str:
     if channel_id.endswith(COMMAND_SUFFIX) and channel_type != ChannelType.PERSON:
         return f"a channel_id must not end with {COMMAND_SUFFIX}"
     joint, rule = _JOINED.get(channel_type, ("", _PLAIN))
-    if joint:
+    if joint and not has_optional_plain_id(channel_type, channel_id):
         first, found, second = channel_id.partition(joint)
         right = bool(found) and is_valid_uid(first) and is_valid_uid(second)
     else:
@@ -140,7 +158,7 @@ def fault_of_name(channel_type: int, channel_id: str) -> str:
 def route_key_of_channel(channel_type: int, channel_id: str) -> bytes:
     """Return the route key of a channel. A topic has the route key of its community."""
     channel_id = channel_id.removesuffix(COMMAND_SUFFIX)
-    if channel_type == ChannelType.COMMUNITY_TOPIC:
+    if is_topic(channel_type, channel_id):
         return b"\x04" + channel_id.partition("@")[0].encode()
     return bytes((channel_type,)) + channel_id.encode()
 

@@ -85,6 +85,9 @@ class Stranger(IntEnum):
     """The receiver accepts messages from strangers (`UserRow.allow_stranger`)."""
     UNWELCOME = 3
     """The receiver rejects messages from strangers who are not on the receiver's allow list."""
+    FRIENDS_ONLY = 4
+    """The sender must be on the receiver's allow list, stranger or not. The leader sets this value
+    (`zmqim.chat.later_rules`)."""
 
 
 PUBLIC: Final = "public"

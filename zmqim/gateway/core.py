@@ -109,6 +109,7 @@ class GatewayCore:
         random: Random,
         now: Milliseconds,
         node_id: int = 0,
+        friends_only: bool = False,
     ) -> None:
         """With `node_id` 0, a CONNACK has a part of the node uuid instead."""
         self.name = name
@@ -133,6 +134,7 @@ class GatewayCore:
             self.counters,
             bounds,
             self._trail,
+            friends_only,
         )
         self._approvals = Approvals(self._sessions, self._sender)
         self._uses_hook = False

@@ -153,6 +153,7 @@ class Shell:
             random,
             now,
             topology.gateway_number(context.me.name),
+            friends_only=topology.chat.friends_only,
         )
         self._plugins = PluginCalls(context.logger, self._core.counters.count)
         self._endpoint = Endpoint(

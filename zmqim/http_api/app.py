@@ -24,7 +24,7 @@ def make_app(
     The calls under /bench/v1 work only if `bench_is_on`. Callers need the API key if `needs_key`,
     except for `OPEN_PATHS`.
     """
-    partitions = PartitionCalls(port)
+    partitions = PartitionCalls(port, port.context.topology.chat)
     directory = Directory(partitions, port.context.topology.partitions)
     dependencies = {
         "partitions": partitions,

@@ -196,7 +196,9 @@ class StorageCore:
         self.old_entries = OldEntries(self.partitions, journal)
         self.mender = SegmentMender(self.partitions, self.multi_raft)
         self.comparison = ReplicaComparison(self.held_replicas, self.multi_raft)
-        self.proposals = Proposals(ring.partitions, self.partitions, self.multi_raft, journal)
+        self.proposals = Proposals(
+            ring.partitions, self.partitions, self.multi_raft, journal, sizes.friends_only
+        )
         self.dispatcher = Dispatcher(journal, ring.placement)
         self._inbox: list[tuple[NodeName, Replicated]] = []
         self._incoming: list[tuple[NodeName, list[RoutedItem]]] = []

@@ -55,3 +55,5 @@ class Sizes(NamedTuple):
     """Time after which the content of a deleted message begins to leave the disk."""
     garbage_rows: int = GARBAGE_ROWS_MAX
     """Maximum number of rows of a replaced or removed replica that one turn deletes."""
+    friends_only: bool = False
+    """The topology's `friends_only`, which a leader writes into the entries that it concerns."""

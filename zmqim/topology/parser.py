@@ -16,7 +16,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from collections.abc import Set as AbstractSet
-from dataclasses import fields, replace
+from dataclasses import asdict, fields, replace
 from ipaddress import ip_network
 from typing import Any
 
@@ -30,6 +30,7 @@ from zmqim.topology import webhook_settings
 from zmqim.topology.listeners import faults_of_url, is_webhook, read_datasource, read_listener
 from zmqim.topology.values import (
     CHANNEL_TYPES,
+    ChatSettings,
     Gateway,
     Host,
     Limits,
@@ -53,7 +54,7 @@ _RESERVED = ("logs", "run", "secrets", "supervisor", "cluster", "lock", "topolog
 _TOP_KEYS = (
     "cluster", "id", "replicas", "partitions", "bus_port", "insecure_bus", "encrypt_bus",
     "api_key_file", "data", "host", "gateway", "router", "storage", "limits", "retention",
-    "before_send", "trusted_proxies", "replace_after", "metrics", TABLE,
+    "before_send", "trusted_proxies", "replace_after", "metrics", "chat", TABLE,
     "check_tokens", "datasource",
 )  # fmt: skip
 
@@ -122,6 +123,7 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
         layout=layout,
         replace_after=root.integer("replace_after", 0, 0, _MINUTES_MAX),
         metrics=_metrics(root),
+        chat=_chat(root.table("chat")),
         check_tokens=root.flag("check_tokens", True),
         datasource=read_datasource(root.table("datasource")) if "datasource" in root else "",
     )
@@ -195,6 +197,12 @@ def _retention(root: Table) -> tuple[tuple[int, int], ...]:
         if name in table:
             found.append((number, table.integer(name, 0, 0, _DAYS_MAX)))
     return tuple(found) if any(days for _, days in found) else ()
+
+
+def _chat(table: Table) -> ChatSettings:
+    defaults = asdict(ChatSettings())
+    table.only(tuple(defaults))
+    return ChatSettings(**{key: table.flag(key, value) for key, value in defaults.items()})
 
 
 def _before_send(root: Table) -> webhook_settings.HookSettings | None:

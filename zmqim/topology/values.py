@@ -170,6 +170,17 @@ class Limits:
     send_burst: int = limits.SEND_BURST_MAX
 
 
+@dataclass(frozen=True, slots=True)
+class ChatSettings:
+    """The table `[chat]`: rules in which applications of WuKongIM may expect something else."""
+
+    friends_only: bool = False
+    """True if only the users on a person's whitelist may write to this person."""
+    unread_needs_red_dot: bool = True
+    removed_members_read_all: bool = False
+    """True if HTTP calls show a removed member the messages after the removal too."""
+
+
 CHANNEL_TYPES: Final = (
     "person", "group", "customer_service", "community", "community_topic", "info", "data",
     "temporary", "live", "visitors", "agent", "agent_group",
@@ -211,6 +222,7 @@ class Topology:
     """False if clients log in with any token."""
     datasource: str = field(default="", repr=False)
     """The URL of an application that names further system uids; empty for none."""
+    chat: ChatSettings = field(default_factory=ChatSettings)
     text: str = field(default="", repr=False, compare=False)
     """The text from which this topology was read."""
 

@@ -29,6 +29,8 @@ from zmqim.bus.messages import ItemKind, Load, OnlineSession, OutcomeCode
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import Reason
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.deletions.model import DropHashes
+from zmqim.chat.later_rules import for_friends_only, needs_later_rules, unguarded
 from zmqim.chat.operations import OutboxDone, SendMessage, decode_operation
 from zmqim.chat.queries import OutboxQuery, Together, decode_query
 from zmqim.chat.results import Answers, Result, Sent, decode_result
@@ -137,7 +139,12 @@ class HttpPort:
             if isinstance(query, OutboxQuery):
                 self.settle()
             return self.partition.query(query)
+        body, friends_only = unguarded(body)
         operation = decode_operation(body)
+        if friends_only:
+            operation = for_friends_only(operation)
+        if needs_later_rules(operation) and not self.partition.state.version.number:
+            self.partition.apply(DropHashes())
         check_change(operation)
         if kind == ItemKind.TRANSIENT:
             assert isinstance(operation, SendMessage)

@@ -67,9 +67,13 @@ def test_a_client_may_name_an_agent_channel_by_its_agent() -> None:
     [
         (ChannelType.PERSON, ["a@b", "a@b____cmd"], ["a", "a@b@c", "@b", "a@"]),
         (ChannelType.GROUP, ["g", "群 1"], ["", "g@1", "g#1", "g&1", "g\n", "g" * 513]),
-        (ChannelType.CUSTOMER_SERVICE, ["v|desk", "v|desk|2"], ["v", "v|", "|desk", "v@x|desk"]),
+        (
+            ChannelType.CUSTOMER_SERVICE,
+            ["v|desk", "v|desk|2", "v"],
+            ["v@x", "v|", "|desk", "v@x|desk"],
+        ),
         (ChannelType.COMMUNITY, ["c"], ["c@t"]),
-        (ChannelType.COMMUNITY_TOPIC, ["c@t"], ["c", "c@", "@t", "c@t@u"]),
+        (ChannelType.COMMUNITY_TOPIC, ["c@t", "c"], ["c#", "c@", "@t", "c@t@u"]),
         (ChannelType.INFO, ["news"], ["news#"]),
         (ChannelType.TEMPORARY, ["t", "t@tmp"], ["t@", "t@tmp@tmp", "@tmp"]),
         (ChannelType.VISITORS, ["v"], ["v@x"]),

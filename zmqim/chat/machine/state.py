@@ -28,7 +28,7 @@ from zmqim.chat.features.messages.model import (
     Strangers,
     decode_send,
 )
-from zmqim.chat.features.messages.permissions import are_strangers, judge
+from zmqim.chat.features.messages.permissions import are_strangers, is_friend, judge
 from zmqim.chat.features.messages.rows import next_message_id
 from zmqim.chat.features.partition.model import (
     HASHLESS_VERSION,
@@ -38,6 +38,7 @@ from zmqim.chat.features.partition.model import (
     Rejected,
     Remembered,
 )
+from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES
 from zmqim.chat.machine.rule_book import EXTRAS, HOOKS_BEFORE, RULE_OF
@@ -63,6 +64,7 @@ _SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
 _TOPIC: Final = int(ChannelType.COMMUNITY_TOPIC)
 _ASK: Final = int(Stranger.ASK)
 _UNWELCOME: Final = int(Stranger.UNWELCOME)
+_FRIENDS_ONLY: Final = int(Stranger.FRIENDS_ONLY)
 _STRANGERS: Final = encode(Strangers())
 _REQUEST_MEMORY_HLC: Final = REQUEST_MEMORY_MS << HLC_COUNTER_BITS
 REQUESTS_FORGOTTEN_MAX: Final = 8
@@ -295,11 +297,17 @@ class ChatState(Tables):
         return encode(Sent(sequence, message_id, hlc)), notice
 
     def _refusal(self, base: Channel, send: SendMessage) -> bytes | None:
+        if not base.chan16 and not self.serves(send.channel_type):
+            return encode(Rejected(Reason.CHANNEL_TYPE_NOT_SUPPORTED))
         reason = judge(self.heads, base, send, self.sets)
-        if reason is _SUCCESS and send.stranger and are_strangers(base.head, send):
-            if send.stranger == _ASK:
+        stranger = send.stranger if reason is _SUCCESS else 0
+        if stranger == _FRIENDS_ONLY and self.version.number >= LATER_RULES_VERSION:
+            if not is_friend(base.head, send.from_uid):
+                reason = Reason.NOT_IN_WHITELIST
+        elif stranger and are_strangers(base.head, send):
+            if stranger == _ASK:
                 return _STRANGERS
-            if send.stranger == _UNWELCOME:
+            if stranger == _UNWELCOME:
                 reason = Reason.NOT_ALLOWED
         return None if reason is _SUCCESS else encode(Rejected(reason))
 

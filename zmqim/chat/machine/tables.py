@@ -9,7 +9,13 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from zmqim.chat.channels import members_channel, named_in
+from zmqim.chat.channels import (
+    CHANNEL_TYPE_MAX,
+    NAMED_TYPE_MAX,
+    is_topic,
+    members_channel,
+    named_in,
+)
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.commands.rows import Commands
@@ -26,6 +32,7 @@ from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.chat.features.streams.events import Streams
 from zmqim.chat.features.users.rows import Users
+from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import Keys
@@ -92,6 +99,19 @@ class Tables:
             return None
         return self.sets.of_member(self.heads.find(*members_channel(channel_type, channel_id)), uid)
 
+    def serves(self, channel_type: int) -> bool:
+        """Return True if channels of this type can exist at the partition's log version."""
+        has_all = self.version.number >= LATER_RULES_VERSION
+        return 1 <= channel_type <= (CHANNEL_TYPE_MAX if has_all else NAMED_TYPE_MAX)
+
+    def reader(self, uid: str, channel: Channel, past_removal: bool) -> str:
+        """Return the uid as which `uid` reads. With `past_removal` a removed member reads as the
+        backend does, with an empty uid."""
+        if not past_removal:
+            return uid
+        membership = self.membership(uid, channel.head.channel_type, channel.head.channel_id)
+        return uid if membership is None or membership.present else ""
+
     def visible_to(self, uid: str, channel: Channel) -> int:
         """Return the last sequence of the channel that `uid` may see.
 
@@ -107,7 +127,7 @@ class Tables:
             return last
         # The removal stores only the last sequence of the community itself, so nobody knows which
         # messages of the topics are older.
-        if channel_type == _TOPIC:
+        if is_topic(channel_type, channel_id):
             return 0
         removed = membership.last_command if channel.head.command else membership.last_sequence
         return min(last, removed)

@@ -27,6 +27,7 @@ from msgspec.structs import replace
 from zmqim import limits
 from zmqim.bus.messages import Item, ItemKind
 from zmqim.chat.channels import (
+    CHANNEL_TYPE_MAX,
     canonical_channel_id,
     fault_of_name,
     peer_of,
@@ -36,6 +37,7 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.encoding import encode
+from zmqim.chat.later_rules import guarded, unguarded
 from zmqim.chat.operations import SendMessage, decode_send
 from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import Rejected, Sent, Strangers, decode_result
@@ -80,6 +82,7 @@ _WRITE: Final = int(ItemKind.WRITE)
 _TRANSIENT: Final = int(ItemKind.TRANSIENT)
 _PAYLOAD_MAX: Final = limits.PAYLOAD_BYTES_MAX
 _PERSON: Final = int(ChannelType.PERSON)
+_GROUP: Final = int(ChannelType.GROUP)
 _ASK: Final = int(Stranger.ASK)
 
 
@@ -98,6 +101,7 @@ class Sender:
         counters: Counters,
         bounds: Limits,
         trail: Trail,
+        friends_only: bool,
     ) -> None:
         self._sessions = sessions
         self._requests = requests
@@ -108,6 +112,7 @@ class Sender:
         self._random = random
         self._counters = counters
         self._trail = trail
+        self._friends_only = friends_only
         self._per_second = bounds.sends_per_second
         self._burst = 1_000 * bounds.send_burst
         self._waiting: dict[int, Waiting] = {}
@@ -169,22 +174,24 @@ class Sender:
         payload = packet.payload
         flags = packet.flags & _STORED_FLAGS
         client_msg_no = packet.client_msg_no or f"{self._random.getrandbits(128):032x}"
-        body = encode(
-            SendMessage(
-                packet.channel_type,
-                lane.channel_id,
-                session.uid,
-                client_msg_no,
-                payload,
-                packet.setting,
-                flags,
-                packet.expire,
-                packet.topic,
-                session.origin,
-                session.uid in self._system.uids,
-                _ASK if packet.channel_type == _PERSON else 0,
-            )
+        message = SendMessage(
+            packet.channel_type,
+            lane.channel_id,
+            session.uid,
+            client_msg_no,
+            payload,
+            packet.setting,
+            flags,
+            packet.expire,
+            packet.topic,
+            session.origin,
+            session.uid in self._system.uids,
+            _ASK if packet.channel_type == _PERSON else 0,
         )
+        if self._friends_only or packet.channel_type > _GROUP:
+            body = guarded(message, self._friends_only, self._system.uids)
+        else:
+            body = encode(message)
         kind = _TRANSIENT if flags & _NO_PERSIST else _WRITE
         request = self._numbers.take()
         size = len(body)
@@ -335,7 +342,8 @@ class Sender:
                 self.durations.add(now - waiting.since)
                 self._finish(now, waiting, done.message_id, done.sequence, 1)
                 if not done.sequence and self.on_transient is not None:
-                    self.on_transient(TransientSent(waiting.item.body, done.message_id, done.hlc))
+                    body, _ = unguarded(waiting.item.body)
+                    self.on_transient(TransientSent(body, done.message_id, done.hlc))
             elif type(done) is Strangers:
                 waiting.proposed = False
                 self._ask_receiver(now, waiting.lane)
@@ -476,7 +484,7 @@ class Sender:
 
 def _channel_refusal(packet: Send, uid: str) -> int:
     name, channel_type = packet.channel_id, packet.channel_type
-    if not 1 <= channel_type <= ChannelType.AGENT_GROUP:
+    if not 1 <= channel_type <= CHANNEL_TYPE_MAX:
         return Reason.CHANNEL_TYPE_NOT_SUPPORTED
     if not name:
         return Reason.CHANNEL_ID_ERROR

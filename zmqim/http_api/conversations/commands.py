@@ -12,8 +12,8 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim import limits
-from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, named_in
-from zmqim.chat.codes import ChannelType, Reason
+from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, is_topic, named_in
+from zmqim.chat.codes import Reason
 from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.operations import (
     AcknowledgeCommands,
@@ -49,9 +49,6 @@ empty, and the next call goes on."""
 NOTED_TRIES = 5
 """Maximum number of tries of /message/sync to give numbers to new commands. A try fails if another
 call for the person was faster. When reached: the call is refused with 503."""
-
-_WITHOUT_REPORTS: Final = TYPES_WITHOUT_CONVERSATION | {ChannelType.COMMUNITY_TOPIC}
-"""Types of channels whose conversations get no report when a member joins or leaves."""
 
 
 _EXAMPLE_ALICE: Final = {"uid": "demo-alice"}
@@ -182,7 +179,8 @@ async def _gets_commands(
     if not await directory.commands([wanted], 1):
         return False  # The user was removed, or the commands no longer exist.
     row = await _conversation(directory, uid, channel_type, channel_id)
-    if channel_type not in _WITHOUT_REPORTS and await directory.is_behind(uid, row):
+    lacks_reports = channel_type in TYPES_WITHOUT_CONVERSATION or is_topic(channel_type, channel_id)
+    if not lacks_reports and await directory.is_behind(uid, row):
         # `uid` has just joined or returned. Only this case waits, because an outbox is stuck while
         # any partition that it writes to has no leader.
         await directory.wait_for_outbox(channel_type, channel_id)

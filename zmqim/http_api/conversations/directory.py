@@ -133,14 +133,18 @@ class Directory:
         row = corrected_for_named_user(uid, found.row)
         return found if row is found.row else StoredRow(row, encode(row))
 
-    async def heads(self, uid: str, wanted: Sequence[HeadWanted]) -> Heads:
+    async def heads(
+        self, uid: str, wanted: Sequence[HeadWanted], past_removal: bool = False
+    ) -> Heads:
         """Return the latest state of each channel for the reader `uid`. Raise `AnswerTooLarge` if
         the messages do not fit into an answer."""
         views: list[bytes | None] = [None] * len(wanted)
         promise = _NEVER
         pages = await self._read_pages(
             wanted,
-            lambda some: HeadsQuery(uid, some),
+            lambda some: HeadsQuery(
+                uid, some, not self._partitions.chat.unread_needs_red_dot, past_removal
+            ),
             PackedHeads,
             lambda page: len(page.heads),
             AnswerRoom(),
@@ -195,10 +199,12 @@ class Directory:
                 parts[place] = [number]
         return parts
 
-    async def all_heads(self, uid: str, wanted: Sequence[HeadWanted]) -> tuple[list[bytes], int]:
+    async def all_heads(
+        self, uid: str, wanted: Sequence[HeadWanted], past_removal: bool = False
+    ) -> tuple[list[bytes], int]:
         """Return an encoded `HeadView` of each channel for the reader `uid`, and the lowest
         promise. Raise `Problem` if a partition does not answer."""
-        views, promise = await self._heads_that_fit(uid, wanted)
+        views, promise = await self._heads_that_fit(uid, wanted, past_removal)
         found = [view for view in views if view is not None]
         if len(found) < len(views):
             raise Problem(
@@ -209,11 +215,13 @@ class Directory:
             )
         return found, promise
 
-    async def _heads_that_fit(self, uid: str, wanted: Sequence[HeadWanted]) -> Heads:
+    async def _heads_that_fit(
+        self, uid: str, wanted: Sequence[HeadWanted], past_removal: bool
+    ) -> Heads:
         """Return `heads`, if necessary with fewer messages. Each channel keeps its newest one."""
         while True:
             try:
-                return await self.heads(uid, wanted)
+                return await self.heads(uid, wanted, past_removal)
             except AnswerTooLarge:
                 count = max(one.messages for one in wanted)
                 if count <= 1:
@@ -274,7 +282,9 @@ class Directory:
         """Return the latest state of one channel for the reader `uid`. If `uid` has read up to
         `read_to`, at most `leaving` messages are unread."""
         wanted = HeadWanted(channel_type, channel_id, 0, leaving=leaving)
-        return decode_head((await self.all_heads(uid, [wanted]))[0][0])
+        past_removal = self._partitions.chat.removed_members_read_all
+        views, _ = await self.all_heads(uid, [wanted], past_removal)
+        return decode_head(views[0])
 
     async def last_readable(self, uid: str, channel_type: int, channel_id: str) -> int:
         """Return the last sequence of the channel that `uid` may read. For a removed member, this

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import asyncio
 import binascii
-from collections.abc import Sequence
 from operator import attrgetter
 from typing import Final, NamedTuple
+
+from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.channels import SYSTEM_UID, fault_of_name, peers_of
@@ -65,8 +66,7 @@ from zmqim.http_api.partitions.json_cache import (
     ShownConversation,
     answer_without_messages,
 )
-from zmqim.http_api.partitions.readers import may_read
-from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, check_uid
+from zmqim.http_api.partitions.requests import channel_of, check_uid
 from zmqim.http_api.scopes import Scope
 from zmqim.ids import HLC_COUNTER_BITS
 
@@ -78,6 +78,7 @@ RECENTS_ASKED_MAX = 20_000
 conversation gets fewer, but at least one."""
 
 _ORDER: Final = attrgetter("order")
+_NS_PER_MS: Final = 1_000_000
 _FIRST_VERSION: Final = 1 << HLC_COUNTER_BITS
 """Lowest version above 0. A list of the changes since 0 would have no `deletes`."""
 _WUKONGIM_VERSION_MIN: Final = 1 << 59
@@ -204,11 +205,16 @@ async def sync_by_channels(
     check_uid(uid)
     found, promise, _ = await directory.rows(uid)
     known = {_channel(one.row): one for one in found}
-    channels = await _readable(partitions, uid, data.channels)
+    channels = [_channel_or_none(uid, one) for one in data.channels]
     rows = [channel and (known.get(channel) or _empty_row(*channel)) for channel in channels]
-    readable = [one for one in rows if one and not _is_removed(one.row)]
+    reads_all = partitions.chat.removed_members_read_all
+    if reads_all:
+        rows = [one and _undeleted(one.row) for one in rows]
+    readable = [one for one in rows if one and (reads_all or not _is_removed(one.row))]
     count = data.msg_count
-    heads, heads_promise = await _heads(directory, uid, [one.row for one in readable], count)
+    heads, heads_promise = await _heads(
+        directory, uid, [one.row for one in readable], count, reads_all
+    )
     head_of = {_channel(one.row): head for one, head in zip(readable, heads, strict=True)}
     version, wall_ms = version_of(min(promise, heads_promise)), wall_clock_ms()
     answers = []
@@ -260,7 +266,7 @@ async def sync_messages(
     group, so your backend must check the membership."""
     uid = data.uid
     check_uid(uid)
-    channels = await _readable(partitions, uid, data.channels)
+    channels = [_channel_or_none(uid, one) for one in data.channels]
     rows = [ConversationRow(*channel) for channel in channels if channel]
     heads, _ = await _heads(directory, uid, rows, 0)
     head_of = dict(zip(filter(None, channels), heads, strict=True))
@@ -378,7 +384,11 @@ async def conversation_list(
     deletes = hidden if start.since else []
     done = not page.next
     following = "" if done else _Cursor(page.next, promise, start.since).text()
-    coverage = str(version_of(promise)) if done else ""
+    coverage: str | int = str(version_of(promise)) if done else ""
+    if isinstance(data.completed_coverage, int):
+        # The middle of the millisecond stays in it, even if JavaScript rounds the number.
+        coverage = (promise >> HLC_COUNTER_BITS) * _NS_PER_MS + _NS_PER_MS // 2 if done else 0
+        listed = [replace(one, active_at=one.active_at * _NS_PER_MS) for one in listed]
     return ConversationListAnswer(listed, deletes, unresolved, following, done, coverage)
 
 
@@ -427,11 +437,15 @@ async def activate(data: ConversationRetryRequest, directory: GivenDirectory) ->
 
 
 async def _heads(
-    directory: Directory, uid: str, rows: list[ConversationRow], messages: int
+    directory: Directory,
+    uid: str,
+    rows: list[ConversationRow],
+    messages: int,
+    past_removal: bool = False,
 ) -> tuple[list[bytes], int]:
     messages = _recents_of_each(messages, len(rows))
     wanted = [head_wanted(row, messages, WITH_SNAPSHOTS) for row in rows]
-    return await directory.all_heads(uid, wanted)
+    return await directory.all_heads(uid, wanted, past_removal)
 
 
 def _recents_of_each(wanted: int, channels: int) -> int:
@@ -566,6 +580,12 @@ def _empty_row(channel_type: int, channel_id: str) -> StoredRow:
     return StoredRow(row, encode(row))
 
 
+def _undeleted(row: ConversationRow) -> StoredRow:
+    """Return the row with its hidden messages shown as read."""
+    row = replace(row, read=max(row.read, row.deleted), deleted=0)
+    return StoredRow(row, encode(row))
+
+
 def _is_removed(row: ConversationRow) -> bool:
     return not row.present and row.version > 0
 
@@ -581,7 +601,7 @@ def _is_with_system_account(row: ConversationRow) -> bool:
 def _stamp_of(version: int) -> int:
     # Clients and backends that used WuKongIM may still have its versions.
     is_wukongims = version >= _WUKONGIM_VERSION_MIN
-    return version // 1_000_000 << HLC_COUNTER_BITS if is_wukongims else version
+    return version // _NS_PER_MS << HLC_COUNTER_BITS if is_wukongims else version
 
 
 def _name_of(uid: str, row: ConversationRow) -> tuple[int, str]:
@@ -598,19 +618,6 @@ def _key(uid: str, row: ConversationRow) -> ChannelKey:
 
 def _channel_of(uid: str, key: ChannelKey) -> tuple[int, str]:
     return key.channel_type, channel_of(key.channel_type, key.channel_id, uid)
-
-
-async def _readable(
-    partitions: PartitionCalls, uid: str, names: Sequence[NamedChannel | KnownChannel]
-) -> list[tuple[int, str] | None]:
-    """Return type and canonical id of each channel, or None for one that `uid` may not read."""
-    slots = asyncio.Semaphore(limits.HTTP_ASKS_AT_ONCE_MAX)
-
-    async def checked(channel: tuple[int, str] | None) -> tuple[int, str] | None:
-        async with slots:
-            return channel if channel and await may_read(partitions, *channel, uid) else None
-
-    return await asyncio.gather(*[checked(_channel_or_none(uid, one)) for one in names])
 
 
 def _channel_or_none(uid: str, named: NamedChannel | KnownChannel) -> tuple[int, str] | None:
@@ -636,9 +643,11 @@ class _Cursor(NamedTuple):
     since: int
 
     @classmethod
-    def read(cls, cursor: str, coverage: str) -> _Cursor:
+    def read(cls, cursor: str, coverage: str | int) -> _Cursor:
         """Decode the `cursor` of a request. Without a cursor, start a list of changes since
-        `coverage`."""
+        `coverage`, which as a number has nanoseconds."""
+        if isinstance(coverage, int):
+            coverage = str(coverage // _NS_PER_MS << HLC_COUNTER_BITS)
         try:
             if not cursor:
                 return cls(b"", 1 << 63, int(coverage or "0"))

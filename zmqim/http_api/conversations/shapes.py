@@ -190,11 +190,11 @@ class ConversationListRequest(JsonObject):
     ] = ""
     limit: Annotated[int, Meta(ge=0, le=500, extra=AMOUNT)] = 100
     completed_coverage: Annotated[
-        str,
-        Meta(max_length=256),
+        Annotated[str, Meta(max_length=256)] | Annotated[int, Meta(ge=0, le=2**63 - 1)],
         about(
             "`coverage` of the last page of an earlier list. The answer then has only the "
-            "changes since that list."
+            "changes since that list. With a number, at first 0, `coverage` and `active_at` are "
+            "numbers of nanoseconds, as in WuKongIM v3."
         ),
     ] = ""
 
@@ -253,7 +253,8 @@ class ConversationListAnswer(Struct):
     next_cursor: Annotated[str, about("`cursor` for the next page.")]
     done: bool
     coverage: Annotated[
-        str, about("Only on the last page: the value of `completed_coverage` for a later list.")
+        str | int,
+        about("Only on the last page: the value of `completed_coverage` for a later list."),
     ]
     tombstones_retained_since: Annotated[
         int, about("Always 0: the server never forgets deleted conversations.")

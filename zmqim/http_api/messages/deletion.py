@@ -23,7 +23,6 @@ from zmqim.http_api.channels.temporary import leave_temporary_channels
 from zmqim.http_api.document.example import DONE, TEAM, Example
 from zmqim.http_api.messages.shapes import ChannelClearRequest, MessageDeleteRequest
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.readers import check_reader
 from zmqim.http_api.partitions.requests import (
     PartitionCalls,
     channel_read_by,
@@ -50,7 +49,6 @@ async def delete_messages(data: MessageDeleteRequest, partitions: GivenPartition
     payload and `is_deleted` 1. The call ignores messages that do not exist. Clients that are online
     get no notice, so send them a command."""
     channel_id = channel_read_by(data.channel_type, data.channel_id, data.login_uid)
-    await check_reader(partitions, data.channel_type, channel_id, data.login_uid)
     key = route_key_of_channel(data.channel_type, channel_id)
     sequences = set(data.message_seqs)
     if data.message_ids:
@@ -82,7 +80,6 @@ async def clear_channel(data: ChannelClearRequest, partitions: GivenPartitions) 
     """Delete all messages of a channel up to `message_seq` for everybody, as /message/delete does.
     Commands stay."""
     channel_id = channel_read_by(data.channel_type, data.channel_id, data.login_uid)
-    await check_reader(partitions, data.channel_type, channel_id, data.login_uid)
     operation = DeleteMessages(
         data.channel_type, channel_id, [], data.message_seq, request_id=request_id()
     )

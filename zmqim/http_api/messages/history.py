@@ -32,7 +32,6 @@ from zmqim.http_api.messages.shapes import (
     SyncItem,
 )
 from zmqim.http_api.partitions.json_cache import JsonCache, with_streams
-from zmqim.http_api.partitions.readers import check_reader
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, channel_read_by
 from zmqim.http_api.scopes import Scope
 
@@ -70,7 +69,6 @@ async def page_of(
     """Return a page of history, and its messages with their streams as `login_uid` sees them."""
     is_basic = wanted.event_summary_mode == "basic"
     channel_id = channel_of(wanted.channel_type, wanted.channel_id, login_uid)
-    await check_reader(partitions, wanted.channel_type, channel_id, login_uid)
     query = MessagesQuery(
         wanted.channel_type,
         channel_id,
@@ -196,7 +194,6 @@ async def _newest(
     channel_id: str,
     login_uid: str,
 ) -> tuple[ShownPage, list[StoredMessage]]:
-    await check_reader(partitions, channel_type, channel_id, login_uid)
     query = MessagesQuery(channel_type, channel_id, login_uid, limit=1, streams=WITH_SNAPSHOTS)
     name = channel_shown(channel_type, channel_id, login_uid)
     page = await read_page(

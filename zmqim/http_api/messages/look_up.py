@@ -27,7 +27,6 @@ from zmqim.http_api.messages.shapes import (
     MessageSyncAnswer,
     NotThere,
 )
-from zmqim.http_api.partitions.readers import check_reader
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by
 from zmqim.http_api.scopes import Scope
 
@@ -120,7 +119,6 @@ async def find_messages(
     """Return the messages that `query` names, in ascending order, and whether the list was cut
     because it was too large. Unless `all_of_them` is true, the search ends after the first query
     that finds a message."""
-    await check_reader(partitions, query.channel_type, query.channel_id, query.login_uid)
     key = route_key_of_channel(query.channel_type, query.channel_id)
     deadline = asyncio.get_running_loop().time() + limits.LOOK_UP_MS_MAX / 1000
     rows: dict[int, MessageRow] = {}

@@ -17,21 +17,25 @@ from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import (
     canonical_channel_id,
     fault_of_name,
+    is_topic,
     is_valid_uid,
     peers_of,
     route_key_of_channel,
 )
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Value, encode
+from zmqim.chat.later_rules import guarded
 from zmqim.chat.operations import AppendEvent, Operation, SendMessage
-from zmqim.chat.queries import MembersQuery, Query
+from zmqim.chat.queries import EventsQuery, MembersQuery, MessagesBy, MessagesQuery, Query
 from zmqim.chat.results import Done, MembersPage, Rejected, Result, decode_answer, decode_result
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
+from zmqim.topology.values import ChatSettings
 
 ResultT = TypeVar("ResultT", bound=Value)
 
 
+_HISTORY_QUERIES: Final = (MessagesQuery, MessagesBy, EventsQuery)
 _AGAIN: Final = "send the same call again"
 _UNKNOWN: Final = "unknown_outcome"
 _NOT_STORED: Final = "; nothing was stored"
@@ -69,17 +73,28 @@ def _not_done(code: int, hint: str, ending: str) -> Problem:
 class PartitionCalls:
     """Sends operations and queries to partitions through the gateway."""
 
-    def __init__(self, port: GatewayPort) -> None:
+    def __init__(self, port: GatewayPort, chat: ChatSettings | None = None) -> None:
         self.port = port
+        self.chat = chat or ChatSettings()
+
+    def _body_of(self, operation: Operation) -> bytes:
+        friends_only = self.chat.friends_only
+        return guarded(operation, friends_only, self.port.system_uids if friends_only else ())
 
     async def write(self, key: bytes, operation: Operation) -> Done:
         """Commit one change. Raise `Problem` unless the partition confirms it."""
-        body = encode(operation)
-        return await self._ask(ItemKind.WRITE, key, body, limits.SEND_DEADLINE_MS, Done)
+        return await self.change(key, operation, Done)
+
+    async def change(self, key: bytes, operation: Operation, expected: type[ResultT]) -> ResultT:
+        """Commit a change as `write` does, and return its result of the type `expected`."""
+        body = self._body_of(operation)
+        return await self._ask(ItemKind.WRITE, key, body, limits.SEND_DEADLINE_MS, expected)
 
     async def read(self, key: bytes, query: Query, expected: type[ResultT]) -> ResultT:
         """Send a query to the leader, and return its answer. Raise `Problem` if the leader refuses
         the query, or if no leader answers."""
+        if self.chat.removed_members_read_all and isinstance(query, _HISTORY_QUERIES):
+            query = replace(query, past_removal=True)
         body = encode(query)
         return await self._ask(ItemKind.READ, key, body, limits.READ_DEADLINE_MS, expected)
 
@@ -119,13 +134,13 @@ class PartitionCalls:
     async def send(self, key: bytes, message: SendMessage, kind: ItemKind) -> Result:
         """Send a message, and return `Sent` or `Rejected`. Raise `Problem` if the partition did not
         process the message, or if this is unknown."""
-        answer = await self.port.ask(kind, key, encode(message), limits.SEND_DEADLINE_MS)
+        answer = await self.port.ask(kind, key, self._body_of(message), limits.SEND_DEADLINE_MS)
         return decode_result(_done(answer, send_again(message), _NOT_STORED))
 
     async def append(self, key: bytes, event: AppendEvent) -> Result:
         """Append an event to a stream, and return the partition's answer, which may be a refusal.
         Raise `Problem` if the partition did not process the event, or if this is unknown."""
-        body = encode(event)
+        body = self._body_of(event)
         hint = "send the event again with the same event_id"
         answer = await self.port.ask(ItemKind.WRITE, key, body, limits.SEND_DEADLINE_MS)
         return decode_result(_done(answer, hint))
@@ -206,7 +221,7 @@ def check_members(channel_type: int, channel_id: str) -> bytes:
         raise bad_request(
             "an agent channel always has exactly two users", "use an agent group (channel_type 12)"
         )
-    if channel_type == ChannelType.COMMUNITY_TOPIC:
+    if is_topic(channel_type, channel_id):
         raise bad_request(
             "a topic has the members of its community", "add them to the community (channel_type 4)"
         )

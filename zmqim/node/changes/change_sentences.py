@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Mapping
+from dataclasses import asdict
 
 from zmqim.ids import NodeName
 from zmqim.limits import (
@@ -153,6 +154,9 @@ def _other_changes(before: Topology, after: Topology) -> Iterator[str]:
         value = getattr(after, key)
         if value != getattr(before, key):
             yield f"{key} becomes {str(value).lower()}"
+    for key, value in asdict(after.chat).items():
+        if value != getattr(before.chat, key):
+            yield f"[chat] {key} becomes {str(value).lower()}"
     old, new = dict(before.retention_days), dict(after.retention_days)
     if any(_days(new, one) < _days(old, one) for one in {0, *old, *new}):
         yield "[retention] becomes shorter: older messages are deleted for good"

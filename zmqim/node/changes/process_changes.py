@@ -71,6 +71,7 @@ def _settings(topology: Topology, process: Process) -> tuple[object, ...]:
         return (
             process.listeners,
             topology.before_send,
+            topology.chat,
             topology.check_tokens,
             topology.datasource,
             topology.trusted_proxies,
@@ -79,7 +80,11 @@ def _settings(topology: Topology, process: Process) -> tuple[object, ...]:
             [getattr(limits, name) for name in _GATEWAY_LIMITS],
         )
     if process.role is Role.STORAGE:
-        return (topology.retention_days, [getattr(limits, name) for name in _STORAGE_LIMITS])
+        return (
+            topology.retention_days,
+            topology.chat.friends_only,
+            [getattr(limits, name) for name in _STORAGE_LIMITS],
+        )
     return ()
 
 

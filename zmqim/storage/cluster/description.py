@@ -21,6 +21,7 @@ def adopt_published(core: StorageCore, endpoint: Endpoint, now: Milliseconds) ->
     """Take over what this storage's replica of the meta group has applied: the feature level, and a
     newer description of the cluster."""
     endpoint.note_cluster_level(core.registry.feature_level)
+    core.proposals.rule_gate.outdated = endpoint.outdated
     published = core.registry.published
     if published is None or published.layout.version <= endpoint.topology.version:
         return
@@ -39,7 +40,7 @@ def propose(
     known = endpoint.topology.version
     if layout is None or layout.version != known + 1:
         return {"error": f"The cluster has changed meanwhile: it is at version {known}. Try again."}
-    level = level_of(layout)
+    level = level_of(layout, text)
     old = endpoint.outdated(level)
     if old and (endpoint.topology.layout is None or level > LAYOUT_LEVEL):
         return {

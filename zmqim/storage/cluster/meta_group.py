@@ -424,7 +424,7 @@ class Registry:
         if not isinstance(operation, PublishLayout) or lead.layouts:
             return
         # The proposer has checked that every process knows this level.
-        level = level_of(operation.layout)
+        level = level_of(operation.layout, operation.text)
         if group.state.cluster.feature_level < level:
             self._propose(now, wall_ms, group, SetFeatureLevel(level))
         index = self._propose(now, wall_ms, group, operation)

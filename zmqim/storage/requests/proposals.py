@@ -17,9 +17,10 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind, NoticeItem, Outcome, OutcomeCode, RoutedItem
-from zmqim.chat.codes import Reason
+from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.messages.rows import TransientIds
+from zmqim.chat.later_rules import GUARD, for_friends_only, unguarded
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.rule_book import LOOK_AHEAD_OF
 from zmqim.chat.notices import MessageNotice
@@ -51,6 +52,7 @@ from zmqim.storage.requests.items import check_change, check_message, check_quer
 from zmqim.storage.requests.login_numbers import LoginNumbers
 from zmqim.storage.requests.repeats import NO_ORIGIN, Repeats
 from zmqim.storage.requests.route_keys import check_route
+from zmqim.storage.requests.rule_gate import RuleGate
 from zmqim.store.interface import JournalReader
 from zmqim.telemetry.durations import Durations
 
@@ -64,6 +66,8 @@ further deletions are refused as busy."""
 
 _WRITE: Final = int(ItemKind.WRITE)
 _TRANSIENT: Final = int(ItemKind.TRANSIENT)
+_GROUP: Final = int(ChannelType.GROUP)
+_GUARD: Final = GUARD
 _DONE: Final = OutcomeCode.DONE
 _LOST: Final = encode(
     Rejected(Reason.SYSTEM_ERROR, "a damaged segment hides whether this message is a repeat")
@@ -80,6 +84,7 @@ class Proposals:
         partitions: Mapping[int, Partition],
         multi_raft: MultiRaft,
         journal: JournalReader,
+        friends_only: bool,
     ) -> None:
         self.outcomes: dict[NodeName, list[Outcome]] = {}
         self.transient: dict[int, list[NoticeItem]] = {}
@@ -88,6 +93,7 @@ class Proposals:
         self.is_disk_full = False
         self.damages: list[SegmentDamaged] = []
         self.repeats = Repeats()
+        self.rule_gate = RuleGate(multi_raft)
         self.counters = {"refused": 0, "reads": 0, "repeats": 0}
         self.busy_channels = BusyChannels()
         self.durations = Durations()
@@ -96,6 +102,7 @@ class Proposals:
         self._partitions = partitions
         self._multi_raft = multi_raft
         self._journal = journal
+        self._friends_only = friends_only
         self._transient_ids = TransientIds()
         self._login_numbers = LoginNumbers()
         self._uncommitted = 0
@@ -130,14 +137,15 @@ class Proposals:
         if replica.fault is not None or (item.kind == _WRITE and item.partition in self._blocked):
             self.refuse(source, item, OutcomeCode.UNAVAILABLE)
             return
+        friends_only = self._friends_only
+        if item.body.startswith(_GUARD):
+            body, is_asked = unguarded(item.body)
+            item, friends_only = replace(item, body=body), friends_only or is_asked
         try:
             if item.kind == _WRITE:
-                self._propose(replica, now, wall_ms, source, item)
+                self._propose(replica, now, wall_ms, source, item, friends_only)
             elif item.kind == _TRANSIENT:
-                message = decode_send(item.body)
-                check_message(message)
-                check_route(message, item.partition, self._partition_count)
-                self._queue_read(replica, source, item, message)
+                self._start_transient(replica, wall_ms, source, item, friends_only)
             else:
                 self._start_read(replica, wall_ms, source, item)
         except WireError as error:
@@ -151,6 +159,24 @@ class Proposals:
                 if item.kind == _WRITE:
                     self._blocked.add(item.partition)
                 self.refuse(source, item, OutcomeCode.UNAVAILABLE)
+
+    def _start_transient(
+        self,
+        replica: Partition,
+        wall_ms: int,
+        source: NodeName,
+        item: RoutedItem,
+        friends_only: bool,
+    ) -> None:
+        message = decode_send(item.body)
+        check_message(message)
+        check_route(message, item.partition, self._partition_count)
+        if friends_only:
+            message = for_friends_only(message)
+        if self.rule_gate.prepare(replica, wall_ms, message):
+            self._queue_read(replica, source, item, message)
+        else:
+            self.refuse(source, item, OutcomeCode.UNAVAILABLE)
 
     def _start_read(
         self, replica: Partition, wall_ms: int, source: NodeName, item: RoutedItem
@@ -235,7 +261,13 @@ class Proposals:
         return result
 
     def _propose(
-        self, replica: Partition, now: int, wall_ms: int, source: NodeName, item: RoutedItem
+        self,
+        replica: Partition,
+        now: int,
+        wall_ms: int,
+        source: NodeName,
+        item: RoutedItem,
+        friends_only: bool,
     ) -> None:
         body = item.body
         size = len(body)
@@ -253,7 +285,12 @@ class Proposals:
             self._refuse_write(replica, source, item, OutcomeCode.BUSY)
             return
         operation = decode_operation(body)
+        if friends_only and (marked := for_friends_only(operation)) is not operation:
+            operation, body = marked, encode(marked)
+            size = len(body)
+        is_usual = False
         if type(operation) is SendMessage:
+            is_usual = not friends_only and operation.channel_type <= _GROUP
             check_message(operation)
             # The first write to a channel has passed this check, so later messages can skip it.
             if not replica.state.heads.find(operation.channel_type, operation.channel_id).chan16:
@@ -277,6 +314,9 @@ class Proposals:
             if deletes and replica.state.deletions.count >= DELETIONS_MAX:
                 self._refuse_write(replica, source, item, OutcomeCode.BUSY)
                 return
+        if not is_usual and not self.rule_gate.prepare(replica, wall_ms, operation):
+            self._refuse_write(replica, source, item, OutcomeCode.UNAVAILABLE)
+            return
         index = replica.raft.propose(body, wall_ms)
         replica.operations[index] = operation
         replica.uncommitted += size

@@ -1,4 +1,4 @@
-"""If the id of a channel names a user, others read it only if they belong to it."""
+"""Only its two users read a person or agent channel."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def reads(rig, channel, uid):
     return [SECRET in str(answer) for answer in answers]
 
 
-@pytest.mark.parametrize("channel", CHANNELS)
+@pytest.mark.parametrize("channel", [PERSON, AGENT])
 def test_a_third_user_reads_and_deletes_nothing(rig, channel):
     asked = channel | {"login_uid": "cid"}
     assert not any(reads(rig, channel, "cid"))
@@ -74,8 +74,13 @@ def test_a_former_member_still_reads_the_earlier_messages(rig, path):
     assert SECRET in str(rig.done("/channel/messagesync", **VISITORS, login_uid="doc"))
 
 
-@pytest.mark.parametrize("channel", [AGENT, SERVICE, VISITORS])
-def test_a_robot_from_outside_streams_and_reads_only_its_own_events(rig, channel):
+@pytest.mark.parametrize("channel", [SERVICE, VISITORS])
+def test_staff_reads_a_visitors_channel_without_being_a_member(rig, channel):
+    assert all(reads(rig, channel, "cid"))
+
+
+def test_a_robot_from_outside_streams_and_reads_only_its_own_events(rig):
+    channel = AGENT
     stream(rig, channel, "robot", "own")
     events = rig.done("/message/eventsync", **channel, from_uid="robot", client_msg_no="own")
     assert SECRET in str(events)

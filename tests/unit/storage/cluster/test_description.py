@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from zmqim.bus.messages import Load, Role
 from zmqim.ids import NodeName
-from zmqim.layout import FEATURE_LEVEL, LARGE_LEVEL, LAYOUT_LEVEL
+from zmqim.layout import CHAT_LEVEL, FEATURE_LEVEL, LARGE_LEVEL
 from zmqim.limits import HEAR_ALL_MAX
 from zmqim.meta.next_layout import next_topology
 from zmqim.sim.cluster.disk import Disk
@@ -35,10 +35,17 @@ def text_of(gateways: int) -> str:
     return "\n".join(lines) + "\n"
 
 
-@pytest.mark.parametrize("level", [LAYOUT_LEVEL, FEATURE_LEVEL])
-def test_a_cluster_grows_large_only_if_every_process_can_read_its_topology(
-    level: int,
-) -> None:
+@pytest.mark.parametrize("is_old", [False, True])
+@pytest.mark.parametrize(
+    ("text", "needed"),
+    [
+        (text_of(HEAR_ALL_MAX), LARGE_LEVEL),
+        (text_of(1) + "[chat]\nfriends_only = true\n", CHAT_LEVEL),
+    ],
+    ids=["large", "chat"],
+)
+def test_a_topology_is_applied_only_if_every_process_can_read_it(text, needed, is_old) -> None:
+    level = needed - 1 if is_old else FEATURE_LEVEL
     world = World(1)
     cluster = cluster_of(world, Network(world, CALM), parse(text_of(1), "t"), Cores())
     storage = StorageNode(cluster, NodeName("storage-1"), Disk(world, (1, 1)))
@@ -51,13 +58,13 @@ def test_a_cluster_grows_large_only_if_every_process_can_read_its_topology(
     said = gateway.endpoint._membership.tick(gateway.now() + 1_000, Load(), 0).publish
     assert said is not None
     gossip.heartbeat_heard(storage.now(), replace(said, level=level, counter=1_000))
-    after = next_topology(cluster.topology, text_of(HEAR_ALL_MAX))
+    after = next_topology(cluster.topology, text)
     answer = propose(storage.core, storage.endpoint, after.text, storage.now())
-    if level < LARGE_LEVEL:
+    if is_old:
         assert "An older version of zmqim runs gateway-1" in str(answer["error"])
         return
     assert answer["version"] == 2
     storage.poke()
     world.run_until(world.now + 500 * MS)
-    assert storage.core.registry.feature_level == LARGE_LEVEL
+    assert storage.core.registry.feature_level == needed
     assert storage.endpoint.topology.version == 2

@@ -46,7 +46,7 @@ def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
     heads: list[HeadView] = []
     room = PULL_BYTES_MAX
     for wanted in query.channels:
-        view, size = _head(state, query.uid, wanted, hlc)
+        view, size = _head(state, query, wanted, hlc)
         room -= size
         if room < 0 and heads:
             break
@@ -54,18 +54,28 @@ def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
     return HeadsPage(heads, state.applied.hlc)
 
 
-def _head(state: Tables, uid: str, wanted: HeadWanted, hlc: int) -> tuple[HeadView, int]:
-    """Return the channel as `uid` sees it, and the size of the answer's messages and streams."""
+def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tuple[HeadView, int]:
+    """Return the channel as the person sees it, and the size of its messages and streams."""
     channel = state.heads.find(wanted.channel_type, wanted.channel_id)
     last = channel.head.last_sequence
-    sent = state.senders.last(channel, uid)
+    sent = state.senders.last(channel, query.uid)
+    uid = state.reader(query.uid, channel, query.past_removal)
     visible, leaving = state.visible_to(uid, channel), wanted.leaving
-    read_to = floor_leaving(state.messages, channel, leaving, visible) if leaving >= 0 else 0
+    if leaving < 0:
+        read_to = 0
+    elif query.counts_all:
+        read_to = max(visible - leaving, 0)
+    else:
+        read_to = floor_leaving(state.messages, channel, leaving, visible)
     if visible < last:
         # The person was removed, but the person's own row may still list the channel.
         return HeadView(0, 0, 0, sent, [], read_to), 0
     floor = max(wanted.floor, sent)
-    unread = unread_behind(state.messages, channel, floor)
+    if query.counts_all:
+        removed = state.messages.first_kept(channel) - 1
+        unread = max(last - max(floor, removed), 0)
+    else:
+        unread = unread_behind(state.messages, channel, floor)
     newest = state.messages.newest(channel)
     if newest is None:
         return HeadView(0, 0, unread, sent, []), 0

@@ -124,6 +124,10 @@ class HeadsQuery(Query, tag=21, frozen=True):
 
     uid: str
     channels: list[HeadWanted]
+    counts_all: bool = False
+    """True if messages without a red dot count as unread too."""
+    past_removal: bool = False
+    """As in `MessagesQuery`."""
 
 
 class ConversationsPage(Result, tag=20, frozen=True):

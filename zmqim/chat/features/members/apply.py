@@ -15,7 +15,13 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim import limits
-from zmqim.chat.channels import SYSTEM_UIDS, named_in, person_channel_id, route_key_of_channel
+from zmqim.chat.channels import (
+    SYSTEM_UIDS,
+    is_topic,
+    named_in,
+    person_channel_id,
+    route_key_of_channel,
+)
 from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.rows import membership_reports
@@ -34,7 +40,7 @@ from zmqim.chat.features.members.model import (
     UpsertChannel,
 )
 from zmqim.chat.features.members.rows import Membership
-from zmqim.chat.features.messages.permissions import MEMBER_TYPES, SERVED_TYPES
+from zmqim.chat.features.messages.permissions import MEMBER_TYPES
 from zmqim.chat.features.partition.model import Derived, Done, Rejected
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG, MEMBER_TAG
@@ -52,7 +58,7 @@ def list_tag(which: int) -> bytes:
 def _upsert_channel(state: Tables, operation: UpsertChannel) -> Rejected | Change:
     """Create a channel or change its flags."""
     heads = state.heads
-    if operation.channel_type not in SERVED_TYPES:
+    if not state.serves(operation.channel_type):
         return _type_not_served(operation.channel_type)
     channel = heads.find(operation.channel_type, operation.channel_id)
     heads.changed(channel)
@@ -69,7 +75,8 @@ def _add_members(state: Tables, operation: AddMembers) -> Rejected | Change:
     """Add members. With `reset`, also remove all other members."""
     heads, sets, index = state.heads, state.sets, state.applied.index
     name = (operation.channel_type, operation.channel_id)
-    if operation.channel_type not in MEMBER_TYPES and name != SYSTEM_UIDS:
+    has_members = operation.channel_type in MEMBER_TYPES and not is_topic(*name)
+    if not (has_members and state.serves(operation.channel_type)) and name != SYSTEM_UIDS:
         return Rejected(
             Reason.CHANNEL_TYPE_NOT_SUPPORTED,
             f"a channel of type {operation.channel_type} has no members of its own",
@@ -110,7 +117,7 @@ def _remove_members(state: Tables, operation: RemoveMembers) -> Change:
 def _change_list(state: Tables, operation: ChangeList) -> Rejected | Change:
     """Change a deny or allow list, and return the resulting rules for person channels."""
     heads, sets, index = state.heads, state.sets, state.applied.index
-    if operation.channel_type not in SERVED_TYPES:
+    if not state.serves(operation.channel_type):
         return _type_not_served(operation.channel_type)
     channel = heads.find(operation.channel_type, operation.channel_id)
     heads.changed(channel)

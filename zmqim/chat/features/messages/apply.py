@@ -17,7 +17,8 @@ _UPWARDS: Final = 1
 
 def _messages(state: Tables, query: MessagesQuery, hlc: int) -> MessagesPage:
     channel = state.heads.find(query.channel_type, query.channel_id, query.command)
-    visible = state.visible_to(query.login_uid, channel)
+    uid = state.reader(query.login_uid, channel, query.past_removal)
+    visible = state.visible_to(uid, channel)
     limit = max(1, min(query.limit, PULL_MESSAGES_MAX))
     start, end = max(query.start, 0), max(query.end, 0)
     kept = state.messages.first_kept(channel)
@@ -33,10 +34,10 @@ def _messages(state: Tables, query: MessagesQuery, hlc: int) -> MessagesPage:
     found = state.messages.run(channel, first, last, down=not upwards, bytes_max=PULL_BYTES_MAX)
     if not found:
         return MessagesPage([], False, visible, first_sequence=kept)
-    found = state.with_extras(channel, found, query.login_uid, down=not upwards)
+    found = state.with_extras(channel, found, uid, down=not upwards)
     streams: list[StreamView] = []
     if query.streams and not query.command:
-        uid, mode = query.login_uid, query.streams
+        mode = query.streams
         found, streams = with_streams(state, channel, found, uid, mode, hlc, down=not upwards)
     more = found[-1].sequence < bound if upwards else found[0].sequence > bound
     return MessagesPage(found, more, visible, streams, kept)

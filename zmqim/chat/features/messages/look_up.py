@@ -21,7 +21,8 @@ from zmqim.limits import LOOK_UP_STEPS_MAX, PULL_BYTES_MAX
 def messages_by(state: Tables, query: MessagesBy, hlc: int) -> MessagesFound:
     """Return the answer to `query`, with the streams of its messages at the stamp `hlc`."""
     channel = state.heads.find(query.channel_type, query.channel_id)
-    visible = state.visible_to(query.login_uid, channel)
+    uid = state.reader(query.login_uid, channel, query.past_removal)
+    visible = state.visible_to(uid, channel)
     if not visible:
         return MessagesFound([])
     sequences = set(query.sequences)
@@ -39,7 +40,6 @@ def messages_by(state: Tables, query: MessagesBy, hlc: int) -> MessagesFound:
             cut = True
             break
         found.append(message)
-    uid = query.login_uid
     fitting = state.with_extras(channel, found, uid)
     streams: list[StreamView] = []
     if query.streams and fitting:

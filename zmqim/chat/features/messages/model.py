@@ -111,6 +111,8 @@ class MessagesQuery(Query, tag=6, frozen=True):
     streams: int = 0
     """Whether the page has the streams of its messages: 0 no, 1 without
     snapshots, 2 with snapshots."""
+    past_removal: bool = False
+    """True if a removed member sees the messages after the removal too."""
 
 
 class MessagesBy(Query, tag=10, frozen=True):
@@ -129,6 +131,8 @@ class MessagesBy(Query, tag=10, frozen=True):
     client_msg_nos: _Few[str] = msgspec.field(default_factory=list)
     after_uid: str = ""
     streams: int = 0
+    """As in `MessagesQuery`."""
+    past_removal: bool = False
     """As in `MessagesQuery`."""
 
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.chat.channels import members_channel, named_in, peer_of
+from zmqim.chat.channels import CHANNEL_TYPE_MAX, is_topic, members_channel, named_in, peer_of
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason
 from zmqim.chat.features.members.rows import MemberSets
 from zmqim.chat.features.messages.model import SendMessage
@@ -23,13 +23,9 @@ _TOPIC: Final = int(ChannelType.COMMUNITY_TOPIC)
 _SUCCESS: Final = Reason.SUCCESS
 """Copy of the enumeration's member, because Python 3.11 takes ten times
 as long to find the member."""
-SERVED_TYPES: Final = frozenset(ChannelType)
-MEMBER_TYPES: Final = SERVED_TYPES - {
-    ChannelType.PERSON,
-    ChannelType.AGENT,
-    ChannelType.COMMUNITY_TOPIC,
-}
-"""Types of channels that have their own members."""
+SERVED_TYPES: Final = frozenset(range(1, CHANNEL_TYPE_MAX + 1))
+MEMBER_TYPES: Final = SERVED_TYPES - {ChannelType.PERSON, ChannelType.AGENT}
+"""Types of channels that have their own members, unless they are topics of a community."""
 _OPEN_TYPES: Final = frozenset((ChannelType.CUSTOMER_SERVICE, ChannelType.INFO))
 """Types of channels to which everybody belongs."""
 _NAMING_TYPES: Final = frozenset(
@@ -55,7 +51,7 @@ def judge(heads: Heads, channel: Channel, send: SendMessage, sets: MemberSets) -
     channel_type = head.channel_type
     if channel_type == _PERSON:
         return _SUCCESS if send.privileged else _judge_person(head, send.from_uid)
-    if channel_type == _TOPIC:
+    if channel_type == _TOPIC and is_topic(channel_type, head.channel_id):
         return _judge_topic(heads, channel, send, sets)
     if channel_type in _MADE_TYPES:
         if not channel.exists:
@@ -66,6 +62,12 @@ def judge(heads: Heads, channel: Channel, send: SendMessage, sets: MemberSets) -
     return _SUCCESS if send.privileged else _judge_open(channel, send.from_uid, sets)
 
 
+def is_friend(head: Head, sender: str) -> bool:
+    """Return True if the other user of a person channel has `sender` on the allow list."""
+    receiver = peer_of(head.channel_id, sender)
+    return any(rule.allow for rule in head.rules if rule.owner == receiver)
+
+
 def are_strangers(head: Head, send: SendMessage) -> bool:
     """Return True if the rule for strangers applies to the message (`zmqim.chat.codes.Stranger`).
 
@@ -74,10 +76,7 @@ def are_strangers(head: Head, send: SendMessage) -> bool:
     if head.last_sequence or head.channel_type != _PERSON or send.privileged or send.backend:
         return False
     sender = send.from_uid
-    receiver = peer_of(head.channel_id, sender)
-    if receiver == sender:
-        return False
-    return not any(rule.allow for rule in head.rules if rule.owner == receiver)
+    return peer_of(head.channel_id, sender) != sender and not is_friend(head, sender)
 
 
 def _judge_backend(heads: Heads, head: Head, send: SendMessage) -> Reason:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from msgspec.structs import replace
+
 from zmqim.chat.features.deletions.model import Erased
 from zmqim.chat.features.messages.look_up import streams_named
 from zmqim.chat.features.messages.model import DELETED_FLAG, decode_send
@@ -31,6 +33,7 @@ def _erase(state: Tables, operation: Erased) -> None:
 def _events(state: Tables, query: EventsQuery, hlc: int) -> EventsPage:
     """Return the events of the first message with this client_msg_no that the reader can see."""
     channel = state.heads.find(query.channel_type, query.channel_id)
+    query = replace(query, uid=state.reader(query.uid, channel, query.past_removal))
     visible, messages = state.visible_to(query.uid, channel), state.messages
     for stream in streams_named(state, channel, query):
         if messages.first_kept(channel) <= stream.sequence <= visible:

@@ -26,7 +26,7 @@ from zmqim.chat.codes import PUBLIC, EventType, Reason, StreamStatus
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.members.rows import MemberSets
 from zmqim.chat.features.messages.model import DELETED_FLAG, SendMessage, decode_send
-from zmqim.chat.features.messages.permissions import judge
+from zmqim.chat.features.messages.permissions import is_friend, judge
 from zmqim.chat.features.messages.rows import MessageRows
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.streams.model import (
@@ -117,6 +117,8 @@ class Streams:
             reason = judge(self._heads, channel, _as_send(event), self._sets)
             if reason is not Reason.SUCCESS:
                 return Rejected(reason), None
+            if event.friends_only and not is_friend(channel.head, event.from_uid):
+                return Rejected(Reason.NOT_IN_WHITELIST), None
         stamp = Stamp(index, hlc)
         pushed = self._end_broken(stamp, stream)
         refused = _refusal_of(stream, event)

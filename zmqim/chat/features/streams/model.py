@@ -118,6 +118,7 @@ class AppendEvent(Operation, tag=70, frozen=True):
       for no change in later ones.
     - `occurred_at` is in milliseconds since 1970; 0 stands for the time of the log entry.
     - `backend` marks an event of a backend, which no rule of the channel stops.
+    - `friends_only` means that the sender must be on the receiver's allow list.
     """
 
     channel_type: int
@@ -134,6 +135,7 @@ class AppendEvent(Operation, tag=70, frozen=True):
     privileged: bool = False
     request_id: bytes = b""
     backend: bool = False
+    friends_only: bool = False
 
 
 class EventsQuery(Query, tag=50, frozen=True):
@@ -148,6 +150,8 @@ class EventsQuery(Query, tag=50, frozen=True):
     after: int = 0
     limit: int = 200
     include_private: bool = False
+    past_removal: bool = False
+    """As in `MessagesQuery`."""
 
 
 class LaneView(Value, frozen=True):

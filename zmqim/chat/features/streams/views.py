@@ -11,7 +11,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.chat.codes import PUBLIC, ChannelType, EventType, StreamStatus
+from zmqim.chat.channels import is_topic
+from zmqim.chat.codes import PUBLIC, EventType, StreamStatus
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.features.streams.model import (
     EventRow,
@@ -237,5 +238,5 @@ def _seen_upto(state: Tables, channel: Channel, uid: str) -> int:
     channel_type = channel.head.channel_type
     membership = state.membership(uid, channel_type, channel.head.channel_id)
     if membership is not None and not membership.present:
-        return 0 if channel_type == ChannelType.COMMUNITY_TOPIC else membership.version
+        return 0 if is_topic(channel_type, channel.head.channel_id) else membership.version
     return _EVER

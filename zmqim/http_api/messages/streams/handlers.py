@@ -36,7 +36,6 @@ from zmqim.http_api.messages.streams.shapes import (
     EventSyncRequest,
     SyncedEvent,
 )
-from zmqim.http_api.partitions.readers import check_reader
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, channel_written_by
 from zmqim.http_api.scopes import Scope
 from zmqim.ids import is_over
@@ -245,7 +244,7 @@ async def _channel_of_reader(data: EventSyncRequest, partitions: PartitionCalls)
     if uid == SYSTEM_UID:
         return channel_id
     try:
-        await check_reader(partitions, channel_type, channel_of(channel_type, channel_id, uid), uid)
+        channel_of(channel_type, channel_id, uid)
     except Problem:
         # A backend may stream in the name of a robot that does not belong to the channel.
         query = MessagesBy(channel_type, channel_id, client_msg_nos=[data.client_msg_no])
