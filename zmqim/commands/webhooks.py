@@ -45,8 +45,8 @@ from rich.table import Table
 from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts.access import access_of
 from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError
-from zmqim.gateway.webhooks.http_post import Poster
 from zmqim.gateway.webhooks.letters import DeadLetters, Letter, all_letters
+from zmqim.gateway.webhooks.posters import AnyPoster
 from zmqim.gateway.webhooks.replay import post_letter, poster_of
 from zmqim.node.folders import DataFolder
 from zmqim.topology import load
@@ -185,7 +185,7 @@ async def _replay(
             f"No cluster ever ran on {str(data.path)!r}.", hint="Name the data folder with --data."
         )
     topology = load(data.topology, key_needed=False)
-    posters: dict[tuple[str, str], Poster] = {}
+    posters: dict[tuple[str, str], AnyPoster] = {}
     done, left = [], []
     try:
         for one, letter in _still_there(chosen):

@@ -363,6 +363,14 @@ class GatewayCore:
         if found is not None:
             self._sessions.end(found, reason)
 
+    def accept_any_token(self) -> None:
+        """From now on, let users log in without a check of their token. Bans still hold."""
+        self._rechecks.checks_tokens = False
+
+    def datasource_answered(self, uids: list[str]) -> None:
+        """Take the system uids that the application of `[datasource]` names."""
+        self._system.take_named(uids)
+
     def use_hook(self) -> None:
         """From now on, ask the application about each SEND before the SEND is proposed."""
         self._uses_hook = True

@@ -10,7 +10,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import time
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from random import Random
@@ -56,6 +56,7 @@ from zmqim.gateway.plugin_port import port_for
 from zmqim.gateway.plugin_search import make_listener
 from zmqim.gateway.turned_away import NOTES, PROBLEMS, TurnedAway
 from zmqim.gateway.webhooks.before_send import hook_of
+from zmqim.gateway.webhooks.datasource import follow_datasource
 from zmqim.ids import Milliseconds, WallMilliseconds
 from zmqim.process import ProcessContext
 from zmqim.ring.document import ring_of
@@ -218,6 +219,11 @@ class Shell:
         if context.topology.before_send is not None:
             self._hook = hook_of(context.topology.before_send, self, context.logger)
             self._core.use_hook()
+        if not context.topology.check_tokens:
+            self._core.accept_any_token()
+        if url := context.topology.datasource:
+            take = self._core.datasource_answered
+            self._call_application(follow_datasource(url, take, self, context.logger))
         for described in me.listeners:
             settings = {"advertise": described.advertise, **dict(described.settings)}
             kind = make_listener(described.scheme)
@@ -377,9 +383,7 @@ class Shell:
                 case OnlineFound(token, sessions):
                     self._answer(token, sessions)
                 case AskHook(token, draft):
-                    task = self._loop.create_task(self._ask_hook(token, draft))
-                    self._hook_tasks.add(task)
-                    task.add_done_callback(self._hook_asked)
+                    self._call_application(self._ask_hook(token, draft))
                 case TransientSent():
                     self._tell_transient(effect)
                 case SessionChanged():
@@ -599,10 +603,15 @@ class Shell:
     async def before_send(self, draft: Draft) -> HookVerdict:
         return ALLOWED if self._hook is None else await self._hook.ask(draft)
 
+    def _call_application(self, call: Coroutine[Any, Any, None]) -> None:
+        task = self._loop.create_task(call)
+        self._hook_tasks.add(task)
+        task.add_done_callback(self._hook_asked)
+
     def _hook_asked(self, task: asyncio.Task[None]) -> None:
         self._hook_tasks.discard(task)
         if not task.cancelled() and task.exception() is not None:
-            fault = {"message": "the hook before_send failed", "exception": task.exception()}
+            fault = {"message": "a call of an application failed", "exception": task.exception()}
             self._loop.call_exception_handler(fault)
 
     async def _ask_hook(self, token: int, draft: Draft) -> None:

@@ -17,12 +17,18 @@ from zmqim.http_api.wire.exchange import (
 
 
 def make_app(
-    port: GatewayPort, *, bench_is_on: bool = False, needs_key: bool = True, has_pages: bool = True
+    port: GatewayPort,
+    *,
+    bench_is_on: bool = False,
+    needs_key: bool = True,
+    has_pages: bool = True,
+    wukongim_key: bytes | None = b"",
 ) -> Application:
     """Return the application for one HTTP listener of a gateway.
 
     The calls under /bench/v1 work only if `bench_is_on`. Callers need the API key if `needs_key`,
-    except for `OPEN_PATHS`.
+    except for `OPEN_PATHS`. WuKongIM's own calls also take a `wukongim_key` that is not empty. If
+    it is None, they need no key.
     """
     partitions = PartitionCalls(port, port.context.topology.chat)
     directory = Directory(partitions, port.context.topology.partitions)
@@ -33,6 +39,13 @@ def make_app(
         "stream_senders": StreamSenders(),
         "port": port,
     }
-    calls = Dispatcher(port, ROUTES, dependencies, bench_is_on=bench_is_on, needs_key=needs_key)
+    calls = Dispatcher(
+        port,
+        ROUTES,
+        dependencies,
+        bench_is_on=bench_is_on,
+        needs_key=needs_key,
+        wukongim_key=wukongim_key,
+    )
     app = WithSealedCalls(calls, port)
     return WithPages(app) if has_pages else app

@@ -61,12 +61,14 @@ class Dispatcher:
         *,
         bench_is_on: bool,
         needs_key: bool,
+        wukongim_key: bytes | None,
     ) -> None:
         self._port = port
         self._calls = {(one.method, one.path): _call_of(one, dependencies) for one in routes}
         self._document = Document(routes)
         self._bench_is_on = bench_is_on
         self._key = port.context.api_key.encode() if needs_key else None
+        self._wukongim_key = wukongim_key
         self._named_keys = NamedKeys(port)
 
     async def __call__(self, request: Request) -> Response:
@@ -89,7 +91,8 @@ class Dispatcher:
 
     async def _serve(self, call: _Call, request: Request) -> Response:
         route = call.route
-        self._check_key(request.headers, route.path, call.scope)
+        if not (route.of_wukongim and has_key(request.headers, self._wukongim_key)):
+            self._check_key(request.headers, route.path, call.scope)
         if not self._bench_is_on and route.path.startswith(BENCH_PATH):
             raise Problem(
                 404,

@@ -15,10 +15,13 @@ from zmqim.gateway.listeners.bounded_socket import BoundedSocket, bound_sockets
 from zmqim.gateway.listeners.entrance import Entrance, Server
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
+from zmqim.gateway.webhooks.secret import secret_of
 from zmqim.http_api.app import make_app
+from zmqim.http_api.calls.cors import WithCors
 from zmqim.http_api.page_files import page_files
 from zmqim.http_api.wire.connection import HTTP_PAUSE_MS_MAX, Connections, HttpConnection
 from zmqim.system.process_limits import file_shares
+from zmqim.topology.http_settings import origins_of, wukongim_key_of
 
 BACKLOG: Final = 2_048
 DRAIN_SECONDS: Final = 5
@@ -28,6 +31,14 @@ LAST_SECONDS: Final = CLOSE_SECONDS_MAX - 0.5
 listener. When reached: they answer 503."""
 ABORT_SECONDS: Final = 0.2
 """Maximum time for clients to read these last answers. When reached: the connections are closed."""
+
+
+def _wukongim_key(settings: Mapping[str, str]) -> bytes | None:
+    """Return the argument `wukongim_key` of `make_app`. Raise UsageError if the key is missing."""
+    if settings.get("wukongim_key") == "no":
+        return None
+    place = wukongim_key_of(settings)
+    return b"" if place is None else secret_of(place)
 
 
 class HttpListener:
@@ -44,7 +55,10 @@ class HttpListener:
             bench_is_on=bool(settings.get("bench")),
             needs_key=settings.get("key") != "no",
             has_pages=settings.get("pages") != "no",
+            wukongim_key=_wukongim_key(settings),
         )
+        if origins := origins_of(settings):
+            app = WithCors(app, origins)
         self._connections = Connections(app, file_shares(0).http, port.count)
 
     @property

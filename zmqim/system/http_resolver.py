@@ -1,4 +1,4 @@
-"""Let aiohttp take its addresses from `zmqim.system.resolver`.
+"""Let aiohttp and grpclib take their addresses from `zmqim.system.resolver`.
 
 With its own resolver, aiohttp forgets an address after 10 s. A silent DNS would then stop webhooks,
 `before_send` and the calls between gateways.
@@ -25,21 +25,25 @@ def new_connector(connections_max: int) -> aiohttp.TCPConnector:
     return aiohttp.TCPConnector(limit=connections_max, resolver=_Resolver(), use_dns_cache=False)
 
 
+async def addresses_of(host: str) -> tuple[str, ...]:
+    """Return the addresses of a name. The timeout of the request bounds the wait."""
+    before = RESOLVER.answer(host)
+    look_up = asyncio.wrap_future(RESOLVER.refresh(host))
+    if before.is_gone or not before.addresses:
+        await look_up
+    elif not before.fault:
+        await asyncio.wait([look_up], timeout=FRESH_S_MAX)
+    answer = RESOLVER.answer(host)
+    # The address of a removed name may belong to a stranger now, who must get no messages.
+    if answer.is_gone or not answer.addresses:
+        raise socket.gaierror(socket.EAI_NONAME, answer.fault)
+    return answer.addresses
+
+
 class _Resolver(AbstractResolver):
     async def resolve(
         self, host: str, port: int = 0, family: socket.AddressFamily = socket.AF_UNSPEC
     ) -> list[ResolveResult]:
-        """Return the addresses of a name. The timeout of the request bounds the wait."""
-        before = RESOLVER.answer(host)
-        look_up = asyncio.wrap_future(RESOLVER.refresh(host))
-        if before.is_gone or not before.addresses:
-            await look_up
-        elif not before.fault:
-            await asyncio.wait([look_up], timeout=FRESH_S_MAX)
-        answer = RESOLVER.answer(host)
-        # The address of a removed name may belong to a stranger now, who must get no messages.
-        if answer.is_gone or not answer.addresses:
-            raise socket.gaierror(socket.EAI_NONAME, answer.fault)
         return [
             ResolveResult(
                 hostname=host,
@@ -49,7 +53,7 @@ class _Resolver(AbstractResolver):
                 proto=socket.IPPROTO_TCP,
                 flags=socket.AI_NUMERICHOST | socket.AI_NUMERICSERV,
             )
-            for address in answer.addresses
+            for address in await addresses_of(host)
         ]
 
     async def close(self) -> None:

@@ -270,6 +270,16 @@ class Topology:
         """True if processes must not talk to each other without encryption."""
         return self.encrypt_bus or not (self.is_local or self.insecure_bus)
 
+    def open_settings(self) -> Iterator[str]:
+        """Yield a sentence for each setting that gives up a check of tokens, keys or signatures."""
+        if not self.check_tokens:
+            yield (
+                "logins need no token (check_tokens = false): anyone who reaches a gateway can "
+                "read and write as any user"
+            )
+        for gateway in self.gateways:
+            yield from _open_settings(gateway)
+
     def notes(self, *, has_bus_key: bool = False) -> tuple[str, ...]:
         """Return sentences about settings that are allowed but risky. `has_bus_key` is
         true if the bus is encrypted although the topology does not need that."""
@@ -280,13 +290,8 @@ class Topology:
                 "reaches its ports can read and change everything; keep them on a private "
                 "network, or use a bus key"
             )
-        if not self.check_tokens:
-            found.append(
-                "logins need no token (check_tokens = false): anyone who reaches a gateway can "
-                "read and write as any user"
-            )
+        found += self.open_settings()
         for gateway in self.gateways:
-            found += _open_settings(gateway)
             found += [
                 f"{one.url} of {gateway.name} has no advertise: clients that ask for an address "
                 f"get {one.advertised_host}, which they cannot reach"

@@ -8,6 +8,7 @@ from typing import Any
 from zmqim.commands.parts.start_checks import check_hook_secrets, hooks_of
 from zmqim.errors import DeadlinePassed, UsageError
 from zmqim.gateway.listeners.certificate import check_certificates
+from zmqim.gateway.webhooks.secret import SecretPlace
 from zmqim.node.bus_keys import BUS_KEY_VARIABLE
 from zmqim.node.cluster import Running
 from zmqim.node.folders import read_api_key
@@ -19,7 +20,6 @@ from zmqim.render.pods import cluster_name, has_pods
 from zmqim.ring.document import ring_of
 from zmqim.system.paths import absolute_path
 from zmqim.topology import API_KEY_VARIABLE, Gateway, Topology
-from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
 
 
 def check_this_host(running: Running, present: Topology, wanted: Topology) -> None:
@@ -80,8 +80,8 @@ def _check_api_key(running: Running, present: Topology, wanted: Topology) -> Non
         _check_readable(running, file)
 
 
-def _check_secrets(running: Running, hooks: Sequence[WebhookSettings | HookSettings]) -> None:
-    """Raise UsageError if a gateway of this host could not read the secret of a webhook."""
+def _check_secrets(running: Running, hooks: Sequence[SecretPlace]) -> None:
+    """Raise UsageError if a gateway of this host could not read one of its secrets."""
     check_hook_secrets([one for one in hooks if not one.secret_env])
     for one in hooks:
         if one.secret_env:

@@ -23,6 +23,8 @@ def warnings_of(running: Running, present: Topology, wanted: Topology) -> list[s
     warnings about zones that the change leaves exactly as they are."""
     known = zone_warnings(present)
     found = [warning for warning in zone_warnings(wanted) if warning not in known]
+    accepted = set(present.open_settings())
+    found += [one for one in wanted.open_settings() if one not in accepted]
     if _copies_replicas(present, wanted) and (webhooks := _following(present)):
         with running.bus() as bus:
             storages = [one.name for one in present.storages]

@@ -7,14 +7,15 @@ from contextlib import suppress
 
 from zmqim.bus.messages import Role
 from zmqim.errors import DamagedData, DiskError, UsageError, ZmqimError
-from zmqim.gateway.webhooks.secret import secret_of
+from zmqim.gateway.webhooks.secret import SecretPlace, secret_of
 from zmqim.ids import ClusterId
 from zmqim.node.folders import DataFolder
 from zmqim.ring.document import ring_of
 from zmqim.storage.birth_check import check_birth
 from zmqim.store.folder.identity import cluster_of, read_birth
 from zmqim.topology import Gateway, Process, Topology, load
-from zmqim.topology.webhook_settings import HookSettings, WebhookSettings, settings_of
+from zmqim.topology.http_settings import wukongim_key_of
+from zmqim.topology.webhook_settings import settings_of
 
 
 def check_stored_data(topology: Topology, data: DataFolder, processes: Sequence[Process]) -> None:
@@ -64,12 +65,11 @@ def _named(topology: Topology) -> str:
     return f"the cluster {topology.cluster!r}{its_id}"
 
 
-def hooks_of(
-    topology: Topology, processes: Sequence[Process]
-) -> list[WebhookSettings | HookSettings]:
-    """Return the webhooks of these processes, with `[before_send]`."""
+def hooks_of(topology: Topology, processes: Sequence[Process]) -> list[SecretPlace]:
+    """Return the webhooks of these processes, with `[before_send]` and the keys for WuKongIM's
+    calls: all settings that can name a secret."""
     gateways = [process for process in processes if isinstance(process, Gateway)]
-    hooks: list[WebhookSettings | HookSettings] = [
+    hooks: list[SecretPlace] = [
         settings_of(dict(listener.settings))
         for gateway in gateways
         for listener in gateway.listeners
@@ -77,10 +77,13 @@ def hooks_of(
     ]
     if gateways and topology.before_send is not None:
         hooks.append(topology.before_send)
+    for listener in (one for gateway in gateways for one in gateway.listeners):
+        if key := wukongim_key_of(dict(listener.settings)):
+            hooks.append(key)
     return hooks
 
 
-def check_hook_secrets(hooks: Sequence[WebhookSettings | HookSettings]) -> None:
+def check_hook_secrets(hooks: Sequence[SecretPlace]) -> None:
     """Raise a UsageError that names every secret that is missing or too short."""
     if not hooks:
         return

@@ -2,7 +2,7 @@
 these users (docs/build/channels.md).
 
 The cluster stores the system uids as members of a channel to which nobody can write
-(`zmqim.chat.channels.SYSTEM_UIDS`).
+(`zmqim.chat.channels.SYSTEM_UIDS`). A datasource can name more.
 """
 
 from __future__ import annotations
@@ -34,6 +34,16 @@ class SystemUids:
         self._requests = requests
         self._wheel = wheel
         self._gathered: list[str] = []
+        self._stored: list[str] = []
+        self._named: list[str] = []
+
+    def take_named(self, uids: list[str]) -> None:
+        """Replace the uids of the datasource."""
+        self._named = uids
+        self._unite()
+
+    def _unite(self) -> None:
+        self.uids = frozenset((SYSTEM_UID, *self._stored, *self._named))
 
     def read(self, now: int, _: object = None) -> None:
         """Read the system uids now, and then regularly."""
@@ -61,7 +71,8 @@ class SystemUids:
         if page.more and page.uids:
             self._ask(now, page.uids[-1])
             return
-        self.uids = frozenset((SYSTEM_UID, *self._gathered))
+        self._stored = self._gathered
+        self._unite()
         self.known = True
         self._wheel.add(now + SYSTEM_UIDS_READ_MS, self.read, None)
 

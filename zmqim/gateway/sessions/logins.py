@@ -153,18 +153,20 @@ class Logins:
         if session.phase is not Phase.READING or packet is None:
             return
         row = user_row(result) if code == DONE else None
+        checks_tokens = self._rechecks.checks_tokens
         if session.ignores_close and (row is None or _is_outdated(row, session)):
             self._wheel.add(now + limits.REQUEST_RETRY_MS, self._read_user, session)
         elif row is None:
             self._sessions.end(session, CloseReason.UNAVAILABLE)
-        elif not token_is_right(packet.token, row.salt, row.token_hash):
+        elif checks_tokens and not token_is_right(packet.token, row.salt, row.token_hash):
             self._refuse(now, session, packet, Reason.AUTH_FAILED)
         elif row.ban:
             self._refuse(now, session, packet, Reason.BANNED)
         else:
             take_send_ban(session, row)
             session.salt = row.salt
-            session.device_level = row.device_level
+            # The level belongs to the token. Without a check no device is a master, as in WuKongIM.
+            session.device_level = row.device_level if checks_tokens else 0
             session.user_version = row.version
             session.phase = Phase.ADMITTING
             self._log_in(now, session, row.login_no)

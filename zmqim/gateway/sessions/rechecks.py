@@ -51,6 +51,10 @@ def take_send_ban(session: Session, row: UserRow) -> None:
         session.send_ban = session.send_ban or row.send_ban
 
 
+def _lost_its_token(session: Session, row: UserRow) -> bool:
+    return not row.salt or (row.device_level == MASTER and row.salt != session.salt)
+
+
 class Rechecks:
     """The sessions whose user's row the gateway must read again."""
 
@@ -62,6 +66,8 @@ class Rechecks:
         """The numbers of the sessions that wait for their read, in order."""
         self._reading = 0
         self._is_due = False
+        self.checks_tokens = True
+        """False if any token is good for a login."""
 
     def check(self, now: int, session: Session) -> None:
         """Read the row of one session now."""
@@ -101,7 +107,7 @@ class Rechecks:
             self._go_on_at(now + limits.REQUEST_RETRY_MS)
         elif row.ban:
             self._sessions.dismiss(session, Reason.BANNED, "the user is banned")
-        elif not row.salt or (row.device_level == MASTER and row.salt != session.salt):
+        elif self.checks_tokens and _lost_its_token(session, row):
             self._sessions.dismiss(session, Reason.KICKED, "the login was ended")
         else:
             take_send_ban(session, row)

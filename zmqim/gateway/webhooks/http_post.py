@@ -1,4 +1,4 @@
-"""Send one signed POST to an application, and judge the answer. aiohttp does the HTTP (ADR 0004).
+"""Send one POST to an application, and judge the answer. aiohttp does the HTTP (ADR 0004).
 
 The signature is HMAC-SHA256 of ``TIMESTAMP.BODY`` with the webhook's secret, in hexadecimal. By the
 timestamp (seconds since 1970) the application notices a request that somebody recorded and repeats.
@@ -13,11 +13,12 @@ import hashlib
 import hmac
 import time
 import zlib
+from base64 import b64encode
 from collections.abc import Mapping
 from enum import Enum
 from http import HTTPStatus
 from typing import NamedTuple
-from urllib.parse import urlsplit
+from urllib.parse import unquote_to_bytes, urlsplit
 
 import aiohttp
 
@@ -64,6 +65,11 @@ class Verdict(NamedTuple):
     """True if no answer came in time. The application may still work on the event."""
 
 
+BAD_TLS = Verdict(Taken.NOBODY, "the TLS handshake failed: is its certificate valid?")
+NO_CONNECTION = Verdict(Taken.NOBODY, "the gateway cannot connect to it")
+TOO_LATE = Verdict(Taken.LATER, "no answer in time", is_late=True)
+
+
 def signature(secret: bytes, timestamp: str, body: bytes) -> str:
     """Return the value of the header `X-Zmqim-Signature` for a body."""
     return hmac.new(secret, timestamp.encode() + b"." + body, hashlib.sha256).hexdigest()
@@ -97,12 +103,21 @@ class Poster:
         """Host and port without the path, because the path may be a secret."""
         self._url = f"{'https' if settings.tls else 'http'}://{self.address}{parts.path}"
         self.secret = secret
+        """Empty if the calls are not signed."""
+        headers = {"Accept-Encoding": ", ".join(_PACKINGS)}
+        if isinstance(settings, WebhookSettings):
+            if settings.query:
+                self._url += f"?{settings.query}"
+            if settings.login:
+                user, _, password = settings.login.partition(":")
+                login = b64encode(unquote_to_bytes(f"{user}:{password}"))
+                headers["Authorization"] = f"Basic {login.decode()}"
         seconds = settings.timeout_ms / 1000
         self._session = aiohttp.ClientSession(
             connector=new_connector(connections_max),
             timeout=aiohttp.ClientTimeout(total=seconds, sock_connect=seconds / 2),
             cookie_jar=aiohttp.DummyCookieJar(),
-            headers={"Accept-Encoding": ", ".join(_PACKINGS)},
+            headers=headers,
             auto_decompress=False,  # aiohttp does not notice gzip data without an end.
         )
 
@@ -123,12 +138,10 @@ class Poster:
 
     async def _post(self, event: str, body: bytes) -> tuple[Verdict, bytes, str]:
         """Return the verdict on the status, the body as it came, and its `Content-Encoding`."""
-        timestamp = str(int(time.time()))
-        headers = {
-            "Content-Type": "application/json",
-            TIMESTAMP_HEADER: timestamp,
-            SIGNATURE_HEADER: signature(self.secret, timestamp, body),
-        }
+        headers = {"Content-Type": "application/json"}
+        if self.secret:
+            timestamp = headers[TIMESTAMP_HEADER] = str(int(time.time()))
+            headers[SIGNATURE_HEADER] = signature(self.secret, timestamp, body)
         try:
             try:
                 return await self._once(event, body, headers)
@@ -138,11 +151,11 @@ class Poster:
                 # The application closed an idle connection just when the gateway used it.
                 return await self._once(event, body, headers)
         except aiohttp.ClientSSLError:
-            verdict = Verdict(Taken.NOBODY, "the TLS handshake failed: is its certificate valid?")
+            verdict = BAD_TLS
         except (aiohttp.ClientConnectorError, aiohttp.ConnectionTimeoutError):
-            verdict = Verdict(Taken.NOBODY, "the gateway cannot connect to it")
+            verdict = NO_CONNECTION
         except TimeoutError:
-            verdict = Verdict(Taken.LATER, "no answer in time", is_late=True)
+            verdict = TOO_LATE
         except aiohttp.ClientError as error:
             verdict = Verdict(Taken.LATER, f"no HTTP answer ({type(error).__name__})")
         return verdict, b"", ""
@@ -157,7 +170,7 @@ class Poster:
             headers=headers,
             allow_redirects=False,
         ) as answer:
-            content = await _read(answer.content)
+            content = await read_answer(answer.content, WEBHOOK_ANSWER_BYTES_MAX)
             packing = answer.headers.get("Content-Encoding", "").lower()
             if packing and not content and _has_marked_end(answer):
                 packing = ""  # Some servers name a packing for an empty body too.
@@ -168,10 +181,11 @@ class Poster:
         await self._session.close()
 
 
-async def _read(stream: aiohttp.StreamReader) -> bytes:
+async def read_answer(stream: aiohttp.StreamReader, bytes_max: int) -> bytes:
+    """Return the body of an answer. A longer body is cut one byte after `bytes_max`."""
     content = b""
-    while len(content) <= WEBHOOK_ANSWER_BYTES_MAX:
-        chunk = await stream.read(WEBHOOK_ANSWER_BYTES_MAX + 1 - len(content))
+    while len(content) <= bytes_max:
+        chunk = await stream.read(bytes_max + 1 - len(content))
         if not chunk:
             break
         content += chunk

@@ -1,4 +1,4 @@
-"""`webhook://HOST:PORT/PATH`: the plug-in that tells an application about events over HTTP."""
+"""`webhook://HOST:PORT/PATH`: the plug-in that tells an application about events."""
 
 from __future__ import annotations
 
@@ -10,7 +10,8 @@ from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.follower import WebhookFollower
 from zmqim.gateway.webhooks.http_post import Poster
 from zmqim.gateway.webhooks.letters import letters_of
-from zmqim.gateway.webhooks.secret import SecretWatch, secret_of
+from zmqim.gateway.webhooks.posters import AnyPoster, new_poster
+from zmqim.gateway.webhooks.secret import SecretWatch
 from zmqim.gateway.webhooks.statuses import Statuses
 from zmqim.gateway.webhooks.transients import Transients
 from zmqim.ids import NodeName
@@ -26,7 +27,7 @@ class WebhookListener:
         self._url = url
         self._port = port
         self._settings = settings_of(settings)
-        self._poster: Poster | None = None
+        self._poster: AnyPoster | None = None
         self._follower: WebhookFollower | None = None
         self._statuses: Statuses | None = None
         self._tasks: list[asyncio.Task[None]] = []
@@ -42,13 +43,14 @@ class WebhookListener:
         """Start the tasks of the webhook. Raise UsageError if its secret is missing or too
         short."""
         settings, context = self._settings, self._port.context
-        poster = self._poster = Poster(self._url, settings, secret_of(settings))
+        poster = self._poster = new_poster(self._url, settings)
         letters = letters_of(context.folder, settings.name)
         name, address = settings.name, poster.address
         delivery = Delivery(name, address, poster.post, letters, self._port, context.logger)
         self._tasks.append(asyncio.create_task(delivery.watch_letters()))
-        secret = SecretWatch(settings, poster, self._port, context.logger)
-        self._tasks.append(asyncio.create_task(secret.run()))
+        if isinstance(poster, Poster):
+            secret = SecretWatch(settings, poster, self._port, context.logger)
+            self._tasks.append(asyncio.create_task(secret.run()))
         if settings.follows_logs:
             sharing = sharing_of(context.topology, name)
             partitions = context.topology.partitions

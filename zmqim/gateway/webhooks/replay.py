@@ -7,23 +7,21 @@ import asyncio
 from zmqim.errors import UsageError
 from zmqim.gateway.webhooks.batch import EncodedBatch
 from zmqim.gateway.webhooks.delivery import Post
-from zmqim.gateway.webhooks.http_post import Poster
 from zmqim.gateway.webhooks.letters import TAKEN_BY_ANOTHER, DeadLetters, letter_of
-from zmqim.gateway.webhooks.secret import secret_of
+from zmqim.gateway.webhooks.posters import AnyPoster, new_poster
 from zmqim.limits import WEBHOOK_TIMEOUT_MS_MAX
 from zmqim.topology.values import Topology
 from zmqim.topology.webhook_settings import settings_of
 
 
-def poster_of(topology: Topology, gateway: str, webhook: str) -> Poster:
+def poster_of(topology: Topology, gateway: str, webhook: str) -> AnyPoster:
     """Return the connections to the application of a webhook. Raise `UsageError` if the topology no
     longer has the webhook."""
     for process in topology.gateways:
         for listener in process.listeners:
             settings = dict(listener.settings)
             if process.name == gateway and settings.get("name") == webhook:
-                found = settings_of(settings)
-                return Poster(listener.url, found, secret_of(found))
+                return new_poster(listener.url, settings_of(settings))
     raise UsageError(
         f"The topology has no webhook {webhook!r} at {gateway} any more.",
         hint="You can still show and drop its dead letters.",

@@ -1,4 +1,4 @@
-"""Read the secret with which a gateway signs its calls to an application."""
+"""Read the secrets that a gateway shares with applications."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from zmqim.errors import UsageError
 from zmqim.formats.saved_text import as_seen, read_saved_text
 from zmqim.system.paths import absolute_path
+from zmqim.topology.http_settings import WukongimKey
 from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
 
 if TYPE_CHECKING:  # `zmqim up` checks the secrets, and does not need aiohttp.
@@ -16,6 +17,9 @@ if TYPE_CHECKING:  # `zmqim up` checks the secrets, and does not need aiohttp.
 
     from zmqim.gateway.webhooks.delivery import Reporter
     from zmqim.gateway.webhooks.http_post import Poster
+
+SecretPlace = WebhookSettings | HookSettings | WukongimKey
+"""Settings that name the file or the variable with a secret."""
 
 LOOK_SECONDS: Final = 1.0
 """Interval between two looks at a secret file."""
@@ -62,9 +66,11 @@ class SecretWatch:
         self._seen = secret, problem
 
 
-def secret_of(settings: WebhookSettings | HookSettings) -> bytes:
+def secret_of(settings: SecretPlace) -> bytes:
     """Return the secret from the place that the topology names. Raise UsageError if it is missing
-    or too short."""
+    or too short. Return b"" for a webhook that is not signed."""
+    if not (settings.secret_env or settings.secret_file):
+        return b""
     if settings.secret_env:
         source = f"the variable {settings.secret_env}"
         secret = as_seen(os.environ.get(settings.secret_env, ""))
@@ -75,7 +81,13 @@ def secret_of(settings: WebhookSettings | HookSettings) -> bytes:
             secret = as_seen(read_saved_text(path, f"The secret file of {settings.title}"))
         except FileNotFoundError:
             secret = ""
-    if len(secret) < WEBHOOK_SECRET_CHARACTERS_MIN:
+    if isinstance(settings, WukongimKey):
+        if not secret:
+            raise UsageError(
+                f"{settings.title} names {source}, which is empty or missing.",
+                hint="Put the key there that your backends send: WuKongIM's managerToken.",
+            )
+    elif len(secret) < WEBHOOK_SECRET_CHARACTERS_MIN:
         found = f"has {len(secret)} characters" if secret else "is empty or missing"
         raise UsageError(
             f"The secret of {settings.title} needs {WEBHOOK_SECRET_CHARACTERS_MIN} characters or "

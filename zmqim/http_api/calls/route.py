@@ -46,6 +46,9 @@ class Route:
     """True if the call is about something that may not exist, so that it can answer 404."""
     is_local: bool
     """True if the gateway asks no other process, so that the call never answers 503."""
+    of_wukongim: bool
+    """True if WuKongIM has this call too. Only then do a listener's `wukongim_key` settings
+    apply."""
 
 
 class Reply(NamedTuple, Generic[ContentT]):
@@ -65,8 +68,11 @@ def _declared(
     example: Example,
     may_lack: bool = False,
     is_local: bool = False,
+    of_wukongim: bool = False,
 ) -> Callable[[Handler], Route]:
-    return lambda handler: Route(method, path, handler, scope, tag, example, may_lack, is_local)
+    return lambda handler: Route(
+        method, path, handler, scope, tag, example, may_lack, is_local, of_wukongim
+    )
 
 
 get: Final = partial(_declared, "GET")

@@ -62,6 +62,7 @@ def upsert_of(data: ChannelRequest) -> UpsertChannel:
 @post(
     "/channel",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="channels",
     example=Example(
         {**TEAM, "subscribers": ["demo-alice", "demo-bob"]},
@@ -94,6 +95,7 @@ async def create_channel(data: ChannelCreateRequest, partitions: GivenPartitions
 @post(
     "/channel/info",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="channels",
     example=Example({**TEAM, "send_ban": 0}, DONE, "The channel has these flags."),
 )
@@ -122,6 +124,7 @@ async def _change_info(data: ChannelRequest, partitions: PartitionCalls) -> Ok:
 @post(
     "/channel/delete",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="channels",
     example=Example(
         {"channel_id": "demo-closed-team", "channel_type": 2}, DONE, "The channel is disbanded."
@@ -151,6 +154,7 @@ async def delete_channel(data: ChannelKey, partitions: GivenPartitions) -> Ok:
 @post(
     "/channel/subscriber_add",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="channels",
     example=Example({**TEAM, "subscribers": ["demo-carol"]}, DONE, "The users are members."),
 )
@@ -169,6 +173,7 @@ async def add_subscribers(data: SubscribersRequest, partitions: GivenPartitions)
 @post(
     "/channel/subscriber_remove",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="channels",
     example=Example(
         {**TEAM, "subscribers": ["demo-carol"]}, DONE, "The users are no longer members."
@@ -185,6 +190,7 @@ async def remove_subscribers(data: SubscribersRequest, partitions: GivenPartitio
 @post(
     "/channel/subscriber_remove_all",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="channels",
     example=Example(
         {"channel_id": "demo-old-team", "channel_type": 2}, DONE, "The channel has no members."
@@ -302,7 +308,13 @@ def _list_changes(which: ListName, name: str) -> list[Route]:
             "channel_id to the uid."
         )
         example = Example(TEAM if call is remove_all else with_bob, DONE, result)
-        route = post(f"/channel/{name}_{suffix}", scope=Scope.MANAGE, tag="lists", example=example)
+        route = post(
+            f"/channel/{name}_{suffix}",
+            scope=Scope.MANAGE,
+            of_wukongim=True,
+            tag="lists",
+            example=example,
+        )
         handlers.append(route(call))
     return handlers
 
@@ -317,6 +329,7 @@ LIST_CHANGES: Final = (
 @get(
     "/channel/whitelist",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="lists",
     example=Example(
         TEAM, [{"id": 1, "uid": "demo-bob"}], "The users on the whitelist, in byte order."

@@ -40,6 +40,7 @@ TEMPORARY: Final = int(ChannelType.TEMPORARY)
 @post(
     "/tmpchannel/subscriber_set",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="channels",
     example=Example(
         {"channel_id": "demo-today", "uids": ["demo-alice", "demo-bob"]},

@@ -58,6 +58,7 @@ _EXAMPLE_IN_TEAM: Final = {**_EXAMPLE_ALICE, **TEAM}
 @post(
     "/message/sync",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="messages",
     example=Example(
         {**_EXAMPLE_ALICE, "limit": 100},
@@ -82,6 +83,7 @@ async def commands_sync(data: CommandsRequest, directory: GivenDirectory) -> lis
 @post(
     "/message/syncack",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="messages",
     example=Example(
         {**_EXAMPLE_ALICE, "last_message_seq": 1}, DONE, "The commands are acknowledged."
@@ -98,6 +100,7 @@ async def commands_acknowledged(data: CommandsAckRequest, directory: GivenDirect
 @post(
     "/message/cmd/bind",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="messages",
     example=Example(_EXAMPLE_IN_TEAM, DONE, "The person gets new commands of the channel."),
 )
@@ -115,6 +118,7 @@ async def bind(data: CommandChannelRequest, directory: GivenDirectory) -> Ok:
 @post(
     "/message/cmd/unbind",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="messages",
     example=Example(_EXAMPLE_IN_TEAM, DONE, "The person no longer gets commands of the channel."),
 )

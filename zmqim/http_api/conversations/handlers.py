@@ -134,6 +134,7 @@ _EXAMPLE_CHANNELS: Final = {**_EXAMPLE_ALICE, "channels": [TEAM]}
 @post(
     "/conversation/sync",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="conversations",
     example=Example(
         {**_EXAMPLE_ALICE, "version": 0, "msg_count": 1},
@@ -184,6 +185,7 @@ async def conversation_sync(
 @post(
     "/conversation/syncByChannels",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="conversations",
     example=Example(
         {**_EXAMPLE_CHANNELS, "msg_count": 1},
@@ -235,6 +237,7 @@ async def sync_by_channels(
 @post(
     "/conversation/channels",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="conversations",
     example=Example(_EXAMPLE_ALICE, [TEAM], "The channels of all conversations."),
 )
@@ -248,6 +251,7 @@ async def conversation_channels(data: UidRequest, directory: GivenDirectory) -> 
 @post(
     "/conversation/syncMessages",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="conversations",
     example=Example(
         {**_EXAMPLE_ALICE, "channels": [{**TEAM, "last_msg_seq": 0}], "msg_count": 15},
@@ -295,6 +299,7 @@ async def sync_messages(
 @post(
     "/conversations/clearUnread",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="conversations",
     example=Example(_EXAMPLE_IN_TEAM, DONE, "No message is unread."),
 )
@@ -308,6 +313,7 @@ async def clear_unread(data: ClearUnreadRequest, directory: GivenDirectory) -> O
 @post(
     "/conversations/setUnread",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="conversations",
     example=Example(
         {**_EXAMPLE_IN_TEAM, "unread": 1},
@@ -338,6 +344,7 @@ async def set_unread(data: SetUnreadRequest, directory: GivenDirectory) -> Ok:
 @post(
     "/conversations/delete",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="conversations",
     example=Example(
         _EXAMPLE_IN_TEAM, DONE, "The conversation is hidden until a new message comes."
@@ -359,6 +366,7 @@ async def delete_conversation(data: DeleteConversationRequest, directory: GivenD
 @post(
     "/conversation/list",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="conversations",
     example=Example(
         {**_EXAMPLE_ALICE, "limit": 100},
@@ -395,6 +403,7 @@ async def conversation_list(
 @post(
     "/conversation/retry",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="conversations",
     example=Example(
         _EXAMPLE_CHANNELS, {**_EXAMPLE_PAGE, "coverage": ""}, "The conversations of these channels."
@@ -415,6 +424,7 @@ async def conversation_retry(
 @post(
     "/conversations/activate",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="conversations",
     example=Example(_EXAMPLE_CHANNELS, DONE, "The channels are among the person's conversations."),
 )

@@ -42,6 +42,7 @@ LIMIT_DEFAULT: Final = 50
 @post(
     "/channel/messagesync",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="messages",
     example=Example(
         {**SEEN_BY_ALICE, "limit": 20},
@@ -87,6 +88,7 @@ async def page_of(
 @post(
     "/channel/messagesyncbatch",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="messages",
     example=Example(
         {"login_uid": "demo-alice", "items": [{**TEAM, "limit": 20}]},
@@ -149,6 +151,7 @@ class _BatchReader:
 @get(
     "/channel/max_message_seq",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="messages",
     example=Example(
         SEEN_BY_ALICE, {"message_seq": 1}, "The last sequence. 0: the channel has no messages."
@@ -170,6 +173,7 @@ async def max_message_seq(
 @get(
     "/channel/last_message",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="messages",
     example=Example(SEEN_BY_ALICE, MESSAGE, "The message. With status 404 there is none."),
 )

@@ -34,6 +34,7 @@ from zmqim.http_api.scopes import Scope
 @post(
     "/messages",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="messages",
     example=Example(
         {**SEEN_BY_ALICE, "message_seqs": [1], "client_msg_nos": ["n-1"]},
@@ -60,6 +61,7 @@ async def messages(data: MessagesRequest, partitions: GivenPartitions) -> Messag
 @post(
     "/message",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="messages",
     example=Example(
         {**SEEN_BY_ALICE, "client_msg_no": "n-1"},
@@ -81,6 +83,7 @@ async def message(data: MessageRequest, partitions: GivenPartitions) -> StoredMe
 @get(
     "/message/byclientmsgno",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="messages",
     example=Example(
         {**TEAM, "client_msg_no": "n-1"}, MESSAGE, "The message. With status 404 it does not exist."

@@ -44,6 +44,7 @@ _CLOSED: Final = frozenset((Reason.BANNED, Reason.DISBANDED))
 @post(
     "/message/send",
     scope=Scope.SEND,
+    of_wukongim=True,
     tag="messages",
     example=Example(
         {

@@ -43,6 +43,7 @@ _PASSING: Final = frozenset(("busy", "disk_full", "system_error", "unavailable",
 @post(
     "/message/sendbatch",
     scope=Scope.SEND,
+    of_wukongim=True,
     tag="messages",
     example=Example(
         {"from_uid": "demo-alice", "subscribers": ["demo-bob", "demo-carol"], "payload": PAYLOAD},

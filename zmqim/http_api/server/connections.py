@@ -84,6 +84,7 @@ _EXAMPLE_CONNECTION: Final = {
 @get(
     "/connz",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="system",
     may_lack=True,
     is_local=True,
@@ -150,6 +151,7 @@ def _answer_of(port: GatewayPort, now: datetime, row: SessionRow) -> ConnectionA
 @post(
     "/conn/kick",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="system",
     may_lack=True,
     is_local=True,
@@ -169,6 +171,7 @@ async def kick_connection(data: ConnRequest, port: GivenPort) -> Ok:
 @post(
     "/conn/remove",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="system",
     may_lack=True,
     is_local=True,
@@ -194,6 +197,7 @@ def _dismiss(port: GatewayPort, data: ConnRequest, kick: bool) -> Ok:
 @get(
     "/varz",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="system",
     may_lack=True,
     is_local=True,
@@ -265,6 +269,7 @@ async def varz(
 @get(
     "/varz/setting",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="system",
     may_lack=True,
     is_local=True,

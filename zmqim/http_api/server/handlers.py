@@ -34,6 +34,7 @@ _EXAMPLE_ROUTE: Final = {
 @get(
     "/route",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="system",
     is_local=True,
     example=Example({"uid": "demo-alice"}, _EXAMPLE_ROUTE, "The addresses for this user."),
@@ -47,6 +48,7 @@ async def route(port: GivenPort, uid: str = "", intranet: Intranet = 0) -> Route
 @post(
     "/route/batch",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="system",
     is_local=True,
     example=Example(
@@ -78,6 +80,7 @@ async def route_batch(
 @get(
     "/health",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="system",
     is_local=True,
     example=Example(None, {"status": "ok"}, "The gateway serves."),
@@ -96,6 +99,7 @@ async def health(port: GivenPort) -> Reply[HealthAnswer]:
 @get(
     "/healthz",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="system",
     is_local=True,
     example=Example(None, DONE, "The process runs."),
@@ -105,7 +109,13 @@ async def healthz() -> Ok:
     return Ok()
 
 
-@get("/readyz", scope=Scope.READ, tag="system", example=Example(None, DONE, "The gateway serves."))
+@get(
+    "/readyz",
+    scope=Scope.READ,
+    of_wukongim=True,
+    tag="system",
+    example=Example(None, DONE, "The gateway serves."),
+)
 async def readyz(port: GivenPort) -> Ok:
     """Return 200 if this gateway can serve clients, and otherwise 503 with a sentence about the
     reason. The call needs no API key."""
@@ -118,6 +128,7 @@ async def readyz(port: GivenPort) -> Ok:
 @get(
     "/metrics",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="system",
     is_local=True,
     example=Example(
@@ -171,4 +182,9 @@ def _addresses(port: GatewayPort, gateway: Gateway, intranet: bool) -> RouteAnsw
     ws = found["ws"]
     secure = ws if ws.startswith("wss://") else found["wss"]
     plain = "" if ws.startswith("wss://") else ws
+    given = gateway.route
+    if intranet:
+        tcp = given.intranet_tcp_addr or tcp
+    else:
+        tcp, plain, secure = given.tcp_addr or tcp, given.ws_addr or plain, given.wss_addr or secure
     return RouteAnswer(tcp, plain, secure, port.context.topology.gateway_number(gateway.name))

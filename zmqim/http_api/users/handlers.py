@@ -26,6 +26,7 @@ from zmqim.limits import HTTP_LIST_MAX
 @post(
     "/user/token",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="users",
     example=Example(
         {"uid": "demo-alice", "token": "a long random text", "device_flag": 0, "device_level": 1},
@@ -65,6 +66,7 @@ async def store_token(partitions: PartitionCalls, data: TokenRequest) -> bool:
 @post(
     "/user/device_quit",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="users",
     example=Example(
         {"uid": "demo-alice", "device_flag": -1},
@@ -84,6 +86,7 @@ async def device_quit(data: DeviceQuitRequest, partitions: GivenPartitions) -> O
 @post(
     "/user/onlinestatus",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="users",
     example=Example(
         ["demo-alice", "demo-bob"],

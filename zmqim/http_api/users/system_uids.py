@@ -28,6 +28,7 @@ _KEY: Final = route_key_of_channel(*SYSTEM_UIDS)
 @post(
     "/user/systemuids_add",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="users",
     example=Example({"uids": ["demo-robot"]}, DONE, "The users are system uids."),
 )
@@ -49,6 +50,7 @@ async def add_system_uids(data: UidsRequest, partitions: GivenPartitions) -> Ok:
 @post(
     "/user/systemuids_remove",
     scope=Scope.MANAGE,
+    of_wukongim=True,
     tag="users",
     example=Example({"uids": ["demo-old-robot"]}, DONE, "The users are no longer system uids."),
 )
@@ -64,6 +66,7 @@ async def remove_system_uids(data: UidsRequest, partitions: GivenPartitions) -> 
 @get(
     "/user/systemuids",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="users",
     example=Example(None, ["demo-robot"], "The system uids."),
 )

@@ -61,6 +61,7 @@ _EXAMPLE_DELTA: Final = {"kind": "text", "delta": "Hello"}
 @post(
     "/message/event",
     scope=Scope.SEND,
+    of_wukongim=True,
     tag="messages",
     example=Example(
         {
@@ -179,6 +180,7 @@ def _operation_of(data: EventRequest, sender: str, system_uids: frozenset[str]) 
 @post(
     "/message/eventsync",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="messages",
     example=Example(
         {**_EXAMPLE_OF_ALICE, "from_msg_event_seq": 0},

@@ -1,0 +1,101 @@
+"""Ask the application of `[datasource]` for its system uids, with WuKongIM's `getSystemUIDs`.
+
+Each gateway asks for itself, and keeps the last answer in memory. It serves without an answer too,
+because many applications start only when the server is healthy.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from http import HTTPStatus
+from typing import Final
+from urllib.parse import urlsplit
+
+import aiohttp
+import msgspec
+from structlog.typing import FilteringBoundLogger
+
+from zmqim.errors import WireError
+from zmqim.gateway.webhooks.delivery import Pause, Reporter
+from zmqim.gateway.webhooks.http_post import BAD_TLS, NO_CONNECTION, TOO_LATE, read_answer
+from zmqim.limits import SYSTEM_UIDS_MAX, UID_BYTES_MAX, WEBHOOK_TIMEOUT_MS
+from zmqim.system.http_resolver import new_connector
+
+RETRY_SECONDS: Final = 1.0
+"""Pause after a question without a usable answer."""
+REFRESH_SECONDS: Final = 60.0
+"""Pause after an answer."""
+ANSWER_BYTES_MAX: Final = SYSTEM_UIDS_MAX * (UID_BYTES_MAX + 8)
+"""Maximum size of an answer. When reached: the gateway keeps the last answer."""
+_QUESTION: Final = {"cmd": "getSystemUIDs", "data": {}}
+_decode: Final = msgspec.json.Decoder(list[str] | None).decode
+"""Go writes an empty list as null."""
+
+
+async def follow_datasource(
+    url: str,
+    take: Callable[[list[str]], None],
+    port: Reporter,
+    logger: FilteringBoundLogger,
+    sleep: Pause = asyncio.sleep,
+) -> None:
+    """Give each answer to `take`, until cancelled. `zmqim status` says why there is no answer."""
+    address = urlsplit(url).netloc.rpartition("@")[2]
+    logged: str | None = None
+    while True:
+        problem = ""
+        try:
+            take(await _ask(url))
+        except WireError as error:
+            problem = (
+                f"the datasource at {address} does not name its system uids: {error}; the gateway "
+                "retries"
+            )
+        port.report("datasource", problem)
+        if problem != logged:
+            logged = problem
+            if problem:
+                logger.warning(problem)
+            else:
+                logger.info("the datasource has named its system uids")
+        await sleep(RETRY_SECONDS if problem else REFRESH_SECONDS)
+
+
+async def _ask(url: str) -> list[str]:
+    """Return the uids. Raise `WireError` with a sentence that shows nothing of the URL."""
+    timeout = aiohttp.ClientTimeout(total=WEBHOOK_TIMEOUT_MS / 1_000)
+    try:
+        async with (
+            aiohttp.ClientSession(
+                connector=new_connector(1),
+                timeout=timeout,
+                headers={"Accept-Encoding": "identity"},
+                auto_decompress=False,
+            ) as session,
+            session.post(url, json=_QUESTION, allow_redirects=False) as answer,
+        ):
+            status, content = answer.status, await read_answer(answer.content, ANSWER_BYTES_MAX)
+    except aiohttp.ClientSSLError:
+        raise WireError(BAD_TLS.why) from None
+    except aiohttp.ClientConnectorError:
+        raise WireError(NO_CONNECTION.why) from None
+    except TimeoutError:
+        raise WireError(TOO_LATE.why) from None
+    except (aiohttp.ClientError, ValueError) as error:
+        raise WireError(f"no HTTP answer ({type(error).__name__})") from None
+    if status != HTTPStatus.OK:
+        raise WireError(f"HTTP status {status}")
+    return _uids_in(content)
+
+
+def _uids_in(content: bytes) -> list[str]:
+    if len(content) > ANSWER_BYTES_MAX:
+        raise WireError(f"its answer has more than {ANSWER_BYTES_MAX:,} bytes")
+    try:
+        uids = _decode(content) or []
+    except (msgspec.DecodeError, UnicodeError):
+        raise WireError("its answer is not a JSON array of strings") from None
+    if len(uids) > SYSTEM_UIDS_MAX:
+        raise WireError(f"its answer has more than {SYSTEM_UIDS_MAX:,} uids")
+    return [uid for uid in uids if uid]
