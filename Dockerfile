@@ -1,5 +1,6 @@
 # The image of zmqim: `docker build -t zmqim .`, then `docker run --network host -v
 # zmqim-data:/srv/zmqim-data zmqim`. docs/operate/deploy.md says how to run it in production.
+# `--target wukongim` builds an image for WuKongIM's compose files: docs/start/move-from-wukongim.md.
 
 FROM debian:12-slim AS build
 RUN apt-get update -qq \
@@ -17,7 +18,7 @@ RUN python3 -m venv /opt/zmqim \
  && find /opt/zmqim -name '*.so*' -type f -exec strip --strip-unneeded {} + \
  && python3 -m compileall -q --invalidation-mode unchecked-hash /opt/zmqim
 
-FROM debian:12-slim
+FROM debian:12-slim AS installed
 RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends ca-certificates python3 \
  && rm -rf /var/lib/apt/lists/* \
@@ -25,6 +26,24 @@ RUN apt-get update -qq \
  && install -d -o zmqim -g zmqim -m 0700 /srv/zmqim-data
 COPY --from=build /opt/zmqim /opt/zmqim
 ENV PATH=/opt/zmqim/bin:/usr/local/bin:/usr/bin:/bin
+
+# Like WuKongIM's image, this one runs as root in /home, so that relative paths mean the same. Health
+# checks of compose files call wget. The link lets `zmqim status` find the data without --data.
+FROM installed AS wukongim
+RUN apt-get update -qq \
+ && apt-get install -y -qq --no-install-recommends wget \
+ && rm -rf /var/lib/apt/lists/* \
+ && mkdir /root/wukongim \
+ && ln -s /root/wukongim/zmqim-data /home/zmqim-data
+ENV HOME=/root
+WORKDIR /home
+VOLUME /root/wukongim
+EXPOSE 5001 5100 5200 5300
+ENTRYPOINT ["zmqim", "wukongim", "up"]
+CMD []
+
+# The last stage is the default target.
+FROM installed
 WORKDIR /srv
 USER 10001:10001
 VOLUME /srv/zmqim-data

@@ -14,6 +14,8 @@ from helpers.machine.image_root import ImageRoot
 from helpers.real.running_cluster import wait_for
 from helpers.repository import ROOT
 
+pytestmark = [pytest.mark.soak, pytest.mark.needs_root, pytest.mark.timeout(1_800)]
+
 IMAGE_BYTES_MAX = 200_000_000
 START = """
 mount --bind "$1" "$1"
@@ -25,6 +27,19 @@ ip link set lo up
 user="--reuid $3 --regid $3 --clear-groups --inh-caps=-all --bounding-set=-all --no-new-privs"
 exec /usr/sbin/chroot "$1" setpriv $user sh -c 'cd /srv && exec "$@"' sh "$4" $5
 """
+START_AS_WUKONGIM = """
+mount --bind "$2" "$1/root/wukongim"
+mount -t proc proc "$1/proc"
+mount --bind /dev "$1/dev"
+ip link set lo up
+echo "127.0.0.1 localhost" > "$1/etc/hosts"
+exec /usr/sbin/chroot "$1" sh -c "$3"
+"""
+HEALTH_CHECKS = (
+    "wget -q -Y off -O /dev/null http://localhost:5001/health",
+    "wget -q --spider --header='token: short' http://localhost:5001/health",
+    "zmqim probe --ready",
+)
 
 
 def in_container(image: ImageRoot, data: Path, command: str) -> list[str]:
@@ -35,11 +50,14 @@ def in_container(image: ImageRoot, data: Path, command: str) -> list[str]:
     return ["unshare", "--mount", "--net", "sh", "-ec", START, "sh", *words]
 
 
-@pytest.mark.soak
-@pytest.mark.needs_root
-@pytest.mark.timeout(1_800)
-def test_the_image_is_small_and_runs_a_cluster_as_an_ordinary_user(tmp_path: Path) -> None:
-    image = ImageRoot(ROOT / "Dockerfile", tmp_path / "stages")
+@pytest.fixture(scope="module")
+def image(tmp_path_factory: pytest.TempPathFactory) -> ImageRoot:
+    return ImageRoot(ROOT / "Dockerfile", tmp_path_factory.mktemp("stages"))
+
+
+def test_the_image_is_small_and_runs_a_cluster_as_an_ordinary_user(
+    image: ImageRoot, tmp_path: Path
+) -> None:
     assert image.size < IMAGE_BYTES_MAX
     data = tmp_path / "data"
     data.mkdir(mode=0o700)
@@ -68,6 +86,35 @@ def test_the_image_is_small_and_runs_a_cluster_as_an_ordinary_user(tmp_path: Pat
             )
         cluster.send_signal(signal.SIGTERM)
         assert cluster.wait(60) == 0
+    finally:
+        cluster.kill()
+        cluster.wait()
+
+
+def test_the_second_target_fits_a_compose_file_of_wukongim(image, tmp_path):
+    target = image.stages["wukongim"]
+    assert "USER" not in target.settings
+    (tmp_path / "wk.yaml").write_text("managerToken: short\n")
+    words = json.loads(target.settings["ENTRYPOINT"]) + json.loads(target.settings["CMD"])
+    start = f"cd {target.settings['WORKDIR']} && exec {shlex.join(words)}"
+    shell = ["sh", "-ec", START_AS_WUKONGIM, "sh", target.path, tmp_path, start]
+    output = tmp_path / "output"
+    with output.open("w") as file:
+        cluster = subprocess.Popen(
+            ["unshare", "--mount", "--net", *shell],
+            env=target.environment,
+            stdout=file,
+            stderr=file,
+        )
+    try:
+        wait_for(lambda: "Serving" in output.read_text(), 60, output.read_text)
+        assert "took     managerToken" in output.read_text()
+        enter = ["nsenter", "--mount", "--net", "--root", "--wd", "-t", str(cluster.pid)]
+        for check in HEALTH_CHECKS:
+            subprocess.run([*enter, "sh", "-c", check], env=target.environment, check=True)
+        cluster.send_signal(signal.SIGTERM)
+        assert cluster.wait(60) == 0
+        assert (tmp_path / "zmqim-data/storage-1").is_dir()
     finally:
         cluster.kill()
         cluster.wait()

@@ -6,6 +6,7 @@ the instructions that the project's Dockerfile has are known here.
 
 from __future__ import annotations
 
+import copy
 import os
 import re
 import shlex
@@ -19,7 +20,7 @@ LEFT_OUT = tuple(
     Path(name) for name in ("usr/share/doc", "usr/share/info", "usr/share/locale", "usr/share/man")
 )
 """Folders that the slim images of Debian do not have."""
-RECORDED = ("CMD", "ENTRYPOINT", "HEALTHCHECK", "USER", "VOLUME", "WORKDIR")
+RECORDED = ("CMD", "ENTRYPOINT", "EXPOSE", "HEALTHCHECK", "USER", "VOLUME", "WORKDIR")
 CLEAN_APT = (
     'DPkg::Post-Invoke { "rm -f /var/cache/apt/archives/*.deb"; };\n'
     'Dir::Cache::pkgcache "";\nDir::Cache::srcpkgcache "";\n'
@@ -36,7 +37,8 @@ class ImageRoot:
         self.path = folder
         self._context = dockerfile.parent
         self._folder = folder
-        self._stages: dict[str, Path] = {}
+        self.stages: dict[str, ImageRoot] = {}
+        """The earlier stages by name, as `--target` builds them."""
         self._environment: dict[str, str] = {}
         for word, rest in _instructions(dockerfile.read_text()):
             self._carry_out(word, rest)
@@ -62,13 +64,7 @@ class ImageRoot:
         match word:
             case "FROM":
                 image, _, name = rest.partition(" AS ")
-                self.path = self._folder / (name or "image")
-                self._stages[name] = self.path
-                self._environment = {}
-                base = self._folder / RELEASES[image]
-                if not base.exists():
-                    _make_debian(RELEASES[image], base)
-                subprocess.run(["cp", "-a", str(base), str(self.path)], check=True)
+                self._begin(image, name)
             case "COPY":
                 self._copy(rest.split())
             case "RUN":
@@ -79,10 +75,24 @@ class ImageRoot:
                 assert word in RECORDED, word
                 self.settings[word] = rest
 
+    def _begin(self, image: str, name: str) -> None:
+        if self.path != self._folder:
+            self.stages[self.path.name] = copy.copy(self)
+        if earlier := self.stages.get(image):
+            base = earlier.path
+            self.settings, self._environment = dict(earlier.settings), earlier.environment
+        else:
+            base = self._folder / RELEASES[image]
+            self.settings, self._environment = {}, {}
+            if not base.exists():
+                _make_debian(RELEASES[image], base)
+        self.path = self._folder / (name or "image")
+        subprocess.run(["cp", "-a", str(base), str(self.path)], check=True)
+
     def _copy(self, words: list[str]) -> None:
         source = self._context
         if words[0].startswith("--from="):
-            source = self._stages[words.pop(0).removeprefix("--from=")]
+            source = self.stages[words.pop(0).removeprefix("--from=")].path
         *names, target = words
         place = self.path / target.lstrip("/")
         for name in names:
