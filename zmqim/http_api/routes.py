@@ -14,6 +14,7 @@ MODULES: Final = (
     "users.system_uids",
     "channels.handlers",
     "channels.temporary",
+    "channels.send_bans",
     "messages.send",
     "messages.send_batch",
     "messages.history",

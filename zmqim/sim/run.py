@@ -396,7 +396,11 @@ class Simulation:
             self._must("the webhook is registered", SETUP_US_MAX, lambda: not webhook.waiting)
         if self.plan.lists:
             keeper = self.list_keeper = ListKeeper(
-                self.cluster, self.history, self.gateways, is_long=self.plan.long_lists
+                self.cluster,
+                self.history,
+                self.gateways,
+                is_long=self.plan.long_lists,
+                friends_only=self.plan.sizes.friends_only,
             )
             self._must("the group with lists exists", SETUP_US_MAX, lambda: not keeper.waiting)
         people = [f"u{number}" for number in range(self.plan.people)]

@@ -20,6 +20,7 @@ from zmqim.chat import operations as ops
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import EventType, ListAction, ListName
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.send_bans.model import SetSendBan
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery
 from zmqim.chat.results import ConversationsPage, MessagesPage, Sent
 from zmqim.chat.schema import catalog
@@ -42,6 +43,7 @@ OPERATIONS = [
     ops.ClearToken("ada", 0),
     ops.SetUser("ada", False, False),
     ops.UpsertChannel(GROUP, "g"),
+    SetSendBan(GROUP, "g", True),
     ops.AddMembers(GROUP, "g", ["bob"]),
     ops.RemoveMembers(GROUP, "g", ["ada"]),
     ops.ChangeList(PERSON, "ada", ListName.ALLOW, ListAction.ADD, ["bob"]),

@@ -12,12 +12,14 @@ from zmqim.chat.features.members import apply as members
 from zmqim.chat.features.messages import apply as messages
 from zmqim.chat.features.partition import apply as partition
 from zmqim.chat.features.sealing import apply as sealing
+from zmqim.chat.features.send_bans import apply as send_bans
 from zmqim.chat.features.streams import apply as streams
 from zmqim.chat.features.users import apply as users
 
 ALL_RULES: Final = [
     members.RULES,
     users.RULES,
+    send_bans.RULES,
     conversations.RULES,
     commands.RULES,
     messages.RULES,

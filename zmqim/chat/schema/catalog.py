@@ -14,6 +14,7 @@ from zmqim.chat.features.members import model as members
 from zmqim.chat.features.messages import model as messages
 from zmqim.chat.features.partition import model as partition
 from zmqim.chat.features.sealing import model as sealing
+from zmqim.chat.features.send_bans import model as send_bans
 from zmqim.chat.features.streams import model as streams
 from zmqim.chat.features.users import model as users
 from zmqim.chat.schema.feature import Route
@@ -22,6 +23,7 @@ from zmqim.chat.schema.row_kinds import Backup, Fate, RowKind
 FEATURES: Final = (
     members.FEATURE,
     users.FEATURE,
+    send_bans.FEATURE,
     conversations.FEATURE,
     commands.FEATURE,
     messages.FEATURE,

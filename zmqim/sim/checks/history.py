@@ -416,6 +416,7 @@ class ListOwner:
 
     name: str
     is_person: bool
+    friends_only: bool = False
     changes: list[RuleChange] = field(default_factory=list)
     sends: list[RuledSend] = field(default_factory=list)
     """The messages to this person or group."""

@@ -47,22 +47,23 @@ def _reasons(owner: ListOwner, send: RuledSend, until: int | None) -> set[int]:
             possible.append(change.rules)
     # The gateway reads the setting for strangers before the partition applies the lists.
     return {
-        int(_reason(replace(rules, allow_stranger=welcomes), send, is_person=owner.is_person))
+        int(_reason(replace(rules, allow_stranger=welcomes), send, owner))
         for welcomes in {rules.allow_stranger for rules in possible}
         for rules in possible
     }
 
 
-def _reason(rules: Rules, send: RuledSend, *, is_person: bool) -> Reason:
+def _reason(rules: Rules, send: RuledSend, owner: ListOwner) -> Reason:
     """Return the reason from the table "What a client may send"."""
     sender = send.uid
-    is_restricted = bool(rules.allow) and (not is_person or sender in rules.once_allowed)
+    is_restricted = bool(rules.allow) and (not owner.is_person or sender in rules.once_allowed)
     is_unwelcome = send.is_stranger and not rules.allow_stranger
     table = (
         (rules.ban, Reason.BANNED),
         (rules.disband, Reason.DISBANDED),
         (sender in rules.deny, Reason.IN_BLACKLIST),
         (is_restricted and sender not in rules.allow, Reason.NOT_IN_WHITELIST),
+        (owner.friends_only and sender not in rules.allow, Reason.NOT_IN_WHITELIST),
         (is_unwelcome and sender not in rules.allow, Reason.NOT_ALLOWED),
         (rules.send_ban, Reason.SEND_BANNED),
     )

@@ -60,7 +60,13 @@ class ListKeeper:
     """Two programs for each person and for the group: one changes the rules, and one sends."""
 
     def __init__(
-        self, cluster: Cluster, history: History, gateways: Sequence[GatewayNode], *, is_long: bool
+        self,
+        cluster: Cluster,
+        history: History,
+        gateways: Sequence[GatewayNode],
+        *,
+        is_long: bool,
+        friends_only: bool,
     ) -> None:
         """Begin to create the group. With `is_long`, some calls have more uids than a log entry."""
         self.is_quiet = False
@@ -72,9 +78,12 @@ class ListKeeper:
         self._partitions = partition_calls(self._random)
         self._long_left = dict.fromkeys((PEOPLE[0], GROUP_ID), LONG_CHANGES_MAX) if is_long else {}
         self._owners = history.list_owners
-        self._owners += [ListOwner(uid, is_person=True) for uid in PEOPLE]
+        self._owners += [
+            ListOwner(uid, is_person=True, friends_only=friends_only) for uid in PEOPLE
+        ]
         self._owners.append(ListOwner(GROUP_ID, is_person=False))
         self._sent = 0
+        self._friends_only = friends_only
         self._calls.run(self._set_up())
 
     @property
@@ -218,7 +227,15 @@ class ListKeeper:
 
     def _greet(self, sender: str, receiver: str, flags: int) -> Steps:
         channel_id = person_channel_id(sender, receiver)
-        message = SendMessage(_PERSON, channel_id, sender, "hello", b"hello", flags=int(flags))
+        message = SendMessage(
+            _PERSON,
+            channel_id,
+            sender,
+            "hello",
+            b"hello",
+            flags=int(flags),
+            backend=self._friends_only,
+        )
         yield from handling(commit(self._partitions, message))
 
     def _send(self, owner: ListOwner, uid: str, *, is_stranger: bool = False) -> Steps:

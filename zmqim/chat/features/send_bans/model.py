@@ -1,0 +1,61 @@
+"""Rows, operations and queries of the versions of send bans."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.schema.checks import no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+
+USER_BANS: Final = RowKind(
+    b"bu", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+)
+CHANNEL_BANS: Final = RowKind(
+    b"bc", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""The number of send bans of a user or a channel that have ended, in 8 bytes."""
+
+ANY_VERSION: Final = -1
+
+
+class SetSendBan(Operation, tag=25, frozen=True):
+    """Set a send ban if it has the `expected` version. Result: `SendBan` or `Rejected`.
+
+    For a user, `channel_type` is 1 and `channel_id` is the uid.
+    """
+
+    channel_type: int
+    channel_id: str
+    send_ban: bool
+    expected: int = ANY_VERSION
+    request_id: bytes = b""
+
+
+class SendBanQuery(Query, tag=9, frozen=True):
+    """Read a send ban, named as in `SetSendBan`. Answer: `SendBan` or `Rejected`."""
+
+    channel_type: int
+    channel_id: str
+
+
+class SendBan(Result, tag=9, frozen=True):
+    """A send ban. `version` counts its changes. `is_conflict` means that the operation expected
+    another version, and changed nothing."""
+
+    send_ban: bool
+    version: int
+    is_conflict: bool = False
+
+
+FEATURE: Final = Feature(
+    rows=[USER_BANS, CHANNEL_BANS],
+    operations=[
+        OperationKind(
+            SetSendBan, Sender.GATEWAY, Route.CHANNEL, Content.NONE, no_check, log_version=3
+        )
+    ],
+    queries=[QueryKind(SendBanQuery, no_check)],
+    results=[SendBan],
+)

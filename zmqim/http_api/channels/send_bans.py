@@ -1,0 +1,197 @@
+"""The calls of WuKongIM v3 that read and set a send ban, and leave all other flags as they are."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable
+from typing import Annotated, Final
+
+from msgspec import Meta, Struct
+
+from zmqim.chat.channels import route_key_of_head
+from zmqim.chat.codes import ChannelType, Reason
+from zmqim.chat.features.send_bans.model import ANY_VERSION, SendBan, SendBanQuery, SetSendBan
+from zmqim.formats.json_reader import JsonObject
+from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.route import get, post
+from zmqim.http_api.calls.shapes import Flag, Text, TypeNumber, TypeOfChannel, about
+from zmqim.http_api.document.example import TEAM, Example
+from zmqim.http_api.partitions.batches import request_id
+from zmqim.http_api.partitions.requests import (
+    PartitionCalls,
+    channel_read_by,
+    check_group,
+    check_uid,
+)
+from zmqim.http_api.scopes import Scope
+
+_PERSON: Final = int(ChannelType.PERSON)
+_ALICE: Final = {"uid": "demo-alice"}
+_NO_BAN: Final = {"send_ban": 0, "send_ban_version": "0"}
+_OF_ALICE: Final = {"data": {**_ALICE, **_NO_BAN}, "status": 200}
+_OF_TEAM: Final = {"data": {**TEAM, **_NO_BAN}, "status": 200}
+
+Uid = Annotated[str, Meta(min_length=1, max_length=512, description="The user.")]
+WholeId = Annotated[
+    str,
+    Meta(
+        min_length=1,
+        max_length=512,
+        description="The channel's id. For a person channel, both uids joined by @.",
+    ),
+]
+Version = Annotated[str, about("Number of changes of the send ban, in decimal digits.")]
+Expected = Annotated[
+    Annotated[str, Meta(pattern="^[0-9]{1,18}$")] | None,
+    about("If `send_ban_version` has another value, the call answers 409 and changes nothing."),
+]
+
+
+class UserBanRequest(JsonObject):
+    """Body of /user/send_ban."""
+
+    uid: Text
+    send_ban: Flag
+    expected_version: Expected = None
+
+
+class ChannelBanRequest(JsonObject):
+    """Body of /channel/send_ban."""
+
+    channel_id: WholeId
+    channel_type: TypeNumber
+    send_ban: Flag
+    expected_version: Expected = None
+
+
+class UserBan(Struct):
+    """The send ban of a user."""
+
+    uid: str
+    send_ban: int
+    send_ban_version: Version
+
+
+class ChannelBan(Struct):
+    """The send ban of a channel."""
+
+    channel_id: str
+    channel_type: int
+    send_ban: int
+    send_ban_version: Version
+
+
+class UserBanAnswer(Struct):
+    """Answer of /user/send_ban."""
+
+    data: UserBan
+    status: int = 200
+
+
+class ChannelBanAnswer(Struct):
+    """Answer of /channel/send_ban."""
+
+    data: ChannelBan
+    status: int = 200
+
+
+@get(
+    "/user/send_ban",
+    scope=Scope.READ,
+    tag="users",
+    example=Example(_ALICE, _OF_ALICE, "The user's send ban."),
+)
+async def user_send_ban(uid: Uid, partitions: GivenPartitions) -> UserBanAnswer:
+    """Return whether a user is banned from sending."""
+    check_uid(uid)
+    return UserBanAnswer(UserBan(uid, *await _read(partitions, _PERSON, uid)))
+
+
+@post(
+    "/user/send_ban",
+    scope=Scope.MANAGE,
+    tag="users",
+    example=Example({**_ALICE, "send_ban": 0}, _OF_ALICE, "The user has this send ban."),
+)
+async def set_user_send_ban(data: UserBanRequest, partitions: GivenPartitions) -> UserBanAnswer:
+    """Ban a user's clients from sending, or end this ban. The user need not have a token yet."""
+    check_uid(data.uid)
+    return UserBanAnswer(UserBan(data.uid, *await _set(partitions, _PERSON, data.uid, data)))
+
+
+@get(
+    "/channel/send_ban",
+    scope=Scope.READ,
+    tag="channels",
+    example=Example(TEAM, _OF_TEAM, "The channel's send ban."),
+)
+async def channel_send_ban(
+    channel_id: WholeId, channel_type: TypeOfChannel, partitions: GivenPartitions
+) -> ChannelBanAnswer:
+    """Return whether clients are banned from sending to a channel."""
+    name = _canonical(channel_type, channel_id)
+    ban = await _read(partitions, channel_type, name)
+    return ChannelBanAnswer(ChannelBan(name, channel_type, *ban))
+
+
+@post(
+    "/channel/send_ban",
+    scope=Scope.MANAGE,
+    tag="channels",
+    example=Example({**TEAM, "send_ban": 0}, _OF_TEAM, "The channel has this send ban."),
+)
+async def set_channel_send_ban(
+    data: ChannelBanRequest, partitions: GivenPartitions
+) -> ChannelBanAnswer:
+    """Ban clients from sending to a channel, or end this ban. In a person channel the ban stops
+    both users."""
+    name = _canonical(data.channel_type, data.channel_id)
+    ban = await _set(partitions, data.channel_type, name, data)
+    return ChannelBanAnswer(ChannelBan(name, data.channel_type, *ban))
+
+
+def _canonical(channel_type: int, channel_id: str) -> str:
+    if channel_type != _PERSON:
+        check_group(channel_type, channel_id)
+    elif "@" not in channel_id:
+        raise bad_request(
+            "a person channel needs both uids, joined by @", "for one user, call /user/send_ban"
+        )
+    return channel_read_by(channel_type, channel_id, "")
+
+
+async def _read(partitions: PartitionCalls, channel_type: int, name: str) -> tuple[int, str]:
+    key = route_key_of_head(channel_type, name)
+    return await _shown(partitions.read(key, SendBanQuery(channel_type, name), SendBan))
+
+
+async def _set(
+    partitions: PartitionCalls,
+    channel_type: int,
+    name: str,
+    data: UserBanRequest | ChannelBanRequest,
+) -> tuple[int, str]:
+    key = route_key_of_head(channel_type, name)
+    expected = ANY_VERSION if data.expected_version is None else int(data.expected_version)
+    operation = SetSendBan(channel_type, name, bool(data.send_ban), expected, request_id())
+    return await _shown(partitions.change(key, operation, SendBan))
+
+
+async def _shown(answer: Awaitable[SendBan]) -> tuple[int, str]:
+    """Return the ban and its version. Raise a refusal with the status and the code of v3."""
+    try:
+        ban = await answer
+    except Problem as problem:
+        if problem.reason == Reason.CHANNEL_NOT_FOUND:
+            problem.status = 404
+        elif problem.reason == Reason.DISBANDED:
+            problem.status, problem.code = 409, "channel_disbanded"
+        raise
+    if ban.is_conflict:
+        raise Problem(
+            409,
+            "version_conflict",
+            f"the send ban has the version {ban.version}",
+            hint="read the ban again, and decide whether to change it",
+        )
+    return int(ban.send_ban), str(ban.version)
