@@ -33,6 +33,13 @@ class _Welcoming(ChatState):
         return super()._refusal(base, send)
 
 
+class _TrustingAcquaintances(ChatState):
+    def _refusal(self, base: Channel, send: SendMessage) -> bytes | None:
+        if base.head.last_sequence:
+            send = replace(send, stranger=Stranger.UNSAID)
+        return super()._refusal(base, send)
+
+
 class _OneWindow(ChatState):
     def _put_outbox(self, derived: Sequence[Derived]) -> int:
         return super()._put_outbox(derived[:OUTBOX_WINDOW])
@@ -80,6 +87,12 @@ class WelcomesStrangers(_ChangedCore):
     """Stores the message of a stranger whom the receiver refuses."""
 
     state_class = _Welcoming
+
+
+class TakesAcquaintancesForFriends(_ChangedCore):
+    """Applies friends only to the first message of a person channel alone."""
+
+    state_class = _TrustingAcquaintances
 
 
 class DerivesOneWindow(_ChangedCore):

@@ -28,6 +28,7 @@ CALM_PLAN = replace(
 BUNDLES = replace(CALM_PLAN, binds=True, safety_us=2 * SECOND)
 BINDS = replace(CALM_PLAN, binds=True, storages=1, replicas=1)
 LISTS = replace(CALM_PLAN, lists=True, storages=1, replicas=1)
+FRIENDS = replace(LISTS, sizes=Sizes(friends_only=True), safety_us=2 * SECOND)
 LONG_LISTS = replace(LISTS, long_lists=True)
 
 
@@ -38,11 +39,17 @@ def test_a_seed_gives_the_same_run_although_real_handlers_draw_request_ids() -> 
     assert run(0, plan=plan) == report
 
 
+def test_only_friends_write_and_three_replicas_agree() -> None:
+    report = run(0, plan=replace(FRIENDS, storages=3, replicas=3))
+    assert not report.violations, report
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("storage", "plan", "complaint"),
     [
         (mutants.WelcomesStrangers, LISTS, "the rules give the reasons [11]"),
+        (mutants.TakesAcquaintancesForFriends, FRIENDS, "the rules give the reasons [13]"),
         pytest.param(
             mutants.DerivesOneWindow,
             LONG_LISTS,
@@ -57,7 +64,7 @@ def test_a_seed_gives_the_same_run_although_real_handlers_draw_request_ids() -> 
         ),
         (mutants.AnswersBundlesAsFollower, BUNDLES, "lacks ['command"),
     ],
-    ids=["strangers", "long list", "long reset", "bind", "bundle"],
+    ids=["strangers", "friends", "long list", "long reset", "bind", "bundle"],
 )
 def test_a_planted_fault_is_noticed(storage: type[StorageCore], plan: Plan, complaint: str) -> None:
     reports = (run(seed, Cores(storage=storage), plan) for seed in range(20))

@@ -44,6 +44,8 @@ class Route:
     """The tests run each example against a cluster."""
     may_lack: bool
     """True if the call is about something that may not exist, so that it can answer 404."""
+    may_conflict: bool
+    """True if the present state can rule out the change, so that the call can answer 409."""
     is_local: bool
     """True if the gateway asks no other process, so that the call never answers 503."""
     of_wukongim: bool
@@ -67,11 +69,12 @@ def _declared(
     tag: str,
     example: Example,
     may_lack: bool = False,
+    may_conflict: bool = False,
     is_local: bool = False,
     of_wukongim: bool = False,
 ) -> Callable[[Handler], Route]:
     return lambda handler: Route(
-        method, path, handler, scope, tag, example, may_lack, is_local, of_wukongim
+        method, path, handler, scope, tag, example, may_lack, may_conflict, is_local, of_wukongim
     )
 
 

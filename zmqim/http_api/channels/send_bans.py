@@ -98,6 +98,7 @@ class ChannelBanAnswer(Struct):
 @get(
     "/user/send_ban",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="users",
     example=Example(_ALICE, _OF_ALICE, "The user's send ban."),
 )
@@ -110,6 +111,8 @@ async def user_send_ban(uid: Uid, partitions: GivenPartitions) -> UserBanAnswer:
 @post(
     "/user/send_ban",
     scope=Scope.MANAGE,
+    may_conflict=True,
+    of_wukongim=True,
     tag="users",
     example=Example({**_ALICE, "send_ban": 0}, _OF_ALICE, "The user has this send ban."),
 )
@@ -122,7 +125,9 @@ async def set_user_send_ban(data: UserBanRequest, partitions: GivenPartitions) -
 @get(
     "/channel/send_ban",
     scope=Scope.READ,
+    of_wukongim=True,
     tag="channels",
+    may_lack=True,
     example=Example(TEAM, _OF_TEAM, "The channel's send ban."),
 )
 async def channel_send_ban(
@@ -137,7 +142,10 @@ async def channel_send_ban(
 @post(
     "/channel/send_ban",
     scope=Scope.MANAGE,
+    may_conflict=True,
+    of_wukongim=True,
     tag="channels",
+    may_lack=True,
     example=Example({**TEAM, "send_ban": 0}, _OF_TEAM, "The channel has this send ban."),
 )
 async def set_channel_send_ban(

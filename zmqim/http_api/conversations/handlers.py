@@ -51,6 +51,7 @@ from zmqim.http_api.conversations.shapes import (
     LastMessage,
     ListedConversation,
     NamedChannel,
+    NanosecondListAnswer,
     RecentMessages,
     RecentMessagesRequest,
     SetUnreadRequest,
@@ -376,7 +377,7 @@ async def delete_conversation(data: DeleteConversationRequest, directory: GivenD
 )
 async def conversation_list(
     data: ConversationListRequest, directory: GivenDirectory
-) -> ConversationListAnswer:
+) -> ConversationListAnswer | NanosecondListAnswer:
     """Return a page of a person's conversations, or of their changes since an earlier list. Read
     the next page with `next_cursor`, until `done` is true."""
     check_uid(data.uid)
@@ -392,11 +393,12 @@ async def conversation_list(
     deletes = hidden if start.since else []
     done = not page.next
     following = "" if done else _Cursor(page.next, promise, start.since).text()
-    coverage: str | int = str(version_of(promise)) if done else ""
     if isinstance(data.completed_coverage, int):
         # The middle of the millisecond stays in it, even if JavaScript rounds the number.
-        coverage = (promise >> HLC_COUNTER_BITS) * _NS_PER_MS + _NS_PER_MS // 2 if done else 0
+        covered = (promise >> HLC_COUNTER_BITS) * _NS_PER_MS + _NS_PER_MS // 2 if done else 0
         listed = [replace(one, active_at=one.active_at * _NS_PER_MS) for one in listed]
+        return NanosecondListAnswer(listed, deletes, unresolved, following, done, covered)
+    coverage = str(version_of(promise)) if done else ""
     return ConversationListAnswer(listed, deletes, unresolved, following, done, coverage)
 
 

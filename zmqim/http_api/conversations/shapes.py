@@ -241,9 +241,16 @@ class ListedConversation(Struct):
     last_message: Annotated[LastMessage | None, about("The newest message.")]
 
 
-class ConversationListAnswer(Struct):
-    """A page of /conversation/list."""
+class _NeverForgotten(Struct, kw_only=True):
+    tombstones_retained_since: Annotated[
+        int, about("Always 0: the server never forgets deleted conversations.")
+    ] = 0
+    reset_required: Annotated[
+        bool, about("Always false: the server never forgets deleted conversations.")
+    ] = False
 
+
+class _ListPage(_NeverForgotten):
     conversations: Annotated[list[ListedConversation], about("Conversations on this page.")]
     deletes: Annotated[list[ChannelKey], about("Conversations that are no longer in the list.")]
     unresolved: Annotated[
@@ -252,13 +259,20 @@ class ConversationListAnswer(Struct):
     ]
     next_cursor: Annotated[str, about("`cursor` for the next page.")]
     done: bool
+
+
+class ConversationListAnswer(_ListPage):
+    """A page of /conversation/list."""
+
     coverage: Annotated[
-        str | int,
+        str,
         about("Only on the last page: the value of `completed_coverage` for a later list."),
     ]
-    tombstones_retained_since: Annotated[
-        int, about("Always 0: the server never forgets deleted conversations.")
-    ] = 0
-    reset_required: Annotated[
-        bool, about("Always false: the server never forgets deleted conversations.")
-    ] = False
+
+
+class NanosecondListAnswer(_ListPage):
+    """The page for a number in `completed_coverage`. Its `active_at` has nanoseconds."""
+
+    coverage: Annotated[
+        int, about("Only on the last page: a later `completed_coverage`, in nanoseconds.")
+    ]

@@ -416,10 +416,10 @@ class ListOwner:
 
     name: str
     is_person: bool
-    friends_only: bool = False
     changes: list[RuleChange] = field(default_factory=list)
     sends: list[RuledSend] = field(default_factory=list)
     """The messages to this person or group."""
+    friends_only: bool = False
     deny: set[str] = field(default_factory=set)
     allow: set[str] = field(default_factory=set)
     members: set[str] = field(default_factory=set)

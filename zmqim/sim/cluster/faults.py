@@ -295,11 +295,12 @@ def draw_webhook(random: Random) -> Plan:
 
 def draw_lists(random: Random) -> Plan:
     """Return a random plan in which lists change and people bind to commands. In half of these
-    plans replicas move. A quarter of the plans has long lists."""
+    plans replicas move. A quarter of the plans has long lists, and another one friends only."""
     plan = replace(random.choice((draw, draw_changing))(random), lists=True, binds=True)
     plan = replace(plan, token_setters=3, transients=True)
-    if random.randrange(4):
-        return plan
+    dice = random.randrange(4)
+    if dice:
+        return replace(plan, sizes=plan.sizes._replace(friends_only=dice == 1))
     # With chunks of a few rows, a snapshot of these lists would take minutes.
     sizes = plan.sizes._replace(chunk_bytes=20_000, chunk_rows=500)
     return replace(plan, long_lists=True, sizes=sizes)

@@ -34,7 +34,7 @@ def make_channels(plan: Plan, backend: Backend, people: list[str]) -> Channels:
     if plan.fickle:
         _make_fickle(plan, backend, people, channels)
     for one, other in zip(people, people[1:] + people[:1], strict=True):
-        if one != other:
+        if one != other and not plan.sizes.friends_only:
             channels[int(ChannelType.PERSON), person_channel_id(one, other), False] = [one, other]
     if plan.kinds:
         _make_kinds(plan, backend, people, channels)

@@ -3,6 +3,8 @@ message again with it (ADR 0010)."""
 
 from __future__ import annotations
 
+from functools import partial
+
 import pytest
 from helpers.cores.gateway_rig import (
     Rig,
@@ -16,10 +18,13 @@ from helpers.cores.gateway_rig import (
 
 from zmqim import limits
 from zmqim.bus.messages import Item, OutcomeCode
-from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.channels import SYSTEM_UID, route_key_of_user
 from zmqim.chat.codes import Stranger
+from zmqim.chat.later_rules import unguarded
+from zmqim.chat.operations import decode_send
 from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import Rejected, Strangers, UserRow
+from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.effects import Effect
 from zmqim.gateway.plugin import CloseReason
 from zmqim.wkproto.packets import Sendack
@@ -156,3 +161,17 @@ def test_a_refusal_of_the_second_try_is_definite_because_the_first_did_nothing(r
     for item in sends(rig):
         rig.answer(item, None, OutcomeCode.BUSY)
     assert [ack.reason for ack in to_client(rig.turn(), 1)] == [22, 22]  # type: ignore[union-attr]
+
+
+@pytest.mark.parametrize(("receiver", "needs_friend"), [("bob", True), (SYSTEM_UID, False)])
+def test_with_friends_only_a_send_asks_for_this_rule(monkeypatch, receiver, needs_friend):
+    monkeypatch.setattr(
+        "helpers.cores.gateway_rig.GatewayCore", partial(GatewayCore, friends_only=True)
+    )
+    rig = Rig()
+    rig.up("router-1")
+    rig.open_session(1, "ada")
+    rig.send(1, receiver, b"1", 1)
+    rig.turn()
+    body, is_asked = unguarded(sends(rig)[0].body)
+    assert (is_asked, decode_send(body).privileged) == (needs_friend, not needs_friend)
