@@ -5,6 +5,9 @@ Usage:
                     [--cors ORIGIN]... [--bus-port PORT]
   zmqim wukongim topology [--config FILE]... [--data DIR] [--ignore NAME]...
                     [--cors ORIGIN]... [--bus-port PORT]
+  zmqim wukongim import FOLDER... --topology FILE --data DIR [--force] [--json]
+  zmqim wukongim import FOLDER... --topology FILE --dry-run [--notes FILE] [--data DIR]
+                    [--force] [--json]
 
 Options:
   --config FILE    WuKongIM's settings. Without it: ~/wukongim/wk.yaml, if this file exists.
@@ -13,6 +16,11 @@ Options:
   --ignore NAME    Go on without this setting or plug-in, although it may restrict access.
   --cors ORIGIN    Let the pages of this origin call the HTTP API: https://chat.example.com
   --bus-port PORT  The first port of zmqim's bus, which takes six for each node. Without it: 5600.
+  --topology FILE  The new cluster. It may have any shape.
+  --dry-run        Report what the import would bring, change and leave out, and its disk space.
+  --notes FILE     A new file for each record that would be changed or left out.
+  --force          Import although the folders of some nodes are missing.
+  --json           For programs: {"counts", "findings", "disk_bytes", "notes"}.
   -h --help        Show this.
 
 `up` replaces a single node. It reads the file and the WK_* variables at each start, and says what
@@ -20,6 +28,9 @@ it took and what it ignored. The first start imports WuKongIM's data, and never 
 
 `topology` prints the same settings as a topology file for `zmqim up`. For a cluster, name the file
 of each node. docs/start/move-from-wukongim.md has all steps.
+
+`import` reads the folders of all stopped nodes, and writes a new cluster into the empty folder DIR
+(docs/reference/wukongim-import.md).
 """
 
 from __future__ import annotations
@@ -35,6 +46,7 @@ from typing import Any, TextIO
 from zmqim.commands import up
 from zmqim.commands.output.escaping import escaped_lines
 from zmqim.commands.parts.encodings import check_paths
+from zmqim.commands.parts.wukongim_import import run_import
 from zmqim.commands.parts.wukongim_old_data import (
     CLUSTER_HINT,
     TOPOLOGY_FILE,
@@ -54,6 +66,8 @@ from zmqim.wukongim.settings.topology_text import TOKEN_VARIABLE, hosts_of, topo
 
 def run(arguments: Mapping[str, Any]) -> int:
     """Run one of the sub-commands."""
+    if arguments["import"]:
+        return run_import(arguments)
     if arguments["topology"]:
         return _print_topology(arguments)
     if os.environ.get(handover.VARIABLE):  # `zmqim restart --all`: the processes still run.

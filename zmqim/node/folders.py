@@ -93,7 +93,8 @@ class DataFolder:
         if self.restoring.exists():
             raise UsageError(
                 f"A restore into {str(self.path)!r} is not finished.",
-                hint="Wait for its end. If it was interrupted, run `zmqim backup restore` again.",
+                hint="Wait for its end. If it was interrupted, run `zmqim backup restore` again."
+                " After an interrupted `zmqim wukongim import`, run that command again.",
             )
 
     def create(self) -> None:

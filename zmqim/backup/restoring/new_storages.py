@@ -49,6 +49,7 @@ _FLUSH_ROWS: Final = 10_000
 """Number of waiting rows at which `flush` writes them to the storages."""
 _BATCH_BYTES: Final = 4 * MB
 _PAGE_ROWS: Final = 1_000
+_MS_SHIFT: Final = 22
 
 Logged = tuple[int, bytes]
 """(stamp, operation) of an entry that webhooks still need."""
@@ -152,6 +153,8 @@ class NewStorages:
 
         The rows count as applied up to the entry `index`, which has the stamp `hlc`.
         """
+        # The next id has a later millisecond than all old ones, whichever partition made them.
+        last_message_id = ((last_message_id >> _MS_SHIFT) + 1) << _MS_SHIFT
         for partition, log in zip(self.partitions, logs, strict=True):
             applied = Applied(index, FIRST_TERM, hlc, last_message_id, notified=index)
             partition.view.put(partition.keys.applied, applied.encode())

@@ -6,8 +6,8 @@ start while this folder exists. If something fails, the folder is removed again.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from shutil import rmtree
 from typing import Final, NamedTuple
@@ -29,7 +29,6 @@ from zmqim.store.stopped.entries import entries_of
 from zmqim.topology import Topology
 
 _REPLAYED: Final = ".replayed"
-_MS_SHIFT: Final = 22
 
 
 class Restored(NamedTuple):
@@ -62,6 +61,18 @@ def restore(
             path=str(found.sources[0].folder) if found.sources else "",
             hint="Name the folder with the backups of the other hosts with --also.",
         )
+    with restoring_into(data) as place:
+        if replay is not None:
+            found = replay(place / _REPLAYED)
+        restored = write_storages(found.sources, topology, place, progress, lost=lost)
+        move_in(topology, data, found.main.api_key)
+    return restored
+
+
+@contextmanager
+def restoring_into(data: DataFolder) -> Iterator[Path]:
+    """Lock an empty data folder, and yield its folder ``.restoring``. If the `with` block fails,
+    remove all that it wrote."""
     _check_target(data)
     is_new = not data.path.exists()
     place = data.restoring
@@ -72,10 +83,7 @@ def restore(
         create_folder(place)
         try:
             _remove_remains(data)
-            if replay is not None:
-                found = replay(place / _REPLAYED)
-            restored = write_storages(found.sources, topology, place, progress, lost=lost)
-            _move_in(found, topology, data)
+            yield place
         except BaseException:
             # If the disk refuses this too, the next restore removes the rest.
             with suppress(OSError, DiskError):
@@ -86,7 +94,6 @@ def restore(
         with disk_errors(place):
             rmtree(place)
             sync_folder(data.path)
-    return restored
 
 
 def _check_target(data: DataFolder) -> None:
@@ -105,8 +112,8 @@ def _check_target(data: DataFolder) -> None:
     if strange:
         raise UsageError(
             f"The data folder {str(data.path)!r} is not empty: it has {', '.join(strange[:3])}.",
-            hint="A backup is only restored into an empty folder, because a restored storage in a"
-            " running cluster would lack acknowledged messages. Name another folder with --data.",
+            hint="A restore or an import needs an empty folder, because a new storage in a running"
+            " cluster would lack acknowledged messages. Name another folder with --data.",
         )
 
 
@@ -169,23 +176,22 @@ def write_storages(
         logs = [sorted(set(log)) for log in given.unconfirmed]
         index = max(applied.values()) + max(map(len, logs)) + 2
         given.put_followers(index, logs)
-        # The next id has a later millisecond than all old ones, whichever partition made them.
-        last_ms = max(one.last_message_id for one in old.values()) >> _MS_SHIFT
-        new.finish(index, hlc, (last_ms + 1) << _MS_SHIFT, logs)
+        new.finish(index, hlc, max(one.last_message_id for one in old.values()), logs)
     finally:
         new.close()
     return Restored(messages, given.channels)
 
 
-def _move_in(found: BackupSet, topology: Topology, data: DataFolder) -> None:
+def move_in(topology: Topology, data: DataFolder, api_key: str | None = None) -> None:
+    """Move the finished storages from ``.restoring`` into the data folder."""
     for storage in topology.storages:
         with disk_errors(data.path):
             (data.restoring / storage.name).rename(data.path / storage.name)
-    if found.main.api_key and not topology.api_key_file:
+    if api_key and not topology.api_key_file:
         create_folder(data.secrets)
         with disk_errors(data.secrets):
             data.secrets.chmod(0o700)
-        write_whole(data.api_key, found.main.api_key.encode() + b"\n")
+        write_whole(data.api_key, api_key.encode() + b"\n")
     with disk_errors(data.path):
         give_storages(data, [storage.name for storage in topology.storages])
         sync_folder(data.path)

@@ -135,8 +135,8 @@ class Tables:
     def sequence_of(self, channel: Channel, message_id: int) -> int | None:
         """Return the sequence of a message, or None if it is unknown, deleted or too old."""
         messages, last = self.messages, channel.head.last_sequence
-        sequence = messages.place_of_id(channel, message_id, messages.first_kept(channel), last)
-        if sequence > last or messages.id_of(channel, sequence) != message_id:
+        sequence = messages.sequence_of_id(channel, message_id, last)
+        if sequence is None:
             return None
         return None if messages.is_gone(channel.chan16 + sequence.to_bytes(8, "big")) else sequence
 

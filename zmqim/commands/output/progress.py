@@ -69,17 +69,18 @@ def after_interruption(sentence: str) -> Iterator[None]:
 class StatusLine:
     """Shows a sentence that changes on stderr."""
 
-    def __init__(self) -> None:
+    def __init__(self, pause_seconds: float = _STATUS_SECONDS) -> None:
+        self._pause_seconds = pause_seconds
         self._is_terminal = sys.stderr.isatty()
         self._next = 0.0
 
     def show(self, text: str) -> None:
-        """Show the present sentence. Outside of a terminal, print at most one sentence a
-        minute."""
+        """Show the present sentence. Outside of a terminal, print at most one sentence in
+        `pause_seconds`."""
         if self._is_terminal:
             redraw_line(text)
         elif monotonic() >= self._next:
-            self._next = monotonic() + _STATUS_SECONDS
+            self._next = monotonic() + self._pause_seconds
             print(text, file=sys.stderr, flush=True)
 
     def clear(self) -> None:

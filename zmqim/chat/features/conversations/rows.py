@@ -51,6 +51,10 @@ class Conversations:
         """Return the row that `uid` has for this channel, or an empty row."""
         return self._find(uid, channel_type, channel_id)[1]
 
+    def put(self, uid: str, row: ConversationRow) -> None:
+        """Store a whole row, as an import does."""
+        self._put(uid, self._find(uid, row.channel_type, row.channel_id)[0], row)
+
     def page(self, uid: str, after: bytes, limit: int) -> tuple[list[Raw], bytes]:
         """Return up to `limit` encoded `ConversationRow`s of `uid` after the chan16
         `after`, and the last chan16.

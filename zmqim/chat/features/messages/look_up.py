@@ -70,14 +70,9 @@ def streams_named(state: Tables, channel: Channel, query: EventsQuery) -> Iterat
 def _sequences_of_ids(
     state: Tables, channel: Channel, message_ids: Iterable[int], visible: int
 ) -> set[int]:
-    found = set()
-    messages, first = state.messages, state.messages.first_kept(channel)
-    for message_id in sorted(set(message_ids)):
-        # The ids are sorted, so the next search starts where this one ended.
-        first = messages.place_of_id(channel, message_id, first, visible)
-        if first <= visible and messages.id_of(channel, first) == message_id:
-            found.add(first)
-    return found
+    ids = sorted(set(message_ids))  # Neighbours are in the same blocks of a segment.
+    found = [state.messages.sequence_of_id(channel, one, visible) for one in ids]
+    return {sequence for sequence in found if sequence is not None}
 
 
 def _by_number(state: Tables, channel: Channel, query: MessagesBy) -> tuple[set[int], str]:

@@ -34,6 +34,14 @@ SENDER: Final = RowKind(
     b"Y", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
 )
 """The last sequence of a sender who is no longer in the head."""
+LOW_ID: Final = RowKind(
+    b"oi", (Part.CHANNEL, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""By id: the sequence of an imported message whose id is not above all earlier ids."""
+HIGHEST_ID: Final = RowKind(
+    b"os", (Part.CHANNEL, Part.SEQUENCE), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""The highest id before a message with a LOW_ID. Sequence 0 marks a channel with such messages."""
 
 STREAM_SETTING: Final = 0x02
 """The bit in a message's `setting` that announces a stream: the sender will add events to the
@@ -213,7 +221,7 @@ class MessagesFound(Result, tag=10, frozen=True):
 
 
 FEATURE: Final = Feature(
-    rows=[MESSAGE, DUPLICATE, SENDER],
+    rows=[MESSAGE, DUPLICATE, SENDER, LOW_ID, HIGHEST_ID],
     # The SEND path calls the compiled `zmqim.storage.requests.items.check_message` itself.
     operations=[
         OperationKind(

@@ -18,8 +18,15 @@ from zmqim.chat.features.messages.body import (
     send_in,
     stamp_in,
 )
-from zmqim.chat.features.messages.model import STREAM_SETTING, MessageRow, decode_send
+from zmqim.chat.features.messages.model import (
+    HIGHEST_ID,
+    LOW_ID,
+    STREAM_SETTING,
+    MessageRow,
+    decode_send,
+)
 from zmqim.chat.features.sealing.rows import SealedMessages
+from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.heads import Channel, Newest
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, PREFIX_BYTES, Keys
 from zmqim.errors import DamagedData
@@ -89,6 +96,7 @@ class MessageRows:
     ) -> None:
         self._keys = keys
         self._view = view
+        self._declared = DeclaredRows(keys, view)
         self._sealed = sealed
         self._deletions = deletions
         self._retention = retention
@@ -203,17 +211,39 @@ class MessageRows:
     def id_of(self, channel: Channel, sequence: int) -> int:
         return id_in(self._body(channel, sequence))
 
-    def place_of_id(self, channel: Channel, message_id: int, first: int, last: int) -> int:
-        """Return the lowest sequence from `first` to `last` whose message has an id of at least
-        `message_id`, or `last` + 1."""
-        while first <= last:
-            middle = (first + last) // 2
-            # Ids grow with sequences.
-            if self.id_of(channel, middle) < message_id:
-                first = middle + 1
+    def sequence_of_id(self, channel: Channel, message_id: int, last: int) -> int | None:
+        """Return the sequence of the first message with this id up to `last`, or None.
+
+        Ids grow with sequences, except among imported messages. There the search reads the ids
+        5, 9, 7, 12 as 5, 9, 9, 12, and a row LOW_ID has the sequence of 7.
+        """
+        rows, chan16, first = self._declared, channel.chan16, self.first_kept(channel)
+        has_low_ids = rows.get(HIGHEST_ID, (chan16, 0)) is not None
+        low, high = first, last
+        while low <= high:
+            middle = (low + high) // 2
+            body = rows.get(HIGHEST_ID, (chan16, middle)) if has_low_ids else None
+            highest = self.id_of(channel, middle) if body is None else int.from_bytes(body, "big")
+            if highest < message_id:
+                low = middle + 1
             else:
-                last = middle - 1
-        return first
+                high = middle - 1
+        if low > last:
+            return None
+        if self.id_of(channel, low) == message_id:
+            return low
+        body = rows.get(LOW_ID, (chan16, message_id)) if has_low_ids and message_id > 0 else None
+        sequence = int.from_bytes(body or b"", "big")
+        return sequence if first <= sequence <= last else None
+
+    def note_low_id(self, channel: Channel, message_id: int, highest: int) -> None:
+        """Store that the id of the channel's newest message is not above `highest`, the highest
+        id before it."""
+        rows, chan16, sequence = self._declared, channel.chan16, channel.head.last_sequence
+        rows.put(HIGHEST_ID, (chan16, 0), b"")
+        rows.put(HIGHEST_ID, (chan16, sequence), _U64.pack(highest))
+        if rows.get(LOW_ID, (chan16, message_id)) is None:
+            rows.put(LOW_ID, (chan16, message_id), _U64.pack(sequence))
 
     def _body(self, channel: Channel, sequence: int) -> bytes:
         body = self._find(channel.chan16, sequence)

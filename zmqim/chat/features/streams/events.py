@@ -153,10 +153,7 @@ class Streams:
             sequence = messages.first_sequence(key)
         else:
             last = channel.head.last_sequence
-            first = messages.first_kept(channel)
-            sequence = messages.place_of_id(channel, event.message_id, first, last)
-            if sequence > last:
-                return None
+            sequence = messages.sequence_of_id(channel, event.message_id, last)
         if sequence is None or sequence < messages.first_kept(channel):
             return None
         if messages.is_hidden(channel, sequence):

@@ -1,0 +1,167 @@
+"""The steps of an import: read all nodes, write the new cluster, and compare the two."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Sequence
+from contextlib import closing
+from dataclasses import replace
+from pathlib import Path
+from sqlite3 import Connection
+from tempfile import TemporaryDirectory
+from time import time
+from typing import Final, TextIO
+
+from zmqim.backup.restoring.new_storages import NewStorages
+from zmqim.backup.restoring.restore import move_in, restoring_into
+from zmqim.chat.channels import SYSTEM_UIDS
+from zmqim.chat.codes import ListName
+from zmqim.errors import UsageError
+from zmqim.limits import MB
+from zmqim.node.folders import DataFolder
+from zmqim.store.folder.files import disk_errors, sync_file
+from zmqim.topology import Topology
+from zmqim.wukongim.data.nodes import ROWS, Node, kept_stopped
+from zmqim.wukongim.data.pebble.store import PebbleStore
+from zmqim.wukongim.data.records import Conversation, Device, Flags, Lane, Name, User
+from zmqim.wukongim.data.report import Finding, Report
+from zmqim.wukongim.data.scratch import open_scratch
+from zmqim.wukongim.data.source.directory import Directory
+from zmqim.wukongim.data.source.histories import Histories
+from zmqim.wukongim.data.source.names import Names
+from zmqim.wukongim.data.source.rows import Kind
+from zmqim.wukongim.data.source.slots import Slots
+from zmqim.wukongim.data.writing.comparison import Comparison
+from zmqim.wukongim.data.writing.directory import DirectoryWriter
+from zmqim.wukongim.data.writing.messages import HistoryWriter
+from zmqim.wukongim.data.writing.streams import StreamWriter
+from zmqim.wukongim.data.writing.target import Target, is_valid_name
+
+NOTES_NAME: Final = "wukongim-import.jsonl"
+"""The file in the new data folder with all records that were changed or left out."""
+WRITE_BUFFERS_BYTES: Final = 48 * MB
+"""Size of LevelDB's write buffers in all new storages together."""
+_DISK_FACTOR: Final = 1.5
+"""Disk space per byte of rows. While LevelDB merges tables, it has some rows twice."""
+_WORK: Final = ".import"
+_LISTS: Final = {Kind.MEMBER: None, Kind.DENIED: ListName.DENY, Kind.ALLOWED: ListName.ALLOW}
+
+Progress = Callable[[str], None]
+
+
+def import_cluster(
+    nodes: Sequence[Node], topology: Topology, data: DataFolder, progress: Progress
+) -> Report:
+    """Write the folders of all storages of the topology into `data`, or nothing at all."""
+    _check_outside(data.path, nodes)
+    with kept_stopped(nodes), restoring_into(data) as place, disk_errors(data.path):
+        (place / _WORK).mkdir(mode=0o700)
+        notes = place / _WORK / NOTES_NAME
+        with _private_file(notes) as file:
+            report = Report(file, progress)
+            _run(nodes, topology, place, report, is_dry=False)
+        sync_file(notes)
+        move_in(topology, data)
+        notes.rename(data.path / NOTES_NAME)
+    return report
+
+
+def dry_run(
+    nodes: Sequence[Node], topology: Topology, notes: Path | None, progress: Progress
+) -> Report:
+    """Return the report of an import, and leave nothing behind except the new file `notes`."""
+    with kept_stopped(nodes), TemporaryDirectory(prefix="zmqim-") as temporary:
+        place = Path(temporary)
+        notes = notes or place / NOTES_NAME
+        _check_outside(notes, nodes)
+        with disk_errors(notes), _private_file(notes) as file:
+            (place / _WORK).mkdir()
+            report = Report(file, progress)
+            _run(nodes, topology, place, report, is_dry=True)
+    return report
+
+
+def _check_outside(path: Path, nodes: Sequence[Node]) -> None:
+    for node in nodes:
+        if path.resolve().is_relative_to(node.folder.resolve()):
+            raise UsageError(
+                f"{path} is inside of {node.folder}, and the import never writes there.",
+                hint="Name a place outside of WuKongIM's data folder.",
+            )
+
+
+def _private_file(path: Path) -> TextIO:
+    return open(path, "x", encoding="ascii", opener=lambda name, flags: os.open(name, flags, 0o600))
+
+
+def _run(
+    nodes: Sequence[Node], topology: Topology, place: Path, report: Report, *, is_dry: bool
+) -> None:
+    buffer_bytes = max(WRITE_BUFFERS_BYTES // len(topology.storages), MB)
+    topology = replace(topology, limits=replace(topology.limits, write_buffer_bytes=buffer_bytes))
+    if days := [days for _, days in topology.retention_days if days]:
+        report.note(Finding.RETENTION, f"the shortest retention is {min(days)} days")
+    scratch_path = place / _WORK / "scratch.sqlite"
+    with open_scratch(scratch_path) as scratch:
+        directory, histories = _read(nodes, scratch, report)
+        comparison = Comparison(scratch)
+        with closing(NewStorages(place, topology)) as new:
+            target = Target(new, int(time() * 1_000), is_dry=is_dry)
+            writer = DirectoryWriter(target, comparison, report)
+            streams = StreamWriter(scratch, target, comparison, report)
+            for name, lanes in directory.of_channels(Kind.LANE, Lane):
+                streams.keep(name, lanes)
+            report.begin("Writing messages", histories.message_count())
+            for history in histories.read():
+                name = history.name
+                if is_valid_name(name.base):
+                    HistoryWriter(name, target, streams, report).write(history, comparison)
+                    writer.add_named_users(name.base)
+                    continue
+                for message in history.messages:
+                    subject = f"message {message.sequence} of {name}"
+                    report.note(Finding.BAD_NAME, subject, [name, message])
+            streams.note_the_rest()
+            report.begin("Writing users, channels and conversations")
+            _write_directory(directory, writer)
+            target.finish()
+        scratch.commit()
+        report.disk_bytes = int(target.disk_bytes * _DISK_FACTOR) + scratch_path.stat().st_size
+        if not is_dry:
+            comparison.run(place, topology, report)
+
+
+def _read(
+    nodes: Sequence[Node], scratch: Connection, report: Report
+) -> tuple[Directory, Histories]:
+    report.begin("Reading WuKongIM's data")
+    names = Names(scratch)
+    directory = Directory(scratch, Slots(nodes, report), names, report)
+    histories = Histories(scratch, nodes, names, report)
+    for number, node in enumerate(nodes):
+        directory.collect_files(node)
+        for shard in node.shards(ROWS):
+            report.begin(f"Reading {shard}")
+            store = PebbleStore(shard)
+            if store.torn_log is not None:
+                report.note(Finding.TORN_LOG, str(store.torn_log))
+            directory.collect_shard(number, store)
+            histories.survey_shard(number, store)
+            del store  # Otherwise two shards would be in memory while the next one opens.
+    return directory, histories
+
+
+def _write_directory(directory: Directory, writer: DirectoryWriter) -> None:
+    for user in directory.of_users(Kind.USER, User):
+        writer.write_user(user)
+    for device in directory.of_users(Kind.DEVICE, Device):
+        writer.write_device(device)
+    for name, records in directory.of_channels(Kind.CHANNEL, Flags):
+        for flags in records:
+            writer.write_flags(name, flags)
+    writer.write_list(Name(*SYSTEM_UIDS), directory.of_users(Kind.SYSTEM_UID, User), None)
+    for kind, which in _LISTS.items():
+        for name, users in directory.of_channels(kind, User):
+            writer.write_list(name, users, which)
+    for conversation in directory.of_users(Kind.CONVERSATION, Conversation):
+        writer.write_conversation(conversation)

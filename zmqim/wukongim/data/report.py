@@ -1,0 +1,87 @@
+"""Counts what an import brings, and notes each record that it changes or leaves out."""
+
+from __future__ import annotations
+
+import json
+from base64 import b64encode
+from collections import Counter
+from collections.abc import Callable
+from enum import Enum
+from typing import Final, TextIO
+
+EXAMPLES_MAX: Final = 3
+"""Maximum number of examples in memory per finding. When reached: the rest is only in the file."""
+_PROGRESS_RECORDS: Final = 10_000
+
+
+class Finding(Enum):
+    """The kinds of notes, each with its words for the operator."""
+
+    BAD_NAME = "Left out: records with a name that zmqim does not allow"
+    NO_CHANNEL = "Left out: records of a channel whose name WuKongIM did not store"
+    REFUSED = "Left out: records that zmqim refuses"
+    SUPERSEDED = "Left out: further rows for the same device or conversation"
+    OTHER_REPLICA = "Left out: records of a replica that disagrees with the newest replica"
+    NO_MEMBER = "Left out: conversations of users who are not in the channel"
+    BAD_STREAM = "Left out: streams without a message, or in a form that zmqim does not know"
+    NO_COUNTERPART = "Left out: plug-ins, unsent webhooks and streams in an old format"
+    UNAPPLIED = "Left out: changes that WuKongIM had logged and not yet applied"
+    TORN_LOG = "Left out: incomplete writes at the end of a log"
+    TOO_LARGE = "Changed: messages that are too large, and now count as deleted"
+    GAP = "Changed: gaps in sequences, which now count as deleted messages"
+    TIME = "Changed: times that were 0, in the future, or before that of the previous message"
+    NEW_ID = "Changed: message ids that were 0 or too large"
+    TEXT = "Changed: messages with a sender, client_msg_no or topic that was not UTF-8"
+    POSITION = "Changed: read positions after the last message"
+    SEND_BAN = "Note: channels with send_ban, which WuKongIM ignored and zmqim obeys"
+    EXPIRE = "Note: channels whose messages have `expire`, which WuKongIM ignored and zmqim obeys"
+    RETENTION = "Note: the topology has a retention, which also removes old imported messages"
+    BEHIND = "Note: replicas that differ from the newest replica"
+
+
+class Report:
+    """The result of an import so far."""
+
+    def __init__(self, file: TextIO, progress: Callable[[str], None]) -> None:
+        """`file` gets a line of JSON for each note, and `progress` now and then a sentence."""
+        self.counts: Counter[str] = Counter()
+        self.findings: Counter[Finding] = Counter()
+        self.examples: dict[Finding, list[str]] = {}
+        self.disk_bytes = 0
+        """Estimate of the disk space that the import needs."""
+        self._file = file
+        self._progress = progress
+        self._step = ""
+        self._done = self._total = 0
+
+    def note(self, finding: Finding, subject: str, record: object = None) -> None:
+        """Note a finding. `subject` may be printed, so it has neither tokens nor payloads."""
+        self.findings[finding] += 1
+        examples = self.examples.setdefault(finding, [])
+        if len(examples) < EXAMPLES_MAX:
+            examples.append(subject)
+        line = {"finding": finding.name.lower(), "subject": subject, "record": _plain(record)}
+        self._file.write(json.dumps(line) + "\n")
+
+    def begin(self, step: str, total: int = 0) -> None:
+        """Show the next step. `total` is its expected number of records, if that is known."""
+        self._step, self._done, self._total = step, 0, total
+        self._progress(step)
+
+    def advance(self) -> None:
+        """Count one record of the present step."""
+        self._done += 1
+        if not self._done % _PROGRESS_RECORDS:
+            of = f" of {self._total:,}" if self._total >= self._done else ""
+            self._progress(f"{self._step}: {self._done:,}{of}")
+
+
+def _plain(value: object) -> object:
+    """Return a value that JSON can hold. A list of records becomes one object."""
+    if isinstance(value, list):
+        value = {name: field for part in value for name, field in part._asdict().items()}
+    if isinstance(value, dict):
+        return {name: _plain(field) for name, field in value.items()}
+    if isinstance(value, tuple):
+        return _plain([value])
+    return b64encode(value).decode() if isinstance(value, bytes) else value

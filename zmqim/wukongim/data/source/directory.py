@@ -1,0 +1,174 @@
+"""Collects all records except messages from all nodes, and hands out one copy of each."""
+
+from __future__ import annotations
+
+import marshal
+from collections.abc import Callable, Iterable, Iterator
+from itertools import count, groupby
+from operator import itemgetter
+from sqlite3 import Connection
+from typing import Any, Final, TypeVar
+
+from zmqim.wukongim.data.nodes import Node
+from zmqim.wukongim.data.pebble.encoding import reading
+from zmqim.wukongim.data.pebble.store import PebbleStore
+from zmqim.wukongim.data.records import Conversation, Name, bytes_of, text_of
+from zmqim.wukongim.data.report import Finding, Report
+from zmqim.wukongim.data.source.names import Names
+from zmqim.wukongim.data.source.rows import (
+    Kind,
+    channel_hash,
+    conversations_of,
+    lane_of,
+    rows_of,
+    waiting_conversations,
+)
+from zmqim.wukongim.data.source.slots import Slots
+
+_WITHOUT_COUNTERPART: Final = (
+    Kind.UNSENT_WEBHOOK,
+    Kind.OLD_STREAM,
+    Kind.OLD_STREAM_HEAD,
+    Kind.OLD_STREAM_V2,
+    Kind.OLD_EVENT,
+    Kind.PLUGIN,
+    Kind.PLUGIN_USER,
+)
+_WAITING: Final = -1
+"""Stands for the node of a conversation that is in no row yet. Any row goes before it."""
+_RecordT = TypeVar("_RecordT")
+
+
+class Directory:
+    """Users, devices, channels, lists, conversations and streams.
+
+    The owner of a record is a uid or a channel's hash. Its item tells it from the owner's others.
+    """
+
+    def __init__(self, scratch: Connection, slots: Slots, names: Names, report: Report) -> None:
+        self._scratch = scratch
+        self._slots = slots
+        self._names = names
+        self._report = report
+        self._serials = count()
+        scratch.execute(
+            "CREATE TABLE copies (kind, owner, item, node, serial, body,"
+            " PRIMARY KEY (kind, owner, item, node, serial)) WITHOUT ROWID"
+        )
+
+    def collect_shard(self, node: int, store: PebbleStore) -> None:
+        """Collect the rows of one shard."""
+        self._collect_users(node, store)
+        self._collect_channels(node, store)
+        for conversation in conversations_of(store):
+            self._put_conversation(node, conversation)
+        for key, value in store.scan(Kind.LANE.prefix):
+            lane = lane_of(value)
+            if lane is None:
+                self._report.note(Finding.BAD_STREAM, key.hex(), {"key": key, "value": value})
+                continue
+            name = Name(lane.channel_type, lane.channel_id)
+            self._names.learn(name)
+            self._put(Kind.LANE, channel_hash(name), key.hex(), node, lane)
+        for kind in _WITHOUT_COUNTERPART:
+            for key, value in store.scan(kind.prefix):
+                subject = f"{kind.name.lower()} in {store.folder}"
+                self._report.note(Finding.NO_COUNTERPART, subject, {"key": key, "value": value})
+
+    def collect_files(self, node: Node) -> None:
+        """Collect what a node keeps outside of Pebble."""
+        for conversation in waiting_conversations(node.folder):
+            self._put_conversation(_WAITING, conversation)
+        for path in node.folder.glob("diskqueue/*.meta.dat"):
+            with reading(path):
+                length = path.read_bytes().partition(b"\n")[0]
+            if length.isdigit() and length != b"0":
+                subject = f"{length.decode()} unsent webhooks in {path.parent}"
+                self._report.note(Finding.NO_COUNTERPART, subject)
+
+    def _collect_users(self, node: int, store: PebbleStore) -> None:
+        for row in rows_of(store, Kind.USER):
+            user = row.user()
+            if user.uid:  # The other rows only have counters.
+                self._names.learn_user(user.uid)
+                self._put(Kind.USER, bytes_of(user.uid), "", node, user)
+        for row in rows_of(store, Kind.DEVICE):
+            device = row.device()
+            self._names.learn_user(device.uid)
+            self._put(Kind.DEVICE, bytes_of(device.uid), str(device.flag), node, device)
+        for row in rows_of(store, Kind.SYSTEM_UID):
+            # System uids are in slot 0, which is the slot of the empty text.
+            self._put(Kind.SYSTEM_UID, b"", row.user().uid, node, row.user())
+
+    def _collect_channels(self, node: int, store: PebbleStore) -> None:
+        for row in rows_of(store, Kind.PLACEMENT):
+            self._names.learn(row.name(Kind.PLACEMENT))
+        for row in rows_of(store, Kind.CHANNEL):
+            name, flags = row.name(Kind.CHANNEL), row.flags()
+            if name.channel_id or any(flags):  # The other rows only have counters.
+                self._names.learn(name)
+                self._put(Kind.CHANNEL, row.owner(), "", node, flags)
+        for kind in (Kind.MEMBER, Kind.DENIED, Kind.ALLOWED):
+            for row in rows_of(store, kind):
+                user = row.user()
+                self._names.learn_user(user.uid)
+                self._put(kind, row.owner(), user.uid, node, user)
+
+    def _put_conversation(self, node: int, one: Conversation) -> None:
+        self._names.learn(Name(one.channel_type, one.channel_id))
+        item = f"{one.channel_type}:{one.channel_id}"
+        self._put(Kind.CONVERSATION, bytes_of(one.uid), item, node, one)
+
+    def _put(self, kind: Kind, owner: bytes, item: str, node: int, record: Iterable[Any]) -> None:
+        body = marshal.dumps(tuple(record))
+        row = (int(kind), owner, bytes_of(item), node, next(self._serials), body)
+        self._scratch.execute("INSERT INTO copies VALUES (?, ?, ?, ?, ?, ?)", row)
+        self._report.advance()
+
+    def of_users(self, kind: Kind, record: Callable[..., _RecordT]) -> Iterator[_RecordT]:
+        """Yield the records of a kind whose owner is a user."""
+        for owner, rows in self._by_owner(kind):
+            yield from self._chosen(kind, text_of(owner), rows, record)
+
+    def of_channels(
+        self, kind: Kind, record: Callable[..., _RecordT]
+    ) -> Iterator[tuple[Name, Iterator[_RecordT]]]:
+        """Yield each channel with its records of a kind."""
+        for owner, rows in self._by_owner(kind):
+            name = self._names.find(owner)
+            if name is not None:
+                yield name, self._chosen(kind, name.channel_id, rows, record)
+                continue
+            subject = f"{kind.name.lower()} of the channel with the hash {owner.hex()}"
+            for *_, body in rows:
+                self._report.note(Finding.NO_CHANNEL, subject, record(*marshal.loads(body)))
+
+    def _by_owner(self, kind: Kind) -> Iterator[tuple[bytes, Iterator[Any]]]:
+        rows = self._scratch.execute(
+            "SELECT owner, item, node, body FROM copies WHERE kind = ?"
+            " ORDER BY owner, item, node, serial",
+            (int(kind),),
+        )
+        return groupby(rows, itemgetter(0))
+
+    def _chosen(
+        self, kind: Kind, owner: str, rows: Iterator[Any], record: Callable[..., _RecordT]
+    ) -> Iterator[_RecordT]:
+        """Yield the copy of each item that counts, and note the copies that differ from it."""
+        newest = self._slots.newest_nodes(owner)
+        for _, same_item in groupby(rows, itemgetter(1)):
+            copies = [(node, record(*marshal.loads(body))) for _, _, node, body in same_item]
+            firsts = dict(reversed(copies))
+            # Replicas with the same applied index should agree. If they do not, most of them win.
+            votes = [firsts.get(node) for node in newest]
+            chosen = max(votes, key=votes.count) or firsts.get(_WAITING)
+            noted = {chosen}
+            for node, copy in copies:
+                if node != _WAITING and copy not in noted:
+                    noted.add(copy)
+                    is_first = copy == firsts[node]
+                    finding = Finding.OTHER_REPLICA if is_first else Finding.SUPERSEDED
+                    self._report.note(finding, f"{kind.name.lower()} of {owner!r}", copy)
+            self._report.advance()
+            if chosen is not None:
+                yield chosen

@@ -1,0 +1,45 @@
+"""Finds the name of a channel by its hash. The rows of members and lists have only the hash."""
+
+from __future__ import annotations
+
+from functools import lru_cache
+from sqlite3 import Connection
+from typing import Final
+
+from zmqim.chat.channels import CHANNEL_TYPE_MAX, named_in
+from zmqim.chat.codes import ChannelType
+from zmqim.wukongim.data.records import Name, bytes_of, text_of
+from zmqim.wukongim.data.source.rows import channel_hash
+
+RECENT_NAMES_MAX: Final = 16_384
+"""Maximum number of learned names in memory. When reached: the oldest name may be hashed again."""
+
+
+class Names:
+    """All names that any row has."""
+
+    def __init__(self, scratch: Connection) -> None:
+        self._scratch = scratch
+        self._store_once = lru_cache(RECENT_NAMES_MAX)(self._store)
+        scratch.execute("CREATE TABLE names (hash PRIMARY KEY, type, id) WITHOUT ROWID")
+
+    def learn_user(self, uid: str) -> None:
+        """Remember the channel under which the lists and bans of a user are."""
+        self._store_once(Name(int(ChannelType.PERSON), uid))
+
+    def learn(self, name: Name) -> None:
+        """Remember a channel, and the users in its name."""
+        self._store_once(name)
+        self._store_once(name.base)
+        for uid in named_in(*name.base):
+            self.learn_user(uid)
+
+    def find(self, channel: bytes) -> Name | None:
+        query = "SELECT type, id FROM names WHERE hash = ?"
+        row = self._scratch.execute(query, (channel,)).fetchone()
+        return None if row is None else Name(row[0], text_of(row[1]))
+
+    def _store(self, name: Name) -> None:
+        if name.channel_type <= CHANNEL_TYPE_MAX:
+            row = (channel_hash(name), name.channel_type, bytes_of(name.channel_id))
+            self._scratch.execute("INSERT OR IGNORE INTO names VALUES (?, ?, ?)", row)

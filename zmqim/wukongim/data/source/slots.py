@@ -1,0 +1,77 @@
+"""Chooses the node from which the import takes each slot.
+
+A slot is a replicated log for everything except messages. The replica that has applied most of the
+log counts alone, because a union of replicas would bring removed members back.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from zlib_ng.zlib_ng import crc32
+
+from zmqim.errors import UsageError
+from zmqim.wukongim.data.nodes import SLOT_LOGS, Node
+from zmqim.wukongim.data.pebble.store import PebbleStore
+from zmqim.wukongim.data.records import bytes_of
+from zmqim.wukongim.data.report import Finding, Report
+from zmqim.wukongim.data.source.rows import hash_of
+
+_ENTRIES: Final = b"\x01\x01\x00\x00"
+_APPLIED: Final = b"\x02\x02\x00\x00"
+"""Start of the keys whose values are the last applied index of a slot and the time of the write."""
+
+
+class Slots:
+    """The slots of a cluster. A node is named by its position in `nodes`."""
+
+    def __init__(self, nodes: Sequence[Node], report: Report) -> None:
+        self._count = nodes[0].slot_count
+        self._hashes = [hash_of(str(slot)) for slot in range(self._count)]
+        self._report = report
+        stored = [_applied_rows(node) for node in nodes]
+        _refuse_copies(nodes, stored)
+        self._applied = [
+            [int.from_bytes(rows.get(_APPLIED + slot, b"")[:8], "big") for rows in stored]
+            for slot in self._hashes
+        ]
+        """By slot and node: the last applied index."""
+        for number, node in enumerate(nodes):
+            for slot, applied in enumerate(self._applied):
+                if 0 < applied[number] < max(applied):
+                    report.note(Finding.BEHIND, f"slot {slot} in {node.folder}")
+            for shard in node.shards(SLOT_LOGS):
+                self._note_unapplied(PebbleStore(shard))
+
+    def newest_nodes(self, owner: str) -> list[int]:
+        """Return the nodes that have applied most of the slot of a uid or channel id."""
+        applied = self._applied[crc32(bytes_of(owner)) % self._count]
+        most = max(applied)
+        return [number for number, index in enumerate(applied) if index == most]
+
+    def _note_unapplied(self, store: PebbleStore) -> None:
+        for slot, applied in enumerate(self._applied):
+            after = max(applied).to_bytes(8, "big") + b"\0"
+            for key, value in store.scan(_ENTRIES + self._hashes[slot], after):
+                index = int.from_bytes(key[-8:], "big")
+                subject = f"entry {index} of slot {slot} in {store.folder}"
+                self._report.note(Finding.UNAPPLIED, subject, {"key": key, "value": value})
+
+
+def _applied_rows(node: Node) -> dict[bytes, bytes]:
+    rows: dict[bytes, bytes] = {}
+    for shard in node.shards(SLOT_LOGS):
+        rows.update(PebbleStore(shard).scan(_APPLIED))
+    return rows
+
+
+def _refuse_copies(nodes: Sequence[Node], stored: list[dict[bytes, bytes]]) -> None:
+    """Refuse two copies of one node. Different nodes never write in the same nanoseconds."""
+    for number, rows in enumerate(stored):
+        first = stored.index(rows)
+        if rows and first < number:
+            raise UsageError(
+                f"{nodes[first].folder} and {nodes[number].folder} have the data of the same node.",
+                hint="Name the folder of each node once.",
+            )

@@ -1,0 +1,177 @@
+"""Writes the messages of a channel with their ids, sequences and times.
+
+zmqim needs sequences without gaps, and times that never fall within a channel.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from xxhash import xxh3_128
+
+from zmqim.chat.channels import SYSTEM_UID
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.messages.body import marker_of, pack_numbers
+from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.features.messages.rows import RED_DOT, next_message_id
+from zmqim.errors import DamagedData
+from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.limits import MB
+from zmqim.wukongim.data.records import History, Message, Name, mended
+from zmqim.wukongim.data.report import Finding, Report
+from zmqim.wukongim.data.writing.comparison import Comparison, stored_history
+from zmqim.wukongim.data.writing.streams import StreamWriter
+from zmqim.wukongim.data.writing.target import Target
+
+MESSAGE_BYTES_MAX: Final = 2 * MB
+"""Maximum size of an imported message. When reached: the message counts as deleted."""
+GAP_MAX: Final = 10_000_000
+"""Maximum number of missing messages in a row. When reached: the source counts as damaged."""
+MESSAGE_ID_MAX: Final = 7 << 60
+"""Maximum imported id, which leaves room for higher ids. When reached: the message gets another."""
+_WUKONGIM_EPOCH_MS: Final = 1_288_834_974_657
+_MS_SHIFT: Final = 22
+
+
+class HistoryWriter:
+    """Writes the messages or the commands of one channel."""
+
+    def __init__(self, name: Name, target: Target, streams: StreamWriter, report: Report) -> None:
+        self._name = name
+        self._base = name.base
+        self._target = target
+        self._streams = streams if streams.has_lanes(name) else None
+        self._report = report
+        self._tables = target.of_channel(name.base)
+        self._channel = self._tables.heads.find(*name.base, name.is_commands)
+        self._counted = "commands" if name.is_commands else "messages"
+        self._now = target.now_ms // 1_000
+        self._seconds = 1
+        """The time of the last message."""
+        self._highest_id = 0
+        self._expires = False
+        self._digest = xxh3_128()
+
+    def write(self, history: History, comparison: Comparison) -> None:
+        head = self._channel.head
+        for original in history.messages:
+            if original.sequence <= head.last_sequence:
+                self._note(Finding.REFUSED, original)
+                continue
+            message = self._fitted(original)
+            self._seconds = message.seconds
+            self._fill_gap(message.sequence - 1)
+            self._put(message)
+        self._fill_gap(history.last_sequence)
+        if self._expires:
+            self._report.note(Finding.EXPIRE, str(self._name), self._name)
+        self._target.last_message_id = max(self._target.last_message_id, self._highest_id)
+        answer = (head.last_sequence, self._digest.digest())
+        comparison.expect(self._tables, stored_history, (*self._base, head.command), answer)
+
+    def _fitted(self, original: Message) -> Message:
+        """Return the message as zmqim can store it, and note each change."""
+        message = original
+        has_id = 0 < message.message_id < MESSAGE_ID_MAX
+        if not self._seconds <= message.seconds <= self._now:
+            self._note(Finding.TIME, original)
+            seconds = message.seconds
+            if has_id and not 0 < seconds <= self._now:
+                seconds = ((message.message_id >> _MS_SHIFT) + _WUKONGIM_EPOCH_MS) // 1_000
+            message = message._replace(seconds=min(max(seconds, self._seconds), self._now))
+        if not has_id:
+            self._note(Finding.NEW_ID, original)
+            message = message._replace(message_id=self._new_id())
+        texts = f"{message.from_uid} {message.client_msg_no} {message.topic}"
+        if mended(texts) != texts:
+            self._note(Finding.TEXT, original)
+            message = message._replace(
+                from_uid=mended(message.from_uid),
+                client_msg_no=mended(message.client_msg_no),
+                topic=mended(message.topic),
+            )
+        if message.stream_no:
+            self._note(Finding.NO_COUNTERPART, original)
+            message = message._replace(stream_no="")
+        # Clients see the system account as an empty sender.
+        return message if message.from_uid else message._replace(from_uid=SYSTEM_UID)
+
+    def _put(self, message: Message) -> None:
+        tables, channel = self._tables, self._channel
+        send = SendMessage(
+            *self._base,
+            message.from_uid,
+            message.client_msg_no,
+            message.payload,
+            message.setting,
+            message.flags,
+            message.expire,
+            message.topic,
+        )
+        operation = encode(send)
+        if len(operation) > MESSAGE_BYTES_MAX:
+            self._note(Finding.TOO_LARGE, message)
+            self._put_marker(message.message_id)
+            return
+        self._next_sequence(message.message_id)
+        if message.flags & RED_DOT:
+            channel.head.red_count += 1
+        if not channel.head.command:
+            tables.senders.note(channel, message.from_uid)
+        key = tables.messages.first_key(channel, message.from_uid, message.client_msg_no)
+        tables.messages.put(channel, message.message_id, self._stamp(), operation, key)
+        if self._streams is not None:
+            self._streams.write(self._name, channel, message)
+        self._expires |= message.expire > 0
+        self._digest.update(encode(message))
+        self._report.counts[self._counted] += 1
+        self._target.wrote(len(operation))
+
+    def _fill_gap(self, last: int) -> None:
+        """Put markers in the places of the missing messages up to the sequence `last`."""
+        first = self._channel.head.last_sequence + 1
+        if first > last:
+            return
+        subject = f"messages {first} to {last} of {self._name}"
+        if last - first >= GAP_MAX:
+            raise DamagedData(
+                f"WuKongIM's data lacks {subject}.", path="", hint="Take the data from a backup."
+            )
+        self._report.note(Finding.GAP, subject, self._name)
+        for _ in range(first, last + 1):
+            self._put_marker(self._new_id())
+            self._report.advance()
+
+    def _put_marker(self, message_id: int) -> None:
+        """Store the next message as a deleted message without a sender."""
+        tables, channel = self._tables, self._channel
+        self._next_sequence(message_id)
+        sequence = channel.head.last_sequence
+        send = SendMessage(*self._base, "", f"lost-{sequence}", b"")
+        numbers = pack_numbers(message_id, self._stamp(), channel.head.red_count)
+        place = sequence.to_bytes(8, "big")
+        tables.view.put(channel.message_prefix + place, marker_of(numbers + encode(send)))
+        tables.view.put(tables.messages.first_key(channel, "", send.client_msg_no), place)
+        self._target.wrote()
+
+    def _next_sequence(self, message_id: int) -> None:
+        self._tables.heads.changed(self._channel)
+        self._channel.head.last_sequence += 1
+        if message_id > self._highest_id:
+            self._highest_id = message_id
+        else:
+            self._tables.messages.note_low_id(self._channel, message_id, self._highest_id)
+
+    def _new_id(self) -> int:
+        """Return an id of zmqim. These ids count from 2024, so they are far below WuKongIM's."""
+        applied, partition = self._tables.applied, self._tables.partition
+        last = applied.last_message_id
+        applied.last_message_id = next_message_id(last, self._target.hlc, partition)
+        return applied.last_message_id
+
+    def _stamp(self) -> int:
+        return self._seconds * 1_000 << HLC_COUNTER_BITS
+
+    def _note(self, finding: Finding, message: Message) -> None:
+        subject = f"message {message.sequence} of {self._name}"
+        self._report.note(finding, subject, [self._name, message])

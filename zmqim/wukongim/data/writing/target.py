@@ -1,0 +1,112 @@
+"""The partitions of the new cluster, with the rules of the state machine but without a log."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.backup.restoring.new_storages import NewStorages
+from zmqim.bus.replication import LOG_VERSION
+from zmqim.chat.channels import (
+    CHANNEL_TYPE_MAX,
+    canonical_channel_id,
+    fault_of_name,
+    route_key_of_head,
+    route_key_of_user,
+)
+from zmqim.chat.encoding import Operation, Result
+from zmqim.chat.machine.rule_book import RULE_OF
+from zmqim.chat.machine.rules import Change
+from zmqim.chat.machine.tables import Tables
+from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.limits import MB
+from zmqim.replicated.view import RowView
+from zmqim.ring.partitions import partition_of
+from zmqim.segments.source import NO_SEGMENTS
+from zmqim.storage.cluster.genesis import FIRST_INSTALL
+from zmqim.wukongim.data.records import Name
+
+WAITING_BYTES_MAX: Final = 8 * MB
+"""Maximum size of the records that wait in memory. When reached: they are written."""
+CACHED_MAX: Final = 16_384
+"""Maximum number of cached heads in all partitions. When reached: the caches are emptied."""
+RECORD_BYTES: Final = 500
+"""Approximate memory for the rows of a record, without a payload."""
+_ROW_OVERHEAD_BYTES: Final = 18
+"""Disk space that the frame and LevelDB add to a row."""
+
+
+def tables_of(partition: int, partitions: int, view: RowView) -> Tables:
+    """Return the rows of a new partition."""
+    cached_max = CACHED_MAX // partitions
+    return Tables(partition, partitions, FIRST_INSTALL, view, cached_max, NO_SEGMENTS, [])
+
+
+def is_valid_name(name: Name) -> bool:
+    """Return True if clients of zmqim can reach a channel under this name."""
+    return (
+        0 < name.channel_type <= CHANNEL_TYPE_MAX
+        and not fault_of_name(*name)
+        and canonical_channel_id(*name, "") == name.channel_id
+    )
+
+
+class Target:
+    """The new cluster while the import fills it."""
+
+    def __init__(self, new: NewStorages, now_ms: int, *, is_dry: bool) -> None:
+        """With `is_dry`, the rows of messages are measured and not stored."""
+        self.now_ms = now_ms
+        self.hlc = now_ms << HLC_COUNTER_BITS
+        self.index = 1
+        """The log index that rows get as their version. It grows with each operation."""
+        self.last_message_id = 0
+        self.disk_bytes = 0
+        self._new = new
+        self._is_dry = is_dry
+        self._waiting_bytes = 0
+        count = len(new.partitions)
+        self._tables = [tables_of(one.number, count, one.view) for one in new.partitions]
+        for tables in self._tables:
+            tables.version.raise_to(LOG_VERSION, self.hlc)
+
+    def at(self, route_key: bytes) -> Tables:
+        return self._tables[partition_of(route_key, len(self._tables))]
+
+    def of_user(self, uid: str) -> Tables:
+        return self.at(route_key_of_user(uid))
+
+    def of_channel(self, name: Name) -> Tables:
+        return self.at(route_key_of_head(*name))
+
+    def apply(self, tables: Tables, operation: Operation) -> Change:
+        """Apply an operation. The caller hands on the operations that follow from it."""
+        self.index += 1
+        tables.applied.index, tables.applied.hlc = self.index, self.hlc
+        made = RULE_OF[type(operation)](tables, operation)
+        self.wrote()
+        return Change(result=made) if made is None or isinstance(made, Result) else made
+
+    def wrote(self, payload_bytes: int = 0) -> None:
+        """Count a record, and write the waiting rows if there are enough."""
+        self._waiting_bytes += RECORD_BYTES + payload_bytes
+        if self._waiting_bytes >= WAITING_BYTES_MAX:
+            self._flush()
+
+    def finish(self) -> None:
+        """Write the last rows and the logs, and close the storages."""
+        self._flush()
+        self._new.finish(self.index + 2, self.hlc, self.last_message_id, [[] for _ in self._tables])
+
+    def _flush(self) -> None:
+        self._waiting_bytes = 0
+        for tables, partition in zip(self._tables, self._new.partitions, strict=True):
+            tables.heads.flush()
+            tables.heads.trim()
+            changes = tables.view.changes
+            size = sum([len(key) + len(body or b"") for key, body in changes.items()])
+            self.disk_bytes += (size + _ROW_OVERHEAD_BYTES * len(changes)) * len(partition.stores)
+            if self._is_dry:
+                tags = (tables.keys.message_tag, tables.keys.duplicate_tag)
+                for key in [key for key in changes if key.startswith(tags)]:
+                    del changes[key]
+        self._new.flush(at_least=1)
