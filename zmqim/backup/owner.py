@@ -45,13 +45,15 @@ class Owner:
 
 
 def owner_of_backups(folder: Path, data: DataFolder) -> Owner:
-    """Return the user who made the first backup in `folder`. Before the first backup, return the
-    user of the cluster, unless the place is closed to this user."""
+    """Return the user of the cluster, if this user made the first backup in `folder` or may make
+    it. Otherwise root keeps its files: in a shared folder, anybody can create the lock file."""
     with disk_errors(folder):
+        user = data.run.stat()
         if (folder / LOCKS).exists():
-            return Owner(folder, folder / LOCKS)
+            was_first = (folder / LOCKS).stat().st_uid == user.st_uid
+            return Owner(folder, data.run if was_first else None)
         base = next(path for path in (folder, *folder.parents) if path.exists())
-        place, user = base.stat(), data.run.stat()
+        place = base.stat()
         writers = stat.S_IWOTH | (stat.S_IWGRP if place.st_gid else 0)
         is_open = place.st_uid == user.st_uid or place.st_mode & writers
         return Owner(base, data.run if is_open else None)

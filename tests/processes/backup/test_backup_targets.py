@@ -102,12 +102,13 @@ def test_all_commands_work_on_a_share_with_files_of_others(cluster, tmp_path, mo
 
 @pytest.mark.slow
 @pytest.mark.needs_root
-def test_root_leaves_no_file_that_the_user_cannot_use(cluster, tmp_path):
+def test_root_leaves_no_file_that_the_user_cannot_use(cluster, tmp_path, request):
     folder, data = tmp_path / "backups", tmp_path / "new"
     folder.mkdir()
     data.mkdir()
     (folder / ".lock").touch()
-    for path in (folder, folder / ".lock", data):
+    request.addfinalizer(lambda: os.chown(cluster.data / "run", 0, 0))
+    for path in (folder, folder / ".lock", data, cluster.data / "run"):
         os.chown(path, NOBODY, NOBODY)
     fill(cluster, folder)
     backup("create", folder, "--data", cluster.data, "--with-key")

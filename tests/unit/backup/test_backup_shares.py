@@ -69,3 +69,17 @@ def test_root_gives_away_only_its_backups_in_a_place_of_the_user(tmp_path, uid, 
     user.give(folder / "own", folder / "soft" / "api_key", folder / "hard")
     assert {one.stat().st_uid for one in (folder, folder / "own")} == {owner}
     assert {one.stat().st_uid for one in (data.secrets, data.api_key, data.bus_key)} == {0}
+
+
+@pytest.mark.needs_root
+@pytest.mark.parametrize(("first", "owner"), [(NOBODY, NOBODY), (1_234, 0)])
+def test_a_lock_file_gives_root_s_backup_only_to_the_user_of_the_cluster(tmp_path, first, owner):
+    data, folder = DataFolder(tmp_path / "data"), tmp_path / "share"
+    data.create()
+    os.chown(data.run, NOBODY, NOBODY)
+    folder.mkdir()
+    (folder / ".lock").touch()
+    os.chown(folder / ".lock", first, first)
+    (folder / "rows").touch()
+    owner_of_backups(folder, data).give(folder / "rows")
+    assert (folder / "rows").stat().st_uid == owner
