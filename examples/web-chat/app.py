@@ -13,7 +13,7 @@ from typing import Any
 
 from flask import Flask, abort, request, send_from_directory, session
 
-from zmqim.client import WEB, BlockingBackend
+from zmqim.client import WEB, BlockingBackend, Message
 from zmqim.errors import ZmqimError
 
 HERE = Path(__file__).parent
@@ -99,10 +99,14 @@ def conversations() -> Any:
             "id": one.channel_id,
             "type": one.channel_type,
             "unread": one.unread,
-            "last": one.messages[-1].text if one.messages else "",
+            "last": text_of(one.messages[-1]) if one.messages else "",
         }
         for one in im.conversations(me())
     ]
+
+
+def text_of(message: Message) -> str:
+    return "(deleted)" if message.is_deleted else message.text
 
 
 @app.get("/history/<int:kind>/<channel>")
@@ -112,7 +116,7 @@ def history(kind: int, channel: str) -> Any:
     if kind != PERSON and channel != LOBBY:
         abort(403)
     return [
-        {"seq": one.message_seq, "from": one.from_uid, "text": one.text}
+        {"seq": one.message_seq, "from": one.from_uid, "text": text_of(one)}
         for one in im.history(me(), channel, kind, start=request.args.get("start", 0, int))
     ]
 

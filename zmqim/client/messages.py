@@ -57,6 +57,8 @@ class Message(msgspec.Struct, frozen=True, dict=True):
     setting: int = 0
     topic: str = ""
     expire: int = 0
+    is_deleted: bool = False
+    """True for the marker that a deleted message leaves in the history."""
 
     @property
     def text(self) -> str:
@@ -159,4 +161,5 @@ def message_of_row(row: Mapping[str, Any]) -> Message:
         row.get("setting", 0),
         row.get("topic", ""),
         row.get("expire", 0),
+        bool(row.get("is_deleted")),
     )

@@ -88,7 +88,8 @@ def replace_missing_characters() -> None:
 def line_of(message: Message) -> str:
     """Return a message as a line for people. U+FFFD replaces characters that control a terminal."""
     where = "" if message.channel_type == ChannelType.PERSON else f"[{message.channel_id}] "
-    line = f"{where}{message.from_uid}: {message.text}"
+    text = "(deleted)" if message.is_deleted else message.text
+    line = f"{where}{message.from_uid}: {text}"
     return CONTROL.sub("\N{REPLACEMENT CHARACTER}", line)
 
 

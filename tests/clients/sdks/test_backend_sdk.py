@@ -126,3 +126,4 @@ def test_history_keeps_its_limit_with_deleted_messages(backend: BlockingBackend)
     newest = backend.history(ada, group, 2, limit=2)
     oldest = backend.history(ada, group, 2, limit=2, start=1, upwards=True)
     assert [one.message_seq for one in oldest + newest] == [1, 2, 4, 5]
+    assert [one.message_seq for one in oldest + newest if one.is_deleted] == [2, 4]

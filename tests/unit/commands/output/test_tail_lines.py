@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from zmqim.client import Message
 from zmqim.commands.tail import line_of
 
@@ -23,3 +25,7 @@ def test_a_message_cannot_control_the_terminal() -> None:
 def test_spaces_tabs_joiners_and_new_emoji_are_shown() -> None:
     text = "你\u3000好\xa0!\t👩\u200d💻 \U0001fae9"
     assert line_of(message(text)) == f"bob: {text}"
+
+
+def test_a_deleted_message_is_named() -> None:
+    assert line_of(replace(message("{}"), is_deleted=True)) == "bob: (deleted)"
