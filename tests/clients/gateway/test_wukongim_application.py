@@ -1,6 +1,7 @@
 """A real cluster with the settings that applications of WuKongIM need."""
 
 import asyncio
+import json
 import re
 from contextlib import closing
 from http.client import HTTPConnection
@@ -8,7 +9,7 @@ from http.client import HTTPConnection
 import pytest
 from helpers.clients.http_calls import Api
 from helpers.clients.raw_client import RawClient, token_for
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from helpers.real.wukongim_application import WukongimApplication
 
 from zmqim.chat.codes import Reason
@@ -79,6 +80,14 @@ def test_only_wukongims_calls_are_open_or_take_its_key(cluster):
 def test_the_start_warns(cluster):
     for words in ("check_tokens = false", "wukongim_key = false", "is not signed"):
         assert words in " ".join(cluster.output().split())
+
+
+def test_apply_warns_only_of_a_new_open_setting(cluster, tmp_path):
+    changed = tmp_path / "changed.toml"
+    changed.write_text(cluster.topology.read_text().replace(f"{ORIGIN}:443/", "*"))
+    done = zmqim("apply", str(changed), "--dry-run", "--json", "--data", str(cluster.data))
+    (warning,) = json.loads(done.stdout)["warnings"]
+    assert "cors_origins" in warning
 
 
 def test_route_gives_the_addresses_as_they_are(cluster):
