@@ -10,9 +10,11 @@ import os
 from hashlib import sha256
 from pathlib import Path
 
+from zmqim.commands.parts.wukongim_import import import_folders
 from zmqim.errors import UsageError
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.topology import Topology
+from zmqim.wukongim.data.nodes import find_node
 from zmqim.wukongim.settings.node import Node
 from zmqim.wukongim.settings.source import default_root
 
@@ -54,7 +56,20 @@ def skip_import(node: Node, data: DataFolder) -> None:
 
 
 def _import(folder: Path, topology: Topology, data: DataFolder) -> None:
-    raise UsageError(f"{str(folder.absolute())!r} has data of WuKongIM.", hint=_START_EMPTY)
+    found = find_node(folder)
+    shown = repr(str(folder.absolute()))
+    if found is None:
+        raise UsageError(
+            f"{shown} has files, but no data of WuKongIM v2. zmqim imports no other version.",
+            hint=_START_EMPTY,
+        )
+    if not found.is_single:
+        raise UsageError(
+            f"{shown} has the data of one node of a cluster.", hint=f"{CLUSTER_HINT} {_START_EMPTY}"
+        )
+    print(f"This first start imports WuKongIM's data from {shown}.", flush=True)
+    _clear_refused_start(data)
+    import_folders([folder], topology, data.path)
 
 
 def _clear_refused_start(data: DataFolder) -> None:
