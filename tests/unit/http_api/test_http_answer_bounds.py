@@ -61,3 +61,10 @@ def test_a_whitelist_is_refused_and_not_cut(rig):
     channel = {"channel_id": "ada", "channel_type": 1}
     rig.done("/channel/whitelist_add", **channel, uids=[f"{one:0200}" for one in range(100)])
     assert rig.get("/channel/whitelist", **channel)[1]["code"] == "answer_too_large"
+
+
+def test_conversations_that_the_client_has_do_not_block_its_sync(rig, monkeypatch):
+    monkeypatch.setattr(answer_room, "ANSWER_BYTES_MAX", 3_000)
+    known = "|".join(f"{uid}:1:8" for uid in PEERS[1:])
+    [row] = rig.done("/conversation/sync", uid="ada", msg_count=1, last_msg_seqs=known)
+    assert (row["channel_id"], row["recents"][0]["message_seq"]) == (PEERS[0], 8)

@@ -164,7 +164,12 @@ async def conversation_sync(
         and (one.row.channel_type not in left_out or _name_of(data.uid, one.row) in known)
     ]
     reader = _ConversationReader(directory, json_cache, data.uid, data.msg_count, known)
-    shown, heads_promise = await reader.read(rows, 0 if data.page else max(1, data.msg_count))
+    count, has_messages = max(1, data.msg_count), not data.page
+    try:
+        shown, heads_promise = await reader.read(rows, count if has_messages else 0)
+    except AnswerTooLarge:  # The conversations that the client lacks may still fit.
+        has_messages = False
+        shown, heads_promise = await reader.read(rows, 0)
     version = version_of(min(promise, heads_promise))
     if data.version or data.only_unread:
         since = _stamp_of(data.version)
@@ -173,12 +178,13 @@ async def conversation_sync(
         ]
     if data.page:
         first = (data.page - 1) * data.page_size
-        rows = [stored_row(one.packed_row) for one in shown[first : first + data.page_size]]
-        shown, _ = await reader.read(rows, max(1, data.msg_count))
+        shown = shown[first : first + data.page_size]
         if data.page > 1:
             # Conversations on earlier pages may have changed since the client read these pages.
             version = min(version, data.version)
-    else:
+    if not has_messages:
+        shown, _ = await reader.read([stored_row(one.packed_row) for one in shown], count)
+    if not data.page:
         shown.sort(key=_ORDER)
     return [one.answer(version) for one in shown]
 
