@@ -13,6 +13,7 @@ from zmqim.errors import DeadlinePassed
 from zmqim.gateway.listeners.client_address import TrustedProxies
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.body import BodyReader
+from zmqim.http_api.calls.dependencies import ORIGIN
 from zmqim.http_api.calls.problems import Problem, stopped, stopped_reading
 from zmqim.http_api.calls.query import values_of
 from zmqim.http_api.calls.route import BENCH_PATH, BODY, OPEN_PATHS, Reply, Route
@@ -41,13 +42,14 @@ class _Call(NamedTuple):
     query: type[msgspec.Struct] | None
     given: Mapping[str, object]
     """Arguments of the handler beside the body and the query, by name."""
+    needs_origin: bool
 
 
 def _call_of(route: Route, dependencies: Mapping[str, object]) -> _Call:
     types = signature_of(route.fn)
     body = None if types.body is None else BodyReader(types.body)
-    given = {name: dependencies[name] for name in types.given}
-    return _Call(route, route.scope, body, types.query, given)
+    given = {name: dependencies[name] for name in types.given if name != ORIGIN}
+    return _Call(route, route.scope, body, types.query, given, ORIGIN in types.given)
 
 
 class Dispatcher:
@@ -104,6 +106,8 @@ class Dispatcher:
         values = {} if call.query is None else values_of(request.query, call.query)
         if call.body is not None:
             values[BODY] = call.body.value_of(await request.body.take(), request.headers)
+        if call.needs_origin:
+            values[ORIGIN] = request.origin
         return _response_of(await route.fn(**values, **call.given))
 
     def _without_call(self, method: str, path: str, request: Request) -> Response:

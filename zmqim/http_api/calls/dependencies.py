@@ -3,13 +3,17 @@ by parameter name (`app.make_app`)."""
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Final
 
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.messages.streams.senders import StreamSenders
 from zmqim.http_api.partitions.json_cache import JsonCache
 from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.wire.exchange import Origin
+
+ORIGIN: Final = "origin"
+"""Name of a parameter of the type `GivenOrigin`."""
 
 
 class Given:
@@ -26,3 +30,5 @@ GivenStreamSenders = Annotated[StreamSenders, Given]
 """Knows the senders of messages with a stream."""
 GivenPort = Annotated[GatewayPort, Given]
 """The gateway."""
+GivenOrigin = Annotated[Origin, Given]
+"""The connection on which the request came."""

@@ -8,16 +8,18 @@ from typing import Annotated, Any, Final
 import xxhash
 from msgspec import Meta
 
+from zmqim.gateway.listeners.client_address import plain_host
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.calls.dependencies import GivenPort
+from zmqim.http_api.calls.dependencies import GivenOrigin, GivenPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import Reply, get, post
 from zmqim.http_api.calls.shapes import Ok, Text
 from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.server.shapes import HealthAnswer, Intranet, RouteAnswer, RouteGroup
+from zmqim.http_api.wire.exchange import Origin
 from zmqim.limits import HTTP_LIST_MAX
-from zmqim.topology.values import Gateway, Listener, is_any_address
+from zmqim.topology.values import Gateway, Listener, host_in, is_any_address, is_loopback
 
 METRICS_TYPE: Final = "text/plain; version=0.0.4"
 """Content type of /metrics. The charset is added."""
@@ -39,10 +41,12 @@ _EXAMPLE_ROUTE: Final = {
     is_local=True,
     example=Example({"uid": "demo-alice"}, _EXAMPLE_ROUTE, "The addresses for this user."),
 )
-async def route(port: GivenPort, uid: str = "", intranet: Intranet = 0) -> RouteAnswer:
+async def route(
+    port: GivenPort, origin: GivenOrigin, uid: str = "", intranet: Intranet = 0
+) -> RouteAnswer:
     """Return the addresses where this user should connect. The server spreads users over all live
     gateways. While the same gateways are alive, a uid always gets the same gateway."""
-    return _addresses(port, gateway_for(port, uid), bool(intranet))
+    return _addresses(port, gateway_for(port, uid), origin if intranet else None)
 
 
 @post(
@@ -60,6 +64,7 @@ async def route(port: GivenPort, uid: str = "", intranet: Intranet = 0) -> Route
 async def route_batch(
     data: Annotated[list[Text], Meta(max_length=HTTP_LIST_MAX)],
     port: GivenPort,
+    origin: GivenOrigin,
     intranet: Intranet = 0,
 ) -> list[RouteGroup]:
     """Return the addresses where each of these users should connect, with one row for each
@@ -72,7 +77,7 @@ async def route_batch(
         users.setdefault(gateway.name, []).append(uid)
     rows = []
     for name, uids in users.items():
-        there = _addresses(port, gateways[name], bool(intranet))
+        there = _addresses(port, gateways[name], origin if intranet else None)
         rows.append(RouteGroup(there.tcp_addr, there.ws_addr, there.wss_addr, there.node_id, uids))
     return rows
 
@@ -146,7 +151,7 @@ def addresses_here(port: GatewayPort) -> RouteAnswer:
     """Return the addresses where clients reach this gateway, as /route would show them."""
     me = port.context.me
     assert isinstance(me, Gateway), f"{me.name} is no gateway"
-    return _addresses(port, me, False)
+    return _addresses(port, me, None)
 
 
 def gateway_for(port: GatewayPort, uid: str) -> Gateway:
@@ -162,17 +167,22 @@ def gateway_for(port: GatewayPort, uid: str) -> Gateway:
     return max(gateways, key=rank)
 
 
-def _intranet_url(gateway: Gateway, listener: Listener) -> str:
+def _intranet_url(gateway: Gateway, listener: Listener, origin: Origin) -> str:
     """Return the URL of a listener, with the address of its host in place of 0.0.0.0."""
-    if is_any_address(listener.host):
-        return replace(listener, host=gateway.bus_host.strip("[]")).url
-    return listener.url
+    if not is_any_address(listener.host):
+        return listener.url
+    host, reached = gateway.bus_host.strip("[]"), plain_host(host_in(origin.listener))
+    is_served = ":" in listener.host or ":" not in reached
+    if is_loopback(host) and is_served:
+        host = reached  # The topology of a single machine or container lacks its address.
+    return replace(listener, host=host).url
 
 
-def _addresses(port: GatewayPort, gateway: Gateway, intranet: bool) -> RouteAnswer:
+def _addresses(port: GatewayPort, gateway: Gateway, intranet: Origin | None) -> RouteAnswer:
+    """Return the advertised addresses, or those for the caller on the connection `intranet`."""
     found: dict[str, Any] = {"wkproto": "", "wkproto+tls": "", "ws": "", "wss": ""}
     for listener in gateway.listeners:
-        address = _intranet_url(gateway, listener) if intranet else listener.advertise
+        address = _intranet_url(gateway, listener, intranet) if intranet else listener.advertise
         if not found.get(listener.scheme, ""):
             found[listener.scheme] = address
     tcp = found["wkproto"].removeprefix("wkproto://").removeprefix("tcp://")

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from helpers.cores.gateway_rig import closed
-from helpers.cores.http_rig import KEY, TOPOLOGY, HttpRig
+from helpers.cores.http_rig import KEY, ORIGIN, TOPOLOGY, HttpRig
 
 from zmqim import __version__
 from zmqim.gateway.plugin import CloseReason
@@ -84,6 +84,25 @@ def test_an_intranet_route_names_the_host_in_place_of_any_address(rig: HttpRig, 
     rig.port.alive = ("gateway-1",)
     _, route = rig.get("/route", uid="ada", intranet=1)
     assert (route["tcp_addr"], route["ws_addr"]) == ("a.shop:5100", "ws://a.shop:5200")
+
+
+@pytest.mark.parametrize(
+    ("anywhere", "reached", "host"),
+    [
+        ("0.0.0.0", "172.18.0.2", "172.18.0.2"),
+        ("0.0.0.0", "[::ffff:172.18.0.2]", "172.18.0.2"),
+        ("0.0.0.0", "[fd00::2]", "127.0.0.1"),
+        ("[::]", "[fd00::2]", "[fd00::2]"),
+    ],
+)
+def test_a_single_machine_names_the_address_of_the_call(rig, monkeypatch, anywhere, reached, host):
+    origin = ORIGIN._replace(listener=f"{reached}:5001")
+    monkeypatch.setattr("helpers.cores.http_rig.ORIGIN", origin)
+    text = TOPOLOGY.replace("127.0.0.1", anywhere)
+    rig.port.context.topology = parse(text, "test", api_key_given=True)
+    rig.port.alive = ("gateway-1",)
+    assert rig.get("/route", intranet=1)[1]["tcp_addr"] == f"{host}:5100"
+    assert rig.done("/route/batch?intranet=1", ["ada"])[0]["tcp_addr"] == f"{host}:5100"
 
 
 def test_a_batch_of_routes_is_grouped_by_gateway_and_agrees_with_single_ones(rig: HttpRig) -> None:
