@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from zmqim.chat.encoding import Operation, Query
 from zmqim.chat.features.commands import apply as commands
 from zmqim.chat.features.conversations import apply as conversations
 from zmqim.chat.features.deletions import apply as deletions
@@ -15,8 +16,9 @@ from zmqim.chat.features.sealing import apply as sealing
 from zmqim.chat.features.send_bans import apply as send_bans
 from zmqim.chat.features.streams import apply as streams
 from zmqim.chat.features.users import apply as users
+from zmqim.chat.machine.rules import Extras, Hook, Reader, Rule, Rules
 
-ALL_RULES: Final = [
+ALL_RULES: Final[list[Rules]] = [
     members.RULES,
     users.RULES,
     send_bans.RULES,
@@ -30,12 +32,16 @@ ALL_RULES: Final = [
     partition.RULES,
 ]
 
-RULE_OF: Final = {struct: rule for one in ALL_RULES for struct, rule in one.operations.items()}
-READER_OF: Final = {struct: rule for one in ALL_RULES for struct, rule in one.queries.items()}
-LOOK_AHEAD_OF: Final = {
+RULE_OF: Final[dict[type[Operation], Rule]] = {
+    struct: rule for one in ALL_RULES for struct, rule in one.operations.items()
+}
+READER_OF: Final[dict[type[Query], Reader]] = {
+    struct: rule for one in ALL_RULES for struct, rule in one.queries.items()
+}
+LOOK_AHEAD_OF: Final[dict[type[Operation], Hook]] = {
     struct: hook for one in ALL_RULES for struct, hook in one.look_ahead.items()
 }
-HOOKS_BEFORE: Final = {
+HOOKS_BEFORE: Final[dict[type[Operation], list[Hook]]] = {
     struct: [one.before[struct] for one in ALL_RULES if struct in one.before] for struct in RULE_OF
 }
-EXTRAS: Final = [one.extras for one in ALL_RULES if one.extras is not None]
+EXTRAS: Final[list[Extras]] = [one.extras for one in ALL_RULES if one.extras is not None]

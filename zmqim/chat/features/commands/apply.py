@@ -77,7 +77,7 @@ def _commands_of(
     return found
 
 
-RULES: Final = Rules(
+RULES: Final[Rules] = Rules(
     operations={NoteCommands: _note, AcknowledgeCommands: _acknowledge, BindCommands: _bind},
     queries={CommandsQuery: _commands, PendingQuery: _pending},
 )

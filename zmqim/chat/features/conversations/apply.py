@@ -98,7 +98,7 @@ def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tup
     return HeadView(last, newest.hlc, unread, sent, messages, read_to, streams, streams_hlc), size
 
 
-RULES: Final = Rules(
+RULES: Final[Rules] = Rules(
     operations={DeriveConversations: _derive, MoveCursor: _move},
     queries={ConversationsQuery: _conversations, HeadsQuery: _heads},
     before={EraseUser: _uncache},

@@ -63,7 +63,7 @@ def _erasure(state: Tables, query: ErasureQuery, hlc: int) -> Erasure:
     return Erasure(state.deletions.is_erasing(query.uid), state.users.was_erased(query.uid))
 
 
-RULES: Final = Rules(
+RULES: Final[Rules] = Rules(
     operations={
         DeleteMessages: _delete_messages,
         EraseUser: _erase_user,

@@ -30,7 +30,7 @@ def _position_of_follower(state: Tables, query: FollowQuery, hlc: int) -> Follow
     return FollowedPage(position, max(position, query.after))
 
 
-RULES: Final = Rules(
+RULES: Final[Rules] = Rules(
     operations={Follow: _change, FollowerMoved: _change, Unfollow: _change},
     queries={FollowQuery: _position_of_follower},
 )

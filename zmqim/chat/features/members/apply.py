@@ -268,7 +268,7 @@ def _membership(state: Tables, query: MembershipQuery, hlc: int) -> Done:
     return Done(0 if change is None else change.version)
 
 
-RULES: Final = Rules(
+RULES: Final[Rules] = Rules(
     operations={
         UpsertChannel: _upsert_channel,
         AddMembers: _add_members,

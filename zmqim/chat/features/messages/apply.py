@@ -43,4 +43,6 @@ def _messages(state: Tables, query: MessagesQuery, hlc: int) -> MessagesPage:
     return MessagesPage(found, more, visible, streams, kept)
 
 
-RULES: Final = Rules(operations={}, queries={MessagesQuery: _messages, MessagesBy: messages_by})
+RULES: Final[Rules] = Rules(
+    operations={}, queries={MessagesQuery: _messages, MessagesBy: messages_by}
+)

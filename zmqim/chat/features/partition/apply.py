@@ -24,7 +24,7 @@ def _position(state: Tables, query: Probe | OutboxQuery, hlc: int) -> Done:
     return Done(state.applied.index)
 
 
-RULES: Final = Rules(
+RULES: Final[Rules] = Rules(
     operations={Notified: _notified, OutboxDone: _outbox_done},
     queries={Probe: _position, OutboxQuery: _position},
 )

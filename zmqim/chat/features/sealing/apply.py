@@ -22,4 +22,4 @@ def _merge(state: Tables, operation: Merge) -> None:
     state.sealed.merge(state.applied.hlc, operation, state.retention.expiry.bounds)
 
 
-RULES: Final = Rules(operations={Seal: _seal, Sealed: _finish, Merge: _merge}, queries={})
+RULES: Final[Rules] = Rules(operations={Seal: _seal, Sealed: _finish, Merge: _merge}, queries={})

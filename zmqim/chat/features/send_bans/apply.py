@@ -100,7 +100,7 @@ def _before_channel(state: Tables, operation: UpsertChannel) -> None:
     _count_end(state, operation.channel_type, operation.channel_id, operation.send_ban)
 
 
-RULES: Final = Rules(
+RULES: Final[Rules] = Rules(
     operations={SetSendBan: _set},
     queries={SendBanQuery: _read},
     before={SetUser: _before_user, UpsertChannel: _before_channel},

@@ -45,7 +45,7 @@ def _events(state: Tables, query: EventsQuery, hlc: int) -> EventsPage:
     return EventsPage([], False)
 
 
-RULES: Final = Rules(
+RULES: Final[Rules] = Rules(
     operations={AppendEvent: _append},
     queries={EventsQuery: _events},
     before={Erased: _erase},

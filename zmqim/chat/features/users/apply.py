@@ -37,7 +37,7 @@ def _user(state: Tables, query: UserQuery, hlc: int) -> UserRow:
     return state.users.row(query.uid, query.device_flag)
 
 
-RULES: Final = Rules(
+RULES: Final[Rules] = Rules(
     operations={SetToken: _set_token, ClearToken: _clear_token, SetUser: _set_user},
     queries={UserQuery: _user},
 )
