@@ -16,7 +16,8 @@ from zmqim.chat.features.sealing import apply as sealing
 from zmqim.chat.features.send_bans import apply as send_bans
 from zmqim.chat.features.streams import apply as streams
 from zmqim.chat.features.users import apply as users
-from zmqim.chat.machine.rules import Extras, Hook, Reader, Rule, Rules
+from zmqim.chat.machine.rules import Hook, Reader, Rule, Rules
+from zmqim.chat.machine.tables import Extras
 
 ALL_RULES: Final[list[Rules]] = [
     members.RULES,
