@@ -179,7 +179,8 @@ def _create(arguments: Mapping[str, Any]) -> int:
         }
         print(json.dumps(facts))
         return EXIT_FAILED if made.failed else EXIT_OK
-    what = "only some partitions" if made.failed else "everything"
+    share = f"{len(manifest.partitions)} of {manifest.partition_count} partitions"
+    what = share if manifest.missing else "everything"
     print(f"Backup {manifest.name} has {what} up to {manifest.time}.")
     print(
         f"{made.copied_bytes / _MB:,.1f} MB are new: the rows, and {made.copied} of"

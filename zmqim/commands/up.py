@@ -21,6 +21,7 @@ import time
 from collections.abc import Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from shlex import quote
 
@@ -39,6 +40,7 @@ from zmqim.formats.words import listed
 from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.ids import NodeName
 from zmqim.layout import joined
+from zmqim.meta.next_layout import MOVE_HOST_HINT, with_moved_host
 from zmqim.meta.zone_warnings import zone_warnings
 from zmqim.node.bus_keys import (
     BUS_KEY_VARIABLE,
@@ -103,7 +105,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
         load(path)  # Several hosts need the same API key, so the first start cannot make one.
     data.check_restored()
     topology = present_topology(wanted, data)
-    host = _host(topology, arguments["--host"])
+    host = _host(topology, wanted, arguments["--host"])
     wait_for_own_name(topology.processes(host))
     topology, named_keys = _learn_from_cluster(topology, host, data)
     processes = topology.processes(host)
@@ -201,6 +203,7 @@ def present_topology(wanted: Topology, data: DataFolder) -> Topology:
     After `zmqim apply`, the file of a host may be older than the cluster. So with several hosts it
     no longer counts, unless it is a newer copy of `run/topology.toml` from another host. With one
     host it counts if it has the same processes and is not the file from before the last change.
+    This host may also get another name or address.
     """
     if not data.topology.exists():
         return wanted
@@ -221,7 +224,9 @@ def present_topology(wanted: Topology, data: DataFolder) -> Topology:
     is_old = len(last.hosts) > 1 or wanted.text == last.layout.before
     if is_old or not _is_described(last, wanted):
         return last
-    return read(joined(wanted.text, last.layout), data.topology)
+    has_moved = len(wanted.hosts) == 1 and wanted.hosts != last.hosts
+    layout = with_moved_host(last, wanted) if has_moved else last.layout
+    return read(joined(wanted.text, layout), data.topology)
 
 
 def _learn_from_cluster(topology: Topology, host: str, data: DataFolder) -> tuple[Topology, str]:
@@ -279,6 +284,10 @@ def _is_described(present: Topology, wanted: Topology) -> bool:
         one.name for one in present.storages if one.is_leaving
     }
     before = without_layout(present)
+    if len(wanted.hosts) == 1:
+        zone = wanted.hosts[0].name  # A storage without a zone has the name of its host as zone.
+        storages = [one if one.has_zone else replace(one, zone=zone) for one in before.storages]
+        before = replace(before, storages=tuple(storages))
     return key_digests(before) == key_digests(wanted) and names == {
         one.name for one in wanted.processes()
     }
@@ -392,7 +401,7 @@ def _shown(path: Path) -> str:
     return str(real.relative_to(here) if here in real.parents[:-1] else real)
 
 
-def _host(topology: Topology, name: str | None) -> str:
+def _host(topology: Topology, wanted: Topology, name: str | None) -> str:
     names = [host.name for host in topology.hosts]
     if name is None:
         if len(names) > 1:
@@ -401,6 +410,12 @@ def _host(topology: Topology, name: str | None) -> str:
                 hint="Name the host that this machine is: --host NAME.",
             )
         return ""
+    if name not in names and name in [host.name for host in wanted.hosts]:
+        raise UsageError(
+            f"The file has the host {name!r}, but the cluster has only {listed(names)}. A stopped"
+            " cluster cannot make all the changes in this file.",
+            hint=MOVE_HOST_HINT if len(names) == 1 else "Add the host with `zmqim apply`.",
+        )
     if name not in names:
         raise UsageError(f"The topology has no host {name!r}{did_you_mean(name, names)}.")
     return name

@@ -20,6 +20,11 @@ from zmqim.ring.placement import Share, changed
 from zmqim.topology import read_learned
 from zmqim.topology.values import Process, Storage, Topology
 
+MOVE_HOST_HINT = (
+    "Change only the first host in the file. Then run `zmqim down`, and `zmqim up` with this file."
+    ' See "From one machine to two" in docs/operate/hosts.md.'
+)
+
 
 def next_topology(present: Topology, text: str) -> Topology:
     """Return the description of the cluster after a change to the topology file `text`.
@@ -30,6 +35,7 @@ def next_topology(present: Topology, text: str) -> Topology:
     text = parted(text)[0]
     wanted = read_learned(text)
     _check(present, wanted)
+    _check_hosts(present, wanted)
     here = {process.name for process in wanted.processes()}
     leaving = tuple(
         LeavingStorage(one.name, one.host, one.address)
@@ -103,6 +109,26 @@ def paused(present: Topology, *, is_paused: bool) -> Topology:
     return read_learned(joined(parted(present.text)[0], layout))
 
 
+def with_moved_host(present: Topology, wanted: Topology) -> Layout:
+    """Return the layout of a stopped cluster whose only host gets the name and the address in the
+    file `wanted`. The processes keep their ports.
+
+    The version stays. The meta group learns the new addresses with the next change.
+    """
+    assert present.layout is not None
+    if present.layout.leaving:
+        # When the storage is empty, the meta group publishes its own copy with the old addresses.
+        raise UsageError(
+            f"The host cannot change while {present.layout.leaving[0].name} leaves the cluster.",
+            hint="Start with the old name and address, and wait until the storage has left.",
+        )
+    addresses = [
+        (one.name, f"tcp://{one.bus_host}:{present.process(one.name).bus_port}")
+        for one in wanted.processes()
+    ]
+    return replace(present.layout, addresses=tuple(sorted(addresses)))
+
+
 def _addresses(processes: Iterable[Process]) -> tuple[tuple[NodeName, str], ...]:
     return tuple(sorted((one.name, one.address) for one in processes))
 
@@ -134,6 +160,22 @@ def _check(present: Topology, wanted: Topology) -> None:
             f"the file has {count}.",
             hint=f"Add a storage to the file, or set replicas = {count}.",
         )
+
+
+def _check_hosts(present: Topology, wanted: Topology) -> None:
+    """Raise UsageError if the file moves a process by giving its host another name or address."""
+    changed_hosts = {host.name for host in present.hosts if host not in wanted.hosts}
+    known = {one.name: one for one in present.processes() if one.host in changed_hosts}
+    for process in wanted.processes():
+        old = known.get(process.name, process)
+        if (old.host, old.bus_host) != (process.host, process.bus_host):
+            raise UsageError(
+                f"{process.name} cannot move from {old.host} ({old.bus_host}) to {process.host}"
+                f" ({process.bus_host}) while the cluster runs.",
+                hint=MOVE_HOST_HINT
+                if len(present.hosts) == 1
+                else "Add a new host, and give its processes new names.",
+            )
 
 
 def _check_addresses(present: Topology, after: Topology) -> None:

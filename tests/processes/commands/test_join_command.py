@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 import subprocess
 import sys
@@ -10,9 +11,10 @@ from pathlib import Path
 
 import pytest
 from conftest import ClusterMaker
-from helpers.real.running_cluster import RunningCluster, wait_for, zmqim
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
-from tools.ports import free_ports
+from tools.ports import free_port, free_ports
+from zmqim.topology import load
 
 
 def host(number: int) -> str:
@@ -158,3 +160,29 @@ def test_hosts_join_with_a_token_and_bad_tokens_are_refused(
     code, error = refused(new, token)
     assert code == 7
     assert "No process of the cluster test answers at 127.0.0." in error
+
+
+@pytest.mark.timeout(300)
+def test_a_changed_cluster_on_one_machine_gets_a_second_host(new_cluster):
+    text = topology_text(extra=f"partitions = 4\nencrypt_bus = true\nbus_port = {free_port()}")
+    text = re.sub(r"address = .*\n", "", text)
+    first, second = new_cluster(text).up(), new_cluster(text, "host-3")
+    apply = ["apply", str(first.topology), "--yes", "--data", str(first.data)]
+    text = "replace_after = 60\n" + text
+    first.topology.write_text(text)
+    done(apply)
+    first.down()
+
+    text = re.sub(r"name = .*\n", r'\g<0>host = "host-2"\n', text) + host(2)
+    first.topology.write_text(text)
+    first.host = "host-2"
+    first.up()
+    assert load(first.data / "run" / "topology.toml").storages[0].bus_host == "127.0.0.2"
+
+    first.topology.write_text(text + host(3) + '[[storage]]\nname = "storage-2"\nhost = "host-3"\n')
+    done(apply)
+    started(second, done(["join", "--make-token", "host-3", "--data", str(first.data)]))
+    wait_for(lambda: "Serving" in second.output(), 60, second.output)
+    done(apply)  # Waits for the moves.
+    made = done(["backup", "create", str(second.folder / "backup"), "--data", str(second.data)])
+    assert "has 2 of 4 partitions" in made

@@ -8,8 +8,10 @@ import pytest
 
 from zmqim.cli import main
 from zmqim.commands.up import has_changed, present_topology
+from zmqim.errors import UsageError
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.folders import DataFolder
+from zmqim.ring.document import birth_hash_of, ring_of
 from zmqim.topology import Topology, read_learned
 
 PROCESSES = """
@@ -31,6 +33,8 @@ TWO_HOSTS = (
     'cluster = "grows"\napi_key_file = "key"\n[[host]]\nname = "a"\naddress = "10.0.0.1"\n'
     '[[host]]\nname = "b"\naddress = "10.0.0.2"\n' + PROCESSES.format(host='host = "a"')
 )
+NAMED_HOST = ONE_HOST + '[[host]]\nname = "a"\naddress = "10.0.0.1"\n'
+MORE_STORAGES = '[[storage]]\nname = "storage-2"\n[[storage]]\nname = "storage-3"\n'
 
 
 def changed(text: str, days: int = 365) -> Topology:
@@ -74,6 +78,54 @@ def test_a_new_file_changes_settings_of_a_stopped_cluster_with_one_host(tmp_path
     after = started(tmp_path, changed(ONE_HOST), ONE_HOST.replace("days = 90", "days = 7"))
     assert after.version == 2
     assert "days = 7\n" in after.text
+
+
+@pytest.mark.parametrize("old", [ONE_HOST, NAMED_HOST.replace("10.0.0.1", "10.0.0.9")])
+def test_the_only_host_gets_another_name_or_address_and_keeps_its_ports(tmp_path, old):
+    def grown(text):
+        return text.replace("[[router]]", MORE_STORAGES + "[[router]]")
+
+    last = next_topology(read_learned(old), grown(old))
+    after = started(tmp_path, last, grown(NAMED_HOST))
+    assert [(one.host, one.address) for one in after.processes()] == [
+        ("a", f"tcp://10.0.0.1:{one.bus_port}") for one in last.processes()
+    ]
+    assert ring_of(after) == ring_of(last)
+    assert started(tmp_path, after, grown(NAMED_HOST)) == after
+
+
+@pytest.mark.parametrize("replicas", [1, 2, 3])
+def test_the_name_of_the_only_host_does_not_change_the_first_placement(replicas):
+    texts = [f"replicas = {replicas}\n{text}{MORE_STORAGES}" for text in (ONE_HOST, NAMED_HOST)]
+    assert len({birth_hash_of(read_learned(text)) for text in texts}) == 1
+
+
+def test_the_host_cannot_change_while_a_storage_leaves(tmp_path):
+    last = next_topology(read_learned(ONE_HOST + MORE_STORAGES), ONE_HOST)
+    with pytest.raises(UsageError, match="while storage-2 leaves"):
+        started(tmp_path, last, NAMED_HOST)
+
+
+def test_up_names_the_steps_if_the_file_changes_more_than_the_host(tmp_path, capsys):
+    started(tmp_path, changed(ONE_HOST), ONE_HOST)
+    file = tmp_path / "new.toml"
+    file.write_text(NAMED_HOST + MORE_STORAGES)
+    assert main(["up", str(file), "--host", "a", "--data", str(tmp_path)]) == 2
+    assert "From one machine to two" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "hint"),
+    [
+        (ONE_HOST, NAMED_HOST, "zmqim down"),
+        (NAMED_HOST, NAMED_HOST.replace("10.0.0.1", "10.0.0.9"), "zmqim down"),
+        (TWO_HOSTS, TWO_HOSTS.replace("10.0.0.1", "10.0.0.9"), "new host"),
+    ],
+)
+def test_apply_refuses_to_move_a_host_and_says_what_to_do(old, new, hint):
+    with pytest.raises(UsageError, match="cannot move") as refusal:
+        next_topology(read_learned(old), new)
+    assert hint in refusal.value.hint
 
 
 def test_up_refuses_a_recovery_that_was_killed_while_up_waited_for_the_lock(

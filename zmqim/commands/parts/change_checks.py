@@ -9,6 +9,7 @@ from zmqim.commands.parts.start_checks import check_hook_secrets, hooks_of
 from zmqim.errors import DeadlinePassed, UsageError
 from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.gateway.webhooks.secret import SecretPlace
+from zmqim.meta.next_layout import MOVE_HOST_HINT
 from zmqim.node.bus_keys import BUS_KEY_VARIABLE
 from zmqim.node.cluster import Running
 from zmqim.node.folders import read_api_key
@@ -108,7 +109,7 @@ def check_hosts(running: Running, present: Topology, wanted: Topology) -> None:
             "This cluster was started without --host, so no other host can join it.",
             hint=f"Run `zmqim down`, and `zmqim up` with --host {first.name}. Then run this again."
             if first in wanted.hosts
-            else "Restore a backup into a topology with several hosts.",
+            else MOVE_HOST_HINT,
         )
     if len(present.hosts) == 1 and has_pods(wanted):
         _check_keys_of_pod(running, wanted)
