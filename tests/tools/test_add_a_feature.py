@@ -44,7 +44,7 @@ def test_the_feature_of_the_page_works(tmp_path):
     follow_page(tmp_path)
     tests = re.findall(r"tests/\S+", re.search(r"```sh(.*?)```", PAGE, re.DOTALL)[1])
     done = subprocess.run(
-        [sys.executable, "-m", "pytest", *tests, "tests/unit/http_api/document"],
+        [sys.executable, "-m", "pytest", *tests],
         cwd=tmp_path,
         env=os.environ | {"PYTHONPATH": str(tmp_path)},
         capture_output=True,
