@@ -84,6 +84,7 @@ from zmqim.topology import (
     shipped,
     without_layout,
 )
+from zmqim.topology.parser import HOSTS_DEFAULT
 from zmqim.version import build_text, version_text
 
 QUICKSTART = "quickstart.toml"
@@ -225,6 +226,8 @@ def present_topology(wanted: Topology, data: DataFolder) -> Topology:
     if is_old or not _is_described(last, wanted):
         return last
     has_moved = len(wanted.hosts) == 1 and wanted.hosts != last.hosts
+    if has_moved and wanted.hosts == HOSTS_DEFAULT:
+        return last  # The file is from the time before the host got its name.
     layout = with_moved_host(last, wanted) if has_moved else last.layout
     return read(joined(wanted.text, layout), data.topology)
 

@@ -44,6 +44,7 @@ from zmqim.topology.values import (
 SHIPPED_SCHEMES = frozenset({"wkproto", "ws", "http", webhook_settings.SCHEME})
 API_KEY_VARIABLE = "ZMQIM_API_KEY"
 BUS_PORT_DEFAULT = 5600
+HOSTS_DEFAULT = (Host("localhost", "127.0.0.1"),)
 WEIGHT_MAX = 1_000
 DATA_FOLDER_DEFAULT = "zmqim-data"
 
@@ -158,7 +159,7 @@ def _hosts(root: Table) -> tuple[Host, ...]:
         if host.name and host.name in [other.name for other in hosts]:
             table.fault("name", f"another host is named {host.name!r}")
         hosts.append(host)
-    return tuple(hosts) or (Host("localhost", "127.0.0.1"),)
+    return tuple(hosts) or HOSTS_DEFAULT
 
 
 def _layout(root: Table) -> Layout | None:

@@ -100,6 +100,11 @@ def test_the_name_of_the_only_host_does_not_change_the_first_placement(replicas)
     assert len({birth_hash_of(read_learned(text)) for text in texts}) == 1
 
 
+def test_a_file_without_hosts_does_not_move_a_named_host_back(tmp_path):
+    last = changed(NAMED_HOST)
+    assert started(tmp_path, last, ONE_HOST) == last
+
+
 def test_the_host_cannot_change_while_a_storage_leaves(tmp_path):
     last = next_topology(read_learned(ONE_HOST + MORE_STORAGES), ONE_HOST)
     with pytest.raises(UsageError, match="while storage-2 leaves"):
