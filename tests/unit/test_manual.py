@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from functools import cache
 from pathlib import Path
 
@@ -62,6 +63,12 @@ def test_each_link_leads_to_a_file_and_its_heading():
     links = [(page, link) for page in PAGES for link in links_of(page)]
     assert links
     assert [(page.name, link) for page, link in links if not exists(*link)] == []
+
+
+def test_no_page_has_a_paragraph_twice():
+    for page in PAGES:
+        counts = Counter(" ".join(one.split()) for one in prose_of(page).split("\n\n"))
+        assert [one for one, count in counts.items() if count > 1 and len(one) > 100] == [], page
 
 
 def test_the_index_lists_each_page():
