@@ -186,6 +186,7 @@ def test_the_refusal_of_another_packing_names_the_packing(rig: HttpRig) -> None:
 
 @pytest.mark.parametrize("path", [name[4:] for name in EXAMPLES if name.startswith("GET ")])
 def test_head_works_wherever_get_does(rig: HttpRig, path: str) -> None:
+    rig.done("/channel", EXAMPLES["POST /channel"].request)
     query = cast(Any, EXAMPLES[f"GET {path}"].request)
     headers = {"token": KEY}
     got = rig.client.get(path, params=query, headers=headers)
