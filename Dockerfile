@@ -25,7 +25,6 @@ RUN apt-get update -qq \
  && useradd --uid 10001 --home-dir /srv --no-create-home zmqim \
  && install -d -o zmqim -g zmqim -m 0700 /srv/zmqim-data
 COPY --from=build /opt/zmqim /opt/zmqim
-ENV PATH=/opt/zmqim/bin:/usr/local/bin:/usr/bin:/bin
 
 # Like WuKongIM's image, this one runs as root in /home, so that relative paths mean the same. Health
 # checks of compose files call wget. The link lets `zmqim status` find the data without --data.
@@ -35,7 +34,7 @@ RUN apt-get update -qq \
  && rm -rf /var/lib/apt/lists/* \
  && mkdir /root/wukongim \
  && ln -s /root/wukongim/zmqim-data /home/zmqim-data
-ENV HOME=/root
+ENV HOME=/root PATH=/opt/zmqim/bin:/usr/local/bin:/usr/bin:/bin
 WORKDIR /home
 VOLUME /root/wukongim
 EXPOSE 5001 5100 5200 5300
@@ -44,6 +43,7 @@ CMD []
 
 # The last stage is the default target.
 FROM installed
+ENV PATH=/opt/zmqim/bin:/usr/local/bin:/usr/bin:/bin
 WORKDIR /srv
 USER 10001:10001
 VOLUME /srv/zmqim-data
