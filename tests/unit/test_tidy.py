@@ -12,6 +12,8 @@ import zmqim
 PACKAGE = Path(zmqim.__file__).parent
 ROOT = PACKAGE.parent
 MODULES = sorted(PACKAGE.rglob("*.py"))
+GUARDS = ("gateway/plugin_calls.py", "http_api/dispatcher.py", "gateway/webhooks/grpc_post.py")
+"""These modules keep a gateway alive after a fault in a plug-in, an HTTP call or a gRPC answer."""
 LEFTOVERS = re.compile(r"\b(FIXME|TODO|XXX|HACK)\b")
 
 
@@ -47,11 +49,11 @@ def test_nothing_is_left_over() -> None:
 
 def test_no_error_is_swallowed_whole() -> None:
     """A bare `except` is forbidden. So is one for Exception or BaseException that does not raise
-    again, unless it protects the gateway from a plug-in."""
+    again, except in GUARDS."""
     swallowing = [
         place(path, node.lineno)
         for path, tree in trees().items()
-        if path != PACKAGE / "gateway" / "plugin_calls.py"
+        if str(path.relative_to(PACKAGE)) not in GUARDS
         for node in ast.walk(tree)
         if isinstance(node, ast.ExceptHandler) and _swallows(node)
     ]

@@ -57,14 +57,14 @@ class _Hasty(Partition):
         return changed(super().read_followed(journal, query), upto=self.raft.applied)
 
 
-def _violations(kind: type[Partition]) -> tuple[str, ...]:
+def _violations(kind: type[Partition], seed: int = 0) -> tuple[str, ...]:
     class Storage(StorageCore):
         def __init__(self, *arguments: Any, **more: Any) -> None:
             super().__init__(*arguments, **more)
             for replica in self.partitions.values():
                 replica.__class__ = kind
 
-    return run(0, Cores(storage=Storage), _calm_plan()).violations
+    return run(seed, Cores(storage=Storage), _calm_plan()).violations
 
 
 def test_a_webhook_misses_nothing_while_an_operator_seals() -> None:
@@ -75,4 +75,6 @@ def test_a_webhook_misses_nothing_while_an_operator_seals() -> None:
     ("kind", "words"), [(_Inconsiderate, "without a reason"), (_Hasty, "neither it nor a gap")]
 )
 def test_a_message_that_the_webhook_misses_is_noticed(kind: type[Partition], words: str) -> None:
-    assert any(one.startswith("I-26") and words in one for one in _violations(kind))
+    # The mistake shows only in a run in which the webhook is behind at the right moment.
+    found = (one for seed in range(6) for one in _violations(kind, seed))
+    assert any(one.startswith("I-26") and words in one for one in found)
