@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import pytest
+from helpers.repository import TESTS
 from msgspec.structs import replace
 
 from zmqim.bus.messages import Load, Role
 from zmqim.ids import NodeName
-from zmqim.layout import CHAT_LEVEL, FEATURE_LEVEL, LARGE_LEVEL
+from zmqim.layout import CHAT_LEVEL, FEATURE_LEVEL, LARGE_LEVEL, LAYOUT_LEVEL, Layout, level_of
 from zmqim.limits import HEAR_ALL_MAX
 from zmqim.meta.next_layout import next_topology
 from zmqim.sim.cluster.disk import Disk
@@ -68,3 +69,25 @@ def test_a_topology_is_applied_only_if_every_process_can_read_it(text, needed, i
     world.run_until(world.now + 500 * MS)
     assert storage.core.registry.feature_level == needed
     assert storage.endpoint.topology.version == 2
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("[data]", "check_tokens = true\n[data]"),
+        ("[data]", '[datasource]\nurl = "http://app:80"\n[data]'),
+        ("[limits]", "[limits]\na_later_limit = 1"),
+        ("listeners =", "route = {}\nlisteners ="),
+        ("bench = true", 'cors_origins = ["*"]'),
+        ('secret_file = "secret"', "signed = false"),
+        ("msg.notify", "a.later.event"),
+        (":8000/a", "/a"),
+        (":8000/a", ":8000/a?key=1"),
+        ("127.0.0.1:8000/a", "user:password@127.0.0.1:8000/a"),
+    ],
+)
+def test_everything_that_0_2_cannot_read_needs_the_next_level(old, new) -> None:
+    every_key = (TESTS / "data" / "surface" / "0.2.toml").read_text()
+    layout = Layout(2, b"", (), (), (), ())
+    assert level_of(layout, every_key) == LAYOUT_LEVEL
+    assert level_of(layout, every_key.replace(old, new)) == CHAT_LEVEL
