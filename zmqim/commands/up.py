@@ -69,7 +69,7 @@ from zmqim.ring.document import birth_hash_of, key_digests
 from zmqim.ring.guarantee import guarantee, warnings
 from zmqim.store.folder.disk import free_reserve
 from zmqim.store.folder.identity import read_birth
-from zmqim.system.process_limits import raise_soft_limits, shortages, too_few_files
+from zmqim.system.process_limits import files_warning, raise_soft_limits, shortages
 from zmqim.system.resolver import RESOLVER
 from zmqim.telemetry.logs import file_logger
 from zmqim.topology import (
@@ -337,7 +337,7 @@ class Terminal:
         processes = self._topology.processes(self._host)
         found = shortages(len(processes))
         if any(process.role is Role.GATEWAY for process in processes):
-            found.append(too_few_files(self._topology.limits.sessions_max))
+            found.append(files_warning(self._topology.limits.sessions_max))
         return [sentence for sentence in found if sentence]
 
     def say(self, line: str) -> None:

@@ -60,7 +60,7 @@ from zmqim.gateway.webhooks.datasource import follow_datasource
 from zmqim.ids import Milliseconds, WallMilliseconds
 from zmqim.process import ProcessContext
 from zmqim.ring.document import ring_of
-from zmqim.system.process_limits import file_shares, raise_soft_limits, too_few_files
+from zmqim.system.process_limits import file_shares, files_warning, raise_soft_limits, too_few_files
 from zmqim.telemetry.durations import percentile_ms
 from zmqim.telemetry.memory import resident_bytes
 from zmqim.topology.values import Gateway
@@ -455,7 +455,7 @@ class Shell:
         self._turned_away.look(now, self._core.counters.by_name)
         problems += self._turned_away.recent(now, PROBLEMS)
         notes = self._turned_away.recent(now, NOTES)
-        few_files = too_few_files(self.context.topology.limits.sessions_max)
+        few_files = files_warning(self.context.topology.limits.sessions_max, len(self._connections))
         return {
             **self._endpoint.seen(),
             "problems": problems,

@@ -22,6 +22,8 @@ FILES_MAX: Final = 1_048_576
 table of open files larger."""
 OWN_FILES: Final = 128
 """Open files of a gateway for its logs, sockets and webhook connections."""
+FEW_CLIENTS: Final = 1_000
+"""A gateway with files for fewer clients warns even before a client connects."""
 FILES_A_LINK: Final = 4
 THREADS_A_PROCESS: Final = 8
 FILE_BYTES_MIN: Final = 512 * MB
@@ -91,6 +93,14 @@ def too_few_files(sessions_max: int) -> str:
         f"process may open {files:,} files. For more, start zmqim after `ulimit -n {needed}` "
         f"(systemd: LimitNOFILE={needed}), or lower sessions_max in [limits] of the topology"
     )
+
+
+def files_warning(sessions_max: int, connected: int = 0) -> str:
+    """Return the sentence of `too_few_files` if the limit is near: it is very low, or the
+    `connected` clients take half of it. Otherwise return an empty string."""
+    clients = file_shares(sessions_max).clients
+    is_near = clients < FEW_CLIENTS or 2 * connected >= clients
+    return too_few_files(sessions_max) if is_near else ""
 
 
 def shortages(processes: int) -> list[str]:

@@ -15,6 +15,7 @@ from zmqim.system.process_limits import (
     FileShares,
     file_shares,
     files_for,
+    files_warning,
 )
 
 ASK = (
@@ -56,3 +57,12 @@ def test_a_hard_limit_that_is_too_low_is_named(limit: str, says: str) -> None:
     )
     assert says in done.stdout
     assert bool(done.stdout.strip()) == bool(says)
+
+
+@pytest.mark.parametrize(
+    ("files", "connected", "warns"),
+    [(1_024, 0, True), (20_000, 8_000, False), (20_000, 8_200, True), (60_000, 49_000, False)],
+)
+def test_only_a_near_limit_of_open_files_is_a_warning(monkeypatch, files, connected, warns):
+    monkeypatch.setattr("resource.getrlimit", lambda _: (files, files))
+    assert ("ulimit -n" in files_warning(SESSIONS_MAX, connected)) is warns
