@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.cluster.load_history import LoadHistory
 from zmqim.http_api.cluster.sealed import WithSealedCalls
 from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.dispatcher import Dispatcher
@@ -23,6 +24,7 @@ def make_app(
     needs_key: bool = True,
     has_pages: bool = True,
     wukongim_key: bytes | None = b"",
+    load_history: LoadHistory | None = None,
 ) -> Application:
     """Return the application for one HTTP listener of a gateway.
 
@@ -37,6 +39,7 @@ def make_app(
         "directory": directory,
         "json_cache": JsonCache(),
         "stream_senders": StreamSenders(),
+        "load_history": load_history or LoadHistory(),
         "port": port,
     }
     calls = Dispatcher(

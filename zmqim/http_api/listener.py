@@ -18,6 +18,7 @@ from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
 from zmqim.gateway.webhooks.secret import secret_of
 from zmqim.http_api.app import make_app
 from zmqim.http_api.calls.cors import WithCors
+from zmqim.http_api.cluster.load_history import LoadHistory
 from zmqim.http_api.page_files import page_files
 from zmqim.http_api.wire.connection import HTTP_PAUSE_MS_MAX, Connections, HttpConnection
 from zmqim.system.process_limits import file_shares
@@ -49,12 +50,15 @@ class HttpListener:
         self._port = port
         self._settings = settings
         self._bound = ""
+        self._load_history = LoadHistory()
+        self._recorder: asyncio.Task[None] | None = None
         self._entrance: Entrance | None = None
         app = make_app(
             port,
             bench_is_on=bool(settings.get("bench")),
             needs_key=settings.get("key") != "no",
             has_pages=settings.get("pages") != "no",
+            load_history=self._load_history,
             wukongim_key=_wukongim_key(settings),
         )
         if origins := origins_of(settings):
@@ -82,6 +86,7 @@ class HttpListener:
         host, number = bound[0].getsockname()[:2]
         self._bound = f"{host}:{number}"
         await self._entrance.open(bound, self._connections.places)
+        self._recorder = asyncio.create_task(self._load_history.record(self._port.processes))
 
     async def _serve_on(self, listening: BoundedSocket, **tls: Any) -> Server:
         if tls:  # This time begins when the client may still have to read a large answer.
@@ -102,6 +107,8 @@ class HttpListener:
     async def close(self) -> None:
         """Wait a few seconds until open requests have their answers."""
         self.stop_accepting()
+        if self._recorder is not None:
+            self._recorder.cancel()
         await self._wait_for_answers(LAST_SECONDS)
         self._connections.cancel_calls()
         await self._wait_for_answers(ABORT_SECONDS)

@@ -30,6 +30,7 @@ MODULES: Final = (
     "cluster.metrics",
     "cluster.connections",
     "cluster.trace",
+    "cluster.listings",
     "cluster.details",
     "cluster.dead_letters",
     "server.bench",

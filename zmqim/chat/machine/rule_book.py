@@ -9,6 +9,7 @@ from zmqim.chat.features.commands import apply as commands
 from zmqim.chat.features.conversations import apply as conversations
 from zmqim.chat.features.deletions import apply as deletions
 from zmqim.chat.features.followers import apply as followers
+from zmqim.chat.features.listings import apply as listings
 from zmqim.chat.features.members import apply as members
 from zmqim.chat.features.messages import apply as messages
 from zmqim.chat.features.partition import apply as partition
@@ -23,6 +24,7 @@ ALL_RULES: Final[list[Rules]] = [
     members.RULES,
     users.RULES,
     send_bans.RULES,
+    listings.RULES,
     conversations.RULES,
     commands.RULES,
     messages.RULES,

@@ -10,6 +10,7 @@ from zmqim.chat.features.commands import model as commands
 from zmqim.chat.features.conversations import model as conversations
 from zmqim.chat.features.deletions import model as deletions
 from zmqim.chat.features.followers import model as followers
+from zmqim.chat.features.listings import model as listings
 from zmqim.chat.features.members import model as members
 from zmqim.chat.features.messages import model as messages
 from zmqim.chat.features.partition import model as partition
@@ -24,6 +25,7 @@ FEATURES: Final = (
     members.FEATURE,
     users.FEATURE,
     send_bans.FEATURE,
+    listings.FEATURE,
     conversations.FEATURE,
     commands.FEATURE,
     messages.FEATURE,

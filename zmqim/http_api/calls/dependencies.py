@@ -6,6 +6,7 @@ from __future__ import annotations
 from typing import Annotated, Final
 
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.cluster.load_history import LoadHistory
 from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.messages.streams.senders import StreamSenders
 from zmqim.http_api.partitions.json_cache import JsonCache
@@ -28,6 +29,8 @@ GivenJsonCache = Annotated[JsonCache, Given]
 """Keeps the JSON of messages and conversations."""
 GivenStreamSenders = Annotated[StreamSenders, Given]
 """Knows the senders of messages with a stream."""
+GivenLoadHistory = Annotated[LoadHistory, Given]
+"""Has the load of the last hour."""
 GivenPort = Annotated[GatewayPort, Given]
 """The gateway."""
 GivenOrigin = Annotated[Origin, Given]

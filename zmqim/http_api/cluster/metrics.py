@@ -1,12 +1,13 @@
-"""The call that shows the load of the whole cluster, for the console and for scripts."""
+"""The calls that show the load of the whole cluster, for the console and for scripts."""
 
 from __future__ import annotations
 
 from time import time_ns
 
 from zmqim.bus.effects import ProcessSeen
-from zmqim.http_api.calls.dependencies import GivenPort
+from zmqim.http_api.calls.dependencies import GivenLoadHistory, GivenPort
 from zmqim.http_api.calls.route import get
+from zmqim.http_api.cluster.load_history import LoadPoint
 from zmqim.http_api.cluster.shapes import ClusterMetrics, ProcessMetrics
 from zmqim.http_api.document.example import Example
 from zmqim.http_api.scopes import Scope
@@ -55,6 +56,31 @@ async def cluster_metrics(port: GivenPort) -> ClusterMetrics:
     processes, only the routers and this gateway have a load, and the others have zeros."""
     now_ms = time_ns() // 1_000_000
     return ClusterMetrics(now_ms, [_metrics_of(one) for one in port.processes()])
+
+
+@get(
+    "/cluster/metrics/history",
+    scope=Scope.READ,
+    tag="cluster",
+    is_local=True,
+    example=Example(
+        None,
+        [
+            {
+                "time_ms": 1767225600000,
+                "sends": 120.4,
+                "pushes": 240.8,
+                "latency_p99_ms": 9.1,
+                "sync_p99_ms": 2.2,
+            }
+        ],
+        "The points, oldest first.",
+    ),
+)
+async def metrics_history(load_history: GivenLoadHistory) -> list[LoadPoint]:
+    """Read the load of the last hour. This gateway adds a point every 5 seconds, and forgets all
+    points when it stops."""
+    return list(load_history.points)
 
 
 def _metrics_of(one: ProcessSeen) -> ProcessMetrics:

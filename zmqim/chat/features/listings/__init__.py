@@ -1,0 +1,1 @@
+"""Lists of all users and all channels, for operators."""

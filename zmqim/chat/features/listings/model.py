@@ -1,0 +1,60 @@
+"""Queries that list the users or the channels of a partition."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.encoding import Query, Result, Value
+from zmqim.chat.schema.checks import no_check
+from zmqim.chat.schema.feature import Feature, QueryKind
+
+LISTING_ROWS_MAX: Final = 256
+"""Maximum number of rows that one query reads. When reached: the answer has `read_upto`."""
+
+
+class UsersQuery(Query, tag=70, frozen=True):
+    """Read `rows` rows after the key `after`, of users whose uids begin with `prefix`. Answer:
+    `Listing`."""
+
+    after: bytes
+    rows: int
+    prefix: str = ""
+
+
+class ChannelsQuery(Query, tag=71, frozen=True):
+    """Read `rows` heads after the key `after`, and keep the channels of this type. Type 0 stands
+    for all types. Answer: `Listing`."""
+
+    after: bytes
+    rows: int
+    channel_type: int = 0
+
+
+class Listed(Value, frozen=True):
+    """A user or a channel. `key` is the uid or the `chan16`. A user has no further fields after
+    the bans."""
+
+    key: bytes
+    name: str
+    ban: bool
+    send_ban: bool
+    channel_type: int = 0
+    disband: bool = False
+    members: int = 0
+    last_sequence: int = 0
+
+
+class Listing(Result, tag=70, frozen=True):
+    """Users or channels in the order of their keys. `read_upto` is the last key that the query
+    read, or empty if no row follows."""
+
+    rows: list[Listed]
+    read_upto: bytes
+
+
+FEATURE: Final = Feature(
+    rows=[],
+    operations=[],
+    queries=[QueryKind(UsersQuery, no_check), QueryKind(ChannelsQuery, no_check)],
+    results=[Listing],
+)

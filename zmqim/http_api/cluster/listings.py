@@ -1,0 +1,164 @@
+"""The calls that list all users and all channels in pages.
+
+Each partition reads a few rows after the cursor, and the gateway merges them by key. So the cost of
+a page does not grow with the number of users and channels.
+"""
+
+from __future__ import annotations
+
+from typing import Annotated, Final
+
+from msgspec import Meta, Struct
+
+from zmqim.chat.encoding import Query
+from zmqim.chat.features.listings.model import ChannelsQuery, Listed, Listing, UsersQuery
+from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.route import get
+from zmqim.http_api.calls.shapes import OptionalText, about
+from zmqim.http_api.document.example import TEAM, Example
+from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.scopes import Scope
+
+FILTERED_ROWS: Final = 2_048
+"""Number of heads that all partitions together read to find the channels of one type."""
+SPARE_ROWS: Final = 4
+"""Rows that a partition reads beyond its share, because keys are not spread evenly."""
+
+Cursor = Annotated[
+    str,
+    Meta(
+        max_length=8_800,
+        pattern="^([0-9a-f]{2})*$",
+        description="`next_cursor` of the page before. Leave it out for the first page.",
+    ),
+]
+NextCursor = Annotated[
+    str, about("`cursor` of the next page, or empty at the end. A short page need not be the last.")
+]
+PageSize = Annotated[int, Meta(ge=1, le=200, description="Maximum number of rows in the page.")]
+Prefix = Annotated[OptionalText, about("Only uids that begin with this text.")]
+TypeFilter = Annotated[int, Meta(ge=0, le=255, description="Only this type. 0 means all types.")]
+
+
+class ListedUser(Struct):
+    """A user with the bans."""
+
+    uid: str
+    ban: int
+    send_ban: int
+
+
+class UserList(Struct):
+    """A page of all users."""
+
+    users: Annotated[list[ListedUser], about("The users, in the byte order of their uids.")]
+    next_cursor: NextCursor
+
+
+class ListedChannel(Struct):
+    """A channel with its flags and counters."""
+
+    channel_id: str
+    channel_type: int
+    ban: int
+    send_ban: int
+    disband: int
+    members_total: Annotated[int, about("Number of members. A person channel has none.")]
+    last_message_seq: Annotated[int, about("Sequence of the newest message.")]
+
+
+class ChannelList(Struct):
+    """A page of all channels."""
+
+    channels: Annotated[list[ListedChannel], about("The channels, in a fixed but random order.")]
+    next_cursor: NextCursor
+
+
+@get(
+    "/cluster/users",
+    scope=Scope.READ,
+    tag="cluster",
+    example=Example(
+        {"prefix": "demo-", "limit": 50},
+        {"users": [{"uid": "demo-alice", "ban": 0, "send_ban": 0}], "next_cursor": ""},
+        "A page of users.",
+    ),
+)
+async def list_users(
+    partitions: GivenPartitions, prefix: Prefix = "", cursor: Cursor = "", limit: PageSize = 50
+) -> UserList:
+    """List users. The list has each user who ever got a login token or a ban, and was not
+    erased."""
+    query = UsersQuery(bytes.fromhex(cursor), _share(partitions, 2 * limit), prefix)
+    rows, next_cursor = await _page(partitions, query, limit)
+    users = [ListedUser(row.name, int(row.ban), int(row.send_ban)) for row in rows]
+    return UserList(users, next_cursor)
+
+
+_FLAGS: Final = {"ban": 0, "send_ban": 0, "disband": 0}
+
+
+@get(
+    "/cluster/channels",
+    scope=Scope.READ,
+    tag="cluster",
+    example=Example(
+        {"channel_type": 2, "limit": 50},
+        {
+            "channels": [{**TEAM, **_FLAGS, "members_total": 2, "last_message_seq": 1}],
+            "next_cursor": "",
+        },
+        "A page of channels.",
+    ),
+)
+async def list_channels(
+    partitions: GivenPartitions,
+    channel_type: TypeFilter = 0,
+    cursor: Cursor = "",
+    limit: PageSize = 50,
+) -> ChannelList:
+    """List channels. If few channels have the wanted type, a page can be short or empty although
+    further pages follow."""
+    share = _share(partitions, FILTERED_ROWS if channel_type else 4 * limit)
+    query = ChannelsQuery(bytes.fromhex(cursor), share, channel_type)
+    rows, next_cursor = await _page(partitions, query, limit)
+    return ChannelList([_channel_of(row) for row in rows], next_cursor)
+
+
+def _channel_of(row: Listed) -> ListedChannel:
+    flags = int(row.ban), int(row.send_ban), int(row.disband)
+    return ListedChannel(row.name, row.channel_type, *flags, row.members, row.last_sequence)
+
+
+def _share(partitions: PartitionCalls, rows: int) -> int:
+    return rows // partitions.port.context.topology.partitions + SPARE_ROWS
+
+
+async def _page(partitions: PartitionCalls, query: Query, limit: int) -> tuple[list[Listed], str]:
+    """Return the rows of a page, and the next cursor. Raise `Problem` if a partition is missing."""
+    keys = keys_of_partitions(partitions.port.context.topology.partitions).values()
+    listings = []
+    for answer in await partitions.read_each([(key, query) for key in keys], Listing):
+        if isinstance(answer, Problem):
+            raise _explained(answer)
+        listings.append(answer)
+    # Above this key, a partition has rows that it has not read yet.
+    end = min((one.read_upto for one in listings if one.read_upto), default=b"")
+    rows = [row for one in listings for row in one.rows if not end or row.key <= end]
+    rows.sort(key=lambda row: row.key)
+    if len(rows) > limit:
+        end = rows[limit - 1].key
+    return rows[:limit], end.hex()
+
+
+def _explained(problem: Problem) -> Problem:
+    if "not a query" not in problem.msg:
+        return problem
+    return Problem(
+        503,
+        "unavailable",
+        "a storage still runs zmqim 0.2, which cannot list users or channels",
+        hint="finish the upgrade; until then, look them up by name",
+    )
