@@ -5,15 +5,15 @@ Usage:
                     [--cors ORIGIN]... [--bus-port PORT]
   zmqim wukongim topology [--config FILE]... [--data DIR] [--ignore NAME]...
                     [--cors ORIGIN]... [--bus-port PORT]
-  zmqim wukongim import FOLDER... --topology FILE --data DIR [--force] [--json]
+  zmqim wukongim import FOLDER... --topology FILE --data DIR [--ignore NAME]... [--force] [--json]
   zmqim wukongim import FOLDER... --topology FILE --dry-run [--notes FILE] [--data DIR]
-                    [--force] [--json]
+                    [--ignore NAME]... [--force] [--json]
 
 Options:
   --config FILE    WuKongIM's settings. Without it: ~/wukongim/wk.yaml, if this file exists.
   --data DIR       The data folder of zmqim. `up` uses zmqim-data in WuKongIM's rootDir without it.
   --no-import      Start without WuKongIM's data.
-  --ignore NAME    Go on without this setting or plug-in, although it may restrict access.
+  --ignore NAME    Go on despite this setting, plug-in or finding. Users may get more access.
   --cors ORIGIN    Let the pages of this origin call the HTTP API: https://chat.example.com
   --bus-port PORT  The first port of zmqim's bus, which takes six for each node. Without it: 5600.
   --topology FILE  The new cluster. It may have any shape.
@@ -99,7 +99,7 @@ def _prepare(arguments: Mapping[str, Any]) -> Path:
         os.close(data.lock())  # This raises AlreadyRunning, or waits for the rest of a killed run.
     _check_no_own_topology(topology, data)
     if not arguments["--no-import"]:
-        import_once(node, file, topology, data)
+        import_once(node, file, topology, data, arguments["--ignore"])
     try:
         data.path.mkdir(parents=True, exist_ok=True)
     except OSError as error:

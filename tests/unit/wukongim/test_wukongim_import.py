@@ -144,7 +144,7 @@ def test_conversations_and_commands_keep_their_positions(imported):
     state, notes = imported(node)
     rows = [state.conversations.get(uid, 2, "team") for uid in ("bob", "ada", "eve")]
     positions = [(one.read, one.deleted, one.read_commands) for one in rows]
-    assert positions == [(2, 1, 1), (4, 0, 2), (0, 4, 2)]
+    assert positions == [(2, 1, 1), (4, 0, 2), (4, 4, 2)]
     assert [one.red_count for one in history(state)] == [1, 2, 3, 3]
     assert len(history(state, command=True)) == 2
     assert sorted(notes) == ["no_member", "position", "superseded"]
@@ -244,6 +244,26 @@ def test_a_dry_run_reports_the_same_and_nothing_writes_to_the_source(tmp_path):
     with pytest.raises(UsageError, match="is not empty"):
         run([old], tmp_path / "new")
     assert files_of(old) == before
+
+
+@pytest.mark.parametrize(
+    ("finding", "fill"),
+    [
+        ("topic_members", lambda node: node.channel("club@staff", 5)),
+        ("topic_members", lambda node: node.message("club@staff", 5, 1)),
+        ("lost_rules", lambda node: node.members("team", 2, "a@example.org", table=ALLOWED)),
+        ("lost_rules", lambda node: node.members("never-named", 1, "eve", table=DENIED)),
+    ],
+)
+def test_more_access_needs_consent(tmp_path, finding, fill):
+    node = team()
+    fill(node)
+    nodes, data = [find_node(node.write(tmp_path / "old"))], DataFolder(tmp_path / "new")
+    assert dry_run(nodes, TOPOLOGY, None, print).missing_consent([]) == f"--ignore {finding}"
+    with pytest.raises(UsageError, match="more access"):
+        import_cluster(nodes, TOPOLOGY, data, print, ["something_else"])
+    assert not data.path.exists()
+    assert import_cluster(nodes, TOPOLOGY, data, print, [finding]).counts["members"] == 3
 
 
 def test_each_node_is_needed_once(tmp_path):

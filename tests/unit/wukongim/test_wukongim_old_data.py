@@ -21,8 +21,8 @@ class Place:
         self.data = DataFolder(self.root / "zmqim-data")
         self.storage = self.data.path / "storage-1"
 
-    def start(self):
-        import_once(self.node, None, load(shipped("quickstart.toml")), self.data)
+    def start(self, *ignored):
+        import_once(self.node, None, load(shipped("quickstart.toml")), self.data, ignored)
 
 
 @pytest.fixture
@@ -56,6 +56,17 @@ def test_data_that_appears_after_an_empty_start_is_noticed(place):
     NodeFolder().write(place.root)
     with pytest.raises(UsageError, match="is new"):
         place.start()
+
+
+def test_a_start_opens_a_topic_to_its_community_only_if_told_to(place):
+    node = NodeFolder()
+    node.channel("club@staff", 5)
+    node.members("club@staff", 5, "ada")
+    node.write(place.root)
+    with pytest.raises(UsageError, match="club@staff"):
+        place.start()
+    place.start("topic_members")
+    assert place.storage.exists()
 
 
 def test_one_node_of_a_cluster_is_not_imported(place):

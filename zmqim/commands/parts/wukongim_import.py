@@ -40,7 +40,7 @@ def run_import(arguments: Mapping[str, Any]) -> int:
             data = DataFolder(arguments["--data"])
             check_paths(data.path)
             notes = data.path / NOTES_NAME
-            report = import_cluster(nodes, topology, data, progress)
+            report = import_cluster(nodes, topology, data, progress, arguments["--ignore"])
     if arguments["--json"]:
         facts = {
             "counts": {name.replace(" ", "_"): count for name, count in report.counts.items()},
@@ -52,17 +52,23 @@ def run_import(arguments: Mapping[str, Any]) -> int:
     elif is_dry:
         _print_report("This is a dry run. The import would bring:", report, notes)
         _print_disk(report, topology)
+        if options := report.missing_consent(arguments["--ignore"]):
+            print(f"Users would get more access, so the import stops unless you add: {options}")
     else:
         _print_imported(report, data.path)
         print_first_start(topology, arguments["--topology"], data.path)
     return EXIT_OK
 
 
-def import_folders(folders: Sequence[Path], topology: Topology, data: Path) -> None:
+def import_folders(
+    folders: Sequence[Path], topology: Topology, data: Path, ignored: Sequence[str]
+) -> None:
     """Import the folders of all nodes into the empty folder `data`, and print the report."""
     with _progress() as progress:
         nodes = cluster_in(folders, may_lack_nodes=False)
-        report = import_cluster(nodes, without_layout(topology), DataFolder(data), progress)
+        report = import_cluster(
+            nodes, without_layout(topology), DataFolder(data), progress, ignored
+        )
     _print_imported(report, data)
 
 

@@ -7,6 +7,7 @@ again, or that its data has appeared beside a cluster that began empty.
 from __future__ import annotations
 
 import os
+from collections.abc import Sequence
 from hashlib import sha256
 from pathlib import Path
 
@@ -24,9 +25,11 @@ CLUSTER_HINT = 'A cluster moves as a whole: see "Three nodes" in docs/start/move
 _START_EMPTY = "To start without this data, add --no-import."
 
 
-def import_once(node: Node, file: Path | None, topology: Topology, data: DataFolder) -> None:
+def import_once(
+    node: Node, file: Path | None, topology: Topology, data: DataFolder, ignored: Sequence[str] = ()
+) -> None:
     """Import WuKongIM's data if zmqim has none. Raise UsageError if a start would leave some of
-    WuKongIM's data behind. `file` is the settings file."""
+    WuKongIM's data behind. `file` is the settings file, and `ignored` is from `--ignore`."""
     digest = _digest(node.data, data)
     has_data = not data.restoring.exists() and any(data.path.glob("storage-*"))
     if not digest:
@@ -35,7 +38,7 @@ def import_once(node: Node, file: Path | None, topology: Topology, data: DataFol
         return
     noted = data.path / DIGEST_FILE
     if not has_data:
-        _import(node.data, topology, data)
+        _import(node.data, topology, data, ignored)
     elif noted.exists() and noted.read_bytes() == digest:
         return
     elif noted.exists() or data.topology.exists():  # Otherwise an import has just ended.
@@ -55,7 +58,7 @@ def skip_import(node: Node, data: DataFolder) -> None:
         write_whole(data.path / DIGEST_FILE, digest)
 
 
-def _import(folder: Path, topology: Topology, data: DataFolder) -> None:
+def _import(folder: Path, topology: Topology, data: DataFolder, ignored: Sequence[str]) -> None:
     found = find_node(folder)
     shown = repr(str(folder.absolute()))
     if found is None:
@@ -69,7 +72,7 @@ def _import(folder: Path, topology: Topology, data: DataFolder) -> None:
         )
     print(f"This first start imports WuKongIM's data from {shown}.", flush=True)
     _clear_refused_start(data)
-    import_folders([folder], topology, data.path)
+    import_folders([folder], topology, data.path, ignored)
 
 
 def _clear_refused_start(data: DataFolder) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
@@ -50,16 +50,21 @@ Progress = Callable[[str], None]
 
 
 def import_cluster(
-    nodes: Sequence[Node], topology: Topology, data: DataFolder, progress: Progress
+    nodes: Sequence[Node],
+    topology: Topology,
+    data: DataFolder,
+    progress: Progress,
+    ignored: Collection[str] = (),
 ) -> Report:
-    """Write the folders of all storages of the topology into `data`, or nothing at all."""
+    """Write the folders of all storages of the topology into `data`, or nothing at all.
+    `ignored` names the findings with more access that the operator accepts."""
     _check_outside(data.path, nodes)
     with kept_stopped(nodes), restoring_into(data) as place, disk_errors(data.path):
         (place / _WORK).mkdir(mode=0o700)
         notes = place / _WORK / NOTES_NAME
         with _private_file(notes) as file:
             report = Report(file, progress)
-            _run(nodes, topology, place, report, is_dry=False)
+            _run(nodes, topology, place, report, is_dry=False, ignored=ignored)
         sync_file(notes)
         move_in(topology, data)
         notes.rename(data.path / NOTES_NAME)
@@ -95,7 +100,13 @@ def _private_file(path: Path) -> TextIO:
 
 
 def _run(
-    nodes: Sequence[Node], topology: Topology, place: Path, report: Report, *, is_dry: bool
+    nodes: Sequence[Node],
+    topology: Topology,
+    place: Path,
+    report: Report,
+    *,
+    is_dry: bool,
+    ignored: Collection[str] = (),
 ) -> None:
     buffer_bytes = max(WRITE_BUFFERS_BYTES // len(topology.storages), MB)
     topology = replace(topology, limits=replace(topology.limits, write_buffer_bytes=buffer_bytes))
@@ -104,6 +115,8 @@ def _run(
     scratch_path = place / _WORK / "scratch.sqlite"
     with open_scratch(scratch_path) as scratch:
         directory, histories = _read(nodes, scratch, report)
+        if not is_dry:  # Chat is down, so do not let the operator wait for a refusal.
+            report.check_access(ignored)
         comparison = Comparison(scratch)
         with closing(NewStorages(place, topology)) as new:
             target = Target(new, int(time() * 1_000), is_dry=is_dry)
@@ -128,6 +141,7 @@ def _run(
         scratch.commit()
         report.disk_bytes = int(target.disk_bytes * _DISK_FACTOR) + scratch_path.stat().st_size
         if not is_dry:
+            report.check_access(ignored)
             comparison.run(place, topology, report)
 
 
@@ -148,6 +162,8 @@ def _read(
             directory.collect_shard(number, store)
             histories.survey_shard(number, store)
             del store  # Otherwise two shards would be in memory while the next one opens.
+    for topic in filter(is_valid_name, names.topics()):
+        report.note(Finding.TOPIC_MEMBERS, str(topic), topic)
     return directory, histories
 
 

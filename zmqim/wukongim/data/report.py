@@ -5,9 +5,11 @@ from __future__ import annotations
 import json
 from base64 import b64encode
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from enum import Enum
 from typing import Final, TextIO
+
+from zmqim.errors import UsageError
 
 EXAMPLES_MAX: Final = 3
 """Maximum number of examples in memory per finding. When reached: the rest is only in the file."""
@@ -17,6 +19,8 @@ _PROGRESS_RECORDS: Final = 10_000
 class Finding(Enum):
     """The kinds of notes, each with its words for the operator."""
 
+    TOPIC_MEMBERS = "More access: topics whose members are now those of their whole community"
+    LOST_RULES = "More access: bans, deny lists and allow lists that zmqim cannot keep"
     BAD_NAME = "Left out: records with a name that zmqim does not allow"
     NO_CHANNEL = "Left out: records of a channel whose name WuKongIM did not store"
     REFUSED = "Left out: records that zmqim refuses"
@@ -37,6 +41,10 @@ class Finding(Enum):
     EXPIRE = "Note: channels whose messages have `expire`, which WuKongIM ignored and zmqim obeys"
     RETENTION = "Note: the topology has a retention, which also removes old imported messages"
     BEHIND = "Note: replicas that differ from the newest replica"
+
+
+MORE_ACCESS: Final = (Finding.TOPIC_MEMBERS, Finding.LOST_RULES)
+"""The findings that stop an import, until the operator names them with `--ignore`."""
 
 
 class Report:
@@ -62,6 +70,24 @@ class Report:
             examples.append(subject)
         line = {"finding": finding.name.lower(), "subject": subject, "record": _plain(record)}
         self._file.write(json.dumps(line) + "\n")
+
+    def missing_consent(self, ignored: Collection[str]) -> str:
+        """Return the options that the findings so far need, besides those in `ignored`."""
+        names = [one.name.lower() for one in MORE_ACCESS if self.findings[one]]
+        return " ".join(f"--ignore {name}" for name in names if name not in ignored)
+
+    def check_access(self, ignored: Collection[str]) -> None:
+        """Raise UsageError if the import would widen access without the operator's consent."""
+        if options := self.missing_consent(ignored):
+            reasons = "".join(
+                f"\n  {one.value} ({self.findings[one]:,}): {', '.join(self.examples[one])}."
+                for one in MORE_ACCESS
+                if self.findings[one]
+            )
+            raise UsageError(
+                f"Users would get more access than in WuKongIM:{reasons}",
+                hint=f"Read docs/reference/wukongim-import.md. If you accept this, add: {options}",
+            )
 
     def begin(self, step: str, total: int = 0) -> None:
         """Show the next step. `total` is its expected number of records, if that is known."""

@@ -140,6 +140,8 @@ class Directory:
                 yield name, self._chosen(kind, name.channel_id, rows, record)
                 continue
             subject = f"{kind.name.lower()} of the channel with the hash {owner.hex()}"
+            if kind in (Kind.CHANNEL, Kind.DENIED, Kind.ALLOWED):
+                self._report.note(Finding.LOST_RULES, subject)
             for *_, body in rows:
                 self._report.note(Finding.NO_CHANNEL, subject, record(*marshal.loads(body)))
 

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from functools import lru_cache
 from sqlite3 import Connection
 from typing import Final
 
-from zmqim.chat.channels import CHANNEL_TYPE_MAX, named_in
+from zmqim.chat.channels import CHANNEL_TYPE_MAX, is_topic, named_in
 from zmqim.chat.codes import ChannelType
 from zmqim.wukongim.data.records import Name, bytes_of, text_of
 from zmqim.wukongim.data.source.rows import channel_hash
@@ -38,6 +39,14 @@ class Names:
         query = "SELECT type, id FROM names WHERE hash = ?"
         row = self._scratch.execute(query, (channel,)).fetchone()
         return None if row is None else Name(row[0], text_of(row[1]))
+
+    def topics(self) -> Iterator[Name]:
+        """Yield the channels that zmqim takes for topics of a community."""
+        kind = int(ChannelType.COMMUNITY_TOPIC)
+        for (channel_id,) in self._scratch.execute("SELECT id FROM names WHERE type = ?", (kind,)):
+            name = Name(kind, text_of(channel_id))
+            if is_topic(*name) and not name.is_commands:
+                yield name
 
     def _store(self, name: Name) -> None:
         if name.channel_type <= CHANNEL_TYPE_MAX:

@@ -102,7 +102,7 @@ class DirectoryWriter:
         what = "members" if which is None else f"{which.name.lower()} list entries"
         if name == SYSTEM_UIDS:
             what = "system uids"
-        valid = self._valid_uids(name, users, what)
+        valid = self._valid_uids(name, users, what, which)
         while uids := list(islice(valid, MEMBERS_PER_ENTRY_MAX)):
             tables = self._target.of_channel(name)
             if which is None:
@@ -150,14 +150,22 @@ class DirectoryWriter:
         self._report.counts["conversations"] += 1
         self._target.wrote()
 
-    def _valid_uids(self, name: Name, users: Iterator[User], what: str) -> Iterator[str]:
+    def _valid_uids(
+        self, name: Name, users: Iterator[User], what: str, which: ListName | None
+    ) -> Iterator[str]:
         has_name = is_valid_name(name) or _is_person(name) or name == SYSTEM_UIDS
+        has_kept = has_lost = False
         for user in users:
             if has_name and is_valid_uid(user.uid):
+                has_kept = True
                 yield user.uid
             else:
+                has_lost = True
                 subject = f"{user.uid!r} among the {what} of {name}"
                 self._report.note(Finding.BAD_NAME, subject, [name, user])
+        # An empty allow list lets all members send.
+        if which == ListName.ALLOW and has_lost and not has_kept and is_valid_name(name):
+            self._report.note(Finding.LOST_RULES, f"the allow list of {name}", name)
 
     def _apply(self, tables: Tables, operation: Operation) -> Rejected | None:
         """Apply an operation, and its effects on other partitions. Return its refusal."""
@@ -179,11 +187,13 @@ class DirectoryWriter:
     def _hidden_row(self, name: Name, version: int) -> ConversationRow:
         """Return the row of a user who has no conversation in WuKongIM. As there, the conversation
         appears with the next message."""
+        last = self._last_sequence(name, commands=False)
         return ConversationRow(
             *name,
             present=True,
             version=version,
-            deleted=self._last_sequence(name, commands=False),
+            read=last,
+            deleted=last,
             read_commands=self._last_sequence(name, commands=True),
             hlc=self._target.hlc,
         )
