@@ -177,6 +177,8 @@ class ChatSettings:
     friends_only: bool = False
     """True if only the users on a person's whitelist may write to this person."""
     unread_needs_red_dot: bool = True
+    deleting_marks_read: bool = True
+    """True if the messages of a deleted conversation count as read when it returns."""
     removed_members_read_all: bool = False
     """True if HTTP calls show a removed member the messages after the removal too."""
 

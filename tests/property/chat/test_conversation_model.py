@@ -31,7 +31,13 @@ from zmqim.chat.operations import (
 )
 from zmqim.chat.queries import ConversationsQuery, HeadsQuery
 from zmqim.chat.results import ConversationsPage, HeadsPage, Sent
-from zmqim.chat.views.conversation_list import changed_at, head_wanted, is_listed, unread_of
+from zmqim.chat.views.conversation_list import (
+    changed_at,
+    head_wanted,
+    is_listed,
+    unread_of,
+    with_deleted_as_read,
+)
 from zmqim.ids import HLC_COUNTER_BITS
 
 GROUP, PERSON = int(ChannelType.GROUP), int(ChannelType.PERSON)
@@ -212,7 +218,7 @@ class ConversationMachine(PartitionMachine):
         while True:
             page = self.partition.query(ConversationsQuery(uid, after, 2))
             assert isinstance(page, ConversationsPage)
-            rows += page.rows
+            rows += map(with_deleted_as_read, page.rows)
             after = page.next
             if not after:
                 break

@@ -28,6 +28,11 @@ def corrected_for_named_user(uid: str, row: ConversationRow) -> ConversationRow:
     return row
 
 
+def with_deleted_as_read(row: ConversationRow) -> ConversationRow:
+    """Return `row` as if the person had read the conversation before deleting it."""
+    return replace(row, read=row.deleted) if row.deleted > row.read else row
+
+
 def is_listed(row: ConversationRow, head: HeadView) -> bool:
     """Return True if the person sees the conversation. A deleted conversation returns with the next
     message."""
@@ -47,7 +52,7 @@ def read_to(row: ConversationRow, head: HeadView) -> int:
 
 def _floor_of(row: ConversationRow) -> int:
     """Return the part of `read_to` that the person's row knows."""
-    return max(row.joined, row.read, row.deleted)
+    return max(row.joined, row.read)
 
 
 def changed_at(row: ConversationRow, head: HeadView) -> int:

@@ -42,7 +42,7 @@ from zmqim.chat.results import (
     PendingCommands,
     decode_head,
 )
-from zmqim.chat.views.conversation_list import corrected_for_named_user
+from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.partitions.bundles import BundleReader, PageT, RoutedQuery
@@ -131,6 +131,8 @@ class Directory:
     def _row(self, uid: str, packed: bytes) -> StoredRow:
         found = self._known_row(packed) if len(packed) <= ROW_BYTES_MAX else stored_row(packed)
         row = corrected_for_named_user(uid, found.row)
+        if self._partitions.chat.deleting_marks_read:
+            row = with_deleted_as_read(row)
         return found if row is found.row else StoredRow(row, encode(row))
 
     async def heads(

@@ -599,8 +599,8 @@ def _empty_row(channel_type: int, channel_id: str) -> StoredRow:
 
 
 def _undeleted(row: ConversationRow) -> StoredRow:
-    """Return the row with its hidden messages shown as read."""
-    row = replace(row, read=max(row.read, row.deleted), deleted=0)
+    """Return the row with its hidden messages shown."""
+    row = replace(row, deleted=0)
     return StoredRow(row, encode(row))
 
 

@@ -43,6 +43,7 @@ def topology_text(
             "[chat]",
             friends_only=first.rules.friends_only,
             unread_needs_red_dot=False,
+            deleting_marks_read=False,
             removed_members_read_all=True,
         ),
     ]

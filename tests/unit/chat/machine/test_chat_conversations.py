@@ -19,7 +19,7 @@ from zmqim.chat.operations import (
 )
 from zmqim.chat.queries import ConversationsQuery, HeadsQuery, HeadWanted
 from zmqim.chat.results import ConversationsPage, HeadsPage, HeadView
-from zmqim.chat.views.conversation_list import head_wanted, read_to, unread_of
+from zmqim.chat.views.conversation_list import head_wanted, read_to, unread_of, with_deleted_as_read
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX, PULL_BYTES_MAX
 from zmqim.ring.partitions import partition_of
 from zmqim.storage.requests.items import check_change
@@ -196,6 +196,7 @@ def test_no_message_up_to_the_read_position_is_unread(row: ConversationRow, upto
     partition.apply(AddMembers(GROUP, "g", ["a", "b"]))
     for uid in ("a", "b", "a", "a", "a", "a"):
         send(partition, uid, "g")
+    row = with_deleted_as_read(row)
     view = head(partition, "b", head_wanted(row, 0))
     assert read_to(row, view) == upto
     assert unread_of(row, view) == view.last_sequence - upto

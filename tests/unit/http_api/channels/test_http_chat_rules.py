@@ -73,6 +73,18 @@ def test_batches_and_events_need_a_friend_too(rig_with):
     assert answer["reason"] == 13
 
 
+@pytest.mark.parametrize(("setting", "read"), [("", 1), ("deleting_marks_read = false", 0)])
+def test_the_topology_decides_whether_a_deleted_conversation_is_read(rig_with, setting, read):
+    rig = rig_with(setting)
+    rig.done("/channel", **GROUP, subscribers=["ann", "bob"])
+    reason(rig, "ann", GROUP, header={"red_dot": 1})
+    rig.done("/conversations/delete", **GROUP, uid="bob")
+    assert unread(rig, "bob") == []
+    reason(rig, "ann", GROUP, header={"red_dot": 1})
+    (row,) = rig.done("/conversation/sync", uid="bob", msg_count=5)
+    assert (row["readed_to_msg_seq"], row["unread"], len(row["recents"])) == (read, 2 - read, 1)
+
+
 def test_messages_without_a_red_dot_can_count(rig_with):
     rig = rig_with("unread_needs_red_dot = false")
     rig.done("/channel", **GROUP, subscribers=["ann", "bob"])

@@ -28,7 +28,13 @@ from zmqim.chat.results import (
     Result,
 )
 from zmqim.chat.views.command_list import Found, chosen, commands_wanted
-from zmqim.chat.views.conversation_list import head_wanted, is_listed, read_to, unread_of
+from zmqim.chat.views.conversation_list import (
+    head_wanted,
+    is_listed,
+    read_to,
+    unread_of,
+    with_deleted_as_read,
+)
 from zmqim.limits import COMMANDS_SHOWN_MAX, PULL_MESSAGES_MAX
 from zmqim.sim.checks.history import ChannelKey, Command, History, Place, Pull, Shown, Taken, Viewed
 from zmqim.sim.users.applications.backend import Backend
@@ -147,7 +153,8 @@ class Reader:
 
     def _view_one(self, channel: ChannelKey, row: ConversationRow) -> Steps:
         began, history = self._world.now, self._history
-        wanted = [head_wanted(row, 1)]
+        shown = with_deleted_as_read(row)
+        wanted = [head_wanted(shown, 1)]
         if history.keep_us:
             # Only the same answer can tell which messages existed at the moment of the count.
             wanted.append(HeadWanted(*channel[:2], 0, messages=PULL_MESSAGES_MAX))
@@ -157,7 +164,7 @@ class Reader:
         last = head.last_sequence
         self._lasts[channel] = max(last, self._lasts.get(channel, 0))
         places = (Place(row.read, row.deleted, row.marked_count), self._places[channel])
-        counted = (unread_of(row, head), read_to(row, head))
+        counted = (unread_of(shown, head), read_to(shown, head))
         kept = seen_in(channel, heads[1]) if history.keep_us else None
         history.viewed.append(
             Viewed(self.uid, channel, began, last, *places, *counted, ended, kept)
