@@ -149,7 +149,7 @@ def _read(
     nodes: Sequence[Node], scratch: Connection, report: Report
 ) -> tuple[Directory, Histories]:
     report.begin("Reading WuKongIM's data")
-    names = Names(scratch)
+    names = Names(scratch, report)
     directory = Directory(scratch, Slots(nodes, report), names, report)
     histories = Histories(scratch, nodes, names, report)
     for number, node in enumerate(nodes):
@@ -162,8 +162,6 @@ def _read(
             directory.collect_shard(number, store)
             histories.survey_shard(number, store)
             del store  # Otherwise two shards would be in memory while the next one opens.
-    for topic in filter(is_valid_name, names.topics()):
-        report.note(Finding.TOPIC_MEMBERS, str(topic), topic)
     return directory, histories
 
 

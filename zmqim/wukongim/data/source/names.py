@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from functools import lru_cache
 from sqlite3 import Connection
 from typing import Final
 
-from zmqim.chat.channels import CHANNEL_TYPE_MAX, is_topic, named_in
+from zmqim.chat.channels import CHANNEL_TYPE_MAX, fault_of_name, is_topic, named_in
 from zmqim.chat.codes import ChannelType
 from zmqim.wukongim.data.records import Name, bytes_of, text_of
+from zmqim.wukongim.data.report import Finding, Report
 from zmqim.wukongim.data.source.rows import channel_hash
 
 RECENT_NAMES_MAX: Final = 16_384
@@ -17,9 +17,10 @@ RECENT_NAMES_MAX: Final = 16_384
 
 
 class Names:
-    """All names that any row has."""
+    """All names that any row has. Each topic of a community is noted once."""
 
-    def __init__(self, scratch: Connection) -> None:
+    def __init__(self, scratch: Connection, report: Report) -> None:
+        self._report = report
         self._scratch = scratch
         self._store_once = lru_cache(RECENT_NAMES_MAX)(self._store)
         scratch.execute("CREATE TABLE names (hash PRIMARY KEY, type, id) WITHOUT ROWID")
@@ -40,15 +41,9 @@ class Names:
         row = self._scratch.execute(query, (channel,)).fetchone()
         return None if row is None else Name(row[0], text_of(row[1]))
 
-    def topics(self) -> Iterator[Name]:
-        """Yield the channels that zmqim takes for topics of a community."""
-        kind = int(ChannelType.COMMUNITY_TOPIC)
-        for (channel_id,) in self._scratch.execute("SELECT id FROM names WHERE type = ?", (kind,)):
-            name = Name(kind, text_of(channel_id))
-            if is_topic(*name) and not name.is_commands:
-                yield name
-
     def _store(self, name: Name) -> None:
         if name.channel_type <= CHANNEL_TYPE_MAX:
             row = (channel_hash(name), name.channel_type, bytes_of(name.channel_id))
-            self._scratch.execute("INSERT OR IGNORE INTO names VALUES (?, ?, ?)", row)
+            added = self._scratch.execute("INSERT OR IGNORE INTO names VALUES (?, ?, ?)", row)
+            if added.rowcount and is_topic(*name) and not fault_of_name(*name):
+                self._report.note(Finding.TOPIC_MEMBERS, str(name), name)
