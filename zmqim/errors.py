@@ -131,13 +131,15 @@ class DeadlinePassed(ZmqimError):
 
 
 class RefusedByServer(ZmqimError):
-    """The server refused a request. `reason` is its WKProto reason code."""
+    """The server refused a request. `reason` is its WKProto reason code. `code` is the name
+    that the HTTP API gives the refusal, for example "version_conflict"."""
 
     exit_code = EXIT_REFUSED
 
-    def __init__(self, what: str, *, reason: int, hint: str = "") -> None:
+    def __init__(self, what: str, *, reason: int, hint: str = "", code: str = "") -> None:
         super().__init__(what, hint=hint)
         self.reason = reason
+        self.code = code
 
 
 class NotAdmitted(ZmqimError):

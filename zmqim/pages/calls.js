@@ -84,18 +84,21 @@ export async function call(path, body = null) {
   }
 }
 
-/** The same with a given key, and without asking for another one. */
-export async function callOnce(path, body, key) {
+/** The same with a given key, and without asking for another one. A call under /me/ has a user's
+ * access token in place of the key. */
+export async function callOnce(path, body, key, accessToken = "") {
   // `fetch` would refuse such a header with the same error as for a gateway that is down.
   if (/[^ -\xff]/.test(key)) throw new Refusal(401, { msg: say("impossibleKey"), code: "no_key" });
   const method = body === null ? "GET" : "POST";
   const made = { method, path, body: body && JSON.stringify(body), status: 0, answer: "", ms: 0 };
+  const headers = key ? { token: key } : {};
+  if (accessToken) headers.authorization = `Bearer ${accessToken}`;
   const began = performance.now();
   let isJson = false;
   try {
     const answer = await fetch(new URL(path.replace(/^\//, ""), API), {
       method,
-      headers: key ? { token: key } : {},
+      headers,
       body: made.body,
       signal: AbortSignal.timeout(1000 * SECONDS_MAX),
     });
