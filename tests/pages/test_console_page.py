@@ -418,3 +418,31 @@ def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> No
     finally:
         os.kill(supervisor, signal.SIGCONT)
     page.wait("document.querySelector('.verdict.bad') === null", 30)
+
+
+def test_users_and_channels_are_listed_in_pages(two_gateways, page):
+    uids = [f"listed-{number:02}" for number in range(52)]
+    for uid in [*uids, HARMFUL]:
+        post(two_gateways, "/user/token", uid=uid, token="secret")
+    post(two_gateways, "/channel", channel_id=HARMFUL, channel_type=2, subscribers=uids[:3], ban=1)
+    names = "[...document.querySelectorAll('td a')].map(one => one.textContent).join()"
+    show(page, "user")
+    page.wait_text(HARMFUL, "table")
+    page.write("#field-uid", "listed-")
+    page.wait(f"{names} === '{','.join(uids[:50])}'")
+    page.click("text=Next")
+    page.wait(f"{names} === '{','.join(uids[50:])}'")
+    assert page.run("document.querySelector('.pager :last-child').disabled")
+    page.click("text=Previous")
+    page.wait_text("Page 1", ".pager")
+    show(page, "channel", "2")
+    page.wait_text("banned", "table")
+    page.click("td a[href*='onerror']")
+    page.wait_text("listed-02", ".section")
+
+
+def test_the_charts_show_the_time_before_the_console_opened(two_gateways, page):
+    page.wait("document.querySelector('.chart .line[d]')?.getAttribute('d').split('L').length > 2")
+    page.reload()
+    first_line = page.wait("document.querySelector('.chart .line[d]')?.getAttribute('d')")
+    assert first_line.count("L") >= 2

@@ -1,7 +1,9 @@
-// One channel: its flags, members and newest messages, and what an operator can do.
+// The list of channels, or one channel: its flags, members and newest messages, and what an operator
+// can do.
 
 import { call } from "../calls.js";
 import { element } from "../elements.js";
+import { listChannels } from "./lists.js";
 import { sendButton, shortText } from "./texts_of_messages.js";
 import { say } from "./texts.js";
 import { action, attempt, facts, field, fill, go, link, number, section, table, time } from "./tools.js";
@@ -22,13 +24,18 @@ export function showChannel(place, [type, id]) {
       },
     },
     field("channel", { required: true, value: id ?? "" }),
-    field("type", { type: "number", min: 1, max: 255, required: true, value: type ?? GROUP }),
+    field("type", { type: "number", min: 1, max: 255, required: true, value: Number(type) || GROUP }),
     element("button", { class: "button primary" }, say("show")),
   );
   const found = element("div", { class: "stack" });
   place.append(form, element("p", { class: "hint" }, say("aboutTypes")), found);
   const again = () => fill(found, () => read({ type: Number(type), id }, again));
-  if (id) again();
+  if (id) return again();
+  const listed = Number(type) || 0;
+  const choice = ([name, one]) =>
+    element("button", { class: `button small ${one === listed ? "primary" : ""}`, "aria-pressed": String(one === listed), onclick: () => go("channel", one) }, say(name));
+  found.before(element("div", { class: "row" }, Object.entries({ allTypes: 0, groups: GROUP, pairs: PERSON }).map(choice)));
+  return listChannels(found, listed);
 }
 
 async function read(channel, again) {

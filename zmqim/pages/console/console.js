@@ -12,19 +12,21 @@ import { showMessage } from "./message.js";
 import { say } from "./texts.js";
 import { showUser } from "./user.js";
 
-/** For each view its icon, and the function that fills the page. The function gets the place, the
- * words of the address after the name, and a signal that is aborted when the view ends. */
+/** For each view its icon, the function that fills the page, and perhaps another title. The function
+ * gets the place, the words of the address after the name, and a signal that is aborted when the
+ * view ends. */
 const VIEWS = {
   health: ["pulse", showHealth],
   connections: ["people", showConnections],
-  user: ["person", showUser],
-  channel: ["chat", showChannel],
+  user: ["person", showUser, "users"],
+  channel: ["chat", showChannel, "channels"],
   message: ["search", showMessage],
   letters: ["warning", showLetters],
 };
+const titleOf = (name) => say(VIEWS[name][2] ?? name);
 const place = document.querySelector("#view");
 const links = Object.entries(VIEWS).map(([name, [mark]]) =>
-  element("a", { href: `#/${name}`, "data-view": name }, icon(mark), say(name)),
+  element("a", { href: `#/${name}`, "data-view": name }, icon(mark), titleOf(name)),
 );
 let ending = new AbortController();
 
@@ -46,7 +48,7 @@ function show() {
       link.scrollIntoView({ block: "nearest", inline: "center" }); // On a phone the row is too wide.
     } else link.removeAttribute("aria-current");
   }
-  place.replaceChildren(element("h1", {}, say(name)));
+  place.replaceChildren(element("h1", {}, titleOf(name)));
   place.focus({ preventScroll: true });
   VIEWS[name][1](place, words, ending.signal);
 }

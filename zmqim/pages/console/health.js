@@ -12,14 +12,16 @@ const GIGABYTE = 1e9;
 const GOOD = ["alive"];
 const LOOKS = { alive: "good", starting: "warn", suspect: "warn", down: "bad", failed: "bad", left: "bad" };
 
+const rounded = (value) => number(Number(value.toFixed(value < 100 ? 1 : 0)));
+
 export function showHealth(place, _words, signal) {
   const verdict = element("section", { class: "card verdict", role: "status" }, say("loading"));
   const problems = element("ul", { class: "problems" });
   const charts = {
-    sends: new Chart(say("sends"), 1, (value) => number(Math.round(value)), say("perSecond")),
-    pushes: new Chart(say("pushes"), 2, (value) => number(Math.round(value)), say("perSecond")),
-    latency: new Chart(say("latency"), 3, (value) => number(Number(value.toFixed(1))), "ms"),
-    sync: new Chart(say("sync"), 4, (value) => number(Number(value.toFixed(1))), "ms"),
+    sends: new Chart(say("sends"), 1, rounded, say("perSecond")),
+    pushes: new Chart(say("pushes"), 2, rounded, say("perSecond")),
+    latency_p99_ms: new Chart(say("latency"), 3, rounded, "ms"),
+    sync_p99_ms: new Chart(say("sync"), 4, rounded, "ms"),
   };
   const processes = element("div");
   const partitions = element("ul", { class: "partitions" });
@@ -35,13 +37,15 @@ export function showHealth(place, _words, signal) {
     showVerdict(verdict, problems, status);
     partitions.replaceChildren(...(status.partitions ?? []).map(partition));
   });
-  let before = null;
+  regularly(STATUS_MS, signal, async () => {
+    const history = await call("/cluster/metrics/history").catch(() => []); // The verdict says why.
+    if (!history.length) return;
+    for (const [field, chart] of Object.entries(charts)) chart.show(history, field);
+  });
   regularly(LOAD_MS, signal, async () => {
     const load = await call("/cluster/metrics").catch((refusal) => processes.replaceChildren(failure(refusal)));
     if (!load) return;
     processes.replaceChildren(tableOf(load.processes));
-    if (before) addTo(charts, before, load.processes);
-    before = load.processes;
   });
 }
 
@@ -74,22 +78,6 @@ function partition(one) {
   const replicas = one.voters.map((replica) => replica.name).join(", ");
   const title = `${say("leader")}: ${one.leader ?? say("none")}\n${say("copies")}: ${replicas || "?"}`;
   return element("li", { class: kind, title }, String(one.id));
-}
-
-/** Add the rates since the last look, and the highest latencies, to the charts. */
-function addTo(charts, before, now) {
-  const gateways = now.filter((one) => one.role === "gateway");
-  const old = new Map(before.map((one) => [one.name, one]));
-  const rate = (field) =>
-    gateways.reduce((sum, one) => {
-      const last = old.get(one.name);
-      const ms = last ? one.uptime_ms - last.uptime_ms : 0;
-      return ms > 0 ? sum + (1_000 * (one[field] - last[field])) / ms : sum;
-    }, 0);
-  charts.sends.add(rate("sends"));
-  charts.pushes.add(rate("pushes"));
-  charts.latency.add(Math.max(0, ...gateways.map((one) => one.latency_p99_ms)));
-  charts.sync.add(Math.max(0, ...now.map((one) => one.sync_p99_ms)));
 }
 
 function tableOf(processes) {

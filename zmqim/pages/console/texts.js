@@ -12,6 +12,10 @@ export const say = textsOf({
   none: ["none", "无"],
   show: ["Show", "查看"],
   more: ["More", "更多"],
+  page: ["Page {page}", "第 {page} 页"],
+  previous: ["Previous", "上一页"],
+  next: ["Next", "下一页"],
+  nothingYet: ["Nothing on this page. The list goes on.", "本页没有内容，请继续翻页。"],
   cancel: ["Cancel", "取消"],
   system: ["System", "系统"],
   silent: ["{name} did not answer, so its part is missing.", "{name} 没有响应，因此缺少其数据。"],
@@ -27,6 +31,7 @@ export const say = textsOf({
   latency: ["Sending takes, p99", "发送耗时（p99）"],
   sync: ["Disk sync, p99", "磁盘同步时间（p99）"],
   perSecond: ["per second", "每秒"],
+  chartSpan: ["Last {span} · peak {peak}", "最近 {span} · 峰值 {peak}"],
   processes: ["Processes", "进程"],
   partitions: ["Partitions", "分区"],
   leader: ["Leader", "主副本"],
@@ -59,7 +64,12 @@ export const say = textsOf({
   received: ["Received", "已接收"],
 
   // A user
+  users: ["Users", "用户"],
   uid: ["User (uid)", "用户（uid）"],
+  aboutUsers: [
+    "The list has the users who got a login token or a ban. Type the start of a uid to narrow it.",
+    "列表包含获得过登录令牌或被封禁过的用户。输入 uid 的开头可缩小范围。",
+  ],
   online: ["online", "在线"],
   offline: ["offline", "离线"],
   perhapsOnline: ["perhaps online", "可能在线"],
@@ -84,8 +94,13 @@ export const say = textsOf({
   ],
 
   // A channel
+  channels: ["Channels", "频道"],
   channel: ["Channel", "频道"],
   type: ["Type", "类型"],
+  allTypes: ["All types", "全部类型"],
+  groups: ["Groups", "群组"],
+  pairs: ["Two people", "两人会话"],
+  disbanded: ["disbanded", "已解散"],
   aboutTypes: [
     "Type 1 is a conversation of two people: write both names joined by @. Type 2 is a group.",
     "类型 1 是两人会话：请用 @ 连接两个用户名。类型 2 是群组。",

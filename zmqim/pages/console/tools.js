@@ -74,6 +74,16 @@ export function table(headings, rows) {
   );
 }
 
+/** Return the buttons that call `turnTo` with a page's number. The list is empty for a single page. */
+export function pager(page, hasNext, turnTo) {
+  if (page === 1 && !hasNext) return [];
+  const button = (name, to, disabled) => element("button", { class: "button small", disabled, onclick: () => turnTo(to) }, say(name));
+  const here = element("span", { class: "muted" }, say("page", { page }));
+  return [element("div", { class: "row pager" }, button("previous", page - 1, page === 1), here, button("next", page + 1, !hasNext))];
+}
+
+export const badge = (kind, text) => element("span", { class: `badge ${kind}` }, text);
+
 /** Return a sentence if a table has only `rows` of `total` rows. The list is empty otherwise. */
 export const cutOf = (rows, total) =>
   rows.length < total ? [element("p", { class: "hint" }, say("cut", { shown: number(rows.length), total: number(total) }))] : [];

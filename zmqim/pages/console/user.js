@@ -1,11 +1,14 @@
-// One user: devices, bans and conversations, and what an operator can do.
+// The list of users, or one user: devices, bans and conversations, and what an operator can do.
 
 import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { tableOf } from "./connections.js";
+import { listUsers } from "./lists.js";
 import { sendButton, shortText } from "./texts_of_messages.js";
 import { say } from "./texts.js";
-import { action, attempt, device, failure, field, fill, go, link, number, section, silentOf, table, time } from "./tools.js";
+import { action, attempt, badge, device, failure, field, fill, go, link, number, section, silentOf, table, time } from "./tools.js";
+
+const TYPING_MS = 250;
 
 export function showUser(place, [uid]) {
   const form = element(
@@ -23,7 +26,14 @@ export function showUser(place, [uid]) {
   const found = element("div", { class: "stack" });
   place.append(form, found);
   const again = () => fill(found, () => read(uid, again));
-  if (uid) again();
+  if (uid) return again();
+  form.after(element("p", { class: "hint" }, say("aboutUsers")));
+  let timer = 0;
+  form.addEventListener("input", ({ target }) => {
+    clearTimeout(timer);
+    timer = setTimeout(() => listUsers(found, target.value.trim()), TYPING_MS);
+  });
+  return listUsers(found, "");
 }
 
 async function read(uid, again) {
@@ -57,8 +67,6 @@ async function read(uid, again) {
 
 // The call needs all partitions. The view also works without them.
 const wasErased = (uid) => call(`/user/erase?${new URLSearchParams({ uid })}`).then((answer) => answer.is_erased, () => false);
-
-const badge = (kind, text) => element("span", { class: `badge ${kind}` }, text);
 
 function banButton(state, then) {
   const ban = state.ban ? 0 : 1;

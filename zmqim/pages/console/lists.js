@@ -1,0 +1,58 @@
+// All users and all channels, page by page.
+
+import { call } from "../calls.js";
+import { element } from "../elements.js";
+import { say } from "./texts.js";
+import { badge, fill, link, number, pager, table } from "./tools.js";
+
+const PAGE_ROWS = 50;
+/** Maximum number of calls for one page. When reached: the page stays short. */
+const CALLS_MAX = 5;
+const PERSON = 1;
+
+/** Fill `place` with the users whose uids begin with `prefix`. */
+export const listUsers = (place, prefix) =>
+  showPage(place, "users", { prefix }, (users) =>
+    table(["user", "flags"], users.map((one) => [link("user", one.uid), flagsOf(one)])),
+  );
+
+/** Fill `place` with the channels of one type, or with all for type 0. */
+export const listChannels = (place, type) =>
+  showPage(place, "channels", { channel_type: type }, (channels) =>
+    table(
+      ["channel", "type", "members", "lastSequence", "flags"],
+      channels.toSorted((a, b) => a.channel_id.localeCompare(b.channel_id)).map((one) => [
+        link("channel", one.channel_type, one.channel_id),
+        String(one.channel_type),
+        number(one.channel_type === PERSON ? 2 : one.members_total),
+        number(one.last_message_seq),
+        flagsOf(one),
+      ]),
+    ),
+  );
+
+function flagsOf(one) {
+  const flags = [
+    one.ban && badge("bad", say("banned")),
+    one.send_ban && badge("warn", say("mute")),
+    one.disband && badge("", say("disbanded")),
+  ].filter(Boolean);
+  return flags.length ? element("div", { class: "row" }, flags) : "–";
+}
+
+/** Show a page of /cluster/`what`. `cursors` has the cursors of all pages up to this one. */
+function showPage(place, what, filter, tableOf, cursors = [""]) {
+  fill(place, async () => {
+    const rows = [];
+    let cursor = cursors.at(-1);
+    for (let calls = 0; calls < CALLS_MAX && rows.length < PAGE_ROWS; calls++) {
+      const page = await call(`/cluster/${what}?${new URLSearchParams({ ...filter, cursor, limit: PAGE_ROWS - rows.length })}`);
+      rows.push(...page[what]);
+      cursor = page.next_cursor;
+      if (!cursor) break;
+    }
+    const turnTo = (page) => showPage(place, what, filter, tableOf, [...cursors, cursor].slice(0, page));
+    const shown = cursor && !rows.length ? element("p", { class: "empty" }, say("nothingYet")) : tableOf(rows);
+    return [...pager(cursors.length, Boolean(cursor), turnTo), shown];
+  });
+}
