@@ -1,4 +1,4 @@
-"""The page at /docs: each call of the OpenAPI document, with its example first.
+"""The page at /docs: a first call, and then each call of the OpenAPI document with its example.
 
 The page has its style and its script in itself, so it also works on a listener without pages. The
 usual viewers load their code from a CDN, which a browser in a closed network cannot reach.
@@ -12,6 +12,7 @@ from collections.abc import Iterator, Mapping
 from html import escape
 from typing import Any, Final
 
+from zmqim.http_api.document.tasks import task_of
 from zmqim.http_api.page_files import page_files
 
 DEPTH_MAX: Final = 6
@@ -19,15 +20,28 @@ _LINE_LENGTH_MAX: Final = 60
 _KEY: Final = "KEY=$(zmqim keys show)"
 _GROUPS: Final = {
     "messages": "Messages",
+    "changes": "Edits, reactions and pins",
+    "search": "Search",
     "conversations": "Conversations",
     "channels": "Channels",
     "users": "Users",
     "lists": "Black- and whitelists",
+    "me": "Calls of a logged-in user",
     "cluster": "Whole cluster",
     "system": "Server",
     "bench": "Load driver of WuKongIM",
 }
 """Headings of the tags, in the order of the page."""
+_FIRST_PATH: Final = "/message/send"
+_TRIAL_FORM: Final = (
+    "<template id=trial><form class=trial>"
+    "<label class=field>Key<input name=key type=password autocomplete=off></label>"
+    "<label class=field>Body<textarea name=text spellcheck=false></textarea></label>"
+    "<div class=row><button class='button primary' name=send>Send</button>"
+    "<span class=hint>This is a real call to this cluster.</span>"
+    "<span class=badge role=status hidden></span></div>"
+    "<pre tabindex=0 hidden></pre></form></template>"
+)
 
 Json = Mapping[str, Any]
 
@@ -52,16 +66,31 @@ def reference_page(document: Json, address: str, errors: Mapping[str, tuple[str,
             *(_links(tag, calls) for tag, calls in groups.items()),
             "</nav></aside><main class=content>",
             f"<div class=intro><h1>{escape(info['title'])}</h1>",
+            _first_call(document["paths"][_FIRST_PATH]["post"], address),
             f"<p>{_prose(info.get('description', ''))}</p>",
-            f"<p>The examples take the key from a variable: <code>{escape(_KEY)}</code></p>",
             "<p><a href=docs/openapi.json>OpenAPI document</a> for programs, version ",
-            f"{escape(info['version'])}</p><h2 id=errors>Errors</h2>",
+            f"{escape(info['version'])}</p><details id=errors><summary>Errors</summary>",
             "<p>Every call answers an error in the same way:</p>",
             f"<pre class=card>{escape(_pretty(errors['400'][1]))}</pre>",
-            f"{_error_table(errors)}</div>",
+            f"{_error_table(errors)}</details></div>",
             *(_group(tag, calls, document, address) for tag, calls in groups.items()),
-            f"</main></div><script>{_file('reference/reference.js')}</script></body></html>",
+            f"</main></div>{_TRIAL_FORM}<script>{_file('reference/reference.js')}</script>",
+            f"<script>{_file('reference/trial.js')}</script></body></html>",
         ]
+    )
+
+
+def _first_call(call: Json, address: str) -> str:
+    return (
+        "<section class='card first'><h2>Your first call: send a message</h2>"
+        f"<p>Put the API key into a variable with <code>{escape(_KEY)}</code>, and run this "
+        "command. The two users need not exist. <code>payload</code> is your own JSON in base64, "
+        'here <code>{"type":1,"content":"hi"}</code>. '
+        "Give each further message a new <code>client_msg_no</code>.</p>"
+        f"{_example(_FIRST_PATH, 'POST', call, address)}"
+        "<p>Next, <a href=#POST-user-token>let a user log in</a>, "
+        "<a href=#POST-channel>create a group</a> and "
+        "<a href=#POST-channel-messagesync>read its history</a>.</p></section>"
     )
 
 
@@ -92,8 +121,9 @@ def _anchor(path: str, method: str) -> str:
 
 def _links(tag: str, calls: list[Call]) -> str:
     links = [
-        f"<a href='#{_anchor(path, method)}' title='{escape(path)}'>{escape(path)}</a>"
-        for path, method, _ in calls
+        f"<a href='#{_anchor(path, method)}' title='{escape(path)}'>"
+        f"{_prose(task_of(method, path, call['summary'])[0])}</a>"
+        for path, method, call in calls
     ]
     return f"<div data-group><h2>{_heading(tag)}</h2>{''.join(links)}</div>"
 
@@ -117,29 +147,57 @@ def _call(path: str, method: str, call: Json, document: Json, address: str) -> s
     anchor = _anchor(path, method)
     scope = next(iter(call["security"][0].values()), [""])[0]
     description = call["description"].removesuffix(scope_sentence(scope))
-    [answer, *_] = call["responses"]["200"].get("content", {"": {}}).values()
-    example = answer.get("example")
-    shown = example if isinstance(example, str) else _pretty(example)
+    task, words = task_of(method, path, call["summary"])
     shapes = document["components"]["schemas"]
     bodies = call.get("requestBody", {}).get("content", {}).values()
     rows = [*_parameter_rows(call)]
     for body in bodies:
         rows += _rows(body["schema"], shapes)
-    answer_rows = list(_rows(answer.get("schema", {}), shapes))
+    answer_rows = list(_rows(_answer_of(call).get("schema", {}), shapes))
     return "".join(
         [
-            f"<article class='card call' id='{anchor}'><h3><a href='#{anchor}'>",
-            f"<span class=method>{method}</span> {escape(path)}</a>{_scope(scope)}</h3>",
-            f"<p>{_prose(description)}</p><div class=example><div><h4>Example</h4>",
-            "<button class='button quiet small copy'>Copy</button>",
-            f"<pre tabindex=0>{escape(_curl(path, method, call, address))}</pre></div>",
-            f"<div><h4>{_prose(call['responses']['200']['description'])}</h4>",
-            f"<pre tabindex=0>{escape(shown)}</pre></div></div>",
+            f"<article class='card call' id='{anchor}' data-words='{escape(words)}'>",
+            f"<h3><a href='#{anchor}'>{_prose(task)}</a></h3><p><span class=path>",
+            f"<span class=method>{method}</span> {escape(path)}</span>{_scope(scope)}</p>",
+            f"<p>{_prose(description)}</p>",
+            _example(path, method, call, address),
             _fields("Fields of the request", rows),
             _fields("Fields of the answer", answer_rows),
             "</article>",
         ]
     )
+
+
+def _answer_of(call: Json) -> Json:
+    answer: Json = next(iter(call["responses"]["200"].get("content", {}).values()), {})
+    return answer
+
+
+def _example(path: str, method: str, call: Json, address: str) -> str:
+    """Return the command, its answer, and the button with the data for `trial.js`."""
+    example = _answer_of(call).get("example")
+    shown = example if isinstance(example, str) else _pretty(example)
+    secret = "access-token" if path.startswith("/me/") else "api-key"
+    return (
+        "<div class=example><div><h4>Example</h4>"
+        "<button class='button quiet small copy'>Copy</button>"
+        f"<pre tabindex=0>{escape(_curl(path, method, call, address))}</pre></div>"
+        f"<div><h4>{_prose(call['responses']['200']['description'])}</h4>"
+        f"<pre tabindex=0>{escape(shown)}</pre></div></div>"
+        f"<button class='button small try' data-method={method} data-path='{escape(path)}' "
+        f"data-secret='{secret if call['security'] != [{}] else ''}' "
+        f"data-request='{escape(_body_of(call) or _query_of(call))}'>Try it</button>"
+    )
+
+
+def _query_of(call: Json) -> str:
+    parameters = call.get("parameters", [])
+    return "&".join(f"{one['name']}={one['example']}" for one in parameters if "example" in one)
+
+
+def _body_of(call: Json) -> str:
+    content = call.get("requestBody", {}).get("content", {})
+    return _pretty(next(iter(content.values())).get("example")) if content else ""
 
 
 def _scope(scope: str) -> str:
@@ -160,19 +218,13 @@ def _prose(text: str) -> str:
 def _curl(path: str, method: str, call: Json, address: str) -> str:
     """Return the example of a call as a command for a shell."""
     needs_key = call.get("security") != [{}]
-    query = "&".join(
-        f"{parameter['name']}={parameter['example']}"
-        for parameter in call.get("parameters", [])
-        if "example" in parameter
-    )
+    query = _query_of(call)
     url = f"{address.rstrip('/')}{path}{'?' if query else ''}{query}"
     lines = [f"curl '{url}'" if query else f"curl {url}"]
     if needs_key:
         lines.append('-H "token: $KEY"')
-    content = call.get("requestBody", {}).get("content", {})
-    if content:
-        example = next(iter(content.values())).get("example")
-        text = _pretty(example).replace("'", "'\\''")
+    if body := _body_of(call):
+        text = body.replace("'", "'\\''")
         lines.append(f"-d '{text}'")
     elif method == "POST":
         lines.append("-X POST")

@@ -1,10 +1,12 @@
 // The search on the page with all calls, and the buttons that copy an example.
 "use strict";
 
+const FILLERS = ["a", "an", "the", "to", "of", "from", "how"];
 const search = document.querySelector("#search");
 const calls = [...document.querySelectorAll(".call")].map((call) => ({
   call,
   link: document.querySelector(`.calls a[href="#${CSS.escape(call.id)}"]`),
+  task: `${textOf(call.querySelector("h3"))} ${textOf(call.querySelector(".path"))} ${call.dataset.words}`,
   about: [...call.querySelectorAll("h3, p, pre")].map(textOf).join(" "),
   all: textOf(call),
 }));
@@ -14,13 +16,13 @@ function textOf(part) {
 }
 
 search.addEventListener("input", () => {
-  const words = search.value.toLowerCase().split(/\s+/);
+  const words = search.value.toLowerCase().split(/\s+/).filter((word) => !FILLERS.includes(word));
   const fits = (text) => words.every((word) => text.includes(word));
-  // The tables of fields count only if no call has the words in its description or example.
-  const place = calls.some(({ about }) => fits(about)) ? "about" : "all";
+  // Descriptions count only if no task has the words, and the tables of fields come last.
+  const place = ["task", "about"].find((name) => calls.some((one) => fits(one[name]))) ?? "all";
   for (const one of calls) one.call.hidden = one.link.hidden = !fits(one[place]);
   for (const group of document.querySelectorAll("[data-group]")) {
-    group.hidden = !group.querySelector(".call:not([hidden]), a:not([hidden])");
+    group.hidden = !group.querySelector(":scope > :is(.call, a):not([hidden])");
   }
   scrollTo(0, 0);
   const count = calls.filter(({ call }) => !call.hidden).length;
