@@ -494,7 +494,7 @@ def _addresses(gateway: Gateway) -> dict[str, str]:
             found["tcp"] = listener.local_address
         elif listener.plain_scheme == "wkproto":
             found["tcp"] = f"{listener.scheme}://{listener.local_address}"
-        elif listener.plain_scheme in found:
+        elif listener.plain_scheme == "ws" or listener.serves_backends:
             found[listener.plain_scheme] = f"{listener.scheme}://{listener.local_address}"
     return found
 

@@ -64,6 +64,7 @@ from zmqim.gateway.requests.questions import Questions
 from zmqim.gateway.requests.requests import Numbers, Requests
 from zmqim.gateway.requests.routers import Routers
 from zmqim.gateway.requests.system_uids import SystemUids
+from zmqim.gateway.sessions.jwt_tokens import JwtChecker
 from zmqim.gateway.sessions.listing import page, totals
 from zmqim.gateway.sessions.logins import Logins
 from zmqim.gateway.sessions.presence import Presence
@@ -366,6 +367,10 @@ class GatewayCore:
     def accept_any_token(self) -> None:
         """From now on, let users log in without a check of their token. Bans still hold."""
         self._rechecks.checks_tokens = False
+
+    def accept_jwts(self, checker: JwtChecker) -> None:
+        """From now on, let users also log in with the JWTs of the application."""
+        self._logins.jwt = checker
 
     def datasource_answered(self, uids: list[str]) -> None:
         """Take the system uids that the application of `[datasource]` names."""

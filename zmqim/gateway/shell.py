@@ -54,6 +54,7 @@ from zmqim.gateway.plugin import (
 from zmqim.gateway.plugin_calls import PluginCalls
 from zmqim.gateway.plugin_port import port_for
 from zmqim.gateway.plugin_search import make_listener
+from zmqim.gateway.sessions.jwt_tokens import JwtChecker
 from zmqim.gateway.turned_away import NOTES, PROBLEMS, TurnedAway
 from zmqim.gateway.webhooks.before_send import hook_of
 from zmqim.gateway.webhooks.datasource import follow_datasource
@@ -221,6 +222,8 @@ class Shell:
             self._core.use_hook()
         if not context.topology.check_tokens:
             self._core.accept_any_token()
+        if context.topology.jwt is not None:
+            self._core.accept_jwts(JwtChecker(context.topology.jwt))
         if url := context.topology.datasource:
             take = self._core.datasource_answered
             self._call_application(follow_datasource(url, take, self, context.logger))

@@ -7,6 +7,7 @@ from zmqim.http_api.cluster.load_history import LoadHistory
 from zmqim.http_api.cluster.sealed import WithSealedCalls
 from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.dispatcher import Dispatcher
+from zmqim.http_api.me.dispatcher import WithUserCalls
 from zmqim.http_api.messages.streams.senders import StreamSenders
 from zmqim.http_api.pages import WithPages
 from zmqim.http_api.partitions.json_cache import JsonCache
@@ -23,6 +24,8 @@ def make_app(
     bench_is_on: bool = False,
     needs_key: bool = True,
     has_pages: bool = True,
+    serves_users: bool = False,
+    serves_backends: bool = True,
     wukongim_key: bytes | None = b"",
     load_history: LoadHistory | None = None,
 ) -> Application:
@@ -30,7 +33,8 @@ def make_app(
 
     The calls under /bench/v1 work only if `bench_is_on`. Callers need the API key if `needs_key`,
     except for `OPEN_PATHS`. WuKongIM's own calls also take a `wukongim_key` that is not empty. If
-    it is None, they need no key.
+    it is None, they need no key. The calls under /me/ exist if `serves_users`, and nothing else
+    exists unless `serves_backends`.
     """
     partitions = PartitionCalls(port, port.context.topology.chat)
     directory = Directory(partitions, port.context.topology.partitions)
@@ -42,6 +46,8 @@ def make_app(
         "load_history": load_history or LoadHistory(),
         "port": port,
     }
+    if not serves_backends:
+        return WithUserCalls(None, port, ROUTES, dependencies)
     calls = Dispatcher(
         port,
         ROUTES,
@@ -50,5 +56,7 @@ def make_app(
         needs_key=needs_key,
         wukongim_key=wukongim_key,
     )
-    app = WithSealedCalls(calls, port)
+    app: Application = WithSealedCalls(calls, port)
+    if serves_users:
+        app = WithUserCalls(app, port, ROUTES, dependencies)
     return WithPages(app) if has_pages else app

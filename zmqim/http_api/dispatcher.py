@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import hmac
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Mapping, Sequence
 from typing import Final, NamedTuple
 
 import msgspec
@@ -81,15 +81,12 @@ class Dispatcher:
             path = "/" + "/".join(filter(None, path.split("/")))
         call = self._calls.get((method, path))
         try:
-            if call is None:
-                return self._without_call(method, path, request)
-            return await self._serve(call, request)
+            serving = (
+                self._serve(call, request) if call else self._without_call(method, path, request)
+            )
+            return await response_or_refusal(self._port, request, serving)
         except asyncio.CancelledError:  # The listener cancels a call only when the gateway stops.
             return refusal(stopped_reading() if call and call.scope is Scope.READ else stopped())
-        except Exception as error:  # noqa: BLE001 (a bug is logged, and answers 500)
-            response = refusal(self._problem_of(request, error))
-            _forget_frames(error)
-            return response
 
     async def _serve(self, call: _Call, request: Request) -> Response:
         route = call.route
@@ -108,9 +105,9 @@ class Dispatcher:
             values[BODY] = call.body.value_of(await request.body.take(), request.headers)
         if call.needs_origin:
             values[ORIGIN] = request.origin
-        return _response_of(await route.fn(**values, **call.given))
+        return response_of(await route.fn(**values, **call.given))
 
-    def _without_call(self, method: str, path: str, request: Request) -> Response:
+    async def _without_call(self, method: str, path: str, request: Request) -> Response:
         """Answer a request for the document, or for the methods of a path. Raise `Problem` for any
         other request."""
         methods = [one for one in ("GET", "POST") if (one, path) in self._calls]
@@ -146,30 +143,42 @@ class Dispatcher:
                 hint="use another key: `zmqim keys add NAME --scope SCOPES` makes one",
             )
 
-    def _problem_of(self, request: Request, error: Exception) -> Problem:
-        """Return the `Problem` that tells the caller of an exception. The details of a bug go only
-        to the log."""
-        if isinstance(error, Problem):
-            return error
-        if isinstance(error, DeadlinePassed):
-            # Only reads raise this, so nothing was changed.
-            return Problem(503, "unavailable", error.what, hint=error.hint)
-        self._port.context.logger.error(
-            "http_bug",
-            path=request.path,
-            client=self._client_of(request),
-            error=type(error).__name__,
-            exc_info=error,
-        )
-        return Problem(500, "internal", "a fault in the server", hint="see the gateway's log")
 
-    def _client_of(self, request: Request) -> str:
-        """Return the address of the caller, also behind trusted proxies."""
-        headers = [
-            (name.decode("latin-1"), value.decode("latin-1")) for name, value in request.headers
-        ]
-        trusted = TrustedProxies(self._port.context.topology.trusted_proxies)
-        return str(trusted.client_of(request.origin.peer, headers)[0])
+async def response_or_refusal(
+    port: GatewayPort, request: Request, serving: Awaitable[Response]
+) -> Response:
+    """Return the response of `serving`, or the refusal for its exception."""
+    try:
+        return await serving
+    except Exception as error:  # noqa: BLE001 (a bug is logged, and answers 500)
+        response = refusal(_problem_of(port, request, error))
+        _forget_frames(error)
+        return response
+
+
+def _problem_of(port: GatewayPort, request: Request, error: Exception) -> Problem:
+    """Return the `Problem` that tells the caller of an exception. The details of a bug go only
+    to the log."""
+    if isinstance(error, Problem):
+        return error
+    if isinstance(error, DeadlinePassed):
+        # Only reads raise this, so nothing was changed.
+        return Problem(503, "unavailable", error.what, hint=error.hint)
+    port.context.logger.error(
+        "http_bug",
+        path=request.path,
+        client=client_of(port, request),
+        error=type(error).__name__,
+        exc_info=error,
+    )
+    return Problem(500, "internal", "a fault in the server", hint="see the gateway's log")
+
+
+def client_of(port: GatewayPort, request: Request) -> str:
+    """Return the address of the caller, also behind trusted proxies."""
+    headers = [(name.decode("latin-1"), value.decode("latin-1")) for name, value in request.headers]
+    trusted = TrustedProxies(port.context.topology.trusted_proxies)
+    return str(trusted.client_of(request.origin.peer, headers)[0])
 
 
 def has_key(headers: Headers, key: bytes | None) -> bool:
@@ -188,7 +197,8 @@ def _not_found(path: str) -> Problem:
     return Problem(404, "not_built", msg, hint=hint)
 
 
-def _response_of(answer: object) -> Response:
+def response_of(answer: object) -> Response:
+    """Return the response for the result of a handler."""
     if not isinstance(answer, Reply):
         return Response(200, JSON_HEADERS, _encode(answer))
     content, kind = answer.content, answer.media_type

@@ -59,6 +59,8 @@ class HttpListener:
             needs_key=settings.get("key") != "no",
             has_pages=settings.get("pages") != "no",
             load_history=self._load_history,
+            serves_users="me" in settings,
+            serves_backends="me_only" not in settings,
             wukongim_key=_wukongim_key(settings),
         )
         if origins := origins_of(settings):

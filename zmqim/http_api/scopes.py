@@ -1,4 +1,4 @@
-"""The scopes of named API keys.
+"""The scopes of named API keys, and the rights of users.
 
 A key with the scope `read` reads data, one with `send` sends messages, and one with `manage`
 does everything else. Each call declares its scope.
@@ -15,3 +15,17 @@ class Scope(StrEnum):
     READ = "read"
     SEND = "send"
     MANAGE = "manage"
+
+
+class Right(StrEnum):
+    """The right that a user needs for a call under /me/. `me.policy` checks it."""
+
+    OWN = "own"
+    """The call is about the user's own data. A channel in the request needs HISTORY."""
+    HISTORY = "history"
+    """The user is or was a member."""
+    MEMBER = "member"
+    WRITE = "write"
+    """The user is a member who may send."""
+    EDIT = "edit"
+    RECALL = "recall"

@@ -11,7 +11,8 @@ from zmqim.formats.toml_tables import Table
 
 ANY_ORIGIN: Final = "*"
 _KEY_PLACES: Final = ("wukongim_key_file", "wukongim_key_env")
-KEYS: Final = ("key", "bench", "pages", "cors_origins", "wukongim_key", *_KEY_PLACES)
+_BACKEND_KEYS: Final = ("key", "bench", "pages", "wukongim_key", *_KEY_PLACES)
+KEYS: Final = (*_BACKEND_KEYS, "cors_origins", "me", "me_only")
 
 _ORIGIN: Final = re.compile(r"[a-z][a-z0-9+.-]*://([a-z0-9_.-]+|\[[0-9a-f:.]+\])(:[0-9]{1,5})?")
 
@@ -32,8 +33,12 @@ class WukongimKey:
 def read_settings(table: Table) -> dict[str, str]:
     """Read an HTTP listener's table, and return the settings that differ from their defaults."""
     settings = {key: table.text(key, "") for key in _KEY_PLACES if key in table}
-    if table.flag("bench", False):
-        settings["bench"] = "yes"
+    for key in ("bench", "me", "me_only"):
+        if table.flag(key, False):
+            settings[key] = "yes"
+    for key in ("me", *_BACKEND_KEYS):
+        if "me_only" in settings and key in table:
+            table.fault(key, "has no effect with me_only = true: remove one of them")
     for key in ("key", "pages", "wukongim_key"):
         if not table.flag(key, True):
             settings[key] = "no"

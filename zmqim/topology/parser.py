@@ -28,6 +28,7 @@ from zmqim.ids import NodeName
 from zmqim.layout import TABLE, Layout, read_layout
 from zmqim.topology import webhook_settings
 from zmqim.topology.listeners import faults_of_url, is_webhook, read_datasource, read_listener
+from zmqim.topology.user_settings import read_jwt, read_me
 from zmqim.topology.values import (
     CHANNEL_TYPES,
     ChatSettings,
@@ -56,7 +57,7 @@ _TOP_KEYS = (
     "cluster", "id", "replicas", "partitions", "bus_port", "insecure_bus", "encrypt_bus",
     "api_key_file", "data", "host", "gateway", "router", "storage", "limits", "retention",
     "before_send", "trusted_proxies", "replace_after", "metrics", "chat", TABLE,
-    "check_tokens", "datasource",
+    "check_tokens", "datasource", "me", "jwt",
 )  # fmt: skip
 
 
@@ -125,6 +126,8 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
         replace_after=root.integer("replace_after", 0, 0, _MINUTES_MAX),
         metrics=_metrics(root),
         chat=_chat(root.table("chat")),
+        me=read_me(root.table("me")),
+        jwt=read_jwt(root.table("jwt")) if "jwt" in root else None,
         check_tokens=root.flag("check_tokens", True),
         datasource=read_datasource(root.table("datasource")) if "datasource" in root else "",
     )

@@ -18,6 +18,7 @@ from zmqim.formats.toml_tables import did_you_mean
 from zmqim.ids import ClusterId, NodeName
 from zmqim.layout import FIRST_VERSION, Layout
 from zmqim.topology import http_settings, webhook_settings
+from zmqim.topology.user_settings import JwtSettings, MeSettings
 
 _ANY_IPV4: Final = re.compile(r"(0x)?0+(\.(0x)?0+){0,3}", re.IGNORECASE)
 """The forms that the C library reads as 0.0.0.0."""
@@ -81,9 +82,19 @@ class Listener:
         return dict(self.settings).get("key") != "no"
 
     @property
+    def serves_backends(self) -> bool:
+        """True if this is an HTTP listener that serves more than the calls under /me/."""
+        return self.plain_scheme == "http" and "me_only" not in dict(self.settings)
+
+    @property
+    def serves_users(self) -> bool:
+        """True if the listener serves the calls under /me/."""
+        return any(key in ("me", "me_only") for key, _ in self.settings)
+
+    @property
     def has_pages(self) -> bool:
         """True if this is an HTTP listener that serves the pages for browsers."""
-        return self.plain_scheme == "http" and dict(self.settings).get("pages") != "no"
+        return self.serves_backends and dict(self.settings).get("pages") != "no"
 
     @property
     def connects(self) -> bool:
@@ -225,6 +236,8 @@ class Topology:
     datasource: str = field(default="", repr=False)
     """The URL of an application that names further system uids; empty for none."""
     chat: ChatSettings = field(default_factory=ChatSettings)
+    me: MeSettings = field(default_factory=MeSettings)
+    jwt: JwtSettings | None = None
     text: str = field(default="", repr=False, compare=False)
     """The text from which this topology was read."""
 
@@ -337,6 +350,11 @@ def _open_settings(gateway: Gateway) -> Iterator[str]:
             yield (
                 f"{name} serves WuKongIM's calls without a key (wukongim_key = false): anyone who "
                 "reaches it can read and write as any user; let only your backends reach it"
+            )
+        if "me" in settings and "no" in (settings.get("key"), settings.get("wukongim_key")):
+            yield (
+                f"{name} serves /me/ beside calls that need no key: users who reach it can act as "
+                "anybody; give them a listener with me_only = true"
             )
         if http_settings.ANY_ORIGIN in http_settings.origins_of(settings):
             yield f'{name} lets every web page call it (cors_origins has "*"): name your origins'

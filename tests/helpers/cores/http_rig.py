@@ -211,7 +211,9 @@ class HttpRig:
         self.gateway.up()
         self.port = HttpPort(self.gateway, data)
         self.gateway_port = cast(GatewayPort, self.port)
-        self.app = make_app(self.gateway_port, bench_is_on=bench_is_on, needs_key=needs_key)
+        self.app = make_app(
+            self.gateway_port, bench_is_on=bench_is_on, needs_key=needs_key, serves_users=True
+        )
         self.client = httpx.Client(
             transport=httpx.MockTransport(self._serve),
             base_url="http://testserver.local",

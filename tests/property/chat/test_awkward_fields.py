@@ -21,6 +21,7 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import EventType, ListAction, ListName
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.send_bans.model import SetSendBan
+from zmqim.chat.features.users.model import LogOut
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery
 from zmqim.chat.results import ConversationsPage, MessagesPage, Sent
 from zmqim.chat.schema import catalog
@@ -41,6 +42,7 @@ OPERATIONS = [
     replace(MESSAGE, client_msg_no=FRESH),
     ops.SetToken("ada", 0, 1, b"salt", b"hash"),
     ops.ClearToken("ada", 0),
+    LogOut("ada", 0),
     ops.SetUser("ada", False, False),
     ops.UpsertChannel(GROUP, "g"),
     SetSendBan(GROUP, "g", True),

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.chat.encoding import Operation, Query
+from zmqim.chat.features.access import apply as access
 from zmqim.chat.features.commands import apply as commands
 from zmqim.chat.features.conversations import apply as conversations
 from zmqim.chat.features.deletions import apply as deletions
@@ -23,6 +24,7 @@ from zmqim.chat.machine.tables import Extras
 ALL_RULES: Final[list[Rules]] = [
     members.RULES,
     users.RULES,
+    access.RULES,
     send_bans.RULES,
     listings.RULES,
     conversations.RULES,

@@ -6,6 +6,7 @@ from typing import Final
 
 from zmqim.chat.channels import CHANNEL_TYPE_MAX, route_key_of_head, route_key_of_user
 from zmqim.chat.encoding import Operation
+from zmqim.chat.features.access import model as access
 from zmqim.chat.features.commands import model as commands
 from zmqim.chat.features.conversations import model as conversations
 from zmqim.chat.features.deletions import model as deletions
@@ -24,6 +25,7 @@ from zmqim.chat.schema.row_kinds import Backup, Fate, RowKind
 FEATURES: Final = (
     members.FEATURE,
     users.FEATURE,
+    access.FEATURE,
     send_bans.FEATURE,
     listings.FEATURE,
     conversations.FEATURE,

@@ -7,6 +7,7 @@ from contextlib import suppress
 
 from zmqim.bus.messages import Role
 from zmqim.errors import DamagedData, DiskError, UsageError, ZmqimError
+from zmqim.gateway.sessions.jwt_tokens import JwtChecker
 from zmqim.gateway.webhooks.secret import SecretPlace, secret_of
 from zmqim.ids import ClusterId
 from zmqim.node.folders import DataFolder
@@ -15,6 +16,7 @@ from zmqim.storage.birth_check import check_birth
 from zmqim.store.folder.identity import cluster_of, read_birth
 from zmqim.topology import Gateway, Process, Topology, load
 from zmqim.topology.http_settings import wukongim_key_of
+from zmqim.topology.user_settings import JwtSettings
 from zmqim.topology.webhook_settings import settings_of
 
 
@@ -77,6 +79,8 @@ def hooks_of(topology: Topology, processes: Sequence[Process]) -> list[SecretPla
     ]
     if gateways and topology.before_send is not None:
         hooks.append(topology.before_send)
+    if gateways and topology.jwt is not None:
+        hooks.append(topology.jwt)
     for listener in (one for gateway in gateways for one in gateway.listeners):
         if key := wukongim_key_of(dict(listener.settings)):
             hooks.append(key)
@@ -91,6 +95,8 @@ def check_hook_secrets(hooks: Sequence[SecretPlace]) -> None:
     for one in hooks:
         try:
             secret_of(one)
+            if isinstance(one, JwtSettings):
+                JwtChecker(one)
         except UsageError as error:
             faults[error.what] = error.hint
     if faults:

@@ -28,6 +28,7 @@ from zmqim.gateway.counters import Counters
 from zmqim.gateway.plugin import CloseReason
 from zmqim.gateway.requests.requests import DONE, Numbers, Requests, user_row
 from zmqim.gateway.requests.routers import Routers
+from zmqim.gateway.sessions.jwt_tokens import JwtChecker
 from zmqim.gateway.sessions.presence import Presence
 from zmqim.gateway.sessions.rechecks import Rechecks, read_user, take_send_ban
 from zmqim.gateway.sessions.sessions import Phase, Session, Sessions
@@ -91,6 +92,7 @@ class Logins:
         self._sends: list[Send] = []
         self.wall_offset_ms = 0
         """Wall clock minus `now`, in milliseconds. The core updates it."""
+        self.jwt: JwtChecker | None = None
         sessions.on_end.append(self._ended)
 
     def opened(self, now: int, session: Session) -> None:
@@ -158,7 +160,7 @@ class Logins:
             self._wheel.add(now + limits.REQUEST_RETRY_MS, self._read_user, session)
         elif row is None:
             self._sessions.end(session, CloseReason.UNAVAILABLE)
-        elif checks_tokens and not token_is_right(packet.token, row.salt, row.token_hash):
+        elif checks_tokens and not self._accept_token(now, session, packet.token, row):
             self._refuse(now, session, packet, Reason.AUTH_FAILED)
         elif row.ban:
             self._refuse(now, session, packet, Reason.BANNED)
@@ -166,10 +168,21 @@ class Logins:
             take_send_ban(session, row)
             session.salt = row.salt
             # The level belongs to the token. Without a check no device is a master, as in WuKongIM.
-            session.device_level = row.device_level if checks_tokens else 0
+            has_level = checks_tokens and session.jwt_logout_ms < 0
+            session.device_level = row.device_level if has_level else 0
             session.user_version = row.version
             session.phase = Phase.ADMITTING
             self._log_in(now, session, row.login_no)
+
+    def _accept_token(self, now: int, session: Session, token: str, row: UserRow) -> bool:
+        """Return True for the stored token, and for a valid JWT, which the session notes."""
+        if token_is_right(token, row.salt, row.token_hash):
+            return True
+        wall_ms = now + self.wall_offset_ms
+        if self.jwt is None or not self.jwt.valid_until(token, session.uid, row.logout_ms, wall_ms):
+            return False
+        session.jwt_logout_ms = row.logout_ms
+        return True
 
     def _log_in(self, now: int, session: Session, login_no: int) -> None:
         entry = PresenceEntry(

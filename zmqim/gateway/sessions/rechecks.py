@@ -52,6 +52,9 @@ def take_send_ban(session: Session, row: UserRow) -> None:
 
 
 def _lost_its_token(session: Session, row: UserRow) -> bool:
+    if session.jwt_logout_ms >= 0:
+        has_new_master = row.device_level == MASTER and row.salt != session.salt
+        return has_new_master or row.logout_ms > session.jwt_logout_ms
     return not row.salt or (row.device_level == MASTER and row.salt != session.salt)
 
 

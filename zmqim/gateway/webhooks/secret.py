@@ -10,6 +10,7 @@ from zmqim.errors import UsageError
 from zmqim.formats.saved_text import as_seen, read_saved_text
 from zmqim.system.paths import absolute_path
 from zmqim.topology.http_settings import WukongimKey
+from zmqim.topology.user_settings import JwtSettings
 from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
 
 if TYPE_CHECKING:  # `zmqim up` checks the secrets, and does not need aiohttp.
@@ -18,7 +19,7 @@ if TYPE_CHECKING:  # `zmqim up` checks the secrets, and does not need aiohttp.
     from zmqim.gateway.webhooks.delivery import Reporter
     from zmqim.gateway.webhooks.http_post import Poster
 
-SecretPlace = WebhookSettings | HookSettings | WukongimKey
+SecretPlace = WebhookSettings | HookSettings | WukongimKey | JwtSettings
 """Settings that name the file or the variable with a secret."""
 
 LOOK_SECONDS: Final = 1.0

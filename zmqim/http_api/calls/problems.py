@@ -88,9 +88,9 @@ def bad_request(msg: str, hint: str = "") -> Problem:
     return Problem(400, "bad_request", msg, hint=hint)
 
 
-def too_large() -> Problem:
+def too_large(bytes_max: int = HTTP_BODY_BYTES_MAX) -> Problem:
     """Return the problem for a body that is too large."""
-    msg = f"the body is larger than {HTTP_BODY_BYTES_MAX} bytes"
+    msg = f"the body is larger than {bytes_max} bytes"
     return Problem(413, "too_large", msg, hint="split a long list over several calls")
 
 

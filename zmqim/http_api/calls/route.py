@@ -15,7 +15,7 @@ from functools import partial
 from typing import Any, Final, Generic, NamedTuple, TypeVar
 
 from zmqim.http_api.document.example import Example
-from zmqim.http_api.scopes import Scope
+from zmqim.http_api.scopes import Right, Scope
 
 BODY: Final = "data"
 """Name of the parameter that takes the body."""
@@ -51,6 +51,8 @@ class Route:
     of_wukongim: bool
     """True if WuKongIM has this call too. Only then do a listener's `wukongim_key` settings
     apply."""
+    for_users: Right | None
+    """The right that a user needs for this call under /me/. None: only backends have the call."""
 
 
 class Reply(NamedTuple, Generic[ContentT]):
@@ -72,9 +74,20 @@ def _declared(
     may_conflict: bool = False,
     is_local: bool = False,
     of_wukongim: bool = False,
+    for_users: Right | None = None,
 ) -> Callable[[Handler], Route]:
     return lambda handler: Route(
-        method, path, handler, scope, tag, example, may_lack, may_conflict, is_local, of_wukongim
+        method,
+        path,
+        handler,
+        scope,
+        tag,
+        example,
+        may_lack,
+        may_conflict,
+        is_local,
+        of_wukongim,
+        for_users,
     )
 
 

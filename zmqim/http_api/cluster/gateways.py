@@ -58,7 +58,7 @@ def address_of(port: GatewayPort, name: str) -> str:
         if gateway.name != name:
             continue
         for listener in sorted(gateway.listeners, key=lambda one: one.has_tls):
-            if listener.plain_scheme != "http" or "proxy_protocol" in dict(listener.settings):
+            if not listener.serves_backends or "proxy_protocol" in dict(listener.settings):
                 continue
             if is_any_address(listener.host):
                 return f"{listener.scheme}://{gateway.bus_host}:{listener.port}"

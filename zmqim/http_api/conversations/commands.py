@@ -41,7 +41,7 @@ from zmqim.http_api.document.example import DONE, MESSAGE, TEAM, Example
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import channel_of, check_group, check_uid
-from zmqim.http_api.scopes import Scope
+from zmqim.http_api.scopes import Right, Scope
 
 EXPIRED_PAGES_MAX: Final = 16
 """Maximum number of reads of /message/sync through expired commands. When reached: the answer is
@@ -58,6 +58,7 @@ _EXAMPLE_IN_TEAM: Final = {**_EXAMPLE_ALICE, **TEAM}
 @post(
     "/message/sync",
     scope=Scope.READ,
+    for_users=Right.OWN,
     of_wukongim=True,
     tag="messages",
     example=Example(
@@ -83,6 +84,7 @@ async def commands_sync(data: CommandsRequest, directory: GivenDirectory) -> lis
 @post(
     "/message/syncack",
     scope=Scope.MANAGE,
+    for_users=Right.OWN,
     of_wukongim=True,
     tag="messages",
     example=Example(

@@ -68,7 +68,7 @@ from zmqim.http_api.partitions.json_cache import (
     answer_without_messages,
 )
 from zmqim.http_api.partitions.requests import channel_of, check_uid
-from zmqim.http_api.scopes import Scope
+from zmqim.http_api.scopes import Right, Scope
 from zmqim.ids import HLC_COUNTER_BITS
 
 ACTIVATED_MAX = 1_000
@@ -135,6 +135,7 @@ _EXAMPLE_CHANNELS: Final = {**_EXAMPLE_ALICE, "channels": [TEAM]}
 @post(
     "/conversation/sync",
     scope=Scope.READ,
+    for_users=Right.OWN,
     of_wukongim=True,
     tag="conversations",
     example=Example(
@@ -192,6 +193,7 @@ async def conversation_sync(
 @post(
     "/conversation/syncByChannels",
     scope=Scope.READ,
+    for_users=Right.HISTORY,
     of_wukongim=True,
     tag="conversations",
     example=Example(
@@ -244,6 +246,7 @@ async def sync_by_channels(
 @post(
     "/conversation/channels",
     scope=Scope.READ,
+    for_users=Right.OWN,
     of_wukongim=True,
     tag="conversations",
     example=Example(_EXAMPLE_ALICE, [TEAM], "The channels of all conversations."),
@@ -258,6 +261,7 @@ async def conversation_channels(data: UidRequest, directory: GivenDirectory) -> 
 @post(
     "/conversation/syncMessages",
     scope=Scope.READ,
+    for_users=Right.HISTORY,
     of_wukongim=True,
     tag="conversations",
     example=Example(
@@ -306,6 +310,7 @@ async def sync_messages(
 @post(
     "/conversations/clearUnread",
     scope=Scope.MANAGE,
+    for_users=Right.HISTORY,
     of_wukongim=True,
     tag="conversations",
     example=Example(_EXAMPLE_IN_TEAM, DONE, "No message is unread."),
@@ -320,6 +325,7 @@ async def clear_unread(data: ClearUnreadRequest, directory: GivenDirectory) -> O
 @post(
     "/conversations/setUnread",
     scope=Scope.MANAGE,
+    for_users=Right.HISTORY,
     of_wukongim=True,
     tag="conversations",
     example=Example(
@@ -351,6 +357,7 @@ async def set_unread(data: SetUnreadRequest, directory: GivenDirectory) -> Ok:
 @post(
     "/conversations/delete",
     scope=Scope.MANAGE,
+    for_users=Right.HISTORY,
     of_wukongim=True,
     tag="conversations",
     example=Example(
@@ -373,6 +380,7 @@ async def delete_conversation(data: DeleteConversationRequest, directory: GivenD
 @post(
     "/conversation/list",
     scope=Scope.READ,
+    for_users=Right.OWN,
     of_wukongim=True,
     tag="conversations",
     example=Example(
@@ -411,6 +419,7 @@ async def conversation_list(
 @post(
     "/conversation/retry",
     scope=Scope.READ,
+    for_users=Right.OWN,
     of_wukongim=True,
     tag="conversations",
     example=Example(
@@ -432,6 +441,7 @@ async def conversation_retry(
 @post(
     "/conversations/activate",
     scope=Scope.MANAGE,
+    for_users=Right.MEMBER,
     of_wukongim=True,
     tag="conversations",
     example=Example(_EXAMPLE_CHANNELS, DONE, "The channels are among the person's conversations."),

@@ -11,7 +11,7 @@ from typing import Final
 
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel, route_key_of_user
 from zmqim.chat.features.users.rows import EVERY_FLAG
-from zmqim.chat.operations import ClearToken, DeleteMessages, EraseUser
+from zmqim.chat.operations import DeleteMessages, EraseUser
 from zmqim.chat.queries import ErasureQuery, MessagesBy, OutboxQuery
 from zmqim.chat.results import Done, Erasure, MessagesFound
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
@@ -30,6 +30,7 @@ from zmqim.http_api.partitions.requests import (
     write_together,
 )
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.users.logout import log_out
 from zmqim.http_api.users.shapes import ErasureAnswer, Uid, UserRequest
 from zmqim.ring.partitions import partition_of
 
@@ -108,7 +109,7 @@ async def erase_user(
         raise bad_request(f"{SYSTEM_UID} is the system account, not a user", "use another uid")
     count, own_key = port.context.topology.partitions, route_key_of_user(data.uid)
     # An open session could go on sending to partitions that have already erased the user.
-    await partitions.write(own_key, ClearToken(data.uid, EVERY_FLAG, request_id()))
+    await log_out(partitions, data.uid, EVERY_FLAG)
     keys = keys_of_partitions(count)
     own = partition_of(own_key, count)
     operation = EraseUser(data.uid, request_id())

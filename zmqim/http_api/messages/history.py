@@ -33,7 +33,7 @@ from zmqim.http_api.messages.shapes import (
 )
 from zmqim.http_api.partitions.json_cache import JsonCache, with_streams
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, channel_read_by
-from zmqim.http_api.scopes import Scope
+from zmqim.http_api.scopes import Right, Scope
 
 LIMIT_DEFAULT: Final = 50
 """Number of messages on a page whose limit is 0."""
@@ -42,6 +42,7 @@ LIMIT_DEFAULT: Final = 50
 @post(
     "/channel/messagesync",
     scope=Scope.READ,
+    for_users=Right.HISTORY,
     of_wukongim=True,
     tag="messages",
     example=Example(
@@ -88,6 +89,7 @@ async def page_of(
 @post(
     "/channel/messagesyncbatch",
     scope=Scope.READ,
+    for_users=Right.HISTORY,
     of_wukongim=True,
     tag="messages",
     example=Example(
@@ -151,6 +153,7 @@ class _BatchReader:
 @get(
     "/channel/max_message_seq",
     scope=Scope.READ,
+    for_users=Right.HISTORY,
     of_wukongim=True,
     tag="messages",
     example=Example(
@@ -173,6 +176,7 @@ async def max_message_seq(
 @get(
     "/channel/last_message",
     scope=Scope.READ,
+    for_users=Right.HISTORY,
     of_wukongim=True,
     tag="messages",
     example=Example(SEEN_BY_ALICE, MESSAGE, "The message. With status 404 there is none."),

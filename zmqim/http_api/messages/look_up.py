@@ -28,12 +28,13 @@ from zmqim.http_api.messages.shapes import (
     NotThere,
 )
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by
-from zmqim.http_api.scopes import Scope
+from zmqim.http_api.scopes import Right, Scope
 
 
 @post(
     "/messages",
     scope=Scope.READ,
+    for_users=Right.HISTORY,
     of_wukongim=True,
     tag="messages",
     example=Example(
@@ -61,6 +62,7 @@ async def messages(data: MessagesRequest, partitions: GivenPartitions) -> Messag
 @post(
     "/message",
     scope=Scope.READ,
+    for_users=Right.HISTORY,
     of_wukongim=True,
     tag="messages",
     example=Example(
@@ -83,6 +85,7 @@ async def message(data: MessageRequest, partitions: GivenPartitions) -> StoredMe
 @get(
     "/message/byclientmsgno",
     scope=Scope.READ,
+    for_users=Right.HISTORY,
     of_wukongim=True,
     tag="messages",
     example=Example(

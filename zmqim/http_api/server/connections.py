@@ -310,7 +310,7 @@ def api_address(port: GatewayPort, name: str) -> str:
     """Return the HTTP API address of a gateway from the topology, or "" if the gateway has none."""
     for gateway in port.context.topology.gateways:
         for listener in gateway.listeners:
-            if gateway.name == name and listener.plain_scheme == "http":
+            if gateway.name == name and listener.serves_backends:
                 return listener.advertise
     return ""
 

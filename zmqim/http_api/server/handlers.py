@@ -15,7 +15,7 @@ from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import Reply, get, post
 from zmqim.http_api.calls.shapes import Ok, Text
 from zmqim.http_api.document.example import DONE, Example
-from zmqim.http_api.scopes import Scope
+from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.server.shapes import HealthAnswer, Intranet, RouteAnswer, RouteGroup
 from zmqim.http_api.wire.exchange import Origin
 from zmqim.limits import HTTP_LIST_MAX
@@ -36,6 +36,7 @@ _EXAMPLE_ROUTE: Final = {
 @get(
     "/route",
     scope=Scope.READ,
+    for_users=Right.OWN,
     of_wukongim=True,
     tag="system",
     is_local=True,
@@ -46,7 +47,11 @@ async def route(
 ) -> RouteAnswer:
     """Return the addresses where this user should connect. The server spreads users over all live
     gateways. While the same gateways are alive, a uid always gets the same gateway."""
-    return _addresses(port, gateway_for(port, uid), origin if intranet else None)
+    there = _addresses(port, gateway_for(port, uid), origin if intranet else None)
+    gateway, number = port.context.me, int(origin.listener.rpartition(":")[2])
+    assert isinstance(gateway, Gateway)
+    there.me = any(one.serves_users and one.port == number for one in gateway.listeners)
+    return there
 
 
 @post(

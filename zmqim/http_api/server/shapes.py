@@ -20,16 +20,20 @@ Intranet = Annotated[
 ]
 
 
-class RouteAnswer(Struct):
-    """Answer of /route: addresses of a gateway for clients."""
-
+class _Addresses(Struct):
     tcp_addr: str
     ws_addr: str
     wss_addr: str
     node_id: int
 
 
-class RouteGroup(RouteAnswer):
+class RouteAnswer(_Addresses, omit_defaults=True):
+    """Answer of /route: addresses of a gateway for clients."""
+
+    me: Annotated[bool, about("true: the listener that answers also serves /me/.")] = False
+
+
+class RouteGroup(_Addresses):
     """One gateway in the answer of /route/batch, and the users who should connect there."""
 
     uids: list[str]

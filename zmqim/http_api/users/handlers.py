@@ -9,7 +9,7 @@ from msgspec import Meta
 
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_user
 from zmqim.chat.codes import Reason
-from zmqim.chat.operations import ClearToken, SetToken
+from zmqim.chat.operations import SetToken
 from zmqim.gateway.sessions.tokens import SALT_BYTES, token_hash
 from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request
@@ -19,6 +19,7 @@ from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import PartitionCalls, check_uid
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.users.logout import log_out
 from zmqim.http_api.users.shapes import DeviceQuitRequest, OnlineDevice, TokenRequest
 from zmqim.limits import HTTP_LIST_MAX
 
@@ -78,8 +79,7 @@ async def device_quit(data: DeviceQuitRequest, partitions: GivenPartitions) -> O
     """Remove the login token of a user for a device_flag, and end the sessions of that
     device_flag."""
     check_uid(data.uid)
-    operation = ClearToken(data.uid, data.device_flag, request_id())
-    await partitions.write(route_key_of_user(data.uid), operation)
+    await log_out(partitions, data.uid, data.device_flag)
     return Ok()
 
 

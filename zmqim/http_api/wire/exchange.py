@@ -26,7 +26,7 @@ def header(headers: Headers, name: bytes) -> bytes:
 class Body:
     """The body of a request. It may still be on its way."""
 
-    __slots__ = ("_arrival", "_content", "_size", "invite", "is_complete")
+    __slots__ = ("_arrival", "_bytes_max", "_content", "_size", "invite", "is_complete")
 
     def __init__(self, announced: int = 0) -> None:
         """`announced` is the size that the head of the request names."""
@@ -36,6 +36,7 @@ class Body:
         self._content: bytearray | None = bytearray()
         """None if nobody will read the body."""
         self._size = 0
+        self._bytes_max = HTTP_BODY_BYTES_MAX
         self._arrival: asyncio.Event | None = None
         if announced > HTTP_BODY_BYTES_MAX:
             self._size = announced
@@ -52,7 +53,7 @@ class Body:
     def add(self, part: bytes) -> None:
         """Take the next bytes."""
         self._size += len(part)
-        if self._size > HTTP_BODY_BYTES_MAX:
+        if self._size > self._bytes_max:
             self.drop()
         elif self._content is not None:
             self._content += part
@@ -70,9 +71,12 @@ class Body:
         if self._arrival is not None:
             self._arrival.set()
 
-    async def take(self) -> bytes:
+    async def take(self, bytes_max: int = HTTP_BODY_BYTES_MAX) -> bytes:
         """Wait for the whole body, and hand it over. Raise `Problem` if the body is too large, or
         if its end will never come."""
+        self._bytes_max = bytes_max
+        if self._size > bytes_max:
+            self.drop()
         if not self.is_complete and self._content is not None:
             if self.invite is not None:
                 self.invite()
@@ -80,8 +84,8 @@ class Body:
             self._arrival = asyncio.Event()
             await self._arrival.wait()
         content, self._content = self._content, None
-        if self._size > HTTP_BODY_BYTES_MAX:
-            raise too_large()
+        if self._size > self._bytes_max:
+            raise too_large(bytes_max)
         if content is None:
             raise bad_request("the body is incomplete", "send all of it")
         return bytes(content)

@@ -157,6 +157,11 @@ def _other_changes(before: Topology, after: Topology) -> Iterator[str]:
     for key, value in asdict(after.chat).items():
         if value != getattr(before.chat, key):
             yield f"[chat] {key} becomes {str(value).lower()}"
+    for key, value in asdict(after.me).items():
+        if value != getattr(before.me, key):
+            yield f"[me] {key} becomes {value}"
+    if after.jwt != before.jwt:
+        yield "users log in with the JWTs of the new [jwt]" if after.jwt else "JWTs become invalid"
     old, new = dict(before.retention_days), dict(after.retention_days)
     if any(_days(new, one) < _days(old, one) for one in {0, *old, *new}):
         yield "[retention] becomes shorter: older messages are deleted for good"

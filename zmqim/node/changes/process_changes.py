@@ -73,6 +73,8 @@ def _settings(topology: Topology, process: Process) -> tuple[object, ...]:
             topology.before_send,
             topology.chat,
             topology.check_tokens,
+            topology.me,
+            topology.jwt,
             topology.datasource,
             topology.trusted_proxies,
             topology.api_key_file,

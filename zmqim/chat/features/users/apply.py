@@ -4,12 +4,23 @@ from __future__ import annotations
 
 from typing import Final
 
+from msgspec.structs import replace
+
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.partition.model import Rejected
-from zmqim.chat.features.users.model import ClearToken, SetToken, SetUser, UserQuery, UserRow
+from zmqim.chat.features.users.model import (
+    LOGOUT,
+    ClearToken,
+    LogOut,
+    SetToken,
+    SetUser,
+    UserQuery,
+    UserRow,
+)
 from zmqim.chat.features.users.rows import EVERY_FLAG, is_flag
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
+from zmqim.ids import HLC_COUNTER_BITS
 
 _BAD_FLAG: Final = Rejected(Reason.NOT_ALLOWED, "the device_flag is negative or too large")
 
@@ -29,15 +40,38 @@ def _clear_token(state: Tables, operation: ClearToken) -> Change | Rejected:
     return Change(state.users.clear_token(state.applied.index, operation))
 
 
+def _log_out(state: Tables, operation: LogOut) -> Change | Rejected:
+    uid, flag = operation.uid, operation.device_flag
+    outcome = _clear_token(state, ClearToken(uid, flag))
+    if not isinstance(outcome, Rejected):
+        ms = state.applied.hlc >> HLC_COUNTER_BITS
+        state.rows.put(LOGOUT, (uid, flag + 1), ms.to_bytes(8, "big"))
+    return outcome
+
+
+def _logout_ms(state: Tables, uid: str, flag: int) -> int:
+    return int.from_bytes(state.rows.get(LOGOUT, (uid, flag + 1)) or b"", "big")
+
+
 def _set_user(state: Tables, operation: SetUser) -> Change:
     return Change(state.users.set_bans(state.applied.index, operation))
 
 
 def _user(state: Tables, query: UserQuery, hlc: int) -> UserRow:
-    return state.users.row(query.uid, query.device_flag)
+    uid, flag = query.uid, query.device_flag
+    row = state.users.row(uid, flag)
+    logout_ms = _logout_ms(state, uid, EVERY_FLAG)
+    if is_flag(flag):
+        logout_ms = max(logout_ms, _logout_ms(state, uid, flag))
+    return replace(row, logout_ms=logout_ms) if logout_ms else row
 
 
 RULES: Final[Rules] = Rules(
-    operations={SetToken: _set_token, ClearToken: _clear_token, SetUser: _set_user},
+    operations={
+        SetToken: _set_token,
+        ClearToken: _clear_token,
+        LogOut: _log_out,
+        SetUser: _set_user,
+    },
     queries={UserQuery: _user},
 )

@@ -19,6 +19,11 @@ TOKEN: Final = RowKind(
     b"T", (Part.USER, Part.REST), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
 )
 """A login token. The key ends with the device flag in 4 bytes."""
+LOGOUT: Final = RowKind(
+    b"lo", (Part.USER, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""The time of the last logout. The key ends with the device flag plus 1, or with 0 for every flag.
+The row outlasts an erasure, because the user's JWTs would be valid again without it."""
 
 
 class User(msgspec.Struct, array_like=True, frozen=True):
@@ -54,6 +59,14 @@ class SetToken(Operation, tag=10, frozen=True):
 
 class ClearToken(Operation, tag=11, frozen=True):
     """Remove the token of (uid, device_flag) and end its sessions. -1 stands for every flag."""
+
+    uid: str
+    device_flag: int
+    request_id: bytes = b""
+
+
+class LogOut(Operation, tag=14, frozen=True):
+    """Act as `ClearToken`, and store the time, so that earlier JWTs become invalid."""
 
     uid: str
     device_flag: int
@@ -97,15 +110,18 @@ class UserRow(Result, tag=4, frozen=True):
     login_no: int = 0
     """The number for a login with this answer. A later answer has a higher number. Storages of
     earlier builds send 0."""
+    logout_ms: int = 0
+    """Time of the last `LogOut` of the device flag, in milliseconds since 1970."""
 
 
 FEATURE: Final = Feature(
-    rows=[USER, TOKEN],
+    rows=[USER, TOKEN, LOGOUT],
     operations=[
         OperationKind(SetToken, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=0),
         OperationKind(
             ClearToken, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=0
         ),
+        OperationKind(LogOut, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=3),
         OperationKind(SetUser, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=0),
     ],
     queries=[QueryKind(UserQuery, no_check)],

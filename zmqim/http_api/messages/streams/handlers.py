@@ -37,7 +37,7 @@ from zmqim.http_api.messages.streams.shapes import (
     SyncedEvent,
 )
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, channel_written_by
-from zmqim.http_api.scopes import Scope
+from zmqim.http_api.scopes import Right, Scope
 from zmqim.ids import is_over
 
 _NAMED_BY_SENDER: Final = frozenset((ChannelType.PERSON, ChannelType.AGENT))
@@ -180,6 +180,7 @@ def _operation_of(data: EventRequest, sender: str, system_uids: frozenset[str]) 
 @post(
     "/message/eventsync",
     scope=Scope.READ,
+    for_users=Right.HISTORY,
     of_wukongim=True,
     tag="messages",
     example=Example(

@@ -1,0 +1,110 @@
+"""A JWT of the application is a login token, under /me/ and in CONNECT."""
+
+import time
+
+import jwt
+import pytest
+from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+from helpers.clients.me_rig import MeRig, outcome
+from helpers.cores.gateway_rig import Rig, connect_packet, to_client
+
+from zmqim.chat.codes import Reason
+from zmqim.chat.results import UserRow
+from zmqim.errors import TopologyError, UsageError
+from zmqim.gateway.sessions.jwt_tokens import JwtChecker
+
+SECRET = "s" * 64
+NAMES = 'jwt.issuer = "shop"\njwt.audience = "chat"\n'
+SETTINGS = NAMES + 'jwt.algorithms = ["HS256"]\njwt.secret_env = "JWT_SECRET"'
+FAILED = (401, "login_failed")
+
+
+@pytest.fixture(autouse=True)
+def secret(monkeypatch):
+    monkeypatch.setenv("JWT_SECRET", SECRET)
+
+
+def signed(key=SECRET, algorithm="HS256", **changes):
+    claims = {"sub": "ann", "iss": "shop", "aud": "chat", "iat": 1, "exp": time.time() + 600}
+    claims = {name: value for name, value in (claims | changes).items() if value is not None}
+    return jwt.encode(claims, key, algorithm=algorithm)
+
+
+def test_only_a_jwt_with_all_claims_right_logs_in():
+    rig, now = MeRig(SETTINGS), time.time()
+    answer = rig.try_login("ann", signed()).json()
+    assert answer["expires_in"] <= 600
+    assert outcome(rig.call(answer["access_token"])) == 200
+    wrong = [
+        *[signed(**{claim: None}) for claim in ("sub", "iss", "aud", "iat", "exp")],
+        *[signed(**{claim: "sho"}) for claim in ("sub", "iss", "aud", "iat", "exp")],
+        *[signed(exp=now - 1), signed(exp=1e999), signed(nbf=now + 500), signed(iat=now + 500)],
+        *[signed("x" * 64), signed(None, "none"), signed(SECRET, "HS512"), "ä.ö.ü"],
+        answer["access_token"],
+    ]
+    assert {outcome(rig.try_login("ann", token)) for token in wrong} == {FAILED}
+    assert outcome(rig.try_login("____system", signed(sub="____system"))) == FAILED
+    assert outcome(MeRig().try_login("ann", signed())) == FAILED
+
+
+@pytest.mark.parametrize("path", ["/user/device_quit", "/user/erase"])
+def test_a_logout_ends_earlier_jwts_and_their_access_tokens(path):
+    rig = MeRig(SETTINGS)
+    access = rig.try_login("ann", signed()).json()["access_token"]
+    rig.done(path, uid="ann")
+    assert outcome(rig.call(access)) == (401, "no_access_token")
+    assert outcome(rig.try_login("ann", signed())) == FAILED
+    assert outcome(rig.try_login("ann", signed(), 1)) == (FAILED if "erase" in path else 200)
+    assert outcome(rig.try_login("ann", signed(iat=time.time() + 30))) == 200
+
+
+def test_each_of_several_public_keys_counts(tmp_path):
+    keys = {
+        "RS256": rsa.generate_private_key(65537, 2048),
+        "ES256": ec.generate_private_key(ec.SECP256R1()),
+        "EdDSA": ed25519.Ed25519PrivateKey.generate(),
+    }
+    for name, key in keys.items():
+        pem = key.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)
+        (tmp_path / name).write_bytes(pem)
+    files = f"{NAMES}jwt.public_key_files = {[str(tmp_path / name) for name in keys]}\n"
+    rig = MeRig(f"{files}jwt.algorithms = {list(keys)}")
+    assert {outcome(rig.try_login("ann", signed(key, name))) for name, key in keys.items()} == {200}
+    assert outcome(rig.try_login("ann", signed())) == FAILED
+    with pytest.raises(TopologyError, match="with this kind of key"):
+        MeRig(f"{files}jwt.algorithms = ['RS256', 'HS256']")
+    with pytest.raises(UsageError, match="ES256' with RS256"):
+        MeRig(f"{files}jwt.algorithms = ['RS256']")
+
+
+def test_a_short_secret_is_refused(monkeypatch):
+    monkeypatch.setenv("JWT_SECRET", "s" * 31)
+    with pytest.raises(UsageError, match="cannot use the secret"):
+        MeRig(SETTINGS)
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "reasons"),
+    [
+        ({}, {}, [Reason.SUCCESS]),
+        ({}, {"logout_ms": 2_000}, [Reason.SUCCESS, Reason.KICKED]),
+        ({"logout_ms": 2_000}, None, [Reason.AUTH_FAILED]),
+        ({"ban": True}, None, [Reason.BANNED]),
+    ],
+)
+def test_connect_takes_a_jwt_as_long_as_the_users_row_allows(first, second, reasons):
+    rig = Rig()
+    rig.up()
+    rig.core.accept_jwts(JwtChecker(MeRig(SETTINGS).port.context.topology.jwt))
+    rig.accept(1)
+    rig.packets(1, connect_packet("ann", signed()))
+    rig.turn()
+    rig.answer(rig.asked[-1], UserRow("ann", False, **first))
+    effects = rig.turn()
+    if second is not None:
+        rig.admit(effects)
+        effects = rig.turn()
+        rig.answer(rig.asked[-1], UserRow("ann", False, **second))
+        effects += rig.turn()
+    assert [packet.reason for packet in to_client(effects, 1)] == reasons

@@ -1,0 +1,168 @@
+"""Each call under /me/, in each type of channel, as each kind of user."""
+
+import base64
+import functools
+
+import msgspec
+import pytest
+from helpers.clients.me_rig import MeRig, outcome
+
+from zmqim.bus.messages import OnlineSession
+from zmqim.http_api.calls.signature import signature_of
+from zmqim.http_api.routes import ROUTES
+
+LENIENT = """check_tokens = false
+chat.removed_members_read_all = true
+me.calls_per_second = 10_000
+"""
+CALLS = sorted(
+    (one for one in ROUTES if one.for_users),
+    key=lambda one: one.path.endswith(("/recall", "/delete")),  # These two hide messages.
+)
+CHANNELS = [
+    *[(kind, "room") for kind in (2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 200)],
+    *[(1, "ann@bob"), (3, "ann|shop"), (5, "room@news"), (8, "room@tmp"), (10, "ann")],
+    (11, "ann@bob"),
+]
+GROUP = {"channel_id": "room", "channel_type": 2}
+NO_MEMBER = (403, "channel_not_accessible")
+ONLY_MEMBERS = {
+    "/conversations/activate", "/message/update", "/message/recall", "/message/react",
+    "/message/pin", "/message/receipts", "/channel/messageupdates",
+}  # fmt: skip
+SHOW_HISTORY = {
+    "/channel/messagesync", "/channel/messagesyncbatch", "/messages", "/message",
+    "/message/byclientmsgno", "/conversation/syncMessages",
+}  # fmt: skip
+
+
+def coded(text):
+    return base64.b64encode(text.encode()).decode()
+
+
+def fields_of(route):
+    types = signature_of(route.fn)
+    return {one.name for one in msgspec.structs.fields(types.body or types.query)}
+
+
+def names_a_channel(route):
+    return bool(fields_of(route) & {"channel_id", "channels", "items"})
+
+
+def request_of(route, channel, message_id):
+    """Return the call's example for this channel and message, without a uid."""
+    values = {
+        **route.example.request,
+        **channel,
+        "channels": [channel],
+        "items": [channel],
+        "message_id": str(message_id),
+        "client_msg_no": "first",
+    }
+    wanted = fields_of(route) - {"uid", "login_uid", "from_uid", "expected_content_epoch"}
+    return {name: value for name, value in values.items() if name in wanted}
+
+
+async def everybody(uids):
+    return [OnlineSession(uid, 0, 0, "gateway-1") for uid in uids]
+
+
+@pytest.fixture
+def rig():
+    with MeRig(LENIENT, needs_key=False) as rig:
+        rig.port.online_sessions = everybody
+        yield rig
+
+
+def online(rig, token, channel):
+    return rig.call(token, "/online", channels=[channel]).json()[0]["uids"]
+
+
+@pytest.mark.parametrize(("kind", "name"), CHANNELS)
+def test_each_call_as_each_kind_of_user(rig, kind, name):
+    channel = {"channel_id": name, "channel_type": kind}
+    members = {"channel_id": "room", "channel_type": 4} if name == "room@news" else channel
+    has_members = kind not in (1, 11)  # Nobody is removed from a channel of two.
+    member, stranger, removed = (rig.log_in(uid) for uid in ("ann", "eve", "rex"))
+    if has_members:
+        uids = ["bob", "rex"] if "ann" in name else ["ann", "bob", "rex"]
+        rig.done("/channel/subscriber_add", **members, subscribers=uids)
+    first = rig.sent("ann", name, "early text", "first", kind)["message_id"]
+    if has_members:
+        rig.done("/channel/subscriber_remove", **members, subscribers=["rex"])
+        for uid in ("eve", "rex"):
+            rig.done("/conversations/activate", uid=uid, channels=[channel])
+    rig.sent("bob", name, "later text", "second", kind)
+    command = {"header": {"sync_once": 1}, "payload": coded("later text")}
+    rig.done("/message/send", **channel, from_uid="bob", **command)
+
+    def call(token, route, **more):
+        return rig.call(token, route.path, route.method, **request_of(route, channel, first) | more)
+
+    for route in CALLS:
+        for token in (stranger, removed):
+            has_past = token == removed and has_members and route.path not in ONLY_MEMBERS
+            is_refused = names_a_channel(route) and not has_past
+            entries = len(rig.port.partition.log)
+            response = call(token, route)
+            assert outcome(response) == (NO_MEMBER if is_refused else 200), route.path
+            assert not is_refused or len(rig.port.partition.log) == entries
+            assert coded("later text") not in response.text, route.path
+            if not has_past:
+                assert coded("early text") not in response.text, route.path
+            elif route.path in SHOW_HISTORY and members is channel:
+                assert coded("early text") in response.text, route.path
+        acting = next(one for one in ("login_uid", "uid", "from_uid") if one in fields_of(route))
+        assert outcome(call(stranger, route, **{acting.upper(): "ann", acting: "ann"})) == (
+            403,
+            "backend_only",
+        )
+        response = call(member, route)
+        assert outcome(response) == 200, (route.path, response.text)
+        assert route.path not in SHOW_HISTORY or str(first) in response.text
+    assert "bob" in online(rig, member, channel)
+    assert online(rig, stranger, channel) == online(rig, removed, channel) == []
+
+    def outcomes():
+        own = [rig.call(member, path, channels=[channel]) for path in ("/online", "/logout")]
+        return {outcome(one) for one in [*own, *(call(member, route) for route in CALLS)]}
+
+    rig.done("/channel/info", channel_id="ann", channel_type=1, ban=1)
+    assert outcomes() == {outcome(rig.try_login("ann", "secret"))} == {(403, "banned")}
+    rig.done("/channel/info", channel_id="ann", channel_type=1, ban=0)
+    rig.done("/user/device_quit", uid="ann", device_flag=0)
+    assert outcomes() == {(401, "no_access_token")}
+
+
+def test_the_fields_and_channels_of_backends_are_refused(rig):
+    rig.done("/channel", **GROUP, subscribers=["ann"])
+    call = functools.partial(rig.call, rig.log_in("ann"))
+    private = call("/message/eventsync", **GROUP, client_msg_no="n", include_private=1)
+    assert outcome(private) == outcome(call("/route", "GET", intranet=1)) == (403, "backend_only")
+    for kind, name in [
+        (2, "room____cmd"),
+        (0, "____system"),
+        (1, "ann@bob@cy"),
+        (11, "ann@"),
+        (2, ""),
+    ]:
+        channels = [{"channel_id": name, "channel_type": kind}]
+        assert call("/conversation/syncMessages", channels=channels).status_code == 400
+    mixed = [GROUP, {**GROUP, "channel_id": "other"}]
+    assert outcome(call("/channel/messagesyncbatch", items=mixed)) == NO_MEMBER
+
+
+def test_a_person_is_seen_online_only_after_an_answer_and_until_a_block(rig):
+    eve, with_bob = rig.log_in("eve"), {"channel_id": "bob", "channel_type": 1}
+    rig.sent("eve", "bob", "hi", channel_type=1)
+    assert online(rig, eve, with_bob) == []
+    rig.sent("bob", "eve", "hi", channel_type=1)
+    assert online(rig, eve, with_bob) == ["bob"]
+    rig.done("/channel/blacklist_add", **with_bob, uids=["eve"])
+    assert online(rig, eve, with_bob) == []
+
+
+def test_a_large_group_shows_a_part_of_its_online_members(rig):
+    rig.done("/channel", **GROUP, subscribers=["ann", *(f"u{n}" for n in range(2_100))])
+    (row,) = rig.call(rig.log_in("ann"), "/online", channels=[GROUP]).json()
+    assert (len(row["uids"]), row["more"]) == (1_999, True)

@@ -1,0 +1,1 @@
+"""The place that a user has in channels."""

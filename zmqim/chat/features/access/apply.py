@@ -1,0 +1,33 @@
+"""Reads a user's place in channels. `zmqim.http_api.me.policy` decides what follows from it."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import named_in, peer_of
+from zmqim.chat.features.access.model import Access, AccessPage, AccessQuery
+from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.features.messages.permissions import is_friend, judge
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+
+
+def _access(state: Tables, uid: str, channel_type: int, channel_id: str) -> Access:
+    channel = state.heads.find(channel_type, channel_id)
+    send = SendMessage(channel_type, channel_id, uid, "", b"")
+    reason = int(judge(state.heads, channel, send, state.sets))
+    if uid in named_in(channel_type, channel_id):
+        peer = peer_of(channel_id, uid)
+        has_written = channel.exists and state.senders.last(channel, peer) > 0
+        return Access(True, True, reason, has_written, peer == uid or is_friend(channel.head, uid))
+    membership = state.membership(uid, channel_type, channel_id)
+    if membership is None:
+        return Access(False, False, reason)
+    return Access(True, membership.present, reason)
+
+
+def _page(state: Tables, query: AccessQuery, hlc: int) -> AccessPage:
+    return AccessPage([_access(state, query.uid, kind, name) for kind, name in query.channels])
+
+
+RULES: Final[Rules] = Rules(operations={}, queries={AccessQuery: _page})

@@ -1,0 +1,50 @@
+"""The query for a user's place in channels."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Query, Result
+from zmqim.chat.schema.checks import check_channel_type, check_count
+from zmqim.chat.schema.feature import Feature, QueryKind
+from zmqim.limits import HEADS_PER_QUERY_MAX
+
+
+class AccessQuery(Query, tag=26, frozen=True):
+    """Read the place of `uid` in channels, each with its type and id. Answer: `AccessPage`."""
+
+    uid: str
+    channels: list[tuple[int, str]]
+
+
+class Access(msgspec.Struct, array_like=True, frozen=True):
+    """A user's place in one channel. A user whom the channel's id names is always a member."""
+
+    has_joined: bool
+    """True for a member, and for a former member."""
+    is_member: bool
+    send_reason: int
+    """The `Reason` that the channel would give to a message of this user."""
+    has_peer_written: bool = False
+    """True if the other user of a channel of two has written in it."""
+    is_friend: bool = False
+    """True if the other user of a person channel has this user on the allow list."""
+
+
+class AccessPage(Result, tag=26, frozen=True):
+    """An `Access` for each channel of the query."""
+
+    channels: list[Access]
+
+
+def _check(query: AccessQuery) -> None:
+    check_count(query.channels, HEADS_PER_QUERY_MAX, "channels in one query")
+    for channel_type, _ in query.channels:
+        check_channel_type(channel_type)
+
+
+FEATURE: Final = Feature(
+    rows=[], operations=[], queries=[QueryKind(AccessQuery, _check)], results=[AccessPage]
+)

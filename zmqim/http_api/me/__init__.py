@@ -1,0 +1,1 @@
+"""The calls under /me/, which users make themselves."""

@@ -1,0 +1,150 @@
+"""Logins under /me/, and their access tokens.
+
+Nobody stores an access token. Its signing key follows from the API key, so it is valid on every
+gateway. Each call reads the user's row, so a ban or a logout holds from the next call on.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import hmac
+from functools import cached_property
+from typing import Annotated, Final, NamedTuple
+
+import jwt
+import msgspec
+
+from zmqim.chat.channels import SYSTEM_UID, is_valid_uid, route_key_of_user
+from zmqim.chat.codes import Reason
+from zmqim.chat.features.users.model import UserQuery, UserRow
+from zmqim.formats.json_reader import JsonObject
+from zmqim.gateway.sessions.jwt_tokens import JwtChecker
+from zmqim.gateway.sessions.tokens import token_is_right
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.shapes import Text
+from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.users.shapes import DeviceFlag
+
+_ALGORITHM: Final = "HS256"
+
+
+class LoginRequest(JsonObject):
+    """Body of /me/login."""
+
+    uid: Text
+    token: Annotated[str, msgspec.Meta(max_length=8_192)]
+    device_flag: DeviceFlag = 0
+
+
+class LoginAnswer(msgspec.Struct):
+    """Answer of /me/login."""
+
+    access_token: str
+    expires_in: int
+    uid: str
+    edit_seconds: int
+    recall_seconds: int
+
+
+class Claims(msgspec.Struct, frozen=True):
+    """The content of an access token."""
+
+    uid: str
+    device_flag: int
+    expiry_ms: int
+    by_jwt: bool
+    login_hash: str
+    """Changes with a logout, and with a new login token."""
+
+
+class User(NamedTuple):
+    """The user who makes a call."""
+
+    uid: str
+    device_flag: int
+    send_ban: bool
+
+
+class AccessTokens:
+    """Issues and checks access tokens. `check_tokens = false` has no effect here."""
+
+    def __init__(self, partitions: PartitionCalls) -> None:
+        self._partitions = partitions
+        self._context = partitions.port.context
+        assert self._context.api_key, "every gateway has an API key"
+        settings = self._context.topology.jwt
+        self._jwt = None if settings is None else JwtChecker(settings)
+
+    @cached_property
+    def _key(self) -> bytes:
+        # The hash is slow, because a user could test guesses of the API key against a signature.
+        salt = b"access tokens" + self._context.topology.cluster_id
+        return hashlib.scrypt(self._context.api_key.encode(), salt=salt, n=2**13, r=8, p=1)
+
+    async def log_in(self, data: LoginRequest, wall_ms: int) -> LoginAnswer:
+        """Return a new access token. Raise `Problem` for a wrong token or a banned user."""
+        if not is_valid_uid(data.uid) or data.uid == SYSTEM_UID:
+            raise _login_failed()
+        settings = self._context.topology.me
+        expiry = wall_ms + settings.access_seconds * 1_000
+        row = await self._row(data.uid, data.device_flag)
+        by_jwt = not token_is_right(data.token, row.salt, row.token_hash)
+        if by_jwt:
+            until = (
+                self._jwt.valid_until(data.token, data.uid, row.logout_ms, wall_ms)
+                if self._jwt
+                else 0
+            )
+            if not until:
+                raise _login_failed()
+            expiry = min(expiry, until)
+        _check_ban(row)
+        claims = Claims(data.uid, data.device_flag, expiry, by_jwt, self._login_hash(row, by_jwt))
+        token = jwt.encode(msgspec.structs.asdict(claims), self._key, algorithm=_ALGORITHM)
+        seconds = (expiry - wall_ms) // 1_000
+        return LoginAnswer(token, seconds, data.uid, settings.edit_seconds, settings.recall_seconds)
+
+    def claims_of(self, authorization: bytes, wall_ms: int) -> Claims:
+        """Return the content of the header's access token. Raise `Problem` if it is not valid."""
+        scheme, _, token = authorization.partition(b" ")
+        try:
+            claims = msgspec.convert(jwt.decode(token, self._key, algorithms=[_ALGORITHM]), Claims)
+        except (jwt.PyJWTError, ValueError, TypeError, RecursionError):
+            raise _no_access("is missing or wrong") from None
+        if scheme.lower() != b"bearer":
+            raise _no_access("needs the word Bearer before it")
+        if claims.expiry_ms <= wall_ms:
+            raise _no_access("has expired")
+        return claims
+
+    async def user_of(self, claims: Claims) -> User:
+        """Return the user. Raise `Problem` after a ban or a logout."""
+        row = await self._row(claims.uid, claims.device_flag)
+        lacks_issuer = claims.by_jwt and self._jwt is None
+        if lacks_issuer or claims.login_hash != self._login_hash(row, claims.by_jwt):
+            raise _no_access("belongs to a login that has ended")
+        _check_ban(row)
+        return User(claims.uid, claims.device_flag, row.send_ban)
+
+    async def _row(self, uid: str, device_flag: int) -> UserRow:
+        query = UserQuery(uid, device_flag)
+        return await self._partitions.read(route_key_of_user(uid), query, UserRow)
+
+    def _login_hash(self, row: UserRow, by_jwt: bool) -> str:
+        state = b"logout %d" % row.logout_ms if by_jwt else b"token " + row.salt + row.token_hash
+        return hmac.digest(self._key, state, "sha256")[:12].hex()
+
+
+def _check_ban(row: UserRow) -> None:
+    if row.ban:
+        raise Problem(403, "banned", "the user is banned", reason=Reason.BANNED)
+
+
+def _login_failed() -> Problem:
+    hint = "send the uid, token and device_flag of a CONNECT"
+    return Problem(401, "login_failed", "the token is wrong or has expired", hint=hint)
+
+
+def _no_access(fault: str) -> Problem:
+    hint = "get one from POST /me/login, and send it as `Authorization: Bearer`"
+    return Problem(401, "no_access_token", f"the access token {fault}", hint=hint)

@@ -1,0 +1,197 @@
+"""Serves the calls under /me/: checks the access token, the rate and the rights, and then runs the
+handler that also serves backends. API keys have no effect here."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from functools import cache, partial
+from time import monotonic
+from typing import Any, Final
+
+import msgspec
+
+from zmqim.formats.packed_bytes import GZIP_START
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.calls.body import BodyReader
+from zmqim.http_api.calls.dependencies import ORIGIN
+from zmqim.http_api.calls.problems import Problem, bad_request, stopped
+from zmqim.http_api.calls.query import values_of
+from zmqim.http_api.calls.route import BODY, Route
+from zmqim.http_api.calls.shapes import Ok, OptionalText
+from zmqim.http_api.calls.signature import signature_of
+from zmqim.http_api.dispatcher import client_of, response_of, response_or_refusal
+from zmqim.http_api.me.access_tokens import AccessTokens, LoginRequest, User
+from zmqim.http_api.me.policy import OwnDirectory, Policy, as_user, channels_in, user_field
+from zmqim.http_api.me.presence import OnlineRequest, online_users
+from zmqim.http_api.me.rates import RateLimit, TooManyRequests, network_of
+from zmqim.http_api.messages.expiry import wall_clock_ms
+from zmqim.http_api.users.logout import log_out
+from zmqim.http_api.wire.exchange import (
+    JSON_HEADERS,
+    Application,
+    Body,
+    Request,
+    Response,
+    header,
+    refusal,
+)
+from zmqim.limits import KB
+
+PREFIX: Final = "/me"
+LOGIN_BYTES_MAX: Final = 16 * KB
+"""Maximum size of the body of a login. When reached: status 413."""
+BODY_BYTES_MAX: Final = 256 * KB
+"""Maximum size of any other body. When reached: status 413."""
+OPEN_CALLS_MAX: Final = 32
+"""Maximum number of unanswered calls per user. When reached: status 429."""
+BURST_SECONDS: Final = 10
+"""A user can make the calls of so many seconds at once."""
+BYTES_PER_CALL: Final = 128 * KB
+"""So many bytes of an answer count as one more call."""
+CHANNELS_PER_CALL: Final = 10
+"""So many channels of a request count as one more call."""
+
+_NO_STORE: Final = (b"cache-control", b"no-store")
+_LOGIN: Final = BodyReader(LoginRequest)
+_ONLINE: Final = BodyReader(OnlineRequest)
+
+
+class WithUserCalls:
+    """An application that serves /me/, and passes all other requests to `app` if there is one."""
+
+    def __init__(
+        self,
+        app: Application | None,
+        port: GatewayPort,
+        routes: Sequence[Route],
+        dependencies: Mapping[str, object],
+    ) -> None:
+        topology = port.context.topology
+        self._app = app
+        self._port = port
+        self._policy = Policy(port)
+        self._tokens = AccessTokens(self._policy.partitions)
+        self._given = {
+            **dependencies,
+            "partitions": self._policy.partitions,
+            "directory": OwnDirectory(self._policy, topology.partitions),
+        }
+        self._calls: dict[tuple[str, str], Callable[[User, Request], Awaitable[object]]] = {
+            (one.method, one.path): partial(self._shared, one) for one in routes if one.for_users
+        }
+        self._calls["POST", "/logout"] = self._log_out
+        self._calls["POST", "/online"] = self._online
+        calls, failures = topology.me.calls_per_second, topology.me.failed_logins_per_minute
+        self._rate = RateLimit("calls of this user", calls, calls * BURST_SECONDS)
+        self._failures = RateLimit("failed logins from this address", failures / 60, failures)
+        self._open: Counter[str] = Counter()
+
+    async def __call__(self, request: Request) -> Response:
+        """Serve one request."""
+        if not request.path.startswith(f"{PREFIX}/"):
+            return refusal(_not_found()) if self._app is None else await self._app(request)
+        response = await response_or_refusal(self._port, request, self._answer(request))
+        return response._replace(headers=[*response.headers, _NO_STORE])
+
+    async def _answer(self, request: Request) -> Response:
+        try:
+            return await self._serve(request)
+        except asyncio.CancelledError:  # The listener cancels a call only when the gateway stops.
+            return refusal(stopped())
+        except TooManyRequests as problem:
+            headers = [
+                *JSON_HEADERS,
+                (b"retry-after", b"%d" % problem.seconds),
+                (b"access-control-expose-headers", b"retry-after"),
+            ]
+            return refusal(problem)._replace(headers=headers)
+
+    async def _serve(self, request: Request) -> Response:
+        name = (request.method, request.path.removeprefix(PREFIX))
+        if name == ("POST", "/login"):
+            return await self._log_in(request)
+        call = self._calls.get(name)
+        if call is None:
+            raise _not_found()
+        claims = self._tokens.claims_of(header(request.headers, b"authorization"), wall_clock_ms())
+        # An ended login must not use up the calls of the user's present logins.
+        caller = f"{claims.uid}@{claims.login_hash}"
+        self._rate.take(monotonic(), caller)
+        if self._open[caller] >= OPEN_CALLS_MAX:
+            raise TooManyRequests("unanswered calls of this user", 1)
+        self._open[caller] += 1
+        try:
+            # A slow body must not carry a call past a ban.
+            request.body = Body.of(await _body_of(request, BODY_BYTES_MAX))
+            user = await self._tokens.user_of(claims)
+            self._rate.take(monotonic(), user.uid)
+            response = response_of(await call(user, request))
+        finally:
+            self._open[caller] -= 1
+            if not self._open[caller]:
+                del self._open[caller]
+        self._rate.charge(monotonic(), user.uid, len(response.body) // BYTES_PER_CALL)
+        return response
+
+    async def _log_in(self, request: Request) -> Response:
+        # A login counts as failed until it succeeds, so parallel guesses have the same bound.
+        network = network_of(client_of(self._port, request))
+        self._failures.take(monotonic(), network)
+        data = _LOGIN.value_of(await _body_of(request, LOGIN_BYTES_MAX), request.headers)
+        try:
+            answer = await self._tokens.log_in(data, wall_clock_ms())
+        except Problem as problem:
+            if problem.status == 503:
+                self._failures.charge(monotonic(), network, -1)
+            raise
+        self._rate.take(monotonic(), answer.uid)
+        self._failures.charge(monotonic(), network, -1)
+        return response_of(answer)
+
+    async def _log_out(self, user: User, request: Request) -> Ok:
+        await log_out(self._policy.partitions, user.uid, user.device_flag)
+        return Ok()
+
+    async def _online(self, user: User, request: Request) -> object:
+        data = _ONLINE.value_of(await request.body.take(), request.headers)
+        self._charge_channels(user, msgspec.structs.asdict(data))
+        return await online_users(self._policy, user.uid, data)
+
+    async def _shared(self, route: Route, user: User, request: Request) -> object:
+        """Run a call that backends have too."""
+        assert route.for_users is not None
+        types = signature_of(route.fn)
+        if types.query is not None:
+            fields = values = as_user(user.uid, values_of(request.query, types.query))
+        else:
+            data = _reader_of(types.body).value_of(await request.body.take(), request.headers)
+            fields = as_user(user.uid, msgspec.structs.asdict(data))
+            values = {BODY: types.body(**fields)}
+        self._charge_channels(user, fields)
+        await self._policy.check(user, route.for_users, fields, wall_clock_ms())
+        given = {**self._given, ORIGIN: request.origin}
+        return await route.fn(**values, **{name: given[name] for name in types.given})
+
+    def _charge_channels(self, user: User, fields: Mapping[str, Any]) -> None:
+        count = len(channels_in(user.uid, fields))
+        self._rate.charge(monotonic(), user.uid, count // CHANNELS_PER_CALL)
+
+
+@cache
+def _reader_of(body: Any) -> BodyReader:
+    """Return a reader for this body, in which the user's uid may be missing."""
+    optional: Any = (user_field(body.__struct_fields__), OptionalText, "")
+    return BodyReader(msgspec.defstruct(body.__name__, [optional], bases=(body,), kw_only=True))
+
+
+async def _body_of(request: Request, bytes_max: int) -> bytes:
+    body = await request.body.take(bytes_max)
+    if body.startswith(GZIP_START):
+        raise bad_request("the calls under /me/ take no gzip", "send the body unpacked")
+    return body
+
+
+def _not_found() -> Problem:
+    return Problem(404, "not_found", "users have no such call", hint="docs/build/me.md lists them")

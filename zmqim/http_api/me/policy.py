@@ -1,0 +1,181 @@
+"""Decides what a user may read and change. Each call under /me/ passes here before its handler.
+
+The handler then reads in the user's name, so the partition ends a former member's history at the
+removal.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+from collections import defaultdict
+from collections.abc import Iterable, Mapping
+from typing import Any, Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.channels import (
+    canonical_channel_id,
+    fault_of_name,
+    named_in,
+    route_key_of_channel,
+)
+from zmqim.chat.codes import ChannelType, Reason
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.access.model import Access, AccessPage, AccessQuery
+from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesBy, MessagesFound, decode_send
+from zmqim.chat.refusals import sentence_of
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.calls.problems import OTHER, REFUSALS, Problem, bad_request
+from zmqim.http_api.conversations.directory import Directory, Rows, stored_row
+from zmqim.http_api.me.access_tokens import User
+from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.scopes import Right
+from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.limits import HEADS_PER_QUERY_MAX
+from zmqim.ring.partitions import partition_of
+
+ChannelName = tuple[int, str]
+"""The type and the canonical id of a channel."""
+Fields = Mapping[str, Any]
+"""The body or the query of a request."""
+
+CHANNELS_MAX: Final = 200
+"""Maximum number of channels that one call names. When reached: status 400."""
+_USER_FIELDS: Final = ("login_uid", "uid", "from_uid")
+_BACKEND_FIELDS: Final = ("include_private", "intranet")
+_CHANNEL_LISTS: Final = ("channels", "items")
+_TYPES_OF_TWO: Final = (ChannelType.PERSON, ChannelType.AGENT)
+
+
+def user_field(names: Iterable[str]) -> str:
+    """Return the field of a request that names the acting user."""
+    return min(set(names).intersection(_USER_FIELDS), key=_USER_FIELDS.index)
+
+
+def as_user(uid: str, fields: Fields) -> dict[str, Any]:
+    """Return a request in the name of `uid`. Raise `Problem` if only a backend may send it."""
+    acting = user_field(fields)
+    if fields[acting] not in ("", uid):
+        raise Problem(403, "backend_only", f"{acting} names another user", hint="leave it out")
+    for name in _BACKEND_FIELDS:
+        if fields.get(name):
+            raise Problem(403, "backend_only", f"only a backend sets {name}", hint="leave it out")
+    return {**fields, acting: uid}
+
+
+def channels_in(uid: str, fields: Fields) -> list[ChannelName]:
+    """Return the channels that a request names. Raise `Problem` for an invalid id."""
+    named = [
+        (one.channel_type, one.channel_id) for key in _CHANNEL_LISTS for one in fields.get(key, ())
+    ]
+    if fields.get("channel_id"):
+        named.append((fields["channel_type"], fields["channel_id"]))
+    if len(named) > CHANNELS_MAX:
+        msg = f"the request has more than {CHANNELS_MAX} channels"
+        raise bad_request(msg, "split them over several calls")
+    channels = [(kind, canonical_channel_id(kind, name, uid)) for kind, name in named]
+    for kind, name in channels:
+        if fault := fault_of_name(kind, name) if kind else "channel_type is missing":
+            raise bad_request(fault, "docs/build/channels.md lists the ids of each type")
+    return channels
+
+
+def shows_presence(channel_type: int, access: Access) -> bool:
+    """Return True if the user may see who is online in a channel. Anybody can start a conversation
+    of two, so there the other user must have agreed."""
+    if channel_type not in _TYPES_OF_TWO:
+        return access.is_member
+    is_blocked = access.send_reason in (Reason.IN_BLACKLIST, Reason.NOT_IN_WHITELIST)
+    return (access.has_peer_written or access.is_friend) and not is_blocked
+
+
+class Policy:
+    """Checks the rights of users. Their handlers get its `partitions`."""
+
+    def __init__(self, port: GatewayPort) -> None:
+        self._topology = port.context.topology
+        strict = dataclasses.replace(self._topology.chat, removed_members_read_all=False)
+        self.partitions = PartitionCalls(port, strict)
+
+    async def check(self, user: User, right: Right, fields: Fields, wall_ms: int) -> None:
+        """Raise `Problem` unless the user has this right in each channel of the request."""
+        found = await self.access(user.uid, channels_in(user.uid, fields))
+        for channel, access in found.items():
+            if not (access.has_joined if right in (Right.OWN, Right.HISTORY) else access.is_member):
+                msg = f"the user is not a member of {channel[1][:64]!r}"
+                raise Problem(403, "channel_not_accessible", msg)
+            if right in (Right.WRITE, Right.EDIT):
+                self._check_sending(user, channel, access)
+            if right in (Right.EDIT, Right.RECALL):
+                await self._check_author(user, right, channel, int(fields["message_id"]), wall_ms)
+
+    async def access(self, uid: str, channels: Iterable[ChannelName]) -> dict[ChannelName, Access]:
+        """Return the user's place in each channel."""
+        places: dict[int, list[ChannelName]] = defaultdict(list)
+        for channel in set(channels):
+            key = route_key_of_channel(*channel)
+            places[partition_of(key, self._topology.partitions)].append(channel)
+        parts = [
+            together[first : first + HEADS_PER_QUERY_MAX]
+            for together in places.values()
+            for first in range(0, len(together), HEADS_PER_QUERY_MAX)
+        ]
+        queries = [(route_key_of_channel(*part[0]), AccessQuery(uid, part)) for part in parts]
+        pages = await self.partitions.read_each(queries, AccessPage)
+        found: dict[ChannelName, Access] = {}
+        for part, page in zip(parts, pages, strict=True):
+            if isinstance(page, Problem):
+                msg = "the members of a channel could not be read"
+                raise Problem(503, "unavailable", msg, hint="try again")
+            found.update(zip(part, page.channels, strict=True))
+        return found
+
+    def _check_sending(self, user: User, channel: ChannelName, access: Access) -> None:
+        reason = Reason.SEND_BANNED if user.send_ban else access.send_reason
+        needs_friend = self._topology.chat.friends_only and channel[0] == ChannelType.PERSON
+        if reason == Reason.SUCCESS and needs_friend and not access.is_friend:
+            reason = Reason.NOT_IN_WHITELIST
+        if reason != Reason.SUCCESS:
+            code, _ = REFUSALS.get(reason, (OTHER, ""))
+            raise Problem(403, code, sentence_of(reason), reason=reason)
+
+    async def _check_author(
+        self, user: User, right: Right, channel: ChannelName, message_id: int, wall_ms: int
+    ) -> None:
+        query = MessagesBy(*channel, user.uid, message_ids=[message_id])
+        found = await self.partitions.read(route_key_of_channel(*channel), query, MessagesFound)
+        if not found.messages:
+            raise Problem(404, "message_not_found", "the channel has no such message")
+        message = found.messages[0]
+        send = decode_send(message.operation)
+        if send.from_uid != user.uid:
+            raise Problem(403, "not_own_message", f"only its sender can {right} a message")
+        settings = self._topology.me
+        seconds = settings.edit_seconds if right is Right.EDIT else settings.recall_seconds
+        age_ms = max(0, wall_ms - (message.hlc >> HLC_COUNTER_BITS))
+        # The repeat of a recall succeeds at any time.
+        if age_ms >= seconds * 1_000 and not send.flags & DELETED_FLAG:
+            raise Problem(403, "too_late", f"users can {right} a message for {seconds} seconds")
+
+
+class OwnDirectory(Directory):
+    """Hides the conversations that a backend or an import gave to a user who is not a member."""
+
+    def __init__(self, policy: Policy, partition_count: int) -> None:
+        super().__init__(policy.partitions, partition_count)
+        self._policy = policy
+
+    async def page(self, uid: str, after: bytes, limit: int) -> Rows:
+        """Return a page of rows, in which a stranger's conversations are not `present`."""
+        page = await super().page(uid, after, limit)
+        doubtful = {
+            (one.row.channel_type, one.row.channel_id): number
+            for number, one in enumerate(page.rows)
+            if one.row.present and uid not in named_in(one.row.channel_type, one.row.channel_id)
+        }
+        for channel, access in (await self._policy.access(uid, doubtful)).items():
+            if not access.is_member:
+                number = doubtful[channel]
+                hidden = replace(page.rows[number].row, present=False)
+                page.rows[number] = stored_row(encode(hidden))
+        return page

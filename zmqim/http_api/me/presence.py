@@ -1,0 +1,60 @@
+"""Tells a user who is online in the user's own conversations."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Final
+
+from msgspec import Struct
+
+from zmqim.chat.channels import members_channel, named_in, route_key_of_channel
+from zmqim.chat.features.members.model import MembersPage, MembersQuery
+from zmqim.chat.features.messages.permissions import MEMBER_TYPES
+from zmqim.formats.json_reader import JsonObject
+from zmqim.http_api.conversations.shapes import ChannelKeys
+from zmqim.http_api.me.policy import ChannelName, Policy, channels_in, shows_presence
+
+MEMBERS_MAX: Final = 2_000
+"""Maximum number of members that one call looks at. Its groups get equal shares. When reached: the
+group's row has `more`."""
+
+
+class OnlineRequest(JsonObject):
+    """Body of /me/online."""
+
+    channels: ChannelKeys
+
+
+class OnlineUsers(Struct):
+    """The other users who are online in one channel."""
+
+    channel_id: str
+    channel_type: int
+    uids: list[str]
+    more: bool
+
+
+async def online_users(policy: Policy, uid: str, data: OnlineRequest) -> list[OnlineUsers]:
+    """Return a row for each channel. It is empty if the user may not see who is online there."""
+    channels = channels_in(uid, {"channels": data.channels})
+    access = await policy.access(uid, channels)
+    users = {one: set(named_in(*one)) for one in access if shows_presence(one[0], access[one])}
+    groups = [one for one in users if one[0] in MEMBER_TYPES]
+    reads = [_members(policy, one, MEMBERS_MAX // len(groups)) for one in groups]
+    cut = set()
+    for group, page in zip(groups, await asyncio.gather(*reads), strict=True):
+        users[group].update(page.uids)
+        if page.more:
+            cut.add(group)
+    others = sorted({one for some in users.values() for one in some} - {uid})
+    sessions = await policy.partitions.port.online_sessions(others) if others else []
+    online = {session.uid for session in sessions}
+    return [
+        OnlineUsers(key.channel_id, one[0], sorted(online & users.get(one, set())), one in cut)
+        for key, one in zip(data.channels, channels, strict=True)
+    ]
+
+
+async def _members(policy: Policy, channel: ChannelName, limit: int) -> MembersPage:
+    query = MembersQuery(*members_channel(*channel), limit=limit, may_be_short=True)
+    return await policy.partitions.read(route_key_of_channel(*channel), query, MembersPage)

@@ -1,0 +1,59 @@
+"""Rate limits for users and for client addresses."""
+
+from __future__ import annotations
+
+import math
+from collections import OrderedDict
+from ipaddress import ip_network
+from typing import Final
+
+from zmqim.http_api.calls.problems import Problem
+
+NAMES_MAX: Final = 50_000
+"""Maximum number of users or addresses per limit. When reached: the limit forgets the name that it
+has not seen for the longest time."""
+
+
+class TooManyRequests(Problem):
+    """The refusal of a caller who must wait."""
+
+    def __init__(self, what: str, seconds: int) -> None:
+        hint = f"try again in {seconds} s"
+        super().__init__(429, "too_many_requests", f"too many {what}", hint=hint)
+        self.seconds = seconds
+
+
+class RateLimit:
+    """A token bucket for each name. Times are in seconds."""
+
+    def __init__(self, what: str, per_second: float, burst: int) -> None:
+        self._what = what
+        self._per_second = per_second
+        self._burst = burst
+        self._buckets: OrderedDict[str, tuple[float, float]] = OrderedDict()
+        """The tokens of each name, and the time of this count."""
+
+    def take(self, now: float, name: str) -> None:
+        """Take one token. Raise `TooManyRequests` if there is none."""
+        missing = 1 - self._tokens(now, name)
+        if missing > 0:
+            raise TooManyRequests(self._what, math.ceil(missing / self._per_second))
+        self.charge(now, name, 1)
+
+    def charge(self, now: float, name: str, count: int) -> None:
+        """Take tokens even if that leaves a debt. A negative count gives tokens back."""
+        self._buckets[name] = (self._tokens(now, name) - count, now)
+        self._buckets.move_to_end(name)
+        if len(self._buckets) > NAMES_MAX:
+            self._buckets.popitem(last=False)
+
+    def _tokens(self, now: float, name: str) -> float:
+        tokens, counted_at = self._buckets.get(name, (self._burst, now))
+        return min(self._burst, tokens + (now - counted_at) * self._per_second)
+
+
+def network_of(address: str) -> str:
+    """Return the name under which an address counts. One IPv6 client has a whole /64 network."""
+    if ":" not in address:
+        return address
+    return str(ip_network((address.partition("%")[0], 64), strict=False))

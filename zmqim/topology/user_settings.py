@@ -1,0 +1,72 @@
+"""The tables `[me]` and `[jwt]`. docs/build/me.md describes each key."""
+
+from __future__ import annotations
+
+from dataclasses import asdict, dataclass, fields
+from typing import Final
+
+from zmqim.formats.toml_tables import Table
+
+_NUMBER_MAX: Final = 10**10
+_MAY_BE_ZERO: Final = ("edit_seconds", "recall_seconds")
+_KEY_PLACES: Final = ("secret_file", "secret_env", "public_key_files")
+_WITH_SECRET: Final = ("HS256", "HS384", "HS512")
+_WITH_PUBLIC_KEY: Final = (
+    "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA",
+)  # fmt: skip
+
+
+@dataclass(frozen=True, slots=True)
+class MeSettings:
+    """The table `[me]`: the bounds of the calls that users make themselves."""
+
+    edit_seconds: int = 86_400
+    recall_seconds: int = 86_400
+    access_seconds: int = 3_600
+    calls_per_second: int = 20
+    failed_logins_per_minute: int = 30
+
+
+@dataclass(frozen=True, slots=True)
+class JwtSettings:
+    """The table `[jwt]`: the JWTs of the application that count as login tokens."""
+
+    algorithms: tuple[str, ...]
+    issuer: str
+    audience: str
+    secret_file: str = ""
+    secret_env: str = ""
+    public_key_files: tuple[str, ...] = ()
+
+    @property
+    def title(self) -> str:
+        """The table's name in messages for the operator."""
+        return "[jwt]"
+
+
+def read_me(table: Table) -> MeSettings:
+    """Read the table `[me]`."""
+    values = asdict(MeSettings())
+    table.only(values)
+    for key, default in values.items():
+        values[key] = table.integer(key, default, 0 if key in _MAY_BE_ZERO else 1, _NUMBER_MAX)
+    return MeSettings(**values)
+
+
+def read_jwt(table: Table) -> JwtSettings:
+    """Read the table `[jwt]`."""
+    table.only(field.name for field in fields(JwtSettings))
+    settings = JwtSettings(
+        algorithms=tuple(map(str, table.array("algorithms"))),
+        issuer=table.text("issuer", None),
+        audience=table.text("audience", None),
+        secret_file=table.text("secret_file", ""),
+        secret_env=table.text("secret_env", ""),
+        public_key_files=tuple(map(str, table.array("public_key_files"))),
+    )
+    if sum(bool(getattr(settings, key)) for key in _KEY_PLACES) != 1:
+        table.fault("", f"needs exactly one of {', '.join(_KEY_PLACES)}")
+    known = _WITH_PUBLIC_KEY if settings.public_key_files else _WITH_SECRET
+    if not settings.algorithms or not set(settings.algorithms) <= set(known):
+        table.fault("algorithms", f"with this kind of key, list some of {', '.join(known)}")
+    return settings
