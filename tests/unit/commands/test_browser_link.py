@@ -52,7 +52,7 @@ def test_other_listeners_get_no_key(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, listener: str, shown: str
 ) -> None:
     monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
-    text = QUICKSTART.replace(f'"{URL}"', listener)
+    text = QUICKSTART.replace(f'{{ url = "{URL}", me = true }}', listener)
     assert text != QUICKSTART
     data = DataFolder(tmp_path)
     data.create()
