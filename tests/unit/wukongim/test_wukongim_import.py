@@ -150,6 +150,17 @@ def test_conversations_and_commands_keep_their_positions(imported):
     assert sorted(notes) == ["no_member", "position", "superseded"]
 
 
+def test_a_conversation_makes_a_member_only_in_the_channel_of_a_list_of_uids(imported):
+    node = NodeFolder()
+    for name in ("12345____cmd", "today____cmd", "678"):
+        node.message(name, 8, 1)
+        node.conversation("bob", name, 8)
+    state, notes = imported(node)
+    members = [answer(state, MembersQuery(8, name)).uids for name in ("12345", "today", "678")]
+    assert members == [["bob"], [], []]
+    assert len(notes["no_member"]) == 2
+
+
 def test_streams_keep_their_snapshots_and_event_numbers(imported):
     node = team()
     node.lane("team", 2, "no-2", "main", 7, b'{"kind":"text","text":"hi"}')

@@ -41,7 +41,7 @@ _HARMLESS = {
         "auth.on auth.kind auth.users auth.superToken jwt.secret jwt.expire jwt.issuer demo.on "
         "demo.addr managerUID external.managerAddr external.apiUrl"
     ),
-    "visitors log in like all other users": (
+    "unlike in WuKongIM, visitors need a token from /user/token if tokens are checked": (
         "customerService.visitorsOn customerService.visitorsSuffix"
     ),
     "no effect in WuKongIM v2.2.5 either": (
