@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import binascii
 from collections.abc import Iterable, Sequence
-from typing import Any, Final
+from typing import Annotated, Any, Final
 
 import msgspec
-from msgspec import Struct
+from msgspec import Meta, Struct
 from msgspec.structs import replace
 
 from zmqim.chat.channels import peer_of, shown_sender
@@ -26,6 +26,8 @@ _PERSON: Final = int(ChannelType.PERSON)
 """`_PERSON` and the flags above are plain numbers, because `&` with an IntFlag creates an enum
 member for each message."""
 _decode_object: Final = msgspec.json.Decoder(dict[str, Any]).decode
+
+EditCount = Annotated[str, Meta(description="Number of edits. A recall or deletion counts as one.")]
 
 
 class HeaderAnswer(Struct, gc=False):
@@ -75,6 +77,14 @@ class EventSyncHint(Struct):
     from_msg_event_seq: int
 
 
+class Reaction(Struct):
+    """All reactions to a message with one emoji."""
+
+    emoji: Annotated[str, Meta(description="An emoji, or any short name.")]
+    count: Annotated[int, Meta(description="Number of users who reacted with this emoji.")]
+    mine: Annotated[bool, Meta(description="True if the reader is among these users.")]
+
+
 class StoredMessage(Struct, omit_defaults=True, gc=False):
     """One message of a history page. The JSON leaves out each field that has its default value.
 
@@ -103,6 +113,13 @@ class StoredMessage(Struct, omit_defaults=True, gc=False):
     stream_data: str = ""
     event_meta: EventMeta | None = None
     event_sync_hint: EventSyncHint | None = None
+    version: EditCount = ""
+    updated_at_ms: int = 0
+    change_seq: int = 0
+    reactions: list[Reaction] | None = None
+    is_pinned: int = 0
+    revoke: int = 0
+    revoker: str = ""
 
 
 def stored_message(row: MessageRow, login_uid: str) -> StoredMessage:

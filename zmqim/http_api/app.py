@@ -8,6 +8,7 @@ from zmqim.http_api.cluster.sealed import WithSealedCalls
 from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.dispatcher import Dispatcher
 from zmqim.http_api.me.dispatcher import WithUserCalls
+from zmqim.http_api.messages.changes.epoch import WithContentEpoch
 from zmqim.http_api.messages.streams.senders import StreamSenders
 from zmqim.http_api.pages import WithPages
 from zmqim.http_api.partitions.json_cache import JsonCache
@@ -56,7 +57,7 @@ def make_app(
         needs_key=needs_key,
         wukongim_key=wukongim_key,
     )
-    app: Application = WithSealedCalls(calls, port)
+    app: Application = WithSealedCalls(WithContentEpoch(calls, partitions), port)
     if serves_users:
         app = WithUserCalls(app, port, ROUTES, dependencies)
     return WithPages(app) if has_pages else app

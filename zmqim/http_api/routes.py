@@ -20,6 +20,8 @@ MODULES: Final = (
     "messages.history",
     "messages.look_up",
     "messages.streams.handlers",
+    "messages.changes.handlers",
+    "messages.changes.feed",
     "messages.deletion",
     "conversations.handlers",
     "conversations.commands",

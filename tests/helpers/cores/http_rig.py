@@ -29,7 +29,7 @@ from zmqim.bus.messages import ItemKind, Load, OnlineSession, OutcomeCode
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import Reason
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.deletions.model import DropHashes
+from zmqim.chat.features.deletions.model import DeleteMessages, DropHashes
 from zmqim.chat.later_rules import for_friends_only, needs_later_rules, unguarded
 from zmqim.chat.operations import OutboxDone, SendMessage, decode_operation
 from zmqim.chat.queries import OutboxQuery, Together, decode_query
@@ -143,7 +143,8 @@ class HttpPort:
         operation = decode_operation(body)
         if friends_only:
             operation = for_friends_only(operation)
-        if needs_later_rules(operation) and not self.partition.state.version.number:
+        raises_version = needs_later_rules(operation) or isinstance(operation, DeleteMessages)
+        if raises_version and not self.partition.state.version.number:
             self.partition.apply(DropHashes())
         check_change(operation)
         if kind == ItemKind.TRANSIENT:

@@ -20,6 +20,7 @@ from zmqim.chat import operations as ops
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import EventType, ListAction, ListName
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.changes import model as changes
 from zmqim.chat.features.send_bans.model import SetSendBan
 from zmqim.chat.features.users.model import LogOut
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery
@@ -51,6 +52,11 @@ OPERATIONS = [
     ops.ChangeList(PERSON, "ada", ListName.ALLOW, ListAction.ADD, ["bob"]),
     ops.DeleteMessages(GROUP, "g", [1]),
     ops.EraseUser("ada"),
+    changes.EditMessage(GROUP, "g", 1, "ada", b"", b"new", 0, FRESH),
+    changes.RecallMessage(GROUP, "g", 1, "ada"),
+    changes.React(GROUP, "g", 1, "ada", b"", "+1"),
+    changes.Pin(GROUP, "g", 1, "ada"),
+    changes.CountChanges(),
     ops.DerivePersonRule("ada@bob", "ada", ListName.DENY, True, 9),
     ops.DeriveConversations(GROUP, "g", ["ada"], True, 9, 1),
     ops.MoveCursor("ada", GROUP, "g", listed=True),
@@ -111,7 +117,9 @@ def test_the_sweep_has_every_operation() -> None:
 def test_a_storage_refuses_an_awkward_operation_or_goes_on(operation: ops.Operation) -> None:
     world = StorageWorld(ring(1))
     world.add("g", "ada")
-    world.send(MESSAGE)
+    (sent,) = world.send(MESSAGE)
+    if isinstance(operation, changes.MessageChange):
+        operation = replace(operation, message_id=sent.message_id)
     for number, variant in enumerate(variants_of(operation)):
         body = encode(variant).replace(FRESH.encode(), b"%05d" % number)
         (outcome,) = world.outcomes(world.item(b"", bus.ItemKind.WRITE, body))

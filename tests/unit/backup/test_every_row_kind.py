@@ -11,6 +11,7 @@ from xxhash import xxh3_128_digest
 
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import EventType, ListAction, ListName
+from zmqim.chat.features.changes.model import COUNTER, EPOCH
 from zmqim.chat.features.commands.model import NoteCommands
 from zmqim.chat.features.deletions.model import (
     DELETION,
@@ -119,7 +120,7 @@ def test_a_restore_treats_each_kind_as_declared(old, new, kind):
         marker = rows_of(new.states, MESSAGE)[CHAN16, 3]
         assert b"secret" not in marker
         assert xxh3_128_digest(b"secret of bob") not in marker
-    elif kind.backup is Backup.CONVERTED or kind in (APPLIED, DUPLICATE):
+    elif kind.backup is Backup.CONVERTED or kind in (APPLIED, DUPLICATE, EPOCH):
         assert after.keys() == before.keys()
     elif kind is USER_INDEX:
         assert len(after) == sum(
@@ -156,7 +157,7 @@ def test_each_kind_meets_its_declared_fate(new, end):
             fate = kind.with_user if end == "erasure" and "ann" in values else Fate.KEPT
             if fate is Fate.DELETED or has_message(kind, values, body, 1):
                 assert values not in after, kind
-            else:
+            elif kind is not COUNTER:  # It counts the deletion.
                 assert (after.get(values) == body) == (fate is Fate.KEPT), kind
     indexed = sum(len(rows_of(states, kind)) for kind in COPIED if kind.needs_user_index)
     assert len(rows_of(states, USER_INDEX)) == indexed

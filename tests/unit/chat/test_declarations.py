@@ -44,7 +44,8 @@ def test_each_row_kind_is_declared_under_a_tag_of_its_own():
 
 
 def test_each_operation_has_one_declaration_and_one_rule():
-    assert structs_of(Operation) == set(OPERATIONS) == {SendMessage, *RULE_OF}
+    tagged = {one for one in structs_of(Operation) if one.__struct_config__.tag is not None}
+    assert tagged == set(OPERATIONS) == {SendMessage, *RULE_OF}
     assert sum(len(one.operations) for one in FEATURES) == len(OPERATIONS)
     assert sum(len(one.operations) for one in ALL_RULES) == len(RULE_OF)
     assert {struct for one in ALL_RULES for struct in one.before} <= set(RULE_OF)

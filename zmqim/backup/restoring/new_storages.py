@@ -11,12 +11,15 @@ last entry without a payload.
 from __future__ import annotations
 
 import os
+import time
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
 import msgspec
 
+from zmqim.chat.features.changes.model import EPOCH
+from zmqim.chat.features.changes.rows import body_of_number
 from zmqim.chat.features.conversations.rows import Conversations
 from zmqim.chat.features.deletions.retention import Retention
 from zmqim.chat.features.deletions.rows import Deletions
@@ -27,7 +30,7 @@ from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.chat.features.users.rows import Users
 from zmqim.chat.machine.rows.heads import Heads
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys
-from zmqim.ids import NodeUuid, PartitionId
+from zmqim.ids import HLC_COUNTER_BITS, NodeUuid, PartitionId
 from zmqim.limits import HEADS_CACHED_MAX, MB
 from zmqim.meta.record import born
 from zmqim.raft.entry import CHAIN, NO_OP, OPERATION, Entry, chain_of, encode_entry
@@ -147,6 +150,13 @@ class NewStorages:
             stores.write_rows(rows)
         for partition in self.partitions:
             partition.view.forget()
+
+    def begin_epoch(self, hlc: int) -> None:
+        """Give all partitions a new content epoch: the present time in milliseconds. A counter in
+        the backup would give two restores of this backup the same epoch."""
+        epoch = max(time.time_ns() // 1_000_000, (hlc >> HLC_COUNTER_BITS) + 1)
+        for partition in self.partitions:
+            partition.view.put(partition.keys.prefix + EPOCH.key_of(), body_of_number(epoch))
 
     def finish(self, index: int, hlc: int, last_message_id: int, logs: list[list[Logged]]) -> None:
         """Write the log of each partition, and close all stores.

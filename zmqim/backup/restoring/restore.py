@@ -176,6 +176,7 @@ def write_storages(
         logs = [sorted(set(log)) for log in given.unconfirmed]
         index = max(applied.values()) + max(map(len, logs)) + 2
         given.put_followers(index, logs)
+        new.begin_epoch(hlc)
         new.finish(index, hlc, max(one.last_message_id for one in old.values()), logs)
     finally:
         new.close()

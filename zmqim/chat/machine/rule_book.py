@@ -6,6 +6,7 @@ from typing import Final
 
 from zmqim.chat.encoding import Operation, Query
 from zmqim.chat.features.access import apply as access
+from zmqim.chat.features.changes import apply as changes
 from zmqim.chat.features.commands import apply as commands
 from zmqim.chat.features.conversations import apply as conversations
 from zmqim.chat.features.deletions import apply as deletions
@@ -31,6 +32,7 @@ ALL_RULES: Final[list[Rules]] = [
     commands.RULES,
     messages.RULES,
     streams.RULES,
+    changes.RULES,
     followers.RULES,
     deletions.RULES,
     sealing.RULES,

@@ -18,6 +18,7 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.changes.rows import Changes
 from zmqim.chat.features.commands.rows import Commands
 from zmqim.chat.features.conversations.rows import Conversations
 from zmqim.chat.features.conversations.unread import Senders
@@ -77,6 +78,7 @@ class Tables:
         self.deletions = Deletions(self.keys, view)
         self.retention = Retention(self.keys, view)
         self.messages = MessageRows(self.keys, view, self.sealed, self.deletions, self.retention)
+        self.changes = Changes(self.rows, heads_max)
         self.followers = Followers(self.keys, view)
         self.streams = Streams(self.keys, view, self.heads, self.sets, self.messages)
         self.notice_rows = self._numbers_of(self.keys.notice(0), self.keys.notice(NUMBER_MAX))
@@ -98,6 +100,11 @@ class Tables:
         if not uid or uid in named_in(channel_type, channel_id):
             return None
         return self.sets.of_member(self.heads.find(*members_channel(channel_type, channel_id)), uid)
+
+    def removed_at(self, uid: str, channel: Channel) -> int:
+        """Return the log index at which `uid` was removed from the channel, or 0."""
+        membership = self.membership(uid, channel.head.channel_type, channel.head.channel_id)
+        return 0 if membership is None or membership.present else membership.version
 
     def serves(self, channel_type: int) -> bool:
         """Return True if channels of this type can exist at the partition's log version."""
@@ -156,12 +163,14 @@ class Tables:
     def with_extras(
         self, channel: Channel, messages: list[MessageRow], uid: str, *, down: bool = False
     ) -> list[MessageRow]:
-        """Return the messages with the fields that features add for the reader `uid`.
+        """Return the messages as `uid` sees them: edited, and with the fields that features add.
 
         If not all fit into one answer, the first ones are kept, or with `down` the last ones.
         """
-        if not self._extras:
+        has_changes = self.changes.counter(channel.chan16).change > 0
+        if not self._extras and not has_changes:
             return messages
+        removed_at = self.removed_at(uid, channel)
         found: list[MessageRow] = []
         size = 0
         for message in messages[::-1] if down else messages:
@@ -169,7 +178,12 @@ class Tables:
             for extras in self._extras:
                 fields.update(extras(self, channel, message.sequence, uid))
             # The rows of a deleted message stay until its content leaves the disk.
-            if fields and not decode_send(message.operation).flags & DELETED_FLAG:
+            if fields and decode_send(message.operation).flags & DELETED_FLAG:
+                fields = {}
+            if has_changes:
+                message, changed = self.changes.shown(channel.chan16, message, uid, removed_at)
+                fields.update(changed)
+            if fields:
                 message = replace(message, extras=encode(fields))
             size += size_of_messages([message])
             if found and size > PULL_BYTES_MAX:

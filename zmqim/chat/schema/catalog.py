@@ -7,6 +7,7 @@ from typing import Final
 from zmqim.chat.channels import CHANNEL_TYPE_MAX, route_key_of_head, route_key_of_user
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.access import model as access
+from zmqim.chat.features.changes import model as changes
 from zmqim.chat.features.commands import model as commands
 from zmqim.chat.features.conversations import model as conversations
 from zmqim.chat.features.deletions import model as deletions
@@ -32,6 +33,7 @@ FEATURES: Final = (
     commands.FEATURE,
     messages.FEATURE,
     streams.FEATURE,
+    changes.FEATURE,
     followers.FEATURE,
     deletions.FEATURE,
     sealing.FEATURE,

@@ -56,8 +56,8 @@ def _floor_of(row: ConversationRow) -> int:
 
 
 def changed_at(row: ConversationRow, head: HeadView) -> int:
-    """Return the stamp of the last change, by a message, by an event or by the person."""
-    return max(row.hlc, head.last_hlc, head.streams_hlc)
+    """Return the stamp of the last change, by the person or in the channel."""
+    return max(row.hlc, head.last_hlc, head.streams_hlc, head.change_hlc)
 
 
 def version_of(hlc: int) -> int:

@@ -7,7 +7,6 @@ similar calls have the format of its v3.
 from __future__ import annotations
 
 import asyncio
-import binascii
 from operator import attrgetter
 from typing import Final, NamedTuple
 
@@ -19,7 +18,7 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
-from zmqim.chat.operations import DELETED_FLAG, MoveCursor, decode_send
+from zmqim.chat.operations import MoveCursor, decode_send
 from zmqim.chat.results import HeadView, decode_head
 from zmqim.chat.views.conversation_list import (
     changed_at,
@@ -29,7 +28,7 @@ from zmqim.chat.views.conversation_list import (
     unread_of,
     version_of,
 )
-from zmqim.gateway.stored_message import channel_shown
+from zmqim.gateway.stored_message import channel_shown, stored_message
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.dependencies import GivenDirectory, GivenJsonCache, GivenPartitions
 from zmqim.http_api.calls.problems import Problem, bad_request
@@ -551,6 +550,8 @@ class _ConversationReader:
         return self._known.get(_name_of(self._uid, row), 0) if self._known else 0
 
     def _has_all(self, one: ShownConversation) -> bool:
+        if one.is_last_updated:
+            return False
         return one.last_sequence <= self._above(stored_row(one.packed_row).row)
 
 
@@ -576,7 +577,7 @@ def _changes_since(
 
 def _listed(uid: str, row: ConversationRow, head: HeadView) -> ListedConversation:
     newest = head.messages[-1]
-    send = decode_send(newest.operation)
+    send, shown = decode_send(newest.operation), stored_message(newest, uid)
     return ListedConversation(
         channel_shown(row.channel_type, row.channel_id, uid),
         row.channel_type,
@@ -593,9 +594,13 @@ def _listed(uid: str, row: ConversationRow, head: HeadView) -> ListedConversatio
             send.from_uid,
             send.client_msg_no,
             newest.hlc >> HLC_COUNTER_BITS,
-            binascii.b2a_base64(send.payload, newline=False).decode(),
-            1 if send.flags & DELETED_FLAG else 0,
+            shown.payload,
+            shown.is_deleted,
+            shown.version,
+            shown.updated_at_ms,
+            shown.revoke,
         ),
+        head.change,
     )
 
 

@@ -8,7 +8,7 @@ import msgspec
 from msgspec import Meta, Struct
 
 from zmqim.formats.json_reader import AMOUNT, JsonObject
-from zmqim.gateway.stored_message import StoredMessage
+from zmqim.gateway.stored_message import EditCount, StoredMessage
 from zmqim.http_api.calls.shapes import Flag, SequenceNumber, Text, TypeNumber, about
 from zmqim.http_api.channels.shapes import ChannelKey
 from zmqim.limits import COMMANDS_SHOWN_MAX, CONVERSATIONS_SHOWN_MAX
@@ -32,7 +32,8 @@ class ConversationSyncRequest(JsonObject):
         Meta(max_length=1 << 20),
         about(
             "Messages that the client has, as id:type:seq|id:type:seq|…. The answer has only "
-            "newer messages, and leaves out conversations without any."
+            "newer messages, and leaves out conversations without any. An edited or recalled last "
+            "message comes again."
         ),
     ] = ""
     msg_count: MessageCount = 0
@@ -55,7 +56,7 @@ class ConversationSyncRequest(JsonObject):
     ] = 100
 
 
-class ConversationAnswer(Struct, gc=False):
+class ConversationAnswer(Struct, omit_defaults=True, gc=False):
     """One conversation in the format of /conversation/sync."""
 
     channel_id: str
@@ -76,6 +77,7 @@ class ConversationAnswer(Struct, gc=False):
     ]
     version: int
     recents: Annotated[list[StoredMessage], about("The newest messages, newest first.")]
+    change_seq: int = 0
 
 
 class UidRequest(JsonObject):
@@ -219,9 +221,12 @@ class LastMessage(Struct, omit_defaults=True):
     ]
     payload: str
     is_deleted: int = 0
+    version: EditCount = ""
+    updated_at_ms: int = 0
+    revoke: int = 0
 
 
-class ListedConversation(Struct):
+class ListedConversation(Struct, omit_defaults=True):
     """One conversation in the format of /conversation/list."""
 
     channel_id: str
@@ -239,6 +244,7 @@ class ListedConversation(Struct):
     ]
     unread: int
     last_message: Annotated[LastMessage | None, about("The newest message.")]
+    change_seq: int = 0
 
 
 class _NeverForgotten(Struct, kw_only=True):

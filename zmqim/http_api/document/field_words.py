@@ -16,6 +16,7 @@ FIELD_WORDS: Final = {
     "ban": "1: the channel is banned, and clients cannot send to it. For a user (channel_type 1): "
     "the user cannot log in or send.",
     "batch_id": "The load driver's name of the batch. The answer repeats it.",
+    "change_seq": "The channel's change counter. Of a message: the counter at its newest change.",
     "channel_id": "For a group, its id. For a person channel, the peer's uid, or both uids joined "
     "by @. For the lists and bans of a user, the user's uid.",
     "channel_type": "1 person, 2 group. docs/build/channels.md lists the other types.",
@@ -66,6 +67,7 @@ FIELD_WORDS: Final = {
     "ones. The address of its host takes the place of 0.0.0.0.",
     "is_deleted": "1: the message was deleted for everybody, and its payload is empty. Other "
     "messages do not have this field.",
+    "is_pinned": "1: the message is pinned.",
     "items": "One item for each channel, in the order of the request.",
     "large": "Stored, but without effect: the number of members decides whether a group is large.",
     "last_message_seq": "Sequence of the channel's last message. In /message/syncack: highest "
@@ -103,11 +105,14 @@ FIELD_WORDS: Final = {
     "start_message_seq, or from the newest message.",
     "pushes": "Messages that this gateway has pushed since its start, each session counted.",
     "pushes_total": "Number of all pushes. The list may have only the first.",
+    "reactions": "Reactions to the message, in the order in which their emojis first came.",
     "reason": "Reason code of WKProto; 1 is success. In the answer of /message/sendbatch: one "
     "sentence for each user in fail_uids.",
     "red_dot": "1: the message counts as unread.",
     "repeated": "Number of times that the gateway repeated the push.",
     "reset": "1: remove all other members.",
+    "revoke": "1: the message was recalled.",
+    "revoker": "The user who recalled the message.",
     "run_id": "The load driver's name of the run. The answer repeats it.",
     "send_ban": "1: members cannot send to the channel. For a user (channel_type 1): the user "
     "cannot send to any channel.",
@@ -135,6 +140,7 @@ FIELD_WORDS: Final = {
     "uids": "List of users.",
     "unread": "Number of unread messages: messages with a red dot that others sent and the person "
     "has not read. If the person marked more as unread, it is that number.",
+    "updated_at_ms": "Time of the message's version, in milliseconds since 1970. 0: not edited.",
     "upsert": "Accepted, but without effect: the call always changes what exists.",
     "uptime": "Time since the connection was opened or the gateway started, as text such as "
     "2h0m5s.",

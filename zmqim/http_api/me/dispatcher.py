@@ -26,6 +26,7 @@ from zmqim.http_api.me.access_tokens import AccessTokens, LoginRequest, User
 from zmqim.http_api.me.policy import OwnDirectory, Policy, as_user, channels_in, user_field
 from zmqim.http_api.me.presence import OnlineRequest, online_users
 from zmqim.http_api.me.rates import RateLimit, TooManyRequests, network_of
+from zmqim.http_api.messages.changes.epoch import WithContentEpoch
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.users.logout import log_out
 from zmqim.http_api.wire.exchange import (
@@ -72,6 +73,7 @@ class WithUserCalls:
         self._app = app
         self._port = port
         self._policy = Policy(port)
+        self._serve_with_epoch = WithContentEpoch(self._serve, self._policy.partitions)
         self._tokens = AccessTokens(self._policy.partitions)
         self._given = {
             **dependencies,
@@ -97,7 +99,7 @@ class WithUserCalls:
 
     async def _answer(self, request: Request) -> Response:
         try:
-            return await self._serve(request)
+            return await self._serve_with_epoch(request)
         except asyncio.CancelledError:  # The listener cancels a call only when the gateway stops.
             return refusal(stopped())
         except TooManyRequests as problem:

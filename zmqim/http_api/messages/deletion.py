@@ -19,7 +19,8 @@ from zmqim.http_api.calls.dependencies import GivenDirectory, GivenPartitions, G
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
-from zmqim.http_api.channels.temporary import leave_temporary_channels
+from zmqim.http_api.channels.temporary import TEMPORARY, leave_temporary_channels
+from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.document.example import DONE, TEAM, Example
 from zmqim.http_api.messages.shapes import ChannelClearRequest, MessageDeleteRequest
 from zmqim.http_api.partitions.batches import request_id
@@ -32,6 +33,7 @@ from zmqim.http_api.partitions.requests import (
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.users.logout import log_out
 from zmqim.http_api.users.shapes import ErasureAnswer, Uid, UserRequest
+from zmqim.limits import CONVERSATIONS_PAGE_MAX, CONVERSATIONS_SHOWN_MAX, HTTP_SENDS_AT_ONCE_MAX
 from zmqim.ring.partitions import partition_of
 
 LEAVING_ROUNDS_MAX: Final = 3
@@ -47,25 +49,32 @@ list during the call adds the user again. When reached: the user stays a member.
 )
 async def delete_messages(data: MessageDeleteRequest, partitions: GivenPartitions) -> Ok:
     """Delete messages of a channel for everybody. Their places in the history stay, with an empty
-    payload and `is_deleted` 1. The call ignores messages that do not exist. Clients that are online
-    get no notice, so send them a command."""
+    payload and `is_deleted` 1. The call ignores messages that do not exist. Devices learn of the
+    deletion from /channel/messageupdates."""
     channel_id = channel_read_by(data.channel_type, data.channel_id, data.login_uid)
     key = route_key_of_channel(data.channel_type, channel_id)
     sequences = set(data.message_seqs)
+    id_of: dict[int, int] = {}
     if data.message_ids:
         # An answer that was cut has at least one message. So `ids` gets shorter with each query.
         ids = list(data.message_ids)
         while ids:
             query = MessagesBy(data.channel_type, channel_id, message_ids=ids)
             found = await partitions.read(key, query, MessagesFound)
-            sequences |= {row.sequence for row in found.messages}
+            id_of |= {row.sequence: row.message_id for row in found.messages}
             known = {row.message_id for row in found.messages}
             ids = [one for one in ids if one not in known] if found.cut else []
+    sequences.update(id_of)
     if not sequences and not data.message_ids:
         raise bad_request("no message is named", "send message_seqs or message_ids")
     if sequences:
+        last_id = id_of.get(max(sequences), 0)
         operation = DeleteMessages(
-            data.channel_type, channel_id, sorted(sequences), request_id=request_id()
+            data.channel_type,
+            channel_id,
+            sorted(sequences),
+            request_id=request_id(),
+            last_id=last_id,
         )
         await partitions.write(key, operation)
     return Ok()
@@ -121,8 +130,12 @@ async def erase_user(
         if not await leave_temporary_channels(partitions, directory, data.uid) or not is_settled:
             break
         is_settled = await _wait_for_outboxes(partitions, keys.values())
+    channels = await _channels_of(directory, data.uid)
+    near = {one for one in channels if partition_of(route_key_of_channel(*one), count) == own}
+    await _announce_erasure(partitions, data.uid, sorted(channels - near))
     # The user's partition comes last, because GET /user/erase reads `is_erased` there.
     await partitions.write(own_key, EraseUser(data.uid, request_id()))
+    await _announce_erasure(partitions, data.uid, sorted(near))
     if not is_settled:
         raise Problem(
             503,
@@ -131,6 +144,30 @@ async def erase_user(
             hint="send the same call again",
         )
     return Ok()
+
+
+async def _channels_of(directory: Directory, uid: str) -> set[tuple[int, str]]:
+    """Return the channels in the conversation rows of `uid`, also those that the user has left."""
+    channels: set[tuple[int, str]] = set()
+    after = b""
+    while True:
+        page = await directory.page(uid, after, CONVERSATIONS_PAGE_MAX)
+        rows = [one.row for one in page.rows if one.row.channel_type != TEMPORARY]
+        channels |= {(row.channel_type, row.channel_id) for row in rows}
+        after = page.next
+        if not after or len(channels) >= CONVERSATIONS_SHOWN_MAX:
+            return channels
+
+
+async def _announce_erasure(
+    partitions: PartitionCalls, uid: str, channels: list[tuple[int, str]]
+) -> None:
+    """Let these channels count the erasure as a change, for open screens and conversation lists."""
+    for first in range(0, len(channels), HTTP_SENDS_AT_ONCE_MAX):
+        await write_together(
+            partitions.write(route_key_of_channel(*one), DeleteMessages(*one, [], erased_uid=uid))
+            for one in channels[first : first + HTTP_SENDS_AT_ONCE_MAX]
+        )
 
 
 async def _wait_for_outboxes(partitions: PartitionCalls, keys: Iterable[bytes]) -> bool:

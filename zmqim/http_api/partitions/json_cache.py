@@ -87,6 +87,7 @@ class ShownConversation(Struct, frozen=True, gc=False):
     json: Raw
     until_ms: int
     last_sequence: int
+    is_last_updated: bool
 
     def answer(self, version: int) -> ConversationAnswer:
         """Return the JSON of the conversation. If its version is above `version`, write `version`
@@ -118,6 +119,7 @@ def shown_conversation(
         Raw(json),
         until_ms,
         head.last_sequence,
+        head.is_last_updated,
     )
 
 
@@ -132,6 +134,8 @@ def _answer(
     """Return the answer, and the time when its first message expires, or 0."""
     kind = row.channel_type
     name = channel_shown(kind, row.channel_id, uid)
+    if head.is_last_updated:
+        above = min(above, head.last_sequence - 1)
     last = head.messages[-count:] if count else []
     messages = [one for one in reversed(last) if one.sequence > above]
     recents = stored_messages(messages, head.streams, name, basic=False)
@@ -152,6 +156,7 @@ def _answer(
         read_to(row, head),
         version_of(changed_at(row, head)),
         [message for message, _ in both],
+        head.change,
     )
     return answer, min([ends for _, ends in both if ends], default=0)
 

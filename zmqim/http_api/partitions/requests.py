@@ -24,6 +24,7 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Value, encode
+from zmqim.chat.features.changes.model import ChangesQuery, PinsQuery
 from zmqim.chat.later_rules import guarded
 from zmqim.chat.operations import AppendEvent, Operation, SendMessage
 from zmqim.chat.queries import EventsQuery, MembersQuery, MessagesBy, MessagesQuery, Query
@@ -35,7 +36,7 @@ from zmqim.topology.values import ChatSettings
 ResultT = TypeVar("ResultT", bound=Value)
 
 
-_HISTORY_QUERIES: Final = (MessagesQuery, MessagesBy, EventsQuery)
+_HISTORY_QUERIES: Final = (MessagesQuery, MessagesBy, EventsQuery, ChangesQuery, PinsQuery)
 _AGAIN: Final = "send the same call again"
 _UNKNOWN: Final = "unknown_outcome"
 _NOT_STORED: Final = "; nothing was stored"
@@ -76,6 +77,8 @@ class PartitionCalls:
     def __init__(self, port: GatewayPort, chat: ChatSettings | None = None) -> None:
         self.port = port
         self.chat = chat or ChatSettings()
+        self.content_epoch = 0
+        """The content epoch in the last answer that had one. All partitions have the same."""
 
     def _body_of(self, operation: Operation) -> bytes:
         friends_only = self.chat.friends_only
@@ -148,7 +151,11 @@ class PartitionCalls:
     async def _ask(
         self, kind: ItemKind, key: bytes, body: bytes, deadline_ms: int, expected: type[ResultT]
     ) -> ResultT:
-        return _expected(await self.port.ask(kind, key, body, deadline_ms), expected)
+        result = _expected(await self.port.ask(kind, key, body, deadline_ms), expected)
+        epoch = getattr(result, "epoch", None)
+        if epoch is not None:
+            self.content_epoch = epoch
+        return result
 
 
 async def write_together(writes: Iterable[Awaitable[object]]) -> None:

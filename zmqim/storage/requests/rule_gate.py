@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 
 from zmqim.chat.channels import has_optional_plain_id
 from zmqim.chat.encoding import Operation, encode
-from zmqim.chat.features.deletions.model import DropHashes
+from zmqim.chat.features.deletions.model import DeleteMessages, DropHashes
 from zmqim.chat.later_rules import CREATING, LATER_RULES_VERSION, needs_later_rules
 from zmqim.layout import CHAT_LEVEL
 from zmqim.raft.groups import MultiRaft
@@ -25,10 +25,16 @@ class RuleGate:
 
     def prepare(self, replica: Partition, wall_ms: int, operation: Operation) -> bool:
         """Make the log ready for the operation. Return False if a process may be too old."""
+        if isinstance(operation, DeleteMessages):
+            # Only the later rules count a deletion as a change. Beside 0.2 it works without them.
+            self._raise_version(replica, wall_ms)
         if not needs_later_rules(operation):
             return True
         if self._misleads_old_routers(replica, operation):
             return False
+        return self._raise_version(replica, wall_ms)
+
+    def _raise_version(self, replica: Partition, wall_ms: int) -> bool:
         is_proposed = self._raised_in.get(replica.partition) == replica.raft.term
         if is_proposed or replica.state.version.number >= LATER_RULES_VERSION:
             return True

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from msgspec.structs import replace
+
 from zmqim.chat.features.conversations.model import (
     ConversationsQuery,
     DeriveConversations,
@@ -19,6 +21,7 @@ from zmqim.chat.features.deletions.model import EraseUser
 from zmqim.chat.features.messages.rows import announces_stream, size_of_messages
 from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.features.streams.views import last_event_hlc, size_of, with_streams
+from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, PULL_BYTES_MAX
@@ -39,7 +42,7 @@ def _uncache(state: Tables, operation: EraseUser) -> None:
 def _conversations(state: Tables, query: ConversationsQuery, hlc: int) -> PackedConversations:
     limit = max(1, min(query.limit, CONVERSATIONS_PAGE_MAX))
     rows, following = state.conversations.page(query.uid, query.after, limit)
-    return PackedConversations(rows, following, state.applied.hlc)
+    return PackedConversations(rows, following, state.applied.hlc, state.changes.epoch)
 
 
 def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
@@ -61,21 +64,16 @@ def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tup
     sent = state.senders.last(channel, query.uid)
     uid = state.reader(query.uid, channel, query.past_removal)
     visible, leaving = state.visible_to(uid, channel), wanted.leaving
+    changes, counts_all = state.changes, query.counts_all
     if leaving < 0:
         read_to = 0
-    elif query.counts_all:
-        read_to = max(visible - leaving, 0)
     else:
-        read_to = floor_leaving(state.messages, channel, leaving, visible)
+        read_to = floor_leaving(state.messages, changes, channel, leaving, visible, counts_all)
     if visible < last:
         # The person was removed, but the person's own row may still list the channel.
         return HeadView(0, 0, 0, sent, [], read_to), 0
     floor = max(wanted.floor, sent)
-    if query.counts_all:
-        removed = state.messages.first_kept(channel) - 1
-        unread = max(last - max(floor, removed), 0)
-    else:
-        unread = unread_behind(state.messages, channel, floor)
+    unread = unread_behind(state.messages, changes, channel, floor, counts_all)
     newest = state.messages.newest(channel)
     if newest is None:
         return HeadView(0, 0, unread, sent, []), 0
@@ -95,7 +93,17 @@ def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tup
         streams_hlc = last_event_hlc(state, channel, messages or [newest.row])
         messages, streams = with_streams(state, channel, messages, uid, mode, hlc, down=True)
         size = size_of_messages(messages) + sum([size_of(stream) for stream in streams])
-    return HeadView(last, newest.hlc, unread, sent, messages, read_to, streams, streams_hlc), size
+    view = HeadView(last, newest.hlc, unread, sent, messages, read_to, streams, streams_hlc)
+    return _with_changes(state, channel, uid, view), size
+
+
+def _with_changes(state: Tables, channel: Channel, uid: str, view: HeadView) -> HeadView:
+    counter = state.changes.counter(channel.chan16)
+    if not counter.change or state.removed_at(uid, channel):
+        return view
+    last = state.changes.state(channel.chan16, view.last_sequence)
+    is_updated = last.edit_index > 0 or last.revoker is not None
+    return replace(view, change=counter.change, change_hlc=counter.hlc, is_last_updated=is_updated)
 
 
 RULES: Final[Rules] = Rules(

@@ -140,6 +140,7 @@ class ConversationsPage(Result, tag=20, frozen=True):
     rows: list[ConversationRow]
     next: bytes
     promise: int
+    epoch: int = 0
 
 
 class PackedConversations(Result, tag=20, frozen=True):
@@ -148,6 +149,7 @@ class PackedConversations(Result, tag=20, frozen=True):
     rows: list[msgspec.Raw]
     next: bytes
     promise: int
+    epoch: int = 0
 
 
 class HeadView(Value, frozen=True):
@@ -168,6 +170,11 @@ class HeadView(Value, frozen=True):
     streams_hlc: int = 0
     """Stamp of the last event of these messages or of the newest message, if the query asked for
     streams."""
+    change: int = 0
+    """The channel's change counter."""
+    change_hlc: int = 0
+    is_last_updated: bool = False
+    """True if the newest message was edited or recalled."""
 
 
 decode_head: Final = msgspec.msgpack.Decoder(HeadView).decode

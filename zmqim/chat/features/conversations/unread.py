@@ -3,13 +3,14 @@
 The formula is ``red(last) - red(floor)`` (docs/build/conversations.md). `red(s)` is the number of
 red-dot messages up to the sequence s, which each message row stores. `floor` is the highest of four
 sequences: the last message that the person read, deleted or sent, and the last one before the
-person joined.
+person joined. Recalled messages after `floor` are subtracted.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
+from zmqim.chat.features.changes.rows import Changes
 from zmqim.chat.features.messages.rows import MessageRows
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import Keys
@@ -77,21 +78,39 @@ def red_up_to(messages: MessageRows, channel: Channel, sequence: int) -> int:
     return messages.red_count_of(channel, sequence)
 
 
-def unread_behind(messages: MessageRows, channel: Channel, floor: int) -> int:
-    """Return the number of unread messages after the sequence `floor`."""
-    return channel.head.red_count - red_up_to(messages, channel, floor)
+def unread_behind(
+    messages: MessageRows, changes: Changes, channel: Channel, floor: int, counts_all: bool
+) -> int:
+    """Return the number of unread messages after the sequence `floor`. With `counts_all`, messages
+    without a red dot count too."""
+    head = channel.head
+    if floor >= head.last_sequence:
+        return 0
+    floor = max(floor, messages.first_kept(channel) - 1)
+    if counts_all:
+        count = head.last_sequence - floor
+    else:
+        count = head.red_count - red_up_to(messages, channel, floor)
+    return max(count - changes.recalled_after(channel.chan16, floor, not counts_all), 0)
 
 
-def floor_leaving(messages: MessageRows, channel: Channel, count: int, visible: int) -> int:
+def floor_leaving(
+    messages: MessageRows,
+    changes: Changes,
+    channel: Channel,
+    count: int,
+    visible: int,
+    counts_all: bool,
+) -> int:
     """Return the sequence up to which a person must read so that at most `count` messages stay
     unread. The person sees the messages up to the sequence `visible`."""
-    wanted = red_up_to(messages, channel, visible) - count
-    if wanted <= 0:
+    wanted = unread_behind(messages, changes, channel, visible, counts_all) + count
+    if wanted >= (channel.head.last_sequence if counts_all else channel.head.red_count):
         return 0
     low, high = min(messages.first_kept(channel) - 1, visible), visible
     while low < high:
         middle = (low + high) // 2
-        if red_up_to(messages, channel, middle) < wanted:
+        if unread_behind(messages, changes, channel, middle, counts_all) > wanted:
             low = middle + 1
         else:
             high = middle

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.features.changes.deleted import count_deletion
 from zmqim.chat.features.deletions.model import (
     DeleteMessages,
     DropHashes,
@@ -21,7 +22,7 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.ring.partitions import partition_of
 
 
-def _delete_messages(state: Tables, operation: DeleteMessages) -> None:
+def _delete_messages(state: Tables, operation: DeleteMessages) -> Change:
     channel = state.heads.find(operation.channel_type, operation.channel_id)
     hlc, last = state.applied.hlc, channel.head.last_sequence
     sequences = [one for one in operation.sequences if 0 < one <= last]
@@ -29,6 +30,7 @@ def _delete_messages(state: Tables, operation: DeleteMessages) -> None:
     if min(operation.upto, last) > 0:
         state.deletions.delete_beginning(hlc, channel.chan16, min(operation.upto, last))
     channel.newest = None
+    return Change(count_deletion(state, channel, operation))
 
 
 def _erase_user(state: Tables, operation: EraseUser) -> Change | None:

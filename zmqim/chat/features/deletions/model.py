@@ -42,6 +42,10 @@ class DeleteMessages(Operation, tag=24, frozen=True):
     sequences: list[int]
     upto: int = 0
     request_id: bytes = b""
+    last_id: int = 0
+    """The id of the last message in `sequences` for the event, or 0."""
+    erased_uid: str = ""
+    """Tells the channel of this sender's erasure, so that it counts a change and sends an event."""
 
 
 class EraseUser(Operation, tag=13, frozen=True):

@@ -33,14 +33,14 @@ def _messages(state: Tables, query: MessagesQuery, hlc: int) -> MessagesPage:
         first = max(bound, last - limit + 1)
     found = state.messages.run(channel, first, last, down=not upwards, bytes_max=PULL_BYTES_MAX)
     if not found:
-        return MessagesPage([], False, visible, first_sequence=kept)
+        return MessagesPage([], False, visible, first_sequence=kept, epoch=state.changes.epoch)
     found = state.with_extras(channel, found, uid, down=not upwards)
     streams: list[StreamView] = []
     if query.streams and not query.command:
         mode = query.streams
         found, streams = with_streams(state, channel, found, uid, mode, hlc, down=not upwards)
     more = found[-1].sequence < bound if upwards else found[0].sequence > bound
-    return MessagesPage(found, more, visible, streams, kept)
+    return MessagesPage(found, more, visible, streams, kept, state.changes.epoch)
 
 
 RULES: Final[Rules] = Rules(

@@ -24,7 +24,7 @@ def messages_by(state: Tables, query: MessagesBy, hlc: int) -> MessagesFound:
     uid = state.reader(query.login_uid, channel, query.past_removal)
     visible = state.visible_to(uid, channel)
     if not visible:
-        return MessagesFound([])
+        return MessagesFound([], epoch=state.changes.epoch)
     sequences = set(query.sequences)
     sequences |= _sequences_of_ids(state, channel, query.message_ids, visible)
     under_numbers, after_uid = _by_number(state, channel, query)
@@ -44,7 +44,8 @@ def messages_by(state: Tables, query: MessagesBy, hlc: int) -> MessagesFound:
     streams: list[StreamView] = []
     if query.streams and fitting:
         fitting, streams = with_streams(state, channel, fitting, uid, query.streams, hlc)
-    return MessagesFound(fitting, cut or len(fitting) < len(found), after_uid, streams)
+    cut = cut or len(fitting) < len(found)
+    return MessagesFound(fitting, cut, after_uid, streams, state.changes.epoch)
 
 
 def streams_named(state: Tables, channel: Channel, query: EventsQuery) -> Iterator[Stream]:

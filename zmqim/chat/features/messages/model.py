@@ -194,6 +194,8 @@ class MessagesPage(Result, tag=8, frozen=True):
     """Streams of the messages on this page, if the query asked for them."""
     first_sequence: int = 1
     """Sequence of the channel's oldest message, or the next sequence if there is none."""
+    epoch: int = 0
+    """The content epoch (`zmqim.chat.features.changes.model.EPOCH`)."""
 
 
 class PackedMessages(Result, tag=8, frozen=True):
@@ -204,6 +206,7 @@ class PackedMessages(Result, tag=8, frozen=True):
     last_sequence: int
     streams: list[StreamView] = msgspec.field(default_factory=list)
     first_sequence: int = 1
+    epoch: int = 0
 
 
 class MessagesFound(Result, tag=10, frozen=True):
@@ -218,6 +221,7 @@ class MessagesFound(Result, tag=10, frozen=True):
     after_uid: str = ""
     streams: list[StreamView] = msgspec.field(default_factory=list)
     """Streams of these messages, if the query asked for them."""
+    epoch: int = 0
 
 
 FEATURE: Final = Feature(

@@ -53,10 +53,14 @@ class DeclaredRows:
     def delete(self, kind: RowKind, values: KeyValues) -> None:
         """Delete the rows whose keys begin with `values`."""
         for found, _ in self.scan(kind, values, None):
-            key = kind.key_of(*found)
-            self._view.delete(self._prefix + key)
-            if kind.needs_user_index:
-                self._view.delete(self._prefix + USER_INDEX.key_of(kind.uid_in(key), key))
+            self.delete_one(kind, tuple(found))
+
+    def delete_one(self, kind: RowKind, values: KeyValues) -> None:
+        """Delete the row with this whole key, without a read."""
+        key = kind.key_of(*values)
+        self._view.delete(self._prefix + key)
+        if kind.needs_user_index:
+            self._view.delete(self._prefix + USER_INDEX.key_of(kind.uid_in(key), key))
 
     def delete_of_message(self, place: bytes) -> None:
         """Delete the rows that go with the message at `place`."""

@@ -1,0 +1,55 @@
+"""Counts deletions and erasures as changes. These rules read no message, because operators also
+delete messages whose segments are damaged."""
+
+from __future__ import annotations
+
+from zmqim.chat.features.changes.model import CHANGES_VERSION, REACTION, UPDATED_EVENT, Updated
+from zmqim.chat.features.deletions.model import USER_INDEX, DeleteMessages, EraseUser
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.notices import EventNotice
+
+
+def count_deletion(
+    state: Tables, channel: Channel, operation: DeleteMessages
+) -> EventNotice | None:
+    """Put a deletion into the channel's feed. Return its event, or None for a repeat."""
+    changes, chan16, hlc = state.changes, channel.chan16, state.applied.hlc
+    last = channel.head.last_sequence
+    if state.version.number < CHANGES_VERSION or not last:
+        return None
+    deleted = [
+        sequence
+        for sequence in operation.sequences
+        if 0 < sequence <= last and changes.note_deleted(chan16, sequence, hlc, None)
+    ]
+    upto = min(operation.upto, last)
+    if changes.note_cleared(chan16, upto, hlc):
+        body = Updated("clear", "0", str(upto), "0", changes.counter(chan16).change)
+    elif deleted:
+        sequence = deleted[-1]
+        row = changes.state(chan16, sequence)
+        message_id = operation.last_id if sequence == operation.sequences[-1] else 0
+        body = Updated(
+            "delete", str(message_id), str(sequence), str(row.version), row.change, "", deleted
+        )
+    elif operation.erased_uid and state.senders.last(channel, operation.erased_uid):
+        body = Updated("erase", "0", "0", "0", changes.count(chan16, hlc), operation.erased_uid)
+    else:
+        return None
+    return state.event(channel, UPDATED_EVENT, body)
+
+
+def count_erasure(state: Tables, operation: EraseUser) -> None:
+    """Record an erasure for the feeds, and remove the user's reactions."""
+    if state.version.number < CHANGES_VERSION:
+        return
+    changes = state.changes
+    changes.note_erasure(operation.uid)
+    for values, _ in state.rows.scan(USER_INDEX, (operation.uid,), None):
+        if values[1].startswith(REACTION.tag):
+            chan16, sequence, uid = REACTION.values_of(values[1])
+            row = changes.state(chan16, sequence)
+            if row.change and not row.is_deleted:
+                changes.set_emojis(chan16, sequence, uid, [])
+                changes.note(chan16, sequence, row, state.applied.hlc)

@@ -1,0 +1,108 @@
+"""Reads the feed of a channel's changes, and its pins."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from zmqim.chat.features.changes.model import (
+    CHANGES_VERSION,
+    PIN,
+    PINS_MAX,
+    UPDATES_MAX,
+    ChangesPage,
+    ChangesQuery,
+    Cursor,
+    PinsQuery,
+)
+from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, MessagesFound, decode_send
+from zmqim.chat.features.messages.rows import size_of_messages
+from zmqim.chat.features.streams.model import StreamView
+from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, size_of, with_streams
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.tables import Tables
+from zmqim.ids import HLC_COUNTER_BITS, expiry_of, is_over
+from zmqim.limits import PULL_BYTES_MAX
+
+
+def message_at(state: Tables, channel: Channel, sequence: int, hlc: int) -> MessageRow | None:
+    """Return a message or its marker, or None if it is too old or has expired at `hlc`."""
+    if sequence < state.messages.first_kept(channel):
+        return None
+    message = state.messages.get(channel, sequence)
+    until_ms = expiry_of(message.hlc, decode_send(message.operation).expire)
+    return None if is_over(until_ms, hlc >> HLC_COUNTER_BITS) else message
+
+
+def is_deleted(message: MessageRow) -> bool:
+    """Return True for the marker of a deleted message."""
+    return bool(decode_send(message.operation).flags & DELETED_FLAG)
+
+
+def pins_of(state: Tables, channel: Channel, hlc: int) -> tuple[list[MessageRow], list[int]]:
+    """Return the pinned messages, and the sequences of the pins whose messages are gone."""
+    pinned: list[MessageRow] = []
+    gone: list[int] = []
+    for values, _ in state.rows.scan(PIN, (channel.chan16,), PINS_MAX):
+        message = message_at(state, channel, values[1], hlc)
+        if message is None or is_deleted(message):
+            gone.append(values[1])
+        else:
+            pinned.append(message)
+    return pinned, gone
+
+
+def read_pins(state: Tables, query: PinsQuery, hlc: int) -> MessagesFound:
+    """Return the pinned messages. A removed member gets none."""
+    channel = state.heads.find(query.channel_type, query.channel_id)
+    uid = state.reader(query.login_uid, channel, query.past_removal)
+    pinned = [] if state.removed_at(uid, channel) else pins_of(state, channel, hlc)[0]
+    shown = state.with_extras(channel, pinned, uid)
+    streams: list[StreamView] = []
+    if shown:
+        # If the streams are too large, the last messages come without theirs.
+        streams = with_streams(state, channel, shown, uid, WITH_SNAPSHOTS, hlc)[1]
+    return MessagesFound(shown, streams=streams, epoch=state.changes.epoch)
+
+
+def read_changes(state: Tables, query: ChangesQuery, hlc: int) -> ChangesPage:
+    """Return a page of the feed. Its cost does not depend on the length of the history."""
+    channel, changes = state.heads.find(query.channel_type, query.channel_id), state.changes
+    uid = state.reader(query.login_uid, channel, query.past_removal)
+    if state.removed_at(uid, channel):
+        return ChangesPage(is_removed=True)
+    if state.version.number < CHANGES_VERSION:
+        return ChangesPage()
+    membership = state.membership(uid, query.channel_type, query.channel_id)
+    joined = 0 if membership is None else membership.version
+    end = Cursor(changes.epoch, joined, changes.erasures, changes.counter(channel.chan16).change)
+    start = query.cursor
+    if start is None or _needs_reset(state, channel, start, end):
+        return ChangesPage(end, reset=True, epoch=end.epoch)
+    limit = max(1, min(query.limit, UPDATES_MAX))
+    messages: list[MessageRow] = []
+    streams: list[StreamView] = []
+    size = 0
+    found = changes.after(channel.chan16, start.change, limit + 1)
+    for count, (change, sequence) in enumerate(found):
+        if count == limit or size > PULL_BYTES_MAX // 2:
+            cursor = replace(end, change=change - 1)
+            return ChangesPage(cursor, messages, streams, more=True, epoch=end.epoch)
+        message = message_at(state, channel, sequence, hlc)
+        if message is not None:
+            shown = state.with_extras(channel, [message], uid)
+            views = with_streams(state, channel, shown, uid, WITH_SNAPSHOTS, hlc)[1]
+            size += size_of_messages(shown) + sum([size_of(view) for view in views])
+            messages += shown
+            streams += views
+    return ChangesPage(end, messages, streams, epoch=end.epoch)
+
+
+def _needs_reset(state: Tables, channel: Channel, start: Cursor, end: Cursor) -> bool:
+    """Return True if messages may have changed since `start` that have no row in the feed."""
+    if (start.epoch, start.membership) != (end.epoch, end.membership):
+        return True
+    if not state.changes.counter(channel.chan16).cleared_at <= start.change <= end.change:
+        return True
+    # No row leads from a user to the user's messages. So each feed looks for erased senders itself.
+    erased = state.changes.erased_after(start.erasures)
+    return erased is None or any(state.senders.last(channel, uid) for uid in erased)

@@ -1,0 +1,309 @@
+"""Rows, operations and queries of messages that change.
+
+A stored message stays as it was sent. Its changes are rows beside it, so they work for sealed
+messages too, and a SEND reads and writes none of these rows.
+"""
+
+from __future__ import annotations
+
+from enum import StrEnum
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.features.messages.model import MessageRow
+from zmqim.chat.features.streams.model import StreamView
+from zmqim.chat.schema.checks import check_name, no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.errors import WireError
+from zmqim.limits import PAYLOAD_BYTES_MAX
+
+CHANGES_VERSION: Final = 3
+"""The log version from which a partition counts changes."""
+UPDATED_EVENT: Final = "message_updated"
+ANY_EPOCH: Final = -1
+
+EDITS_MAX: Final = 1_000
+"""Maximum number of edits per message. When reached: a further edit is rejected."""
+EDIT_ID_BYTES_MAX: Final = 128
+"""Maximum size of the caller's id of an edit. When reached: BAD_REQUEST."""
+EMOJI_BYTES_MAX: Final = 64
+"""Maximum size of an emoji or its name. When reached: BAD_REQUEST."""
+EMOJIS_MAX: Final = 50
+"""Maximum number of different emojis per message. When reached: a further emoji is rejected."""
+OWN_EMOJIS_MAX: Final = 20
+"""Maximum number of reactions per user and message. When reached: the reaction is rejected."""
+REACTIONS_MAX: Final = 20_000
+"""Maximum number of reactions per message, because one log entry deletes them all. When reached:
+the reaction is rejected."""
+PINS_MAX: Final = 50
+"""Maximum number of pins per channel, which all fit into one answer. When reached: a further pin is
+rejected."""
+UPDATES_MAX: Final = 200
+"""Maximum number of messages per page of the feed. When reached: the page says that more follow."""
+
+_OF_MESSAGE: Final = (Part.CHANNEL, Part.SEQUENCE)
+
+COUNTER: Final = RowKind(
+    b"cc", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+STATE: Final = RowKind(
+    b"cs", _OF_MESSAGE, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+FEED: Final = RowKind(
+    b"cf", (Part.CHANNEL, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""The sequence of the message whose newest change has this number."""
+EDIT: Final = RowKind(
+    b"ce",
+    (*_OF_MESSAGE, Part.NUMBER),
+    Backup.COPIED,
+    with_message=Fate.DELETED,
+    with_user=Fate.KEPT,
+)
+"""An `EditRow`. The number falls as the edit's log index rises, so the newest edit comes first."""
+EDIT_REQUEST: Final = RowKind(
+    b"cq", (*_OF_MESSAGE, Part.TEXT), Backup.COPIED, with_message=Fate.DELETED, with_user=Fate.KEPT
+)
+"""The `FirstAnswer` of the edit with this id."""
+REACTION: Final = RowKind(
+    b"cr",
+    (*_OF_MESSAGE, Part.USER),
+    Backup.COPIED,
+    with_message=Fate.DELETED,
+    with_user=Fate.DELETED,
+)
+"""The emojis with which the user reacted."""
+TALLY: Final = RowKind(
+    b"ct", _OF_MESSAGE, Backup.COPIED, with_message=Fate.DELETED, with_user=Fate.KEPT
+)
+"""The count of each emoji, in the order of their first use."""
+PIN: Final = RowKind(
+    b"cp", _OF_MESSAGE, Backup.COPIED, with_message=Fate.DELETED, with_user=Fate.KEPT
+)
+RECALLED: Final = RowKind(
+    b"cu", (Part.CHANNEL, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""Two bitmaps for a block of sequences: all recalled messages, and those with a red dot."""
+ERASURE: Final = RowKind(
+    b"cx", (Part.NUMBER,), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""The uid of the partition's erasure with this number. Number 0 has the count of erasures."""
+EPOCH: Final = RowKind(b"cy", (), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.KEPT)
+"""The content epoch, which a restore writes into all partitions. Without this row it is 0."""
+
+
+class CounterRow(Value, frozen=True):
+    """Row `cc`: the number and the stamp of a channel's newest change."""
+
+    change: int = 0
+    hlc: int = 0
+    cleared: int = 0
+    """The sequence up to which the channel was cleared."""
+    cleared_at: int = 0
+    """The number of the change that cleared the channel."""
+    recalled: int = 0
+    """The highest sequence of a recalled message."""
+    trimmed: int = 0
+    """Messages up to this sequence are too old, and have no row `cs` any more."""
+
+
+class StateRow(Value, frozen=True):
+    """Row `cs`: the number and the stamp of a message's newest change. The row has no content, and
+    stays after a deletion so that devices learn of the deletion."""
+
+    change: int = 0
+    hlc: int = 0
+    version: int = 0
+    """The number of edits. A deletion counts as one, because SDKs ignore an equal version."""
+    updated_hlc: int = 0
+    """The stamp of `version`."""
+    edit_index: int = 0
+    """The log index of the newest edit."""
+    is_deleted: bool = False
+    revoker: str | None = None
+    """The user who recalled the message."""
+
+
+class EditRow(Value, frozen=True):
+    """Row `ce`: one version of a payload."""
+
+    version: int
+    hlc: int
+    payload: bytes
+
+
+class MessageChange(Operation, frozen=True):
+    """Base class of the changes of one message by `uid`. Result: `Changed`."""
+
+    channel_type: int
+    channel_id: str
+    message_id: int
+    uid: str
+    request_id: bytes = b""
+
+
+class EditMessage(MessageChange, tag=90, frozen=True):
+    """Replace the payload, if the message has the expected version.
+
+    A repeat has the same `edit_id`. It must also have the same `digest`, which is that of the
+    payload before an application changed it.
+    """
+
+    payload: bytes = b""
+    expected_version: int = 0
+    edit_id: str = ""
+    digest: int = 0
+    expected_epoch: int = ANY_EPOCH
+
+
+class RecallMessage(MessageChange, tag=91, frozen=True):
+    """Delete the message for everybody, so that it no longer counts as unread."""
+
+
+class React(MessageChange, tag=92, frozen=True):
+    """Set or unset a reaction."""
+
+    emoji: str = ""
+    on: bool = True
+
+
+class Pin(MessageChange, tag=93, frozen=True):
+    """Pin or unpin the message."""
+
+    on: bool = True
+
+
+class CountChanges(Operation, tag=94, frozen=True):
+    """Raise the partition to CHANGES_VERSION."""
+
+
+class Refusal(StrEnum):
+    """The reasons to refuse a change or a read, as the HTTP API names them."""
+
+    NOT_ACCESSIBLE = "channel_not_accessible"
+    NOT_FOUND = "message_not_found"
+    NOT_UPDATABLE = "message_not_updatable"
+    VERSION = "version_conflict"
+    EPOCH = "content_epoch_conflict"
+    IDEMPOTENCY = "idempotency_conflict"
+    EDITS = "resource_exhausted"
+    REACTIONS = "too_many_reactions"
+    PINS = "too_many_pins"
+
+
+class Changed(Result, tag=60, frozen=True):
+    """The message's `StateRow` after a change. If `refusal` is set, nothing changed, and `text`
+    says why. `is_new` is False if the message already had the wanted state."""
+
+    sequence: int = 0
+    version: int = 0
+    updated_hlc: int = 0
+    change: int = 0
+    is_new: bool = False
+    epoch: int | None = None
+    refusal: Refusal | None = None
+    text: str = ""
+
+
+class FirstAnswer(Value, frozen=True):
+    """Row `cq`: the digest and the result of an edit."""
+
+    digest: int
+    result: Changed
+
+
+class Updated(msgspec.Struct, omit_defaults=True):
+    """The body of UPDATED_EVENT. `kind` is edit, recall, reaction, pin, delete, clear or erase.
+
+    The last three kinds read no message, so their `message_id` can be "0".
+    """
+
+    kind: str
+    message_id: str
+    message_seq: str
+    version: str
+    change_seq: int
+    uid: str = ""
+    message_seqs: list[int] = msgspec.field(default_factory=list)
+
+
+class Cursor(Value, frozen=True):
+    """A device's position in a feed. `membership` is the version of the reader's membership, and
+    `erasures` the number of the partition's last erasure."""
+
+    epoch: int
+    membership: int
+    erasures: int
+    change: int
+
+
+class ChangesQuery(Query, tag=60, frozen=True):
+    """Read the messages that changed after `cursor`. Answer: `ChangesPage`."""
+
+    channel_type: int
+    channel_id: str
+    login_uid: str = ""
+    cursor: Cursor | None = None
+    limit: int = UPDATES_MAX
+    past_removal: bool = False
+    """As in `MessagesQuery`."""
+
+
+class PinsQuery(Query, tag=61, frozen=True):
+    """Read the pinned messages of a channel. Answer: `MessagesFound`."""
+
+    channel_type: int
+    channel_id: str
+    login_uid: str = ""
+    past_removal: bool = False
+    """As in `MessagesQuery`."""
+
+
+class ChangesPage(Result, tag=61, frozen=True):
+    """Messages in the order of their newest changes. With `reset` the device must read the history
+    again. A page has no `cursor` if the reader `is_removed`, or before `CountChanges`."""
+
+    cursor: Cursor | None = None
+    messages: list[MessageRow] = msgspec.field(default_factory=list)
+    streams: list[StreamView] = msgspec.field(default_factory=list)
+    more: bool = False
+    reset: bool = False
+    is_removed: bool = False
+    epoch: int | None = None
+
+
+def _check_edit(edit: EditMessage) -> None:
+    check_name(edit.edit_id, EDIT_ID_BYTES_MAX, "request_id")
+    if not 0 < len(edit.payload) <= PAYLOAD_BYTES_MAX:
+        raise WireError(f"payload has 1 to {PAYLOAD_BYTES_MAX} bytes")
+
+
+def _check_react(react: React) -> None:
+    check_name(react.emoji, EMOJI_BYTES_MAX, "emoji")
+    if not react.uid:
+        raise WireError("a reaction needs a login_uid")
+
+
+FEATURE: Final = Feature(
+    rows=[COUNTER, STATE, FEED, EDIT, EDIT_REQUEST, REACTION, TALLY, PIN, RECALLED, ERASURE, EPOCH],
+    operations=[
+        OperationKind(
+            EditMessage, Sender.GATEWAY, Route.CHANNEL, Content.CARRIES, _check_edit, log_version=3
+        ),
+        OperationKind(
+            RecallMessage, Sender.GATEWAY, Route.CHANNEL, Content.DELETES, no_check, log_version=3
+        ),
+        OperationKind(
+            React, Sender.GATEWAY, Route.CHANNEL, Content.CARRIES, _check_react, log_version=3
+        ),
+        OperationKind(Pin, Sender.GATEWAY, Route.CHANNEL, Content.NONE, no_check, log_version=3),
+        OperationKind(
+            CountChanges, Sender.GATEWAY, Route.ANY, Content.NONE, no_check, log_version=3
+        ),
+    ],
+    queries=[QueryKind(ChangesQuery, no_check), QueryKind(PinsQuery, no_check)],
+    results=[Changed, ChangesPage],
+)

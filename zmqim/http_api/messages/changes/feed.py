@@ -1,0 +1,114 @@
+"""Calls that read the changes and the pins of a channel."""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+from msgspec.structs import asdict, astuple
+from xxhash import xxh3_64_hexdigest
+
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.changes.model import (
+    ChangesPage,
+    ChangesQuery,
+    CountChanges,
+    Cursor,
+    PinsQuery,
+    Refusal,
+)
+from zmqim.chat.results import MessagesFound
+from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
+from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, Example
+from zmqim.http_api.messages.changes.shapes import (
+    PinsAnswer,
+    PinsRequest,
+    UpdatedMessage,
+    UpdatesAnswer,
+    UpdatesRequest,
+)
+from zmqim.http_api.partitions.requests import channel_read_by
+from zmqim.http_api.scopes import Right, Scope
+
+_POSITION: Final = re.compile(r"(\.[0-9]{1,18}){4}")
+
+
+@post(
+    "/channel/messageupdates",
+    scope=Scope.READ,
+    for_users=Right.MEMBER,
+    of_wukongim=True,
+    tag="changes",
+    example=Example(
+        {**SEEN_BY_ALICE, "update_cursor": "", "limit": 100},
+        {
+            "updates": [],
+            "next_update_cursor": "5f0c81d2a7e3b946.0.2.0.7",
+            "more": False,
+            "reset_required": True,
+        },
+        "The changed messages, and the cursor for the next call.",
+    ),
+)
+async def message_updates(data: UpdatesRequest, partitions: GivenPartitions) -> UpdatesAnswer:
+    """Catch up on changed messages. The answer has one row for each message with an edit, a recall,
+    a deletion, a reaction or a pin since the cursor. Get the first cursor before you read the
+    history. A removed member gets status 403."""
+    kind, uid = data.channel_type, data.login_uid
+    channel_id = channel_read_by(kind, data.channel_id, uid)
+    key = route_key_of_channel(kind, channel_id)
+    owner = xxh3_64_hexdigest(encode((kind, channel_id, uid)))
+    query = ChangesQuery(kind, channel_id, uid, _cursor_in(data.update_cursor, owner), data.limit)
+    page = await partitions.read(key, query, ChangesPage)
+    if page.cursor is None and not page.is_removed:
+        await partitions.write(key, CountChanges())
+        page = await partitions.read(key, query, ChangesPage)
+    if page.cursor is None:
+        text, hint = "the user was removed from the channel", "the earlier history stays readable"
+        raise Problem(403, Refusal.NOT_ACCESSIBLE.value, text, hint=hint)
+    name = channel_shown(kind, channel_id, uid)
+    messages = stored_messages(page.messages, page.streams, name, basic=False)
+    cursor = ".".join([owner, *map(str, astuple(page.cursor))])
+    return UpdatesAnswer([_updated(one) for one in messages], cursor, page.more, page.reset)
+
+
+def _cursor_in(text: str, owner: str) -> Cursor | None:
+    if not text:
+        return None
+    if not text.startswith(owner) or not _POSITION.fullmatch(text, len(owner)):
+        raise bad_request(
+            "update_cursor does not come from an answer for this user and channel",
+            "start again with an empty cursor",
+        )
+    return Cursor(*map(int, text.split(".")[1:]))
+
+
+def _updated(message: StoredMessage) -> UpdatedMessage:
+    fields = asdict(message)
+    fields["message_id"] = message.message_idstr
+    fields["message_seq"] = str(message.message_seq)
+    fields["version"] = message.version or "0"
+    return UpdatedMessage(**fields)
+
+
+@post(
+    "/channel/pins",
+    scope=Scope.READ,
+    for_users=Right.HISTORY,
+    tag="changes",
+    example=Example(
+        SEEN_BY_ALICE, {"messages": [{**MESSAGE, "is_pinned": 1}]}, "The pinned messages."
+    ),
+)
+async def pins(data: PinsRequest, partitions: GivenPartitions) -> PinsAnswer:
+    """List the pinned messages of a channel. A removed member gets none."""
+    kind, uid = data.channel_type, data.login_uid
+    channel_id = channel_read_by(kind, data.channel_id, uid)
+    key = route_key_of_channel(kind, channel_id)
+    found = await partitions.read(key, PinsQuery(kind, channel_id, uid), MessagesFound)
+    name = channel_shown(kind, channel_id, uid)
+    return PinsAnswer(stored_messages(found.messages, found.streams, name, basic=False))

@@ -1,0 +1,160 @@
+"""Calls that change one message."""
+
+from __future__ import annotations
+
+import unicodedata
+from typing import Final
+
+from xxhash import xxh3_64_intdigest
+
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.features.changes.model import (
+    ANY_EPOCH,
+    Changed,
+    EditMessage,
+    MessageChange,
+    Pin,
+    React,
+    RecallMessage,
+    Refusal,
+)
+from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.document.example import MESSAGE, PAYLOAD, SEEN_BY_ALICE, Example
+from zmqim.http_api.messages.changes.shapes import (
+    ChangeAnswer,
+    ChangeRequest,
+    MessageVersion,
+    PinRequest,
+    ReactRequest,
+    UpdateRequest,
+)
+from zmqim.http_api.messages.send import payload_of
+from zmqim.http_api.partitions.batches import request_id
+from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by, check_uid
+from zmqim.http_api.scopes import Right, Scope
+from zmqim.ids import HLC_COUNTER_BITS
+
+_READ_AGAIN: Final = "read the message again, and send a new edit with a new request_id"
+_REFUSALS: Final = {
+    Refusal.NOT_FOUND: (404, "the message may be deleted, expired or in another channel"),
+    Refusal.VERSION: (409, _READ_AGAIN),
+    Refusal.EPOCH: (409, _READ_AGAIN),
+    Refusal.IDEMPOTENCY: (409, "use a new request_id for a new edit"),
+    Refusal.REACTIONS: (409, "remove a reaction first"),
+    Refusal.PINS: (409, "remove a pin first"),
+    Refusal.NOT_UPDATABLE: (422, "send a new message"),
+    Refusal.EDITS: (429, "send a new message, or use a stream"),
+}
+"""The status and the hint of each refusal."""
+
+_NAMED: Final = {**SEEN_BY_ALICE, "message_id": MESSAGE["message_idstr"]}
+_CHANGED: Final = {
+    "data": {
+        "message_id": MESSAGE["message_idstr"],
+        "message_seq": "1",
+        "version": "1",
+        "updated_at_ms": 1767225660123,
+        "change_seq": 1,
+    },
+    "status": 200,
+}
+
+
+@post(
+    "/message/update",
+    scope=Scope.MANAGE,
+    for_users=Right.EDIT,
+    may_lack=True,
+    may_conflict=True,
+    of_wukongim=True,
+    tag="changes",
+    example=Example(
+        {**_NAMED, "expected_version": "0", "request_id": "edit-1", "payload": PAYLOAD},
+        _CHANGED,
+        "The message has the new payload.",
+    ),
+)
+async def update_message(data: UpdateRequest, partitions: GivenPartitions) -> ChangeAnswer:
+    """Edit a message. The new payload replaces the whole old one. Unread counts and the order of
+    conversations stay. Commands and messages with a stream get status 422."""
+    payload, epoch = payload_of(data.payload), data.expected_content_epoch
+    edit = EditMessage(
+        *_target(data),
+        payload,
+        int(data.expected_version),
+        data.request_id,
+        xxh3_64_intdigest(payload),
+        ANY_EPOCH if epoch is None else int(epoch),
+    )
+    return await _change(partitions, edit)
+
+
+@post(
+    "/message/react",
+    scope=Scope.SEND,
+    for_users=Right.WRITE,
+    may_lack=True,
+    may_conflict=True,
+    tag="changes",
+    example=Example({**_NAMED, "emoji": "👍", "on": True}, _CHANGED, "The reaction is set."),
+)
+async def react(data: ReactRequest, partitions: GivenPartitions) -> ChangeAnswer:
+    """React to a message with an emoji. With `on` false, remove this reaction of `login_uid`."""
+    if not data.emoji.strip() or any(unicodedata.category(one) == "Cc" for one in data.emoji):
+        raise bad_request("emoji is blank, or has a control character", "send an emoji or a name")
+    return await _change(partitions, React(*_target(data), data.emoji, bool(data.on)))
+
+
+@post(
+    "/message/pin",
+    scope=Scope.MANAGE,
+    for_users=Right.WRITE,
+    may_lack=True,
+    may_conflict=True,
+    tag="changes",
+    example=Example({**_NAMED, "on": True}, _CHANGED, "The message is pinned."),
+)
+async def pin(data: PinRequest, partitions: GivenPartitions) -> ChangeAnswer:
+    """Pin a message for all members. With `on` false, remove the pin."""
+    return await _change(partitions, Pin(*_target(data), bool(data.on)))
+
+
+@post(
+    "/message/recall",
+    scope=Scope.MANAGE,
+    for_users=Right.RECALL,
+    may_lack=True,
+    tag="changes",
+    example=Example(_NAMED, _CHANGED, "The message is recalled."),
+)
+async def recall(data: ChangeRequest, partitions: GivenPartitions) -> ChangeAnswer:
+    """Recall a message. It loses its content, its reactions and its pin, and no longer counts as
+    unread. Its place in the history stays, with `is_deleted` 1 and `revoke` 1."""
+    return await _change(partitions, RecallMessage(*_target(data)))
+
+
+def _target(data: ChangeRequest) -> tuple[int, str, int, str, bytes]:
+    """Return the fields of a `MessageChange`."""
+    if data.login_uid:
+        check_uid(data.login_uid)
+    channel_id = channel_read_by(data.channel_type, data.channel_id, data.login_uid)
+    return data.channel_type, channel_id, int(data.message_id), data.login_uid, request_id()
+
+
+async def _change(partitions: PartitionCalls, change: MessageChange) -> ChangeAnswer:
+    key = route_key_of_channel(change.channel_type, change.channel_id)
+    result = await partitions.change(key, change, Changed)
+    if result.refusal is not None:
+        status, hint = _REFUSALS[result.refusal]
+        raise Problem(status, result.refusal.value, result.text, hint=hint)
+    return ChangeAnswer(
+        MessageVersion(
+            str(change.message_id),
+            str(result.sequence),
+            str(result.version),
+            result.updated_hlc >> HLC_COUNTER_BITS,
+            result.change,
+        )
+    )

@@ -1,0 +1,118 @@
+"""Requests and answers of the calls about changes. As in WuKongIM v3, their 64-bit numbers are
+decimal strings."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from msgspec import Meta, Struct
+
+from zmqim.chat.features.changes.model import EDIT_ID_BYTES_MAX, EMOJI_BYTES_MAX, UPDATES_MAX
+from zmqim.formats.json_reader import AMOUNT, BASE64, JsonObject
+from zmqim.gateway.stored_message import EditCount, StoredMessage
+from zmqim.http_api.calls.shapes import Flag, MessageId, OptionalText, Text, TypeNumber, about
+
+Decimal = Annotated[str, Meta(pattern="^[0-9]{1,19}$")] | MessageId
+
+
+class ChangeRequest(JsonObject, kw_only=True):
+    """Body of /message/recall."""
+
+    login_uid: Annotated[
+        OptionalText, about("The user who acts. Your backend decides whether the user may.")
+    ] = ""
+    channel_id: Text
+    channel_type: TypeNumber
+    message_id: Decimal
+
+
+class UpdateRequest(ChangeRequest):
+    """Body of /message/update."""
+
+    expected_version: Annotated[
+        Decimal, about('The `version` that the user saw, or "0" for a message without one.')
+    ]
+    request_id: Annotated[
+        str,
+        Meta(min_length=1, max_length=EDIT_ID_BYTES_MAX),
+        about("Your id of this edit. A repeat gets the first answer, also after later edits."),
+    ]
+    payload: Annotated[str, Meta(min_length=1, extra=BASE64)]
+    expected_content_epoch: Annotated[
+        Decimal | None, about("The header X-WK-Content-Epoch of the answer that had the message.")
+    ] = None
+
+
+class ReactRequest(ChangeRequest):
+    """Body of /message/react."""
+
+    emoji: Annotated[
+        str, Meta(min_length=1, max_length=EMOJI_BYTES_MAX), about("An emoji, or any short name.")
+    ]
+    on: Annotated[Flag, about("True sets the reaction, and false removes it.")] = True
+
+
+class PinRequest(ChangeRequest):
+    """Body of /message/pin."""
+
+    on: Annotated[Flag, about("True pins the message, and false removes the pin.")] = True
+
+
+class MessageVersion(Struct):
+    """A message after a change."""
+
+    message_id: str
+    message_seq: str
+    version: EditCount
+    updated_at_ms: int
+    change_seq: int
+
+
+class ChangeAnswer(Struct):
+    """Answer of a call that changes a message."""
+
+    data: MessageVersion
+    status: int = 200
+
+
+class PinsRequest(JsonObject):
+    """Body of /channel/pins."""
+
+    channel_id: Text
+    channel_type: TypeNumber
+    login_uid: OptionalText = ""
+
+
+class PinsAnswer(Struct):
+    """Answer of /channel/pins."""
+
+    messages: list[StoredMessage]
+
+
+class UpdatesRequest(PinsRequest):
+    """Body of /channel/messageupdates."""
+
+    update_cursor: Annotated[
+        str,
+        Meta(max_length=4_096),
+        about("`next_update_cursor` of the last answer. Empty: return only a first cursor."),
+    ] = ""
+    limit: Annotated[int, Meta(ge=1, le=UPDATES_MAX, extra=AMOUNT)] = 100
+
+
+class UpdatedMessage(StoredMessage):
+    """The present state of a changed message. Its id and its sequence are strings."""
+
+    message_id: str  # type: ignore[assignment]
+    message_seq: str  # type: ignore[assignment]
+
+
+class UpdatesAnswer(Struct):
+    """A page of /channel/messageupdates."""
+
+    updates: Annotated[list[UpdatedMessage], about("One row for each changed message.")]
+    next_update_cursor: Annotated[str, about("`update_cursor` for the next call.")]
+    more: Annotated[bool, about("True: call again at once, even if `updates` is empty.")]
+    reset_required: Annotated[
+        bool, about("True: drop the channel's stored messages, and read the history again.")
+    ]
