@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import gc
 import os
+import re
 import shutil
 import signal
 import sys
@@ -18,7 +19,7 @@ from coverage import Coverage
 from helpers.hooks import dealing, left_out, surroundings
 from helpers.hooks.measuring import Measuring
 from helpers.real.chromium import Chromium
-from helpers.real.running_cluster import RunningCluster
+from helpers.real.running_cluster import RunningCluster, topology_text
 from hypothesis import HealthCheck, settings
 
 from zmqim.version import is_compiled
@@ -146,6 +147,17 @@ def cluster(
     _close_all(shared_clusters)
     shared_clusters.append(RunningCluster(tmp_path_factory.mktemp("cluster")))
     return shared_clusters[-1].up()
+
+
+@pytest.fixture(scope="module")
+def full_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RunningCluster]:
+    """A cluster for the tests of a module, which serves all that quickstart serves."""
+    text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text())
+    running = RunningCluster(tmp_path_factory.mktemp("cluster"), text)
+    try:
+        yield running.up()
+    finally:
+        running.close()
 
 
 @pytest.fixture(scope="module")
