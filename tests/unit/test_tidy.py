@@ -12,7 +12,11 @@ import zmqim
 PACKAGE = Path(zmqim.__file__).parent
 ROOT = PACKAGE.parent
 MODULES = sorted(PACKAGE.rglob("*.py"))
-GUARDS = ("gateway/plugin_calls.py", "http_api/dispatcher.py", "gateway/webhooks/grpc_post.py")
+GUARDS = (
+    "gateway/plugin_calls.py",
+    "http_api/dispatcher.py",
+    "gateway/webhooks/calls/grpc_post.py",
+)
 """These modules keep a gateway alive after a fault in a plug-in, an HTTP call or a gRPC answer."""
 LEFTOVERS = re.compile(r"\b(FIXME|TODO|XXX|HACK)\b")
 

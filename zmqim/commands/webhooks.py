@@ -45,9 +45,9 @@ from rich.table import Table
 from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts.access import access_of
 from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError
+from zmqim.gateway.webhooks.calls.posters import AnyPoster
+from zmqim.gateway.webhooks.calls.replay import post_letter, poster_of
 from zmqim.gateway.webhooks.letters import DeadLetters, Letter, all_letters
-from zmqim.gateway.webhooks.posters import AnyPoster
-from zmqim.gateway.webhooks.replay import post_letter, poster_of
 from zmqim.node.folders import DataFolder
 from zmqim.topology import load
 

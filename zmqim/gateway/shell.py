@@ -57,7 +57,7 @@ from zmqim.gateway.plugin_search import make_listener
 from zmqim.gateway.sessions.jwt_tokens import JwtChecker
 from zmqim.gateway.turned_away import NOTES, PROBLEMS, TurnedAway
 from zmqim.gateway.webhooks.before_send import hook_of
-from zmqim.gateway.webhooks.datasource import follow_datasource
+from zmqim.gateway.webhooks.calls.datasource import follow_datasource
 from zmqim.ids import Milliseconds, WallMilliseconds
 from zmqim.process import ProcessContext
 from zmqim.ring.document import ring_of

@@ -16,9 +16,9 @@ from zmqim.bus.messages import OnlineSession, OutcomeCode
 from zmqim.chat.operations import decode_operation
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import Answer, GatewayPort
+from zmqim.gateway.webhooks.calls.http_post import Taken, Verdict, judge
 from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.follower import Place, WebhookFollower
-from zmqim.gateway.webhooks.http_post import Taken, Verdict, judge
 from zmqim.ids import NodeName
 from zmqim.limits import WEBHOOK_BOOK_MS
 from zmqim.storage.sizes import Sizes

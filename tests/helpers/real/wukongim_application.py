@@ -8,7 +8,7 @@ from aiohttp import web
 from grpclib.const import Cardinality, Handler
 from grpclib.server import Server
 
-from zmqim.gateway.webhooks.grpc_post import EncodedMessages
+from zmqim.gateway.webhooks.calls.grpc_post import EncodedMessages
 
 SUCCESS, ERROR = b"\x08\x01", b""
 

@@ -16,7 +16,7 @@ from typing import Final, Generic, TypeVar
 
 import msgspec
 
-from zmqim.gateway.webhooks.http_post import Taken, Verdict
+from zmqim.gateway.webhooks.calls.http_post import Taken, Verdict
 from zmqim.topology.webhook_settings import MESSAGE_OFFLINE
 
 GROWTH_PARTS: Final = 8

@@ -31,8 +31,8 @@ from zmqim.formats.base64_text import base64_bytes
 from zmqim.formats.json_reader import BASE64, JsonObject, JsonReader, plain_text
 from zmqim.gateway.plugin import ALLOWED, Draft, HookVerdict
 from zmqim.gateway.stored_message import HeaderAnswer
+from zmqim.gateway.webhooks.calls.http_post import Poster, Taken, Verdict
 from zmqim.gateway.webhooks.delivery import Reporter
-from zmqim.gateway.webhooks.http_post import Poster, Taken, Verdict
 from zmqim.gateway.webhooks.secret import SecretWatch, secret_of
 from zmqim.limits import HOOK_ASKED_MAX, PAYLOAD_BYTES_MAX
 from zmqim.topology.webhook_settings import HookSettings

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from zmqim.errors import DiskError
 from zmqim.gateway.webhooks.batch import Batch, EncodedBatch, Item
-from zmqim.gateway.webhooks.http_post import Taken, Verdict
+from zmqim.gateway.webhooks.calls.http_post import Taken, Verdict
 from zmqim.gateway.webhooks.letters import DeadLetters, letter_of
 from zmqim.limits import WEBHOOK_RETRY_MS_MAX, WEBHOOK_RETRY_MS_MIN
 from zmqim.topology.webhook_settings import MESSAGE_OFFLINE

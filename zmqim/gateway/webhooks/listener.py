@@ -6,11 +6,11 @@ import asyncio
 from collections.abc import Mapping
 
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.gateway.webhooks.calls.http_post import Poster
+from zmqim.gateway.webhooks.calls.posters import AnyPoster, new_poster
 from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.follower import WebhookFollower
-from zmqim.gateway.webhooks.http_post import Poster
 from zmqim.gateway.webhooks.letters import letters_of
-from zmqim.gateway.webhooks.posters import AnyPoster, new_poster
 from zmqim.gateway.webhooks.secret import SecretWatch
 from zmqim.gateway.webhooks.statuses import Statuses
 from zmqim.gateway.webhooks.transients import Transients

@@ -16,8 +16,8 @@ from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
 if TYPE_CHECKING:  # `zmqim up` checks the secrets, and does not need aiohttp.
     from structlog.typing import FilteringBoundLogger
 
+    from zmqim.gateway.webhooks.calls.http_post import Poster
     from zmqim.gateway.webhooks.delivery import Reporter
-    from zmqim.gateway.webhooks.http_post import Poster
 
 SecretPlace = WebhookSettings | HookSettings | WukongimKey | JwtSettings
 """Settings that name the file or the variable with a secret."""

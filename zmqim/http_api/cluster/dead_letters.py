@@ -14,8 +14,8 @@ import msgspec
 
 from zmqim.errors import ZmqimError
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.gateway.webhooks.calls.replay import replay
 from zmqim.gateway.webhooks.letters import DeadLetters, all_letters
-from zmqim.gateway.webhooks.replay import replay
 from zmqim.http_api.calls.dependencies import GivenPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post

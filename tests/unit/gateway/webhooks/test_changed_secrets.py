@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import structlog
 from helpers.real.webhook_application import SECRET, Application
 
-from zmqim.gateway.webhooks.http_post import Poster
+from zmqim.gateway.webhooks.calls.http_post import Poster
 from zmqim.gateway.webhooks.secret import SecretWatch
 from zmqim.node.folders import api_key_notes
 from zmqim.topology.webhook_settings import WebhookSettings

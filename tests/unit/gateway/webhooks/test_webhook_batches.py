@@ -7,10 +7,10 @@ import pytest
 import structlog
 
 from zmqim.gateway.webhooks.batch import FAILED_UIDS_MAX, Batch
+from zmqim.gateway.webhooks.calls.http_post import Taken, Verdict, judge
+from zmqim.gateway.webhooks.calls.replay import post_letter
 from zmqim.gateway.webhooks.delivery import WEBHOOK_TRIES_MAX, Delivery
-from zmqim.gateway.webhooks.http_post import Taken, Verdict, judge
 from zmqim.gateway.webhooks.letters import DeadLetters, letter_of
-from zmqim.gateway.webhooks.replay import post_letter
 
 NOTIFY, OFFLINE = "msg.notify", "msg.offline"
 LATE = Verdict(Taken.LATER, "no answer in time", is_late=True)

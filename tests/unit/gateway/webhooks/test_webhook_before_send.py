@@ -21,7 +21,7 @@ from zmqim.gateway.webhooks.before_send import (
     question_of,
     verdict_of,
 )
-from zmqim.gateway.webhooks.http_post import Poster, Taken, Verdict, judge
+from zmqim.gateway.webhooks.calls.http_post import Poster, Taken, Verdict, judge
 from zmqim.limits import HOOK_ASKED_MAX, PAYLOAD_BYTES_MAX, WEBHOOK_ANSWER_BYTES_MAX
 from zmqim.topology.webhook_settings import HookSettings
 

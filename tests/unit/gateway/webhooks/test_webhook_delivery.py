@@ -21,6 +21,7 @@ from zmqim.chat.operations import SendMessage
 from zmqim.chat.results import MessageRow
 from zmqim.errors import DamagedData, DeadlinePassed, UsageError
 from zmqim.gateway.plugin import SessionChanged
+from zmqim.gateway.webhooks.calls.http_post import Taken, Verdict, judge, signature
 from zmqim.gateway.webhooks.delivery import WEBHOOK_STATUS_TRIES_MAX, WEBHOOK_TRIES_MAX, Delivery
 from zmqim.gateway.webhooks.events import (
     gap_body,
@@ -29,7 +30,6 @@ from zmqim.gateway.webhooks.events import (
     statuses_body,
     stored_body,
 )
-from zmqim.gateway.webhooks.http_post import Taken, Verdict, judge, signature
 from zmqim.gateway.webhooks.letters import DeadLetters, all_letters, letter_of, letters_of
 from zmqim.gateway.webhooks.secret import secret_of
 from zmqim.gateway.webhooks.statuses import Statuses

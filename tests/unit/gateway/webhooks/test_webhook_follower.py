@@ -18,9 +18,9 @@ from zmqim.chat.operations import AddMembers, Follow, FollowerMoved, SendMessage
 from zmqim.chat.queries import FollowQuery, MembersQuery, decode_query
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import Answer, GatewayPort, TransientSent
+from zmqim.gateway.webhooks.calls.http_post import judge
 from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.follower import WEBHOOK_IDLE_ENTRIES_MAX
-from zmqim.gateway.webhooks.http_post import judge
 from zmqim.gateway.webhooks.recipients import WEBHOOK_OFFLINE_UIDS_MAX
 from zmqim.gateway.webhooks.transients import WEBHOOK_TRANSIENTS_MAX, Transients
 from zmqim.ids import NodeName

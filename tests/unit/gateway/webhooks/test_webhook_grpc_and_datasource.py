@@ -12,12 +12,12 @@ from grpclib import GRPCError, Status
 from helpers.machine.certificates import Authority
 from helpers.real.wukongim_application import ERROR, SUCCESS, WukongimApplication
 
-from zmqim.gateway.webhooks.datasource import follow_datasource
+from zmqim.gateway.webhooks.calls.datasource import follow_datasource
+from zmqim.gateway.webhooks.calls.http_post import BAD_TLS, NO_CONNECTION, Taken
+from zmqim.gateway.webhooks.calls.posters import new_poster
+from zmqim.gateway.webhooks.calls.replay import post_letter
 from zmqim.gateway.webhooks.delivery import Delivery
-from zmqim.gateway.webhooks.http_post import BAD_TLS, NO_CONNECTION, Taken
 from zmqim.gateway.webhooks.letters import letters_of
-from zmqim.gateway.webhooks.posters import new_poster
-from zmqim.gateway.webhooks.replay import post_letter
 from zmqim.topology.webhook_settings import WebhookSettings
 
 

@@ -17,8 +17,8 @@ import msgspec
 from structlog.typing import FilteringBoundLogger
 
 from zmqim.errors import WireError
+from zmqim.gateway.webhooks.calls.http_post import BAD_TLS, NO_CONNECTION, TOO_LATE, read_answer
 from zmqim.gateway.webhooks.delivery import Pause, Reporter
-from zmqim.gateway.webhooks.http_post import BAD_TLS, NO_CONNECTION, TOO_LATE, read_answer
 from zmqim.limits import SYSTEM_UIDS_MAX, UID_BYTES_MAX, WEBHOOK_TIMEOUT_MS
 from zmqim.system.http_resolver import new_connector
 

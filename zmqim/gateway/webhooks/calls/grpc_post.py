@@ -19,7 +19,7 @@ from grpclib.encoding.base import CodecBase
 from grpclib.exceptions import GRPCError, StreamTerminatedError
 from grpclib.protocol import H2Protocol
 
-from zmqim.gateway.webhooks.http_post import BAD_TLS, NO_CONNECTION, TOO_LATE, Taken, Verdict
+from zmqim.gateway.webhooks.calls.http_post import BAD_TLS, NO_CONNECTION, TOO_LATE, Taken, Verdict
 from zmqim.limits import WEBHOOK_ANSWER_BYTES_MAX, WEBHOOK_POSTS_MAX
 from zmqim.system.http_resolver import addresses_of
 from zmqim.topology.webhook_settings import WebhookSettings

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from zmqim.gateway.webhooks.grpc_post import GrpcPoster
-from zmqim.gateway.webhooks.http_post import Poster
+from zmqim.gateway.webhooks.calls.grpc_post import GrpcPoster
+from zmqim.gateway.webhooks.calls.http_post import Poster
 from zmqim.gateway.webhooks.secret import secret_of
 from zmqim.topology.webhook_settings import WebhookSettings
 

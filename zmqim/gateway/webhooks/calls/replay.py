@@ -6,9 +6,9 @@ import asyncio
 
 from zmqim.errors import UsageError
 from zmqim.gateway.webhooks.batch import EncodedBatch
+from zmqim.gateway.webhooks.calls.posters import AnyPoster, new_poster
 from zmqim.gateway.webhooks.delivery import Post
 from zmqim.gateway.webhooks.letters import TAKEN_BY_ANOTHER, DeadLetters, letter_of
-from zmqim.gateway.webhooks.posters import AnyPoster, new_poster
 from zmqim.limits import WEBHOOK_TIMEOUT_MS_MAX
 from zmqim.topology.values import Topology
 from zmqim.topology.webhook_settings import settings_of

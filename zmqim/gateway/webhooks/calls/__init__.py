@@ -1,0 +1,1 @@
+"""Single calls to an application, over HTTP or gRPC."""
