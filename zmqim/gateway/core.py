@@ -48,6 +48,7 @@ from zmqim.gateway.effects import Effect
 from zmqim.gateway.inbound.approvals import Approvals
 from zmqim.gateway.inbound.sender import Sender
 from zmqim.gateway.outbound.command_acks import CommandAcks
+from zmqim.gateway.outbound.event_wishes import ENABLE, take_wish
 from zmqim.gateway.outbound.fan_out import FanOut
 from zmqim.gateway.outbound.pusher import Pusher
 from zmqim.gateway.plugin import (
@@ -80,6 +81,7 @@ from zmqim.wkproto.packets import (
     BadSend,
     Connect,
     Disconnect,
+    Event,
     FromClient,
     Ping,
     Pong,
@@ -283,7 +285,7 @@ class GatewayCore:
             elif isinstance(packet, Recvack):
                 self._pusher.acknowledged(now, found, packet.message_id)
             else:
-                self._rare(found, packet)
+                self._rare(now, found, packet)
         self._sessions.balance_reading(found)
 
     def _before_open(self, now: Milliseconds, session: Session, packet: FromClient) -> None:
@@ -294,7 +296,7 @@ class GatewayCore:
         else:
             self._logins.early_packet(session)
 
-    def _rare(self, session: Session, packet: FromClient) -> None:
+    def _rare(self, now: Milliseconds, session: Session, packet: FromClient) -> None:
         match packet:
             case Ping():
                 self._sessions.tell(session, PONG)
@@ -302,6 +304,9 @@ class GatewayCore:
                 self._sender.refuse(session, packet, packet.reason)
             case Disconnect():
                 self._sessions.end(session, CloseReason.CLIENT_LEFT)
+            case Event() if packet.event_type == ENABLE and session.takes_events:
+                wall_ms = now + self._pusher.wall_offset_ms
+                self._sessions.tell(session, take_wish(session, packet, wall_ms))
             case Sub():
                 answer = Suback(
                     packet.sub_no,
@@ -375,6 +380,10 @@ class GatewayCore:
     def datasource_answered(self, uids: list[str]) -> None:
         """Take the system uids that the application of `[datasource]` names."""
         self._system.take_named(uids)
+
+    def send_v2_commands(self) -> None:
+        """From now on, send commands about changes to sessions that have not asked for events."""
+        self._fan_out.channel_events.sends_commands = True
 
     def use_hook(self) -> None:
         """From now on, ask the application about each SEND before the SEND is proposed."""

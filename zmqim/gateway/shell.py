@@ -224,6 +224,8 @@ class Shell:
             self._core.accept_any_token()
         if context.topology.jwt is not None:
             self._core.accept_jwts(JwtChecker(context.topology.jwt))
+        if context.topology.chat.v2_commands:
+            self._core.send_v2_commands()
         if url := context.topology.datasource:
             take = self._core.datasource_answered
             self._call_application(follow_datasource(url, take, self, context.logger))

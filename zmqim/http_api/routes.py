@@ -24,6 +24,7 @@ MODULES: Final = (
     "messages.changes.feed",
     "messages.deletion",
     "conversations.handlers",
+    "conversations.receipts",
     "conversations.commands",
     "server.handlers",
     "server.connections",

@@ -3,7 +3,7 @@
     connect, send           requests; their CONNACK and SENDACK become `result` or `error`
     ping                    a request; its PONG is ``"result":null``
     recvack                 a notification
-    disconnect              a request or a notification; answered at once
+    disconnect, event       a request or a notification; answered at once
     subscribe, unsubscribe  refused, because members of a channel get its messages anyway
 
 After an `error` the connection stays open, except before connect has succeeded and after a message
@@ -87,6 +87,7 @@ _OPEN: Final = 2
 
 _REQUEST: Final = msgspec.json.Decoder(shapes.Request)
 _NAMED: Final = msgspec.json.Decoder(shapes.Named)
+_ENCODE: Final = msgspec.json.Encoder().encode
 _START: Final = re.compile(
     rb'\s*\{(?:\s*"(?:jsonrpc|method)"\s*:\s*"[^"\\]*"\s*,)*\s*"id"\s*:\s*(?:"[^"\\]*"|-?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?)(?=\s*[,}])'
 )
@@ -188,6 +189,8 @@ class ServerCodec:
         match method:
             case "recvack":
                 packet = _recvack_of(request)
+            case "event":
+                packet = _event_of(request)
             case "ping":
                 self._check_room()
                 self._pings.append(request_id)
@@ -322,6 +325,12 @@ def _recvack_of(request: shapes.Request) -> Recvack:
         raise Refusal(INVALID_PARAMS, "invalid params of recvack: message_id is not a message id")
     flags = _bits(params.header, _FLAGS) if params.header else 0
     return Recvack(message_id, params.message_seq, flags)
+
+
+def _event_of(request: shapes.Request) -> Event:
+    params = _params_of(shapes.Signalling, request)
+    data = params.data
+    return Event("", params.type, 0, data.encode() if isinstance(data, str) else _ENCODE(data))
 
 
 def _short(name: str, text: str) -> str:

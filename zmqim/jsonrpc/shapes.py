@@ -77,6 +77,13 @@ class Acknowledging(Params, frozen=True):
     header: Flags | None = None
 
 
+class Signalling(Params, frozen=True):
+    """Params of event. `data` is an object, or a string with its text."""
+
+    type: Literal["message_updates.enable"]
+    data: str | dict[str, bool]
+
+
 class Leaving(Params, frozen=True):
     """Params of disconnect."""
 
@@ -93,7 +100,7 @@ _Shape = TypeVar("_Shape", bound=Params)
 _Object: Final = msgspec.json.Decoder(dict[str, object] | None)
 _READERS: Final[dict[type[Params], JsonReader[Params]]] = {
     shape: JsonReader[Params](shape, "the params")
-    for shape in (Connecting, Sending, Acknowledging, Leaving)
+    for shape in (Connecting, Sending, Acknowledging, Signalling, Leaving)
 }
 _NAMES: Final = {_camel(name): name for shape in _READERS for name in shape.__struct_fields__}
 _BY_SMALL_LETTERS: Final = {camel.lower(): name for camel, name in _NAMES.items()}

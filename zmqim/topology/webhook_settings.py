@@ -28,6 +28,9 @@ MESSAGE_STORED = "msg.notify"
 MESSAGE_OFFLINE = "msg.offline"
 USER_ONLINE = "user.onlinestatus"
 EVENTS = (MESSAGE_STORED, MESSAGE_OFFLINE, USER_ONLINE)
+"""The events of a webhook that names none."""
+MESSAGE_UPDATED = "msg.updated"
+ALL_EVENTS = (*EVENTS, MESSAGE_UPDATED)
 GAP = "webhook.gap"
 """The event that reports messages which the webhook missed. `events` cannot switch it off."""
 HOOK_KEYS = ("url", "fail", "secret_file", "secret_env", "timeout_ms", "tls")
@@ -63,7 +66,7 @@ class WebhookSettings:
     @property
     def follows_logs(self) -> bool:
         """True if the webhook reports stored messages, which it reads from the logs."""
-        return MESSAGE_STORED in self.events or MESSAGE_OFFLINE in self.events
+        return not {MESSAGE_STORED, MESSAGE_OFFLINE, MESSAGE_UPDATED}.isdisjoint(self.events)
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,11 +96,13 @@ def read_settings(table: Table) -> dict[str, str]:
     _check_signing(table, is_grpc)
     events = table.array("events") if "events" in table else list(EVENTS)
     for event in events:
-        if event not in EVENTS:
-            near = did_you_mean(str(event), EVENTS)
-            table.fault("events", f"there is no event {event!r}{near}; choose from {list(EVENTS)}")
+        if event not in ALL_EVENTS:
+            near = did_you_mean(str(event), ALL_EVENTS)
+            table.fault(
+                "events", f"there is no event {event!r}{near}; choose from {list(ALL_EVENTS)}"
+            )
     if not events:
-        table.fault("events", "names no event: remove this key to get all events")
+        table.fault("events", "names no event: remove this key to get the usual events")
     timeout_ms = table.integer("timeout_ms", WEBHOOK_TIMEOUT_MS, 1, WEBHOOK_TIMEOUT_MS_MAX)
     return {
         "name": name,

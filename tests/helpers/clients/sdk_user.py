@@ -20,8 +20,8 @@ START_SECONDS_MAX = 60.0
 """Node.js needs much processor time to start, and shares the cores with other tests."""
 CONNECTED, DISCONNECTED, REFUSED, KICKED = 1, 0, 3, 4
 """Connection states of the SDK."""
-OLD, NEW, EASY = "1.0.4", "1.3.5", "easy"
-"""Two versions of `wukongimjssdk`, and `easyjssdk`. tests/clients/package.json names them."""
+OLD, NEW, EDITING, EASY = "1.0.4", "1.3.5", "1.4", "easy"
+"""Three versions of `wukongimjssdk`, and `easyjssdk`. tests/clients/package.json names them."""
 
 
 class SdkUser:
@@ -29,7 +29,7 @@ class SdkUser:
     knows only some of them."""
 
     def __init__(self, log: Path, sdk: str = NEW) -> None:
-        driver = "easy_driver.mjs" if sdk == EASY else "sdk_driver.mjs"
+        driver = {EASY: "easy_driver.mjs", EDITING: "editing_driver.mjs"}.get(sdk, "sdk_driver.mjs")
         self._log = log.open("wb")
         self._process = subprocess.Popen(
             ["node", driver, sdk],

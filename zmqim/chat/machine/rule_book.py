@@ -15,6 +15,7 @@ from zmqim.chat.features.listings import apply as listings
 from zmqim.chat.features.members import apply as members
 from zmqim.chat.features.messages import apply as messages
 from zmqim.chat.features.partition import apply as partition
+from zmqim.chat.features.receipts import apply as receipts
 from zmqim.chat.features.sealing import apply as sealing
 from zmqim.chat.features.send_bans import apply as send_bans
 from zmqim.chat.features.streams import apply as streams
@@ -29,6 +30,7 @@ ALL_RULES: Final[list[Rules]] = [
     send_bans.RULES,
     listings.RULES,
     conversations.RULES,
+    receipts.RULES,
     commands.RULES,
     messages.RULES,
     streams.RULES,

@@ -16,6 +16,7 @@ from zmqim.chat.features.listings import model as listings
 from zmqim.chat.features.members import model as members
 from zmqim.chat.features.messages import model as messages
 from zmqim.chat.features.partition import model as partition
+from zmqim.chat.features.receipts import model as receipts
 from zmqim.chat.features.sealing import model as sealing
 from zmqim.chat.features.send_bans import model as send_bans
 from zmqim.chat.features.streams import model as streams
@@ -30,6 +31,7 @@ FEATURES: Final = (
     send_bans.FEATURE,
     listings.FEATURE,
     conversations.FEATURE,
+    receipts.FEATURE,
     commands.FEATURE,
     messages.FEATURE,
     streams.FEATURE,

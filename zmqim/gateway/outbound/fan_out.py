@@ -27,7 +27,7 @@ from zmqim.chat.notices import ChannelEvent, PushedEvents, decode_pushed
 from zmqim.chat.operations import SendMessage
 from zmqim.errors import WireError
 from zmqim.gateway.counters import Counters
-from zmqim.gateway.outbound.channel_events import push_channel_event
+from zmqim.gateway.outbound.channel_events import ChannelEvents
 from zmqim.gateway.outbound.pusher import Message, Pusher
 from zmqim.gateway.outbound.stream_events import Events
 from zmqim.gateway.plugin import CloseReason
@@ -72,6 +72,7 @@ class FanOut:
         self._wheel = wheel
         self._counters = counters
         self._events = Events(sessions, counters)
+        self.channel_events = ChannelEvents(sessions, pusher, wheel, counters)
         self._links: dict[NodeName, _Link] = {}
         self._questions: list[Send] = []
         self.durations = Durations()
@@ -118,7 +119,7 @@ class FanOut:
             return
         if not isinstance(operation, SendMessage):
             assert isinstance(operation, ChannelEvent)
-            push_channel_event(operation, audience, self._sessions, self._counters)
+            self.channel_events.push(now, operation, audience)
             return
         message = Message(item.sequence, item.message_id, item.hlc, operation)
         message.member_version = item.member_version

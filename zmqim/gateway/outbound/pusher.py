@@ -30,7 +30,7 @@ from zmqim.errors import WireError
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.outbound.command_acks import CommandAcks
 from zmqim.gateway.outbound.redelivery import Redelivery
-from zmqim.gateway.outbound.window import Behind, ChannelKey, Hole, Outbound, Unacked
+from zmqim.gateway.outbound.window import Behind, ChannelKey, Hole, Outbound, Removal, Unacked
 from zmqim.gateway.plugin import CloseReason
 from zmqim.gateway.requests.requests import BAD_REQUEST, DONE, Requests
 from zmqim.gateway.sessions.sessions import Phase, Session, Sessions
@@ -169,6 +169,8 @@ class Pusher:
         self._trail = trail
         self._pulls: dict[tuple[ChannelKey, int], list[Session]] = {}
         """The sessions that wait for a read from the log, by its channel and first sequence."""
+        self._removals: dict[tuple[ChannelKey, int], list[Removal]] = {}
+        """For each of these reads, the removals that came while it was on its way."""
         self.wall_offset_ms = 0
         """Wall clock minus `now`, in milliseconds. The core updates it."""
         self._redelivery = Redelivery(sessions, wheel, counters, self._is_over, self.relieve)
@@ -259,6 +261,22 @@ class Pusher:
                 del cursors[oldest], outbound.starts[oldest]
                 outbound.member_versions.pop(oldest, None)
         cursors[key] = outbound.starts[key] = cursor
+
+    def withdraw(
+        self, now: int, key: ChannelKey, removal: Removal, sessions: list[Session]
+    ) -> None:
+        """Drop the waiting pushes of messages that have lost their content."""
+        for pull in self._pulls:
+            if pull[0] == key:
+                self._removals.setdefault(pull, []).append(removal)
+        for session in sessions:
+            outbound = session.outbound
+            shown = peer_of(key[1], session.uid) if key[0] == _PERSON else key[1]
+            for recv in outbound.unacknowledged_in(key[0], shown_sender(shown)):
+                if removal.covers(recv.message_seq, recv.from_uid):
+                    outbound.push_bytes_done += outbound.window.pop(recv.message_id).size
+            if outbound.lagging:
+                self.relieve(now, session)
 
     # ---- RECVACK and full write buffers ------------------------------------------------------
 
@@ -439,9 +457,14 @@ class Pusher:
     ) -> None:
         key, start, end = argument
         sessions = self._pulls.pop((key, start))
+        removals = self._removals.pop((key, start), [])
         page = _messages_of(result) if code == DONE else None
         if page is None:
             self._counters.count("pulls_failed")
+        elif removals:
+            for message in page[0]:
+                if any(one.covers(message.sequence, message.from_uid) for one in removals):
+                    message.flags |= _DELETED
         for session in sessions:
             if session.phase is Phase.CLOSED:
                 continue

@@ -5,8 +5,10 @@ Only `Pusher` and `Redelivery` change the objects of this module.
 
 from __future__ import annotations
 
+from collections.abc import Container
 from typing import NamedTuple
 
+from zmqim.chat.codes import MessageFlag
 from zmqim.wkproto.packets import Recv
 
 ChannelKey = tuple[int, str, bool]
@@ -40,6 +42,16 @@ class Hole(NamedTuple):
     member_version: int
     is_marked: bool = False
     """True if a late dirty mark has named some of these messages for the session."""
+
+
+class Removal(NamedTuple):
+    """Messages of a channel that have lost their content: some sequences, or all of a sender."""
+
+    sequences: Container[int]
+    sender: str | None = None
+
+    def covers(self, sequence: int, from_uid: str) -> bool:
+        return sequence in self.sequences or from_uid == self.sender
 
 
 class Behind:
@@ -122,6 +134,16 @@ class Outbound:
         self.fell_behind_at = 0
         """Time since which `behind` is not empty."""
         self.pulls = 0
+
+    def unacknowledged_in(self, channel_type: int, channel_id: str) -> list[Recv]:
+        """Return the pushed messages of a channel that wait for a RECVACK, without commands."""
+        return [
+            one.recv
+            for one in self.window.values()
+            if one.recv.channel_id == channel_id
+            and one.recv.channel_type == channel_type
+            and not one.recv.flags & MessageFlag.SYNC_ONCE
+        ]
 
     @property
     def window_bytes(self) -> int:

@@ -75,6 +75,8 @@ class Session:
         "uid",
         "user_version",
         "version",
+        "wants_changes",
+        "wants_reads",
     )
 
     def __init__(self, now: int, number: int, origin: int, peer_address: str, tokens: int) -> None:
@@ -104,6 +106,10 @@ class Session:
         """For a login with a JWT, `logout_ms` of the user's row at that time. Otherwise -1."""
         self.takes_events = False
         """False if the client's protocol version has no EVENT."""
+        self.wants_changes = False
+        """True if the client has asked for events of changed messages."""
+        self.wants_reads = False
+        """True if it has also asked for events of read positions."""
         self.ignores_close = False
         """True if the client would not notice a close before the CONNACK."""
         self.out: list[FromServer] = []

@@ -39,7 +39,7 @@ def message_of(row: MessageRow) -> StoredMessage:
 
 
 def stored_body(rows: Sequence[MessageRow]) -> bytes:
-    """Return the body of msg.notify."""
+    """Return the body of msg.notify or msg.updated."""
     return _encode([message_of(row) for row in rows])
 
 

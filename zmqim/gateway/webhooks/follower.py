@@ -42,7 +42,13 @@ from zmqim.limits import (
     WEBHOOK_POSTS_MAX,
 )
 from zmqim.ring.routers import owner_of
-from zmqim.topology.webhook_settings import GAP, MESSAGE_OFFLINE, MESSAGE_STORED, WebhookSettings
+from zmqim.topology.webhook_settings import (
+    GAP,
+    MESSAGE_OFFLINE,
+    MESSAGE_STORED,
+    MESSAGE_UPDATED,
+    WebhookSettings,
+)
 
 WEBHOOK_POLLS_PER_SECOND_MAX = 250
 """Maximum number of requests for new messages per second, webhook and gateway. When reached: each
@@ -160,7 +166,8 @@ class WebhookFollower:
 
     async def step(self, place: Place, now: int) -> bool:
         """Deliver the next page of a partition. Return True if more messages are there already."""
-        query = FollowQuery(self._settings.name, place.upto, FOLLOWED_MESSAGES_MAX)
+        with_changes = MESSAGE_UPDATED in self._settings.events
+        query = FollowQuery(self._settings.name, place.upto, FOLLOWED_MESSAGES_MAX, with_changes)
         page = await self._asked(ItemKind.READ, place.key, encode(query), READ_DEADLINE_MS)
         if not isinstance(page, FollowedPage):
             return False
@@ -174,7 +181,7 @@ class WebhookFollower:
         except Unanswered:
             return False
         place.upto = page.upto
-        place.is_dirty |= bool(page.messages or page.lost_upto or page.is_cut)
+        place.is_dirty |= bool(page.messages or page.changed or page.lost_upto or page.is_cut)
         ahead = place.settled - page.position
         is_worth_it = (place.is_dirty and ahead > 0) or ahead >= WEBHOOK_IDLE_ENTRIES_MAX
         if is_worth_it and now - place.booked_at >= WEBHOOK_BOOK_MS:
@@ -205,6 +212,8 @@ class WebhookFollower:
             for row in rows:
                 for uids in offline.slices(row):
                     await deliver(MESSAGE_OFFLINE, offline_body(row, uids), aside=aside)
+        if page.changed:
+            await deliver(MESSAGE_UPDATED, stored_body(page.changed), aside=aside)
 
     async def _retry_aside(self, place: Place, before: int, event: str, body: bytes) -> None:
         # If too many events are retried aside already, this one gets only one more try.

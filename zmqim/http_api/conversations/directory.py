@@ -45,6 +45,7 @@ from zmqim.chat.results import (
 from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.conversations.positions import ReadPositions
 from zmqim.http_api.partitions.bundles import BundleReader, PageT, RoutedQuery
 from zmqim.http_api.partitions.requests import PartitionCalls
 from zmqim.ring.partitions import partition_of
@@ -95,6 +96,7 @@ class Directory:
     """Reads and changes conversations."""
 
     def __init__(self, partitions: PartitionCalls, partition_count: int) -> None:
+        self.positions = ReadPositions(partitions, partition_count)
         self._partitions = partitions
         self._bundle_reader = BundleReader(partitions)
         self._known_row = lru_cache(limits.JSON_CACHE_ROWS_MAX)(stored_row)

@@ -17,6 +17,7 @@ from zmqim.chat.channels import SYSTEM_UID, fault_of_name, peers_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.receipts.model import AnnounceRead
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.operations import MoveCursor, decode_send
 from zmqim.chat.results import HeadView, decode_head
@@ -499,16 +500,19 @@ async def _mark_read(
     channel_id = _canonical(uid, channel_type, channel_id)
     last = await directory.last_readable(uid, channel_type, channel_id)
     everything = not 0 < upto < last
+    read = last if everything else upto
     await directory.write(
         MoveCursor(
             uid,
             channel_type,
             channel_id,
-            read=last if everything else upto,
+            read=read,
             marked_count=0 if everything else -1,
             request_id=request_id(),
         )
     )
+    if read:
+        await directory.positions.announce(AnnounceRead(channel_type, channel_id, uid, read))
     return Ok()
 
 

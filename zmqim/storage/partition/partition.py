@@ -14,6 +14,7 @@ from typing import Final
 
 from zmqim.bus.messages import NoticeItem, RoutedItem
 from zmqim.bus.replication import SEGMENTS_LOG_VERSION
+from zmqim.chat.features.followers.changes import ChangedMessages
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import Operation, SendMessage
@@ -291,6 +292,7 @@ class Partition(Replica):
             lost = after + 1, first - 1
             after = first - 1
         messages: list[MessageRow] = []
+        changed = ChangedMessages(self.state)
         last = min(after + entries_max, durable)
         limit = max(1, min(query.limit, FOLLOWED_MESSAGES_MAX))
         if last > after:
@@ -302,11 +304,15 @@ class Partition(Replica):
                     message = self.state.message_again(entry.hlc, entry.payload)
                     if message is not None:
                         messages.append(message)
-                        if len(messages) == limit:
-                            break
+                    elif query.with_changes:
+                        changed.add(entry.hlc, entry.payload)
+                    if len(messages) == limit or changed.is_full:
+                        break
             self.state.heads.trim()
         is_cut = page.position + 1 < first
-        return FollowedPage(page.position, after, messages, after < durable, *lost, is_cut)
+        return FollowedPage(
+            page.position, after, messages, after < durable, *lost, is_cut, changed.rows
+        )
 
     def needed_here(self, *, past_followers: bool = False) -> int:
         """Return the index up to which this storage does not need the log any more.

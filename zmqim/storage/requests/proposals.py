@@ -20,6 +20,7 @@ from zmqim.bus.messages import ItemKind, NoticeItem, Outcome, OutcomeCode, Route
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.messages.rows import TransientIds
+from zmqim.chat.features.receipts.model import Announced
 from zmqim.chat.later_rules import GUARD, for_friends_only, unguarded
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.rule_book import LOOK_AHEAD_OF
@@ -88,7 +89,7 @@ class Proposals:
     ) -> None:
         self.outcomes: dict[NodeName, list[Outcome]] = {}
         self.transient: dict[int, list[NoticeItem]] = {}
-        """Notices of NO_PERSIST messages, which are not logged, by partition."""
+        """Notices of NO_PERSIST messages and read positions, which are not logged, by partition."""
         self.touched: dict[int, Partition] = {}
         self.is_disk_full = False
         self.damages: list[SegmentDamaged] = []
@@ -251,6 +252,8 @@ class Proposals:
             replica.note_clock_read(wall_ms)
         elif isinstance(result, UserRow):
             result = replace(result, login_no=self._login_numbers.take(replica.raft.term))
+        elif isinstance(result, Announced) and result.notice:
+            self.transient.setdefault(replica.partition, []).append(NoticeItem(0, result.notice))
         return encode(result)
 
     def _read_at_once(self, replica: Partition, wall_ms: int, query: Query) -> bytes:

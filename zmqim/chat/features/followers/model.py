@@ -67,6 +67,7 @@ class FollowQuery(Query, tag=40, frozen=True):
     name: str
     after: int = -1
     limit: int = 100
+    with_changes: bool = False
 
 
 class FollowedPage(Result, tag=40, frozen=True):
@@ -85,6 +86,8 @@ class FollowedPage(Result, tag=40, frozen=True):
     lost_from: int = 0
     lost_upto: int = 0
     is_cut: bool = False
+    changed: list[MessageRow] = msgspec.field(default_factory=list)
+    """For a query `with_changes`: the present state of the messages that these entries changed."""
 
 
 def _check(change: FollowerChange) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import unicodedata
 from typing import Final
 
+from msgspec.structs import replace
 from xxhash import xxh3_64_intdigest
 
 from zmqim.chat.channels import route_key_of_channel
@@ -18,6 +19,7 @@ from zmqim.chat.features.changes.model import (
     RecallMessage,
     Refusal,
 )
+from zmqim.chat.features.messages.model import SendMessage
 from zmqim.http_api.calls.dependencies import GivenPartitions
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
@@ -30,7 +32,7 @@ from zmqim.http_api.messages.changes.shapes import (
     ReactRequest,
     UpdateRequest,
 )
-from zmqim.http_api.messages.send import payload_of
+from zmqim.http_api.messages.send import approved, payload_of, sender_of
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by, check_uid
 from zmqim.http_api.scopes import Right, Scope
@@ -88,7 +90,17 @@ async def update_message(data: UpdateRequest, partitions: GivenPartitions) -> Ch
         xxh3_64_intdigest(payload),
         ANY_EPOCH if epoch is None else int(epoch),
     )
-    return await _change(partitions, edit)
+    return await _change(partitions, await _approved(partitions, edit))
+
+
+async def _approved(partitions: PartitionCalls, edit: EditMessage) -> EditMessage:
+    """Let the application of [before_send] judge the new payload like a message of the editor."""
+    # Each payload has its own number, because an application may remember its verdicts by number.
+    number = f"edit:{edit.message_id}:{edit.digest:x}"
+    sender = sender_of(edit.uid)
+    draft = SendMessage(edit.channel_type, edit.channel_id, sender, number, edit.payload)
+    allowed = await approved(partitions.port, draft, edit.channel_id)
+    return replace(edit, payload=allowed.payload)
 
 
 @post(

@@ -1,0 +1,1 @@
+"""Read receipts. They have no rows: each position is in the reader's conversation row."""

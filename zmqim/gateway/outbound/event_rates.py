@@ -1,0 +1,65 @@
+"""Bounds the rate of events about one subject, such as the reactions to one message.
+
+The first events of a period go out at once. Of the others only the newest goes out, when the next
+period begins. So a client always hears of the last change.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from typing import Final
+
+from zmqim.chat.notices import ChannelEvent
+from zmqim.gateway.wheel import Wheel
+
+PERIOD_MS: Final = 1_000
+EVENTS_PER_PERIOD_MAX: Final = 5
+"""Maximum number of events per subject and period. When reached: the newest event waits."""
+SMALL_AUDIENCE_MAX: Final = 100
+"""Maximum number of a gateway's sessions in a channel with that rate. When reached: they get one
+event per subject and period."""
+SUBJECTS_MAX: Final = 20_000
+"""Maximum number of subjects with a running period. When reached: events of further subjects go out
+at once."""
+
+Subject = tuple[int, str, str, str]
+"""The type and id of a channel, the kind of the event, and a sequence or a uid."""
+
+
+class _Period:
+    __slots__ = ("count", "waiting")
+
+    def __init__(self) -> None:
+        self.count = 1
+        self.waiting: tuple[ChannelEvent, Collection[int]] | None = None
+
+
+class EventRates:
+    """The subjects that had an event in their running period."""
+
+    def __init__(self, wheel: Wheel, send: Callable[[ChannelEvent, Collection[int]], None]) -> None:
+        self._wheel = wheel
+        self._send = send
+        self._periods: dict[Subject, _Period] = {}
+
+    def offer(
+        self, now: int, subject: Subject, event: ChannelEvent, audience: Collection[int]
+    ) -> None:
+        """Send the event now, or keep it until a newer event or the next period comes."""
+        period = self._periods.get(subject)
+        if period is None:
+            if len(self._periods) < SUBJECTS_MAX:
+                self._periods[subject] = _Period()
+                self._wheel.add(now + PERIOD_MS, self._end_period, subject)
+        elif period.count < EVENTS_PER_PERIOD_MAX and len(audience) <= SMALL_AUDIENCE_MAX:
+            period.count += 1
+            period.waiting = None
+        else:
+            period.waiting = event, audience
+            return
+        self._send(event, audience)
+
+    def _end_period(self, now: int, subject: Subject) -> None:
+        waiting = self._periods.pop(subject).waiting
+        if waiting is not None:
+            self.offer(now, subject, waiting[0], waiting[1])

@@ -1,0 +1,39 @@
+"""Takes the EVENT with which a session asks for events of changes and of read positions."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.gateway.sessions.sessions import Session
+from zmqim.wkproto.packets import Event
+
+ENABLE: Final = "message_updates.enable"
+READY: Final = "message_updates.ready"
+WISH_BYTES_MAX: Final = 1_024
+"""Maximum size of the data of such an EVENT. When reached: it counts as invalid."""
+
+
+class Wish(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The data of the client's EVENT, and of the answer."""
+
+    enabled: bool
+    receipts: bool = False
+
+
+_decode: Final = msgspec.json.Decoder(Wish).decode
+_INVALID: Final = 'send {"enabled":true}, or {"enabled":true,"receipts":true}'
+
+
+def take_wish(session: Session, packet: Event, wall_ms: int) -> Event:
+    """Switch the session's events on or off, and return the answer."""
+    try:
+        wish = _decode(packet.data[:WISH_BYTES_MAX])
+    except (msgspec.DecodeError, ValueError, RecursionError):
+        data = msgspec.json.encode({"enabled": session.wants_changes, "error": _INVALID})
+    else:
+        session.wants_changes = wish.enabled
+        session.wants_reads = wish.enabled and wish.receipts
+        data = msgspec.json.encode(Wish(session.wants_changes, session.wants_reads))
+    return Event(READY, READY, wall_ms, data)

@@ -1,0 +1,47 @@
+"""Turns a change into the command that apps with WuKongIM's v2 SDKs know.
+
+The names are those of TangSengDaoDao. No partition stores these commands.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.channels import shown_sender
+from zmqim.chat.codes import MessageFlag
+from zmqim.chat.features.changes.model import Updated
+from zmqim.chat.notices import ChannelEvent
+from zmqim.ids import seconds_of
+from zmqim.wkproto.packets import Recv
+
+_COMMAND_TYPE: Final = 99
+_FLAGS: Final = int(MessageFlag.NO_PERSIST | MessageFlag.SYNC_ONCE)
+_USUAL_NAME: Final = "syncMessageExtra"
+_NAMES: Final = {
+    "recall": "messageRevoke",
+    "reaction": "syncMessageReaction",
+    "pin": "syncPinnedMessage",
+}
+
+
+def command_of(event: ChannelEvent, change: Updated, channel_id: str) -> Recv:
+    """Return the command for the users who call the event's channel `channel_id`."""
+    param = {
+        "channel_id": channel_id,
+        "channel_type": event.channel_type,
+        "message_id": change.message_id,
+    }
+    content = {"type": _COMMAND_TYPE, "cmd": _NAMES.get(change.kind, _USUAL_NAME), "param": param}
+    return Recv(
+        message_id=event.hlc,
+        message_seq=0,
+        timestamp=seconds_of(event.hlc),
+        from_uid=shown_sender(change.uid),
+        channel_id=channel_id,
+        channel_type=event.channel_type,
+        client_msg_no=f"change-{change.message_id}-{event.hlc}",
+        payload=msgspec.json.encode(content),
+        flags=_FLAGS,
+    )

@@ -1,0 +1,123 @@
+"""Collects how far the members of a channel have read, and announces a position that moved.
+
+Each position is only in its reader's partition. So marking as read costs the same in a channel of
+any size, and counting the readers costs one look-up for each member.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import nullcontext
+from typing import Final
+
+from zmqim.bus.messages import ItemKind, OutcomeCode
+from zmqim.chat.channels import members_channel, named_in, route_key_of_channel, route_key_of_user
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.members.model import MembersQuery
+from zmqim.chat.features.receipts.model import (
+    POSITIONS_PER_QUERY_MAX,
+    Announced,
+    AnnounceRead,
+    Positions,
+    PositionsQuery,
+)
+from zmqim.chat.results import decode_result
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.limits import READ_DEADLINE_MS
+from zmqim.ring.partitions import partition_of
+
+RECEIPT_MEMBERS_MAX: Final = 100_000
+"""Maximum number of members of a channel with receipts. When reached: the call is refused."""
+MEMBERS_AT_ONCE_MAX: Final = 2_000
+"""Maximum number of positions that one call reads at a time. When reached: the call reads them in
+rounds, and takes turns with the gateway's other large calls."""
+ANNOUNCE_DEADLINE_MS: Final = 500
+"""Maximum time for which a call tries to announce a position. When reached: no event is sent."""
+SKIPPED_ANNOUNCEMENTS: Final = 100
+"""Number of positions that a gateway does not announce after it has found a channel too large."""
+LARGE_CHANNELS_MAX: Final = 10_000
+"""Maximum number of such channels that a gateway remembers. When reached: it forgets all."""
+
+
+class ReadPositions:
+    """The read positions of channels, for the calls of one gateway."""
+
+    def __init__(self, partitions: PartitionCalls, partition_count: int) -> None:
+        self._partitions = partitions
+        self._partition_count = partition_count
+        self._large_round = asyncio.Lock()
+        self._skips_left: dict[tuple[int, str], int] = {}
+
+    async def announce(self, read: AnnounceRead) -> None:
+        """Send the event of a stored position. Ignore a failure: the event is only a hint."""
+        channel = read.channel_type, read.channel_id
+        if skips := self._skips_left.pop(channel, 0):
+            self._skips_left[channel] = skips - 1
+            return
+        answer = await self._partitions.port.ask(
+            ItemKind.READ, route_key_of_channel(*channel), encode(read), ANNOUNCE_DEADLINE_MS
+        )
+        result = decode_result(answer.result) if answer.code == OutcomeCode.DONE else None
+        if isinstance(result, Announced) and result.is_too_large:
+            if len(self._skips_left) >= LARGE_CHANNELS_MAX:
+                self._skips_left.clear()
+            self._skips_left[channel] = SKIPPED_ANNOUNCEMENTS
+
+    async def of_members(self, channel_type: int, channel_id: str) -> dict[str, int]:
+        """Return the last read sequence of each present member, by uid."""
+        try:
+            async with asyncio.timeout(READ_DEADLINE_MS / 1_000):
+                return await self._collect(channel_type, channel_id)
+        except TimeoutError:
+            raise _unavailable() from None
+
+    async def _collect(self, channel_type: int, channel_id: str) -> dict[str, int]:
+        group = members_channel(channel_type, channel_id)
+        found: dict[str, int] = {}
+        after = ""
+        while True:
+            async with self._large_round if after else nullcontext():
+                query = MembersQuery(*group, after, MEMBERS_AT_ONCE_MAX)
+                page = await self._partitions.members(route_key_of_channel(*group), query)
+                if page.count > RECEIPT_MEMBERS_MAX:
+                    raise bad_request(
+                        f"a channel of more than {RECEIPT_MEMBERS_MAX} members has no receipts",
+                        "read the position of one user with /conversation/syncByChannels",
+                    )
+                uids = {*page.uids, *named_in(channel_type, channel_id)}
+                found |= await self._read(channel_type, channel_id, uids)
+            after = page.next_after
+            if not after:
+                return found
+
+    async def _read(self, channel_type: int, channel_id: str, uids: set[str]) -> dict[str, int]:
+        by_partition: dict[int, list[str]] = {}
+        for uid in uids:
+            partition = partition_of(route_key_of_user(uid), self._partition_count)
+            by_partition.setdefault(partition, []).append(uid)
+        portions = [
+            together[first : first + POSITIONS_PER_QUERY_MAX]
+            for together in by_partition.values()
+            for first in range(0, len(together), POSITIONS_PER_QUERY_MAX)
+        ]
+        queries = [
+            (route_key_of_user(portion[0]), PositionsQuery(channel_type, channel_id, portion))
+            for portion in portions
+        ]
+        answers = await self._partitions.read_each(queries, Positions)
+        found: dict[str, int] = {}
+        for portion, answer in zip(portions, answers, strict=True):
+            if isinstance(answer, Problem):
+                raise _unavailable()
+            found.update(zip(portion, answer.sequences, strict=True))
+        return found
+
+
+def _unavailable() -> Problem:
+    return Problem(
+        503,
+        "unavailable",
+        "the read positions of some members are not available now",
+        hint="try again; during an upgrade, wait until all storages run the new version",
+    )

@@ -1,0 +1,101 @@
+"""The call that says who has read a message."""
+
+from __future__ import annotations
+
+from typing import Annotated, Final
+
+from msgspec import Meta, Struct
+
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesBy, MessagesFound, decode_send
+from zmqim.formats.json_reader import JsonObject
+from zmqim.http_api.calls.dependencies import GivenDirectory, GivenPartitions
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.calls.shapes import LoginUid, MessageId, OptionalText, Text, TypeNumber, about
+from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, Example
+from zmqim.http_api.partitions.requests import channel_read_by
+from zmqim.http_api.scopes import Right, Scope
+
+READERS_PAGE: Final = 100
+READERS_PAGE_MAX: Final = 10_000
+"""Maximum number of readers in an answer. When reached: the answer has a cursor."""
+
+
+class ReceiptsRequest(JsonObject):
+    """Body of /message/receipts."""
+
+    channel_id: Text
+    channel_type: TypeNumber
+    message_id: MessageId
+    login_uid: LoginUid = ""
+    cursor: Annotated[OptionalText, about("`next_cursor` of the page before.")] = ""
+    limit: Annotated[
+        int, Meta(ge=0), about(f"Maximum number of readers, up to {READERS_PAGE_MAX}.")
+    ] = READERS_PAGE
+
+
+class Receipts(Struct):
+    """The readers of a message among the present members. The sender never counts."""
+
+    message_seq: int
+    read_count: Annotated[int, about("Number of members who have read the message.")]
+    unread_count: Annotated[int, about("Number of members who have not read it.")]
+    read_seq: Annotated[int, about("The highest sequence that one of these members has read.")]
+    readers: Annotated[list[str], about("A page of the readers' uids, sorted.")]
+    next_cursor: Annotated[str, about("`cursor` of the next page; empty on the last page.")]
+    more: Annotated[bool, about("True if another page follows.")]
+
+
+@post(
+    "/message/receipts",
+    scope=Scope.READ,
+    for_users=Right.MEMBER,
+    may_lack=True,
+    tag="messages",
+    example=Example(
+        {**SEEN_BY_ALICE, "message_id": MESSAGE["message_id"]},
+        {
+            "message_seq": 1,
+            "read_count": 1,
+            "unread_count": 0,
+            "read_seq": 1,
+            "readers": ["demo-alice"],
+            "next_cursor": "",
+            "more": False,
+        },
+        "The number of readers, and a page of them.",
+    ),
+)
+async def message_receipts(
+    data: ReceiptsRequest, partitions: GivenPartitions, directory: GivenDirectory
+) -> Receipts:
+    """List who has read a message. Each member has one position in a channel, which
+    /conversations/clearUnread moves."""
+    channel = data.channel_type, channel_read_by(data.channel_type, data.channel_id, data.login_uid)
+    query = MessagesBy(*channel, data.login_uid, message_ids=[data.message_id])
+    found = await partitions.read(route_key_of_channel(*channel), query, MessagesFound)
+    message = decode_send(found.messages[0].operation) if found.messages else None
+    if message is None or message.flags & DELETED_FLAG:
+        raise Problem(
+            404,
+            "message_not_found",
+            f"the channel has no message {data.message_id}",
+            hint="check the channel and login_uid; a deleted message has no receipts",
+        )
+    sequence = found.messages[0].sequence
+    positions = await directory.positions.of_members(*channel)
+    positions.pop(message.from_uid, None)
+    readers = [uid for uid, read in positions.items() if read >= sequence]
+    following = sorted(uid for uid in readers if uid > data.cursor)
+    page = following[: min(data.limit or READERS_PAGE, READERS_PAGE_MAX)]
+    more = len(page) < len(following)
+    return Receipts(
+        message_seq=sequence,
+        read_count=len(readers),
+        unread_count=len(positions) - len(readers),
+        read_seq=max(positions.values(), default=0),
+        readers=page,
+        next_cursor=page[-1] if more else "",
+        more=more,
+    )
