@@ -93,6 +93,8 @@ def _files(topology: Topology) -> Iterator[str]:
         for listener in gateway.listeners:
             settings = dict(listener.settings)
             yield from (settings[key] for key in ("tls_cert", "tls_key") if settings.get(key))
+    if topology.jwt is not None:
+        yield from topology.jwt.public_key_files
     yield from (file for _, file in _secrets(topology) if file)
 
 
@@ -107,3 +109,5 @@ def _secrets(topology: Topology) -> Iterator[tuple[str, str]]:
                 yield key.secret_env, key.secret_file
     if topology.before_send is not None:
         yield topology.before_send.secret_env, topology.before_send.secret_file
+    if topology.jwt is not None:
+        yield topology.jwt.secret_env, topology.jwt.secret_file

@@ -58,7 +58,7 @@ _EXAMPLE_IN_TEAM: Final = {**_EXAMPLE_ALICE, **TEAM}
 @post(
     "/message/sync",
     scope=Scope.READ,
-    for_users=Right.OWN,
+    for_users=Right.COMMANDS,
     of_wukongim=True,
     tag="messages",
     example=Example(
@@ -84,7 +84,7 @@ async def commands_sync(data: CommandsRequest, directory: GivenDirectory) -> lis
 @post(
     "/message/syncack",
     scope=Scope.MANAGE,
-    for_users=Right.OWN,
+    for_users=Right.COMMANDS,
     of_wukongim=True,
     tag="messages",
     example=Example(

@@ -125,7 +125,9 @@ def document_of(routes: Sequence[Route]) -> Json:
             "version": zmqim.__version__,
             "description": "An API for backends: users, channels, messages and conversations. Send "
             "the API key in the header `token`, or as `Authorization: Bearer`. Only /health, "
-            "/healthz, /readyz and /docs need no key.",
+            "/healthz, /readyz and /docs need no key. Where a listener serves /me/, a user posts "
+            "`uid`, `token` and `device_flag` to /me/login, and sends the `access_token` of the "
+            "answer as `Authorization: Bearer`.",
         },
         "servers": [{"url": "/"}],
         "paths": paths,
@@ -222,6 +224,8 @@ def _complete_call(route: Route, call: Json) -> None:
     else:
         scope = route.scope
         call["security"] = [{"key": [scope]}, {"bearer": [scope]}]
+        if route.for_users:
+            call["description"] += f" Users call it as /me{path}."
         call["description"] += scope_sentence(scope)
 
 

@@ -28,6 +28,7 @@ from zmqim.http_api.me.presence import OnlineRequest, online_users
 from zmqim.http_api.me.rates import RateLimit, TooManyRequests, network_of
 from zmqim.http_api.messages.changes.epoch import WithContentEpoch
 from zmqim.http_api.messages.expiry import wall_clock_ms
+from zmqim.http_api.scopes import Right
 from zmqim.http_api.users.logout import log_out
 from zmqim.http_api.wire.exchange import (
     JSON_HEADERS,
@@ -78,8 +79,9 @@ class WithUserCalls:
         self._given = {
             **dependencies,
             "partitions": self._policy.partitions,
-            "directory": OwnDirectory(self._policy, topology.partitions),
+            "directory": OwnDirectory(self._policy, topology.partitions, has_temporary=False),
         }
+        self._with_temporary = OwnDirectory(self._policy, topology.partitions, has_temporary=True)
         self._calls: dict[tuple[str, str], Callable[[User, Request], Awaitable[object]]] = {
             (one.method, one.path): partial(self._shared, one) for one in routes if one.for_users
         }
@@ -174,6 +176,8 @@ class WithUserCalls:
         self._charge_channels(user, fields)
         await self._policy.check(user, route.for_users, fields, wall_clock_ms())
         given = {**self._given, ORIGIN: request.origin}
+        if route.for_users is Right.COMMANDS:
+            given["directory"] = self._with_temporary
         return await route.fn(**values, **{name: given[name] for name in types.given})
 
     def _charge_channels(self, user: User, fields: Mapping[str, Any]) -> None:

@@ -2,6 +2,9 @@
 
 The handler then reads in the user's name, so the partition ends a former member's history at the
 removal.
+
+A temporary channel gives a user only its commands. Its members are a backend's list of receivers,
+who must not learn of each other, or of the messages to an earlier list.
 """
 
 from __future__ import annotations
@@ -84,7 +87,7 @@ def shows_presence(channel_type: int, access: Access) -> bool:
     """Return True if the user may see who is online in a channel. Anybody can start a conversation
     of two, so there the other user must have agreed."""
     if channel_type not in _TYPES_OF_TWO:
-        return access.is_member
+        return access.is_member and channel_type != ChannelType.TEMPORARY
     is_blocked = access.send_reason in (Reason.IN_BLACKLIST, Reason.NOT_IN_WHITELIST)
     return (access.has_peer_written or access.is_friend) and not is_blocked
 
@@ -101,6 +104,9 @@ class Policy:
         """Raise `Problem` unless the user has this right in each channel of the request."""
         found = await self.access(user.uid, channels_in(user.uid, fields))
         for channel, access in found.items():
+            if channel[0] == ChannelType.TEMPORARY:
+                msg = "only a backend reads a temporary channel"
+                raise Problem(403, "channel_not_accessible", msg)
             if not (access.has_joined if right in (Right.OWN, Right.HISTORY) else access.is_member):
                 msg = f"the user is not a member of {channel[1][:64]!r}"
                 raise Problem(403, "channel_not_accessible", msg)
@@ -161,13 +167,17 @@ class Policy:
 class OwnDirectory(Directory):
     """Hides the conversations that a backend or an import gave to a user who is not a member."""
 
-    def __init__(self, policy: Policy, partition_count: int) -> None:
+    def __init__(self, policy: Policy, partition_count: int, *, has_temporary: bool) -> None:
         super().__init__(policy.partitions, partition_count)
         self._policy = policy
+        self._has_temporary = has_temporary
 
     async def page(self, uid: str, after: bytes, limit: int) -> Rows:
         """Return a page of rows, in which a stranger's conversations are not `present`."""
         page = await super().page(uid, after, limit)
+        if not self._has_temporary:
+            rows = [one for one in page.rows if one.row.channel_type != ChannelType.TEMPORARY]
+            page = page._replace(rows=rows)
         doubtful = {
             (one.row.channel_type, one.row.channel_id): number
             for number, one in enumerate(page.rows)

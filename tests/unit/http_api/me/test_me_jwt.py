@@ -13,6 +13,7 @@ from zmqim.chat.codes import Reason
 from zmqim.chat.results import UserRow
 from zmqim.errors import TopologyError, UsageError
 from zmqim.gateway.sessions.jwt_tokens import JwtChecker
+from zmqim.render.needs import file_folders, variables_of
 
 SECRET = "s" * 64
 NAMES = 'jwt.issuer = "shop"\njwt.audience = "chat"\n'
@@ -72,10 +73,15 @@ def test_each_of_several_public_keys_counts(tmp_path):
     rig = MeRig(f"{files}jwt.algorithms = {list(keys)}")
     assert {outcome(rig.try_login("ann", signed(key, name))) for name, key in keys.items()} == {200}
     assert outcome(rig.try_login("ann", signed())) == FAILED
+    assert file_folders(rig.port.context.topology) == {str(tmp_path): list(keys)}
     with pytest.raises(TopologyError, match="with this kind of key"):
         MeRig(f"{files}jwt.algorithms = ['RS256', 'HS256']")
     with pytest.raises(UsageError, match="ES256' with RS256"):
         MeRig(f"{files}jwt.algorithms = ['RS256']")
+
+
+def test_a_rendered_deployment_gets_the_secret():
+    assert variables_of(MeRig(SETTINGS).port.context.topology) == ["JWT_SECRET"]
 
 
 def test_a_short_secret_is_refused(monkeypatch):

@@ -83,6 +83,7 @@ def test_each_call_as_each_kind_of_user(rig, kind, name):
     channel = {"channel_id": name, "channel_type": kind}
     members = {"channel_id": "room", "channel_type": 4} if name == "room@news" else channel
     has_members = kind not in (1, 11)  # Nobody is removed from a channel of two.
+    is_temporary = kind == 8
     member, stranger, removed = (rig.log_in(uid) for uid in ("ann", "eve", "rex"))
     if has_members:
         uids = ["bob", "rex"] if "ann" in name else ["ann", "bob", "rex"]
@@ -102,6 +103,7 @@ def test_each_call_as_each_kind_of_user(rig, kind, name):
     for route in CALLS:
         for token in (stranger, removed):
             has_past = token == removed and has_members and route.path not in ONLY_MEMBERS
+            has_past = has_past and not is_temporary
             is_refused = names_a_channel(route) and not has_past
             entries = len(rig.port.partition.log)
             response = call(token, route)
@@ -118,9 +120,13 @@ def test_each_call_as_each_kind_of_user(rig, kind, name):
             "backend_only",
         )
         response = call(member, route)
-        assert outcome(response) == 200, (route.path, response.text)
-        assert route.path not in SHOW_HISTORY or str(first) in response.text
-    assert "bob" in online(rig, member, channel)
+        if is_temporary:
+            assert outcome(response) == (NO_MEMBER if names_a_channel(route) else 200), route.path
+            assert (coded("later text") in response.text) == (route.path == "/message/sync")
+        else:
+            assert outcome(response) == 200, (route.path, response.text)
+            assert route.path not in SHOW_HISTORY or str(first) in response.text
+    assert ("bob" in online(rig, member, channel)) != is_temporary
     assert online(rig, stranger, channel) == online(rig, removed, channel) == []
 
     def outcomes():

@@ -1,0 +1,92 @@
+"""The rules for the changes that users make to messages."""
+
+import pytest
+from helpers.clients.me_rig import MeRig, outcome
+
+from zmqim.http_api.me import dispatcher
+
+GROUP = {"channel_id": "g", "channel_type": 2}
+FIELDS = {"expected_version": "0", "request_id": "e", "payload": "ZWRpdGVk", "emoji": "x", "on": 1}
+NOT_OWN, TOO_LATE = (403, "not_own_message"), (403, "too_late")
+
+
+def with_message(settings="", channel=GROUP):
+    """Return a rig, and a body for all changes of a message of ann."""
+    rig = MeRig(settings)
+    rig.done("/channel", **GROUP, subscribers=["ann", "bob"])
+    sent = rig.sent("ann", channel["channel_id"], "first", "n", channel["channel_type"])
+    return rig, {**channel, **FIELDS, "message_id": sent["message_idstr"]}
+
+
+def outcomes(rig, uid, body):
+    token, calls = rig.log_in(uid), ("react", "pin", "update", "recall")
+    return [outcome(rig.call(token, f"/message/{call}", **body)) for call in calls]
+
+
+def test_only_the_sender_edits_and_recalls():
+    rig, body = with_message()
+    assert outcomes(rig, "bob", body) == [200, 200, NOT_OWN, NOT_OWN]
+    assert outcomes(rig, "ann", body) == [200] * 4
+    assert outcomes(rig, "ann", body | {"message_id": "5"}) == [(404, "message_not_found")] * 4
+
+
+@pytest.mark.parametrize(
+    "wrong", ["9" * 19, "9" * 20, "9" * 5_000, "-1", "x", "", "1\n", "²"], ids=len
+)
+def test_a_wrong_id_is_refused(wrong):
+    rig, body = with_message()
+    assert {one[0] for one in outcomes(rig, "ann", body | {"message_id": wrong})} <= {400, 404}
+
+
+def test_the_topology_sets_the_times_and_a_recall_can_be_repeated_later(monkeypatch):
+    rig, body = with_message("me.edit_seconds = 100\nme.recall_seconds = 1_000")
+    now = dispatcher.wall_clock_ms()
+    monkeypatch.setattr(dispatcher, "wall_clock_ms", lambda: now + 2_000_000)
+    assert outcomes(rig, "ann", body) == [200, 200, TOO_LATE, TOO_LATE]
+    now -= 1_500_000
+    assert outcomes(rig, "ann", body) == [200, 200, TOO_LATE, 200]
+    now += 1_500_000
+    assert outcomes(rig, "ann", body)[-1] == 200
+
+
+@pytest.mark.parametrize(
+    ("path", "fields", "code"),
+    [
+        ("/channel/blacklist_add", {"uids": ["ann"]}, "in_blacklist"),
+        ("/channel/whitelist_add", {"uids": ["bob"]}, "not_in_whitelist"),
+        ("/channel/info", {"disband": 1}, "disbanded"),
+        ("/channel/send_ban", {"send_ban": 1}, "send_banned"),
+        ("/user/send_ban", {"uid": "ann", "send_ban": 1}, "send_banned"),
+    ],
+)
+def test_a_member_who_may_not_send_can_only_recall(path, fields, code):
+    rig, body = with_message()
+    rig.done(path, **GROUP, **fields)
+    assert outcomes(rig, "ann", body) == [(403, code)] * 3 + [200]
+
+
+def test_friends_only_holds_for_changes():
+    with_bob = {"channel_id": "bob", "channel_type": 1}
+    rig, body = with_message("chat.friends_only = true", with_bob)
+    ann = rig.log_in("ann")
+    assert outcome(rig.call(ann, "/message/update", **body)) == (403, "not_in_whitelist")
+    rig.done("/channel/whitelist_add", **with_bob, uids=["ann"])
+    assert outcomes(rig, "ann", body) == [200] * 4
+
+
+def test_a_removed_member_sees_no_later_change():
+    rig, body = with_message("chat.removed_members_read_all = true")
+    rig.done("/channel/subscriber_remove", **GROUP, subscribers=["bob"])
+    bob = rig.log_in("bob")
+
+    def seen():
+        paths = ["/channel/messagesync", "/message", "/channel/pins", "/conversation/sync"]
+        paths += ["/conversation/syncByChannels", "/conversation/syncMessages"]
+        return [rig.call(bob, path, **body, channels=[GROUP]).json() for path in paths]
+
+    before = seen()
+    for call in ("update", "react", "pin"):
+        rig.done(f"/message/{call}", **body, login_uid="ann")
+    assert FIELDS["payload"] in str(rig.done("/channel/messagesync", **GROUP, login_uid="bob"))
+    assert seen() == before
+    assert "x-wk-content-epoch" in rig.call(bob, "/channel/messagesync", **GROUP).headers
