@@ -142,7 +142,7 @@ async def _page(partitions: PartitionCalls, query: Query, limit: int) -> tuple[l
     listings = []
     for answer in await partitions.read_each([(key, query) for key in keys], Listing):
         if isinstance(answer, Problem):
-            raise _explained(answer)
+            raise answer
         listings.append(answer)
     # Above this key, a partition has rows that it has not read yet.
     end = min((one.read_upto for one in listings if one.read_upto), default=b"")
@@ -151,14 +151,3 @@ async def _page(partitions: PartitionCalls, query: Query, limit: int) -> tuple[l
     if len(rows) > limit:
         end = rows[limit - 1].key
     return rows[:limit], end.hex()
-
-
-def _explained(problem: Problem) -> Problem:
-    if "not a query" not in problem.msg:
-        return problem
-    return Problem(
-        503,
-        "unavailable",
-        "a storage still runs zmqim 0.2, which cannot list users or channels",
-        hint="finish the upgrade; until then, look them up by name",
-    )

@@ -47,7 +47,7 @@ from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.conversations.positions import ReadPositions
 from zmqim.http_api.partitions.bundles import BundleReader, PageT, RoutedQuery
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.requests import PartitionCalls, StorageTooOld
 from zmqim.ring.partitions import partition_of
 
 WantedT = TypeVar("WantedT", HeadWanted, CommandsWanted)
@@ -266,7 +266,7 @@ class Directory:
         try:
             return (await self._partitions.read(key, query, Done)).log_index > row.version
         except Problem as problem:
-            if problem.code != "bad_request":
+            if problem.code != "bad_request" and not isinstance(problem, StorageTooOld):
                 raise
             return not row.present  # A storage of an earlier version does not know this query.
 
@@ -294,7 +294,8 @@ class Directory:
         """Return the last sequence of the channel that `uid` may read. For a removed member, this
         is the last sequence before the removal."""
         key = route_key_of_channel(channel_type, channel_id)
-        query = MessagesQuery(channel_type, channel_id, uid, limit=1)
+        # The range is empty, so the leader reads no message.
+        query = MessagesQuery(channel_type, channel_id, uid, start=1, end=1)
         return (await self._partitions.read(key, query, PackedMessages)).last_sequence
 
     async def write(

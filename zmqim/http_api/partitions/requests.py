@@ -7,6 +7,7 @@ If nobody knows whether a request was done, the caller gets 503 with ``unknown_o
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import Awaitable, Iterable, Sequence
 from typing import Final, TypeVar
 
@@ -37,11 +38,24 @@ ResultT = TypeVar("ResultT", bound=Value)
 
 
 _HISTORY_QUERIES: Final = (MessagesQuery, MessagesBy, EventsQuery, ChangesQuery, PinsQuery)
+_UNKNOWN_TAG: Final = re.compile(rb"not (an operation|a query): .* at `\$\[0\]`")
 _AGAIN: Final = "send the same call again"
 _UNKNOWN: Final = "unknown_outcome"
 _NOT_STORED: Final = "; nothing was stored"
 """End of the sentence that refuses a message. Other refusals do not say this, because their call
 may have stored an earlier write."""
+
+
+class StorageTooOld(Problem):
+    """The leader of a partition does not know this kind of operation or query."""
+
+    def __init__(self) -> None:
+        super().__init__(
+            503,
+            "unavailable",
+            "a storage still runs an earlier version of zmqim, which does not know this call",
+            hint="finish the upgrade, and try again",
+        )
 
 
 def _not_done(code: int, hint: str, ending: str) -> Problem:
@@ -182,6 +196,8 @@ def _done(answer: Answer, hint: str, ending: str = "") -> bytes:
     if answer.code == OutcomeCode.DONE:
         return answer.result
     if answer.code == OutcomeCode.BAD_REQUEST:
+        if _UNKNOWN_TAG.fullmatch(answer.result):
+            raise StorageTooOld
         raise bad_request(answer.result.decode(errors="replace"))
     raise _not_done(answer.code, hint, ending)
 
