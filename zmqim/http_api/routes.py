@@ -23,6 +23,7 @@ MODULES: Final = (
     "messages.changes.handlers",
     "messages.changes.feed",
     "messages.deletion",
+    "search.handlers",
     "conversations.handlers",
     "conversations.receipts",
     "conversations.commands",

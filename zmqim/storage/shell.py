@@ -47,6 +47,7 @@ from zmqim.storage.event_log import EventLog
 from zmqim.storage.partition.webhook_backlog import waited_ms
 from zmqim.storage.recovery import recover
 from zmqim.storage.requests.busy_channels import BUSIEST
+from zmqim.storage.search.service import SearchService, search_service
 from zmqim.storage.segments.full_seal import FullSeal
 from zmqim.storage.segments.requested_check import RequestedCheck
 from zmqim.storage.sizes import Sizes
@@ -128,7 +129,8 @@ def _run(context: ProcessContext) -> None:
         core.view_changed(now_ms(), storage_birth.view)
         core.topology_changed(now_ms(), endpoint.topology)
         core.registry.has_old_processes = lambda: bool(endpoint.outdated())
-        _Shell(context, endpoint, core, stores).run()
+        with search_service(context, core) as search:
+            _Shell(context, endpoint, core, stores, search).run()
         stores.close()
     except DamagedData:
         if opened is not None:
@@ -180,12 +182,18 @@ class _Shell:
     """The loop, with its reports to the supervisor, the operator and the other processes."""
 
     def __init__(
-        self, context: ProcessContext, endpoint: Endpoint, core: StorageCore, stores: Stores
+        self,
+        context: ProcessContext,
+        endpoint: Endpoint,
+        core: StorageCore,
+        stores: Stores,
+        search: SearchService | None,
     ) -> None:
         self._context = context
         self._endpoint = endpoint
         self._core = core
         self._stores = stores
+        self._search = search
         self._is_ready = False
         self._core_due = now_ms()
         """Time at which the core needs a turn, even if no message arrives."""
@@ -220,7 +228,10 @@ class _Shell:
         """Run turns until a stop is requested."""
         context = self._context
         control_fd = context.control.fileno()
-        extra_fds = (context.stopping.fileno(), control_fd)
+        extra_fds = [context.stopping.fileno(), control_fd]
+        search = self._search
+        if search is not None:
+            extra_fds.append(search.process.fd)
         while True:
             now = now_ms()
             stopping = context.stopping.requested
@@ -232,13 +243,20 @@ class _Shell:
                 self._endpoint.leave(now)
                 return
             self._tell(now)
-            if self._full_seal.go_on(now):
+            is_sealing = self._full_seal.is_running
+            if search is not None and search.go_on(now, is_sealing=is_sealing):
+                self._core_due = now
+            is_purging = is_sealing and search is not None and search.is_purging()
+            if self._full_seal.go_on(now, is_purging=is_purging):
                 self._core_due = now
             self._auditor.work(now, is_idle=self._is_idle)
             if self._core.mender.next_wake() == 0:
                 self._core_due = now
             self._loop_lag_ms = max(self._loop_lag_ms, now_ms() - now)
-            if control_fd in self._endpoint.wait(self._timeout_ms(), extra_fds):
+            readable = self._endpoint.wait(self._timeout_ms(), extra_fds)
+            if search is not None and search.process.fd in readable and search.serve(now_ms()):
+                self._core_due = now
+            if control_fd in readable:
                 context.control.serve(self._status)
                 self._requested_check.finish()
 
@@ -297,6 +315,8 @@ class _Shell:
             self._core_due,
             self._auditor.next_wake(),
         )
+        if self._search is not None:
+            wake = min(wake, self._search.next_wake())
         return max(0, min(wake - now, WAIT_MS_MAX))
 
     def _tell(self, now: Milliseconds) -> None:
@@ -461,10 +481,17 @@ class _Shell:
         if self._core.registry.sentence:
             problems.append(self._core.registry.sentence)
         problems += self._auditor.problems()
+        remarks = self._auditor.notes() + notes(self._core)
+        search: dict[str, object] = {}
+        if self._search is not None:
+            problems += self._search.problems()
+            remarks += self._search.notes()
+            search["search"] = self._search.status()
         return {
+            **search,
             **self._endpoint.seen(),
             "problems": problems,
-            "notes": self._auditor.notes() + notes(self._core),
+            "notes": remarks,
             "partitions": self._core.statuses(now_ms()),
             "changes": progress(self._core, self._endpoint),
             "journal_syncs": counters["journal_syncs"],

@@ -33,6 +33,11 @@ def go_first() -> None:
     _set(0, _niceness(), TIME_SLICE_US * 1_000)
 
 
+def take_usual_slices() -> None:
+    """Undo the `go_first` that this process has inherited."""
+    _set(0, _niceness(), _USUAL_SLICE)
+
+
 def give_way(thread: int) -> None:
     """Give another thread of this process the usual time slices, and a lower priority."""
     _set(thread, _niceness() + BACKGROUND_NICENESS, _USUAL_SLICE)

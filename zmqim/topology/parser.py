@@ -48,8 +48,12 @@ BUS_PORT_DEFAULT = 5600
 HOSTS_DEFAULT = (Host("localhost", "127.0.0.1"),)
 WEIGHT_MAX = 1_000
 DATA_FOLDER_DEFAULT = "zmqim-data"
+SEARCH_FIELDS_DEFAULT = ("content", "name")
+SEARCH_FIELDS_MAX = 16
+"""Maximum number of payload fields in `[search]`. When reached: the topology is refused."""
 
 _NAME = re.compile(r"[a-z0-9][a-z0-9-]{0,31}")
+_PAYLOAD_FIELD = re.compile(r"[\w-]{1,64}(\.[\w-]{1,64}){0,7}")
 _METRICS_ADDRESS = re.compile(r"(?:tcp://)?(\[[0-9a-fA-F:.]+\]|[^:/\s]+):(\d{1,5})")
 _ADDRESS = re.compile(r"(?:tcp://)?([^:/\s]+):(\d{1,5})")
 _RESERVED = ("logs", "run", "secrets", "supervisor", "cluster", "lock", "topology")
@@ -57,7 +61,7 @@ _TOP_KEYS = (
     "cluster", "id", "replicas", "partitions", "bus_port", "insecure_bus", "encrypt_bus",
     "api_key_file", "data", "host", "gateway", "router", "storage", "limits", "retention",
     "before_send", "trusted_proxies", "replace_after", "metrics", "chat", TABLE,
-    "check_tokens", "datasource", "me", "jwt",
+    "check_tokens", "datasource", "search", "me", "jwt",
 )  # fmt: skip
 
 
@@ -126,6 +130,7 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
         replace_after=root.integer("replace_after", 0, 0, _MINUTES_MAX),
         metrics=_metrics(root),
         chat=_chat(root.table("chat")),
+        search_fields=_search_fields(root.table("search")) if "search" in root else (),
         me=read_me(root.table("me")),
         jwt=read_jwt(root.table("jwt")) if "jwt" in root else None,
         check_tokens=root.flag("check_tokens", True),
@@ -207,6 +212,17 @@ def _chat(table: Table) -> ChatSettings:
     defaults = asdict(ChatSettings())
     table.only(tuple(defaults))
     return ChatSettings(**{key: table.flag(key, value) for key, value in defaults.items()})
+
+
+def _search_fields(table: Table) -> tuple[str, ...]:
+    table.only(("fields",))
+    names = table.array("fields") if "fields" in table else SEARCH_FIELDS_DEFAULT
+    if not 1 <= len(names) <= SEARCH_FIELDS_MAX:
+        table.fault("fields", f"must name 1 to {SEARCH_FIELDS_MAX} fields of the payload")
+    for name in names:
+        if not (isinstance(name, str) and _PAYLOAD_FIELD.fullmatch(name)):
+            table.fault("fields", f'{name!r} is not a field such as "content" or "file.name"')
+    return tuple(dict.fromkeys(map(str, names)))
 
 
 def _before_send(root: Table) -> webhook_settings.HookSettings | None:

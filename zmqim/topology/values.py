@@ -240,6 +240,8 @@ class Topology:
     chat: ChatSettings = field(default_factory=ChatSettings)
     me: MeSettings = field(default_factory=MeSettings)
     jwt: JwtSettings | None = None
+    search_fields: tuple[str, ...] = ()
+    """The payload fields in the search index; empty if search is off."""
     text: str = field(default="", repr=False, compare=False)
     """The text from which this topology was read."""
 

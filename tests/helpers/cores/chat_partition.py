@@ -206,7 +206,7 @@ class Partition:
             assert is_marker(body) or not state.deletions.covers(chan16, sequence, body)
         self.turn()
         state.forget_deletions()
-        assert not state.deletions.count
+        assert not state.deletions.count or state.deletions.first > state.deletions.purged
 
     def query(self, query: Query) -> Result:
         """Return the answer that the sender of the query reads."""

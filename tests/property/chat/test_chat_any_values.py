@@ -56,6 +56,12 @@ def value_of(random: Random, kind: inspect.Type, name: str = "") -> Any:
             return [value_of(random, item) for _ in range(random.randrange(3))]
         case inspect.TupleType(item_types=items):
             return tuple(value_of(random, item) for item in items)
+        case inspect.DictType(key_type=key, value_type=value):
+            return {value_of(random, key): value_of(random, value)}
+        case inspect.UnionType(types=choices):
+            return value_of(random, random.choice(choices))
+        case inspect.NoneType():
+            return None
         case inspect.VarTupleType():
             return ()
         case inspect.BoolType():

@@ -17,6 +17,7 @@ from zmqim.chat.features.messages import apply as messages
 from zmqim.chat.features.partition import apply as partition
 from zmqim.chat.features.receipts import apply as receipts
 from zmqim.chat.features.sealing import apply as sealing
+from zmqim.chat.features.search import apply as search
 from zmqim.chat.features.send_bans import apply as send_bans
 from zmqim.chat.features.streams import apply as streams
 from zmqim.chat.features.users import apply as users
@@ -38,6 +39,7 @@ ALL_RULES: Final[list[Rules]] = [
     followers.RULES,
     deletions.RULES,
     sealing.RULES,
+    search.RULES,
     partition.RULES,
 ]
 

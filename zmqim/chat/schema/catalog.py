@@ -18,6 +18,7 @@ from zmqim.chat.features.messages import model as messages
 from zmqim.chat.features.partition import model as partition
 from zmqim.chat.features.receipts import model as receipts
 from zmqim.chat.features.sealing import model as sealing
+from zmqim.chat.features.search import model as search
 from zmqim.chat.features.send_bans import model as send_bans
 from zmqim.chat.features.streams import model as streams
 from zmqim.chat.features.users import model as users
@@ -39,6 +40,7 @@ FEATURES: Final = (
     followers.FEATURE,
     deletions.FEATURE,
     sealing.FEATURE,
+    search.FEATURE,
     partition.FEATURE,
 )
 

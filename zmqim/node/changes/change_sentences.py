@@ -162,6 +162,10 @@ def _other_changes(before: Topology, after: Topology) -> Iterator[str]:
             yield f"[me] {key} becomes {value}"
     if after.jwt != before.jwt:
         yield "users log in with the JWTs of the new [jwt]" if after.jwt else "JWTs become invalid"
+    if after.search_fields and after.search_fields != before.search_fields:
+        yield f"[search] builds an index of the payload fields {', '.join(after.search_fields)}"
+    elif before.search_fields and not after.search_fields:
+        yield "[search] is switched off, and its index is deleted"
     old, new = dict(before.retention_days), dict(after.retention_days)
     if any(_days(new, one) < _days(old, one) for one in {0, *old, *new}):
         yield "[retention] becomes shorter: older messages are deleted for good"

@@ -72,6 +72,7 @@ def _settings(topology: Topology, process: Process) -> tuple[object, ...]:
             process.listeners,
             topology.before_send,
             topology.chat,
+            topology.search_fields,
             topology.check_tokens,
             topology.me,
             topology.jwt,
@@ -84,6 +85,7 @@ def _settings(topology: Topology, process: Process) -> tuple[object, ...]:
     if process.role is Role.STORAGE:
         return (
             topology.retention_days,
+            topology.search_fields,
             topology.chat.friends_only,
             [getattr(limits, name) for name in _STORAGE_LIMITS],
         )

@@ -21,6 +21,7 @@ from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.messages.rows import TransientIds
 from zmqim.chat.features.receipts.model import Announced
+from zmqim.chat.features.search.model import SearchQuery
 from zmqim.chat.later_rules import GUARD, for_friends_only, unguarded
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.rule_book import LOOK_AHEAD_OF
@@ -92,6 +93,9 @@ class Proposals:
         """Notices of NO_PERSIST messages and read positions, which are not logged, by partition."""
         self.touched: dict[int, Partition] = {}
         self.is_disk_full = False
+        self.has_index = False
+        self.searches: list[tuple[NodeName, RoutedItem, SearchQuery]] = []
+        """Confirmed reads that the shell passes to the indexer, if the storage `has_index`."""
         self.damages: list[SegmentDamaged] = []
         self.repeats = Repeats()
         self.rule_gate = RuleGate(multi_raft)
@@ -189,6 +193,8 @@ class Proposals:
             self.answer_with(source, item, _DONE, page)
         elif isinstance(query, OutboxQuery):
             # Only a confirmed leader knows which row is the last one.
+            self._queue_read(replica, source, item, query)
+        elif isinstance(query, SearchQuery):
             self._queue_read(replica, source, item, query)
         elif isinstance(query, Together):
             self._start_bundle(wall_ms, source, item, query)
@@ -373,6 +379,9 @@ class Proposals:
                 page = b"" if asked.bundle.is_full else self._read(replica, wall_ms, asked.query)
                 asked.bundle.put(asked.number, page)
                 self._put_bundle(asked.bundle)
+                continue
+            elif isinstance(asked, SearchQuery) and self.has_index:
+                self.searches.append((source, item, asked))
                 continue
             elif isinstance(asked, OutboxQuery):
                 assert replica.duties is not None

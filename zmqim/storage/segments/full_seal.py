@@ -19,6 +19,7 @@ class Step(Enum):
 
     NO_REQUEST = "this process got no request"
     MESSAGES = "messages move into segments, and old rows are deleted"
+    INDEX = "deleted words leave the search index"
     SPACE = "the space of old rows and log entries is given back"
     DONE = "done"
 
@@ -41,6 +42,10 @@ class FullSeal:
         """True while the stores are in the middle of giving space back."""
         self._must_shrink = False
         """True until the stores begin to give space back for the present request."""
+
+    @property
+    def is_running(self) -> bool:
+        return self.step is not Step.NO_REQUEST and self.step is not Step.DONE
 
     def begin(self, now: int) -> None:
         """Begin with all messages that are stored now."""
@@ -69,8 +74,11 @@ class FullSeal:
             "log_kept_for": self._kept_for,
         }
 
-    def go_on(self, now: int) -> bool:
-        """Do the next short step, if it is time. Return True if the core needs a turn."""
+    def go_on(self, now: int, *, is_purging: bool = False) -> bool:
+        """Do the next short step, if it is time. Return True if the core needs a turn.
+
+        `is_purging` says that the search index still has deleted words.
+        """
         if self.step is Step.MESSAGES:
             # The rows of a replica that was replaced or has moved away can have deleted content.
             # An open backup keeps such rows in its snapshot, and keeps old segment files.
@@ -87,6 +95,8 @@ class FullSeal:
                 self._next_at = now + SETTLED_MS
                 return True
         elif self.step is Step.SPACE and now >= self._next_at and self._shrink():
+            self.step = Step.INDEX
+        if self.step is Step.INDEX and not is_purging:
             self.step = Step.DONE
         return False
 

@@ -16,6 +16,7 @@ MARK_NAME: Final = "durable.mark"
 RESERVE_NAME: Final = "reserve"
 QUARANTINE_NAME: Final = "quarantine"
 AUDIT_NAME: Final = "audit"
+SEARCH_NAME: Final = "search"
 TEMPORARY_SUFFIX: Final = ".tmp"
 """Suffix of a new file that will replace the file of the same name."""
 
@@ -27,6 +28,7 @@ NOT_DATA: Final = frozenset(
         AUDIT_NAME,
         AUDIT_NAME + TEMPORARY_SUFFIX,
         QUARANTINE_NAME,
+        SEARCH_NAME,
         "lost+found",
     }
 )

@@ -141,7 +141,7 @@ def _judge_plugins(settings: Settings, node: Node) -> Iterator[_Verdict]:
             yield _Verdict(str(root / "plugins"), reason, stops=True)
     for name in sorted(names):
         if _SEARCH_PLUGIN.fullmatch(name):
-            yield _Verdict(name, "zmqim does not run the search plug-in, which restricts nothing")
+            yield _Verdict(name, "zmqim's own search answers the calls of the search plug-in")
         elif name.endswith(".wkp"):
             reason = (
                 "this plug-in may refuse messages, and zmqim cannot run it; [before_send] in a "

@@ -46,6 +46,7 @@ def topology_text(
             deleting_marks_read=False,
             removed_members_read_all=True,
         ),
+        _table("[search]"),
     ]
     if data is not None:
         parts.append(_table("[data]", folder=str(data)))

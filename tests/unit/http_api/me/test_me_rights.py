@@ -14,6 +14,7 @@ from zmqim.http_api.routes import ROUTES
 LENIENT = """check_tokens = false
 chat.removed_members_read_all = true
 me.calls_per_second = 10_000
+search.fields = ["content"]
 """
 CALLS = sorted(
     (one for one in ROUTES if one.for_users),

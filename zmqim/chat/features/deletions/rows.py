@@ -22,7 +22,7 @@ from zmqim.chat.machine.rows.keys import CHAN_BYTES, DELETED, ERASED, Keys
 from zmqim.replicated.view import RowView
 
 _STAMP: Final = Struct(">Q")
-_HASHES: Final = b"h"
+HASHES: Final = b"h"
 NOW: Final = (1 << 64) - 1
 """A stamp that is higher than the stamp of every log entry."""
 FORGOTTEN_MAX: Final = 1_000
@@ -41,27 +41,29 @@ class Deletions:
         """For each chan16, the deletions of all messages up to a sequence: (sequence, stamp)."""
         self._senders: dict[str, list[int]] = {}
         """Stamps at which all messages of a sender were deleted, ascending."""
+        self.purged = NOW
+        """The search index has no words of deletions up to this stamp. Later rows must stay."""
         self.hashes_at = 0
         """Stamp at which the hashes in all markers were deleted. 0 if that is not under way."""
         found: list[tuple[int, bytes]] = []
         for key, body in view.scan(*keys.deletions()):
             (stamp,) = _STAMP.unpack(body)
             found.append((stamp, key))
-        self._rows = deque(sorted(found))
+        self.rows = deque(sorted(found))
         """(stamp, key) of each row, ascending."""
-        self.count = len(self._rows)
-        for stamp, key in self._rows:
+        self.count = len(self.rows)
+        for stamp, key in self.rows:
             self._note(stamp, key)
 
     @property
     def first(self) -> int:
         """Stamp of the oldest deletion. There must be one."""
-        return self._rows[0][0]
+        return self.rows[0][0]
 
     @property
     def last(self) -> int:
         """Stamp of the newest deletion. There must be one."""
-        return self._rows[-1][0]
+        return self.rows[-1][0]
 
     @property
     def channels(self) -> list[bytes] | None:
@@ -87,14 +89,14 @@ class Deletions:
         self._put(hlc, self._keys.erased_sender(uid, hlc))
 
     def delete_hashes(self, hlc: int) -> None:
-        self._put(hlc, self._keys.prefix + DELETION.key_of(_HASHES))
+        self._put(hlc, self._keys.prefix + DELETION.key_of(HASHES))
 
     def forget(self, upto: int) -> None:
         """Remove some rows `L` up to this stamp. The content of their
         messages must have left the disk."""
-        rows = self._rows
+        rows = self.rows
         for _ in range(FORGOTTEN_MAX):
-            if not rows or rows[0][0] > upto:
+            if not rows or rows[0][0] > min(upto, self.purged):
                 break
             stamp, key = rows.popleft()
             self._view.delete(key)
@@ -103,19 +105,19 @@ class Deletions:
 
     def _put(self, hlc: int, key: bytes) -> None:
         self._view.put(key, _STAMP.pack(hlc))
-        self._rows.append((hlc, key))
+        self.rows.append((hlc, key))
         self.count += 1
         self._note(hlc, key)
 
     def _note(self, stamp: int, key: bytes) -> None:
         kind = self._keys.kind_of_deletion(key)
-        if kind == _HASHES:
+        if kind == HASHES:
             self.hashes_at = stamp
             return
         if kind == ERASED:
             self._senders.setdefault(self._keys.erased_sender_of(key), []).append(stamp)
             return
-        chan16, sequence = _place_in(key)
+        chan16, sequence = place_in(key)
         if kind == DELETED:
             self._messages.setdefault(chan16, {})[sequence] = stamp
         else:
@@ -123,7 +125,7 @@ class Deletions:
 
     def _unnote(self, stamp: int, key: bytes) -> None:
         kind = self._keys.kind_of_deletion(key)
-        if kind == _HASHES:
+        if kind == HASHES:
             self.hashes_at = 0
             return
         if kind == ERASED:
@@ -132,7 +134,7 @@ class Deletions:
             if not self._senders[uid]:
                 del self._senders[uid]
             return
-        chan16, sequence = _place_in(key)
+        chan16, sequence = place_in(key)
         if kind == DELETED:
             del self._messages[chan16][sequence]
             if not self._messages[chan16]:
@@ -162,5 +164,6 @@ class Deletions:
         return marker_of(body)
 
 
-def _place_in(key: bytes) -> tuple[bytes, int]:
+def place_in(key: bytes) -> tuple[bytes, int]:
+    """Return the chan16 and the sequence in the key of a deleted message or beginning."""
     return key[-CHAN_BYTES - 8 : -8], int.from_bytes(key[-8:], "big")

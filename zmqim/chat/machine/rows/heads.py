@@ -15,6 +15,10 @@ from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.machine.rows.keys import Keys, channel_digest, probes
 from zmqim.replicated.view import RowView
 
+UNINDEXED_MAX: Final = 20_000
+"""Maximum number of changed channels that a partition remembers for its search index. When reached:
+the indexer looks at all channels."""
+
 _encode: Final = msgspec.msgpack.Encoder().encode
 
 
@@ -146,6 +150,8 @@ class Heads:
         self._cached_max = cached_max
         self._channels: dict[tuple[int, str, bool], Channel] = {}
         self._dirty: list[Channel] = []
+        self.unindexed: set[bytes] | None = None
+        """The chan16 of the channels that changed since the indexer asked. None if unknown."""
 
     def find(self, channel_type: int, channel_id: str, command: bool = False) -> Channel:
         """Return the channel with this type and id, or with `command` its command channel.
@@ -173,7 +179,16 @@ class Heads:
         for channel in self._dirty:
             channel.dirty = False
             view.put(tag + channel.chan16, channel.head.encode())
+            if self.unindexed is not None:
+                self.note_unindexed(channel)
         self._dirty = []
+
+    def note_unindexed(self, channel: Channel) -> None:
+        """Remember that the search index must read the channel again."""
+        if self.unindexed is not None and channel.chan16:
+            self.unindexed.add(channel.chan16)
+            if len(self.unindexed) > UNINDEXED_MAX:
+                self.unindexed = None
 
     def forget_newest(self) -> None:
         """Drop the cached last messages of all channels."""

@@ -1,0 +1,166 @@
+"""Searches through the HTTP API, with a real index."""
+
+import json
+from base64 import b64encode
+from dataclasses import replace
+from unicodedata import normalize
+
+import pytest
+from helpers.cores.search_rig import SearchRig
+from helpers.scenarios.searched_chat import SEARCH, USER_SEARCH, content_in, payload_of
+
+from zmqim.chat.features.deletions.model import Expire
+from zmqim.chat.features.messages.model import SendMessage
+
+GROUP = {"channel_id": "g", "channel_type": 2}
+
+
+@pytest.fixture
+def rig(tmp_path):
+    with SearchRig(tmp_path) as rig:
+        rig.done("/channel", **GROUP, subscribers=["ann", "bob"])
+        yield rig
+
+
+def send(rig, text, **more):
+    body = {**GROUP, "from_uid": "ann", "payload": payload_of(text), **more}
+    return rig.done("/message/send", **body)["data"]
+
+
+def search(rig, text, **more):
+    return rig.done(USER_SEARCH, **{"uid": "bob", "payload": {"content": text}, **more})
+
+
+def found(rig, text, **more):
+    answer = search(rig, text, **more)
+    assert (answer["incomplete"], answer["total"]) == (False, len(answer["messages"]))
+    return [one["message_seq"] for one in answer["messages"]]
+
+
+def index_bytes(rig):
+    return b"".join(file.read_bytes() for file in rig.folder.iterdir())
+
+
+def test_it_finds_and_marks_what_people_type(rig):
+    for searched, marked in [
+        ("北京", "东北，京剧在[北京]大学"),
+        ("タワー", "東京[タワー]へ"),
+        ("ガス", "[ｶﾞｽ]代"),
+        ("서울", normalize("NFD", "나는 [서울]에서")),
+        ("CAFE strasse", "[Cafe\u0301] an der [Straße]"),
+        ("lodz привет", "[Łódź] [ПРИВЕТ]"),
+        ("iphone", "新[ｉＰｈｏｎｅ]１５"),
+        ("4711", "SO2026[4711]00"),
+        ("ab-12-3", "no. [AB-12-3]4"),
+        ("meet", "a [meet]ing"),
+        ("🙂", "ok[🙂]"),
+        ('NOT "x* OR f0:(y', "[not] [x] [or] [f0 y]"),
+    ]:
+        send(rig, marked.replace("[", "").replace("]", ""))
+        (message,) = search(rig, searched, highlights=["payload.content"])["messages"]
+        assert content_in(message) == marked.replace("[", "<mark>").replace("]", "</mark>")
+    for nothing in ("北京剧", "カス", '"', "*", "\0", "c1", "0x", "type"):
+        assert found(rig, nothing) == [], nothing
+
+
+def test_a_highlight_makes_no_markup_of_a_users_text(rig):
+    send(rig, "", payload=payload_of("<mark>&", name="amp"))
+    for payload, html in [
+        ({"content": "mark"}, "&lt;<mark>mark</mark>&gt;&amp;"),
+        ({"content": "amp", "name": "amp"}, "&lt;mark&gt;&amp;"),
+    ]:
+        (message,) = search(rig, "", payload=payload, highlights=["payload.content"])["messages"]
+        assert content_in(message) == html
+        assert json.loads(message["payload_json"])["content"] == "<mark>&"
+
+
+def test_it_reads_odd_payloads_and_skips_binary_encrypted_and_expired_ones(rig):
+    deep = b'{"content":"word","a":' + b"[" * 1_010 + b"]" * 1_010 + b"}"
+    for payload in (b"word", b'{"content":"\\u0077ord\\ud83d"}', deep, b"\xff word", b"\1 word"):
+        send(rig, "", payload=b64encode(payload).decode())
+    rig.partition.apply(SendMessage(2, "g", "ann", "n", b"word", setting=0x20))
+    send(rig, "word", expire=1)
+    send(rig, "word", header={"sync_once": 1})
+    assert found(rig, "word", highlights=["payload.content"]) == [3, 2, 1]
+    assert rig.done(SEARCH)["total"] == 3
+
+
+def test_filters(rig):
+    send(rig, "a")
+    rig.partition.hlc += 10_000 << 16
+    send(rig, "", payload=payload_of("a", type=8, file={"name": "plan.pdf"}), from_uid="bob")
+    rig.partition.apply(SendMessage(2, "g", "ann", "n", b"a", topic="t"))
+    second = search(rig, "a")["messages"][-1]["timestamp"]
+    assert found(rig, "", payload_types=[8]) == found(rig, "a", from_uid="bob") == [2]
+    assert found(rig, "", payload={"file.name": "plan", "other": "x"}) == [2]
+    assert found(rig, "a", topic="t") == [3]
+    assert found(rig, "a", start_time=second, end_time=second) == [1]
+    assert found(rig, "a", start_time=second + 1, channel_id="g") == [3, 2]
+    assert found(rig, "a", channel_type=1) == found(rig, "a", uid="eve", **GROUP) == []
+    many = [{"channel_id": f"g{one or ''}", "channel_type": 2} for one in range(2_000)]
+    assert rig.done(SEARCH, channels=many)["total"] == 3
+
+
+def test_refusals(rig):
+    for wrong, word in [
+        ({"payload": {"content": "a" * 201}}, "200"),
+        ({"page": 51}, "1000"),
+        ({"payload": {"title": "a"}}, "title"),
+    ]:
+        status, answer = rig.post(USER_SEARCH, uid="bob", **wrong)
+        assert status == 400
+        assert word in answer["msg"]
+    rig.port.context.topology = replace(rig.port.context.topology, search_fields=())
+    assert rig.post(USER_SEARCH, uid="bob")[0] == 404
+
+
+def test_without_time_or_room_the_answer_is_incomplete(rig):
+    send(rig, "word")
+    rig.has_room = False
+    assert search(rig, "word")["incomplete"]
+    assert rig.done(SEARCH)["incomplete"]
+    rig.has_room, rig.left_ms = True, 0
+    assert search(rig, "word")["incomplete"]
+
+
+def test_an_erasure_waits_until_all_versions_have_left_the_index(rig):
+    message = {**GROUP, "login_uid": "ann", "message_id": send(rig, "xylophone")["message_id"]}
+    send(rig, "kept", from_uid="bob")
+    rig.follow()
+    edit = {"expected_version": "0", "request_id": "r", "payload": payload_of("zeppelin")}
+    rig.done("/message/update", **message, **edit)
+    rig.follow()
+    assert b"xylophone" in index_bytes(rig)
+    assert b"zeppelin" in index_bytes(rig)
+    rig.done("/user/erase", uid="ann")
+    assert found(rig, "zeppelin") == []
+    rig.partition.erase()
+    assert rig.get("/user/erase", uid="ann")[1]["partitions_left"] == 1
+    rig.erase_content()
+    assert rig.get("/user/erase", uid="ann")[1]["partitions_left"] == 0
+    assert b"xylophone" not in index_bytes(rig)
+    assert b"zeppelin" not in index_bytes(rig)
+    assert b"kept" in index_bytes(rig)
+    assert found(rig, "kept") == [2]
+
+
+def test_too_old_messages_leave_the_answers_and_the_index(rig):
+    send(rig, "xylophone")
+    assert found(rig, "xylophone") == [1]
+    rig.partition.apply(Expire(((2, rig.partition.hlc),)))
+    send(rig, "kept")
+    assert found(rig, "") == [2]
+    rig.erase_content()
+    assert b"xylophone" not in index_bytes(rig)
+    assert found(rig, "kept") == [2]
+
+
+@pytest.mark.parametrize("intact", [0, 8_192])
+def test_a_damaged_index_is_built_again(rig, intact):
+    send(rig, "word")
+    rig.follow()
+    rig.restart_indexer()
+    (file,) = rig.folder.iterdir()
+    file.write_bytes(file.read_bytes()[:intact].ljust(file.stat().st_size, b"x"))
+    assert search(rig, "word")["incomplete"]
+    assert found(rig, "word") == [1]

@@ -1,0 +1,1 @@
+"""Searches for messages by their words."""

@@ -1,0 +1,24 @@
+"""The answer of a storage without an index. Other storages pass a search to their indexer."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.changes.model import EditMessage
+from zmqim.chat.features.search.model import NOT_SEARCHED, Hits, SearchQuery
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+
+
+def _without_index(state: Tables, query: SearchQuery, hlc: int) -> Hits:
+    return NOT_SEARCHED
+
+
+def _note_edit(state: Tables, edit: EditMessage) -> None:
+    """Tell the indexer of an edit, which changes no head."""
+    state.heads.note_unindexed(state.heads.find(edit.channel_type, edit.channel_id))
+
+
+RULES: Final[Rules] = Rules(
+    operations={}, queries={SearchQuery: _without_index}, before={EditMessage: _note_edit}
+)

@@ -1,0 +1,1 @@
+"""Calls that search messages by their words."""

@@ -1,0 +1,84 @@
+"""Turns the hits of a page into messages. The content comes from the history, never from the
+index, so even a wrong index shows no deleted or outdated text."""
+
+from __future__ import annotations
+
+import asyncio
+import html
+from base64 import b64encode
+from typing import Any, Final
+
+import msgspec
+
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.features.messages.model import MessageRow, MessagesBy, MessagesFound, decode_send
+from zmqim.chat.features.search.model import Hit
+from zmqim.gateway.stored_message import stored_message
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.search.shapes import FoundMessage
+from zmqim.ids import Channel
+from zmqim.search.payloads import content_of, replace_text, text_in
+from zmqim.search.text import Phrase, highlighted, matches
+
+MARKED_CHARACTERS_MAX: Final = 10_000
+"""Maximum length of a field's text that gets highlights. When reached: the rest is only escaped."""
+
+
+async def rows_of(partitions: PartitionCalls, uid: str, hits: list[Hit]) -> list[MessageRow]:
+    """Return the messages in the order of `hits`, except those that cannot be read."""
+    wanted: dict[Channel, set[int]] = {}
+    for hit in hits:
+        wanted.setdefault((hit.channel_type, hit.channel_id), set()).add(hit.sequence)
+    pages = await asyncio.gather(*[_read(partitions, uid, *one) for one in wanted.items()])
+    found = dict(zip(wanted, pages, strict=True))
+    rows = [found[hit.channel_type, hit.channel_id].get(hit.sequence) for hit in hits]
+    return [row for row in rows if row is not None]
+
+
+async def _read(
+    partitions: PartitionCalls, uid: str, channel: Channel, sequences: set[int]
+) -> dict[int, MessageRow]:
+    rows: dict[int, MessageRow] = {}
+    while True:
+        query = MessagesBy(*channel, uid, sorted(sequences - rows.keys()))
+        try:
+            page = await partitions.read(route_key_of_channel(*channel), query, MessagesFound)
+        except Problem:
+            return rows
+        rows |= {row.sequence: row for row in page.messages}
+        if not page.cut:
+            return rows
+
+
+def found_message(
+    row: MessageRow, uid: str, phrases: dict[str, list[Phrase]], highlights: list[str]
+) -> FoundMessage | None:
+    """Return the message as `uid` sees it, or None if it no longer has the phrases of any field."""
+    send = decode_send(row.operation)
+    content = content_of(send)
+    if content is None:
+        return None
+    if phrases and not any(matches(text_in(content, one), phrases[one]) for one in phrases):
+        return None
+    message = msgspec.convert(stored_message(row, uid), FoundMessage, from_attributes=True)
+    message.payload_json = send.payload.decode()
+    if highlights:
+        for field in {one.removeprefix("payload.") for one in highlights}:
+            _highlight(content, field, phrases.get(field, []))
+        message.payload = b64encode(_json_of(content)).decode()
+    return message
+
+
+def _highlight(content: dict[str, Any], field: str, phrases: list[Phrase]) -> None:
+    if text := text_in(content, field):
+        end = MARKED_CHARACTERS_MAX if phrases else 0
+        replace_text(content, field, highlighted(text[:end], phrases) + html.escape(text[end:]))
+
+
+def _json_of(content: dict[str, Any]) -> bytes:
+    try:
+        return msgspec.json.encode(content)
+    except RecursionError:  # One such payload must not break the searches of a whole group.
+        flat = {key: one for key, one in content.items() if not isinstance(one, dict | list)}
+        return msgspec.json.encode(flat)

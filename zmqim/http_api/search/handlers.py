@@ -1,0 +1,173 @@
+"""Calls that search messages. Each partition decides what the user may read."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from base64 import b64decode
+from collections.abc import Iterator
+from heapq import nlargest
+from typing import Final
+
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.features.search.model import (
+    SEARCH_CHANNELS_MAX,
+    SEARCH_DEPTH_MAX,
+    Filters,
+    Hits,
+    SearchQuery,
+)
+from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.gateway.stored_message import channel_shown
+from zmqim.http_api.calls.dependencies import GivenDirectory, GivenPartitions
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.document.example import MESSAGE, PAYLOAD, TEAM, Example
+from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by, check_uid
+from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.search.found import found_message, rows_of
+from zmqim.http_api.search.shapes import (
+    ChannelSearchRequest,
+    SearchAnswer,
+    SearchRequest,
+    UserSearchRequest,
+)
+from zmqim.ids import Channel
+from zmqim.ring.partitions import partition_of
+from zmqim.search.text import phrases_of
+
+_WORDS: Final = {"payload": {"content": "hi"}, "limit": 20}
+_ANSWER: Final = {
+    "total": 1,
+    "page": 1,
+    "limit": 20,
+    "cost": 4,
+    "incomplete": False,
+    "messages": [{**MESSAGE, "payload_json": b64decode(PAYLOAD).decode(), "score": 1}],
+}
+_SAYS: Final = "A page of matching messages. With status 404 the topology has no [search]."
+
+
+@post(
+    "/plugins/wk.plugin.search/usersearch",
+    scope=Scope.READ,
+    of_wukongim=True,
+    for_users=Right.OWN,
+    may_lack=True,
+    tag="search",
+    example=Example({"uid": "demo-alice", **_WORDS}, _ANSWER, _SAYS),
+)
+async def search_for_user(
+    data: UserSearchRequest, partitions: GivenPartitions, directory: GivenDirectory
+) -> SearchAnswer:
+    """Search the messages of a user. The call finds what the history shows to `uid`, in the
+    channels in which `uid` is or was a member."""
+    filters, uid = _filters(data, partitions), data.uid
+    check_uid(uid)
+    if data.channel_id and data.channel_type:
+        channels = {(data.channel_type, channel_read_by(data.channel_type, data.channel_id, uid))}
+    else:
+        rows = (await directory.rows(uid)).rows
+        channels = {(one.row.channel_type, one.row.channel_id) for one in rows}
+        if data.channel_id:
+            channels = {one for one in channels if channel_shown(*one, uid) == data.channel_id}
+    return await _search(data, filters, uid, channels, partitions)
+
+
+@post(
+    "/plugins/wk.plugin.search/search",
+    scope=Scope.READ,
+    of_wukongim=True,
+    may_lack=True,
+    tag="search",
+    example=Example({"channels": [TEAM], **_WORDS}, _ANSWER, _SAYS),
+)
+async def search_channels(data: ChannelSearchRequest, partitions: GivenPartitions) -> SearchAnswer:
+    """Search the messages of channels. Without `channels` and `channel_id`, the call searches the
+    messages of everybody."""
+    filters = _filters(data, partitions)
+    channels = {_channel(one.channel_type, one.channel_id) for one in data.channels} or None
+    if data.channel_id and data.channel_type:
+        named = {_channel(data.channel_type, data.channel_id)}
+        channels = named if channels is None else named & channels
+    elif data.channel_id:
+        if channels is None:
+            raise bad_request("channel_type is missing", "send it together with channel_id")
+        channels = {one for one in channels if one[1] == data.channel_id}
+    return await _search(data, filters, "", channels, partitions)
+
+
+def _channel(channel_type: int, channel_id: str) -> Channel:
+    return channel_type, channel_read_by(channel_type, channel_id, "")
+
+
+def _filters(data: SearchRequest, partitions: PartitionCalls) -> Filters:
+    """Return the filters of a search. Raise `Problem` if the cluster cannot do this search."""
+    fields = partitions.port.context.topology.search_fields
+    if not fields:
+        hint = "add [search] to the topology, and run `zmqim apply`"
+        raise Problem(404, "not_found", "search is switched off", hint=hint)
+    if data.page * data.limit > SEARCH_DEPTH_MAX:
+        raise bad_request(
+            f"page times limit is above {SEARCH_DEPTH_MAX}", "find older messages with end_time"
+        )
+    given = {field: text for field, text in data.payload.items() if text and text.strip()}
+    texts = {field: text for field, text in given.items() if field in fields}
+    if given and not texts:
+        raise bad_request(
+            f"the index does not have the payload field {min(given)[:64]!r}",
+            f"search in {', '.join(fields)}, or add the field to [search] in the topology",
+        )
+    times = data.start_time, data.end_time
+    return Filters(texts, data.payload_types, data.from_uid, data.topic, *times, data.channel_type)
+
+
+async def _search(
+    data: SearchRequest,
+    filters: Filters,
+    uid: str,
+    channels: set[Channel] | None,
+    partitions: PartitionCalls,
+) -> SearchAnswer:
+    began = time.monotonic()
+    page = max(data.page, 1)
+    depth = page * data.limit
+    queries = [
+        (key, SearchQuery(uid, some, filters, depth, partitions.chat.removed_members_read_all))
+        for key, some in _by_partition(channels, partitions.port.context.topology.partitions)
+    ]
+    answers = await partitions.read_each(queries, Hits)
+    found = [one for one in answers if isinstance(one, Hits)]
+    if answers and not found:
+        raise next(one for one in answers if isinstance(one, Problem))
+    hits = nlargest(depth, [hit for one in found for hit in one.newest])[depth - data.limit :]
+    phrases = {field: phrases_of(text) for field, text in filters.texts.items()}
+    messages = []
+    for row in await rows_of(partitions, uid, hits):
+        if message := found_message(row, uid, phrases, data.highlights):
+            messages.append(message)
+        await asyncio.sleep(0)  # A page of long texts must not hold up the gateway's sessions.
+    lost = len(hits) - len(messages)
+    return SearchAnswer(
+        total=sum(one.total for one in found) - lost,
+        page=page,
+        limit=data.limit,
+        cost=round((time.monotonic() - began) * 1_000),
+        incomplete=lost > 0 or sum(one.is_complete for one in found) < len(answers),
+        messages=messages,
+    )
+
+
+def _by_partition(
+    channels: set[Channel] | None, count: int
+) -> Iterator[tuple[bytes, list[Channel] | None]]:
+    """Yield the route key and the channels of each query."""
+    if channels is None:
+        yield from [(key, None) for key in keys_of_partitions(count).values()]
+        return
+    groups: dict[int, list[Channel]] = {}
+    for channel in sorted(channels):
+        groups.setdefault(partition_of(route_key_of_channel(*channel), count), []).append(channel)
+    for group in groups.values():
+        for start in range(0, len(group), SEARCH_CHANNELS_MAX):
+            yield route_key_of_channel(*group[0]), group[start : start + SEARCH_CHANNELS_MAX]

@@ -1,0 +1,1 @@
+"""The search index, and the process beside each storage that keeps it (ADR 0026)."""

@@ -1,0 +1,297 @@
+"""The index of one partition: an SQLite file with a table of FTS5.
+
+The file has tokens, but no copy of the text. A deleted or edited message leaves the table
+`messages` at once, so no search finds it. Its tokens stay until `purge`.
+"""
+
+from __future__ import annotations
+
+import sqlite3
+import time
+from collections.abc import Sequence
+from functools import lru_cache
+from pathlib import Path
+from typing import Final
+
+import msgspec
+from xxhash import xxh3_64_intdigest
+
+from zmqim.chat.features.deletions.model import Bounds
+from zmqim.chat.features.deletions.retention import OTHERS
+from zmqim.chat.features.messages.model import MessageRow, decode_send
+from zmqim.chat.features.search.model import Hit, Hits
+from zmqim.ids import HLC_COUNTER_BITS, expiry_of
+from zmqim.search.payloads import content_of, text_in, type_of
+from zmqim.search.requests import Cursor, Deletion, News, Readable, Search
+from zmqim.search.text import phrases_of, tokenized
+
+INDEX_VERSION: Final = 1
+"""Version of the tables and tokens. The indexer replaces an index of any other version."""
+_STEPS_PER_LOOK: Final = 5_000
+"""Number of SQLite's steps after which a search looks at its deadline."""
+_SCHEMA: Final = """
+PRAGMA synchronous = NORMAL;
+PRAGMA journal_mode = WAL;
+PRAGMA wal_autocheckpoint = 256;
+PRAGMA journal_size_limit = 0;
+BEGIN;
+CREATE TABLE IF NOT EXISTS progress (id INTEGER PRIMARY KEY, body BLOB);
+CREATE TABLE IF NOT EXISTS channels (
+    id INTEGER PRIMARY KEY, chan16 BLOB UNIQUE, type INT, name TEXT, last INT, change INT);
+CREATE TABLE IF NOT EXISTS messages (
+    id INTEGER PRIMARY KEY, channel INT, sequence INT, stamp INT, expiry INT, sender INT,
+    topic INT, payload_type INT);
+CREATE INDEX IF NOT EXISTS places ON messages (channel, sequence);
+CREATE TABLE IF NOT EXISTS dead (id INTEGER PRIMARY KEY);
+CREATE TRIGGER IF NOT EXISTS note_dead AFTER DELETE ON messages
+    BEGIN INSERT INTO dead VALUES (old.id); END;
+CREATE VIRTUAL TABLE IF NOT EXISTS words
+    USING fts5({columns}, content = '', columnsize = 0, tokenize = 'ascii');
+COMMIT;
+"""
+_DELETE: Final = """
+DELETE FROM messages
+WHERE channel = (SELECT id FROM channels WHERE chan16 = ?) AND sequence BETWEEN ? AND ?
+"""
+_CHANNEL_TYPE: Final = "(SELECT type FROM channels WHERE channels.id = channel)"
+_SECONDS: Final = f"(stamp >> {HLC_COUNTER_BITS}) / 1000"
+
+
+class Progress(msgspec.Struct):
+    """How far an index is. Each transaction stores it."""
+
+    label: str = ""
+    """The version, the fields and the rows from which the index is made."""
+    applied: int = 0
+    """The index may know of log entries up to this one."""
+    last_id: int = 0
+    deleted: int = 0
+    """No search finds messages that were deleted up to this stamp."""
+    purged: int = 0
+    purged_bounds: Bounds = ()
+    purged_at: float = 0.0
+    """Seconds since 1970."""
+    is_built: bool = False
+
+
+class Index:
+    """An open index. After an `sqlite3.Error` in a change, the caller must close it."""
+
+    def __init__(self, path: Path | str, fields: Sequence[str]) -> None:
+        self.fields = fields
+        # The last column has a token for the channel, so that FTS5 skips other people's messages.
+        self._columns = [*[f"f{number}" for number in range(len(fields))], "place"]
+        self._db = sqlite3.connect(path)
+        try:
+            self._db.executescript(_SCHEMA.format(columns=", ".join(self._columns)))
+            row = self._db.execute("SELECT body FROM progress").fetchone()
+            self.progress = msgspec.json.decode(row[0], type=Progress) if row else Progress()
+        except BaseException:
+            self._db.close()
+            raise
+
+    def close(self) -> None:
+        self._db.close()
+
+    def commit(self) -> None:
+        """Store all changes together with `progress`."""
+        self._db.execute(
+            "REPLACE INTO progress VALUES (1, ?)", [msgspec.json.encode(self.progress)]
+        )
+        self._db.commit()
+
+    def rest(self) -> None:
+        """Give the space of the write-ahead log back."""
+        self._db.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()
+
+    def cursors(self, chan16s: Sequence[bytes]) -> list[Cursor]:
+        """Return how far the index has read these channels."""
+        select = f"SELECT chan16, last, change FROM channels WHERE chan16 IN ({_marks(chan16s)})"
+        known = {row[0]: Cursor(*row) for row in self._db.execute(select, chan16s)}
+        return [known.get(one) or Cursor(one, 0, 0) for one in chan16s]
+
+    def _numbers(self, chan16s: Sequence[bytes]) -> dict[bytes, int]:
+        select = f"SELECT chan16, id FROM channels WHERE chan16 IN ({_marks(chan16s)})"
+        return dict(self._db.execute(select, chan16s))
+
+    def add(self, news: Sequence[News]) -> None:
+        """Add new messages, replace changed ones, and move the cursors."""
+        channels = [
+            (*msgspec.structs.astuple(one.cursor), one.channel_type, one.channel_id) for one in news
+        ]
+        self._db.executemany(
+            "INSERT INTO channels (chan16, last, change, type, name) VALUES (?, ?, ?, ?, ?) "
+            "ON CONFLICT (chan16) DO UPDATE SET last = excluded.last, change = excluded.change",
+            channels,
+        )
+        numbers = self._numbers([one.cursor.chan16 for one in news])
+        rows: list[tuple[int, MessageRow]] = []
+        for one in news:
+            chan16 = one.cursor.chan16
+            for row in one.changed:
+                self._db.execute(_DELETE, (chan16, row.sequence, row.sequence))
+            rows += [(numbers[chan16], row) for row in one.changed + one.added]
+        self._insert(rows)
+        self.commit()
+
+    def _insert(self, rows: list[tuple[int, MessageRow]]) -> None:
+        messages, words = [], []
+        for channel, row in rows:
+            send = decode_send(row.operation)
+            content = content_of(send)
+            if content is None:
+                continue
+            number = self.progress.last_id = self.progress.last_id + 1
+            times = row.hlc, expiry_of(row.hlc, send.expire)
+            facts = _digest(send.from_uid), _digest(send.topic), type_of(content)
+            messages.append((number, channel, row.sequence, *times, *facts))
+            texts = [text_in(content, field) for field in self.fields]
+            words.append((number, *[text and tokenized(text) for text in texts], f"c{channel}"))
+        self._db.executemany("INSERT INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?)", messages)
+        names, marks = ", ".join(self._columns), _marks(self._columns)
+        self._db.executemany(f"INSERT INTO words (rowid, {names}) VALUES (?, {marks})", words)
+
+    def delete(self, deletions: Sequence[Deletion], upto: int) -> None:
+        """Hide deleted messages. The index then knows all deletions up to the stamp `upto`."""
+        for one in deletions:
+            if one.uid:
+                erase = "DELETE FROM messages WHERE sender = ? AND stamp < ?"
+                self._db.execute(erase, (_digest(one.uid), one.stamp))
+            else:
+                self._db.execute(_DELETE, (one.chan16, one.first, one.last))
+        self.progress.deleted = upto
+        if not self.has_dead():
+            self.progress.purged = upto
+        self.commit()
+
+    def has_dead(self) -> bool:
+        """Return True if the file has tokens of messages that were deleted or edited."""
+        return self._db.execute("SELECT 1 FROM dead LIMIT 1").fetchone() is not None
+
+    def purge(self, bounds: Bounds) -> None:
+        """Remove each trace of hidden and too old messages, and check the whole file."""
+        db = self._db
+        if db.execute("PRAGMA integrity_check(1)").fetchall() != [("ok",)]:
+            raise sqlite3.DatabaseError("the index fails SQLite's integrity check")
+        db.execute("INSERT INTO words (words) VALUES ('integrity-check')")
+        if bounds:
+            db.execute(f"DELETE FROM messages WHERE stamp <= {_bound(bounds)}")
+        if self.has_dead():
+            self._remove_dead_tokens()
+        db.execute("INSERT INTO words (words) VALUES ('optimize')")
+        self.progress.purged, self.progress.purged_bounds = self.progress.deleted, bounds
+        self.progress.purged_at = time.time()
+        self.commit()
+        db.execute("VACUUM")
+
+    def _remove_dead_tokens(self) -> None:
+        # FTS5 must be told the tokens of a row that it deletes, and only the index still has them.
+        texts = [f"group_concat(CASE col WHEN '{one}' THEN term END, ' ')" for one in self._columns]
+        self._db.executescript(f"""
+            CREATE VIRTUAL TABLE temp.tokens USING fts5vocab(main, words, instance);
+            CREATE TABLE temp.gone AS
+                SELECT doc, {", ".join(texts)} FROM tokens WHERE +doc IN dead GROUP BY doc;
+            INSERT INTO words (words, rowid, {", ".join(self._columns)})
+                SELECT 'delete', * FROM gone ORDER BY doc;
+            DELETE FROM dead;
+        """)
+
+    def find(self, search: Search, deadline: float) -> Hits:
+        """Return the matching messages. At the monotonic time `deadline`, give up."""
+        conditions = _conditions(search)
+        tables, places = "messages", ""
+        if search.channels is not None:
+            numbers = self._numbers([one.end.chan16 for one in search.channels])
+            if not numbers:
+                return Hits([], 0, search.is_complete)
+            conditions.append(_visibility(search.channels, numbers))
+            conditions.append(f"channel IN ({_listed(list(numbers.values()))})")
+            places = f" AND ({' OR '.join(f'c{one}' for one in numbers.values())})"
+        values = []
+        if search.filters.texts:
+            expression = self._expression(search.filters.texts)
+            if not expression:
+                return Hits([], 0, True)
+            tables = "words CROSS JOIN messages ON messages.id = words.rowid"
+            conditions.append("words MATCH ?")
+            values.append(f"({expression}){places}")
+        matching = f"FROM {tables} WHERE {' AND '.join(conditions)}"
+        self._db.set_progress_handler(lambda: time.monotonic() > deadline, _STEPS_PER_LOOK)
+        try:
+            return self._select(matching, values, search)
+        except sqlite3.OperationalError as error:
+            if error.sqlite_errorcode != sqlite3.SQLITE_INTERRUPT:
+                raise
+            return Hits([], 0, False)
+        finally:
+            self._db.set_progress_handler(None, 0)
+
+    def _select(self, matching: str, values: list[str], search: Search) -> Hits:
+        select = f"""
+            WITH found AS (SELECT stamp, channel, sequence {matching})
+            SELECT stamp, type, name, sequence, (SELECT count(*) FROM found)
+            FROM found CROSS JOIN channels ON channels.id = channel
+            ORDER BY stamp DESC, type DESC, name DESC, sequence DESC LIMIT ?
+        """
+        rows = self._db.execute(select, [*values, search.count]).fetchall()
+        return Hits([Hit(*row[:4]) for row in rows], rows[0][4] if rows else 0, search.is_complete)
+
+    def _expression(self, texts: dict[str, str]) -> str:
+        """Return the query for FTS5. No token has a quote, so no text becomes syntax."""
+        choices = []
+        for field, column in zip(self.fields, self._columns, strict=False):
+            if phrases := phrases_of(texts.get(field, "")):
+                quoted = [f'"{one.tokens}"{"*" if one.is_open else ""}' for one in phrases]
+                choices.append(f"{column} : ({' AND '.join(quoted)})")
+        return " OR ".join(choices)
+
+
+def _conditions(search: Search) -> list[str]:
+    """Return the filters as SQL. All their values are numbers."""
+    filters = search.filters
+    conditions = [f"expiry NOT BETWEEN 1 AND {search.wall_ms:d}"]
+    for comparison, value in (
+        ("sender =", _digest(filters.from_uid)),
+        ("topic =", _digest(filters.topic)),
+        (f"{_SECONDS} >=", filters.start_time),
+        (f"{_SECONDS} <=", filters.end_time),
+        (f"{_CHANNEL_TYPE} =", filters.channel_type),
+    ):
+        if value:
+            conditions.append(f"{comparison} {value:d}")
+    if filters.payload_types:
+        conditions.append(f"payload_type IN ({_listed(filters.payload_types)})")
+    if search.position.bounds:
+        conditions.append(f"stamp > {_bound(search.position.bounds)}")
+    return conditions
+
+
+def _visibility(channels: list[Readable], numbers: dict[bytes, int]) -> str:
+    """Return SQL that hides from a removed member the later messages and versions."""
+    cases = []
+    for one in channels:
+        if one.end.chan16 in numbers:
+            case = f"WHEN {numbers[one.end.chan16]:d} THEN sequence <= {one.end.sequence:d}"
+            if older := [row.sequence for row in one.older_versions]:
+                case += f" AND sequence NOT IN ({_listed(older)})"
+            cases.append(case)
+    return f"CASE channel {' '.join(cases)} END"
+
+
+def _bound(bounds: Bounds) -> str:
+    """Return SQL for the stamp up to which the messages of a channel are too old."""
+    cases = " ".join(f"WHEN {channel_type:d} THEN {stamp:d}" for channel_type, stamp in bounds)
+    return f"CASE {_CHANNEL_TYPE} {cases} ELSE {dict(bounds).get(OTHERS, 0):d} END"
+
+
+@lru_cache(maxsize=256)
+def _digest(name: str) -> int:
+    return xxh3_64_intdigest(name.encode()) >> 1 if name else 0
+
+
+def _marks(values: Sequence[object]) -> str:
+    return ", ".join("?" * len(values))
+
+
+def _listed(numbers: list[int]) -> str:
+    return ", ".join(f"{number:d}" for number in numbers)

@@ -1,0 +1,223 @@
+"""The work of an indexer: it answers searches, and between them looks after each index in turn."""
+
+from __future__ import annotations
+
+import sqlite3
+import time
+from collections import deque
+from collections.abc import Iterator, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.features.search.model import NOT_SEARCHED, Hits
+from zmqim.errors import DiskError
+from zmqim.search.files import open_index, remove_index, write_purged_copy
+from zmqim.search.follower import Follower, ReplicaGone, Storage
+from zmqim.search.requests import IndexState, ListReplicas, Poll, Position, Report, Search, Work
+from zmqim.store.folder.files import sync_folder
+
+ROUND_SECONDS: Final = 5.0
+"""Interval at which the indexes take new messages. Large batches are cheaper, and a search first
+reads the news of its own channels."""
+HURRIED_SECONDS: Final = 0.05
+"""The same interval while a purge runs, or `zmqim segment seal` waits."""
+SLICE_SECONDS: Final = 0.01
+"""Time after which the indexer interrupts its other work, and asks for searches."""
+EXPIRED_SECONDS_MAX: Final = 3_600
+"""Maximum time between purges while messages become too old."""
+UNCHECKED_SECONDS_MAX: Final = 86_400
+"""Maximum time between purges of an index. A purge also finds damage."""
+PURGE_RETRY_SECONDS: Final = 60
+_DAMAGE: Final = (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB, sqlite3.SQLITE_ERROR)
+
+
+class Indexer:
+    """The indexes of all partitions of one storage."""
+
+    def __init__(self, folder: Path, fields: Sequence[str], storage: Storage) -> None:
+        self._folder = folder
+        self._copy = folder / "purged.tmp"
+        self._fields = fields
+        self._storage = storage
+        self._followers: dict[int, Follower] = {}
+        self._problems: dict[int, str] = {}
+        self._work = Work([], False, True)
+        self._results: dict[int, Hits] = {}
+        self._read = 0
+        self._round: deque[int] = deque()
+        """The partitions that may have more to read."""
+        self._round_at = -ROUND_SECONDS
+        self._grown: set[int] = set()
+        self._is_report_due = False
+        self._threads = ThreadPoolExecutor(max_workers=1)
+        self._purge: tuple[Follower, Future[None]] | None = None
+        self._purge_at = 0.0
+        remove_index(self._copy)
+
+    def close(self) -> None:
+        self._threads.shutdown()
+        for partition in list(self._followers):
+            self._close(partition)
+
+    def turn(self) -> None:
+        """Wait for searches or for the next round, and work for a moment."""
+        wait_ms = 0 if self._round else max(0, int(self._until_round() * 1_000) + 1)
+        self._work = self._storage.ask(Poll(self._results, self._report(), wait_ms), Work)
+        now = time.monotonic()
+        self._results = {
+            one.number: self._answer(one, now + one.left_ms / 1_000) for one in self._work.searches
+        }
+        if self._until_round() <= 0:
+            self.begin_round()
+        # Results should leave soon, but many searches must not stop the other work.
+        until = time.monotonic() + (0 if self._results else SLICE_SECONDS)
+        while self.step() and time.monotonic() < until:
+            pass
+
+    def _until_round(self) -> float:
+        is_hurried = self._purge is not None or self._work.is_sealing
+        interval = HURRIED_SECONDS if is_hurried else ROUND_SECONDS
+        return self._round_at + interval - time.monotonic()
+
+    def _answer(self, search: Search, deadline: float) -> Hits:
+        with self._guarded(search.position.partition):
+            follower = self._follower(search.position)
+            if follower is not None and time.monotonic() < deadline:
+                return follower.answer(search, deadline, may_grow=self._work.has_room)
+        return NOT_SEARCHED
+
+    def begin_round(self) -> None:
+        """Learn which replicas the storage has, and what their indexes must do."""
+        self._round_at, self._is_report_due = time.monotonic(), True
+        if self._round_at >= self._purge_at:
+            self._problems.clear()
+        self._finish_purge()
+        positions = self._storage.ask(ListReplicas(), list[Position])
+        held = {one.partition for one in positions}
+        files = {int(one.stem) for one in self._folder.glob("*.sqlite") if one.stem.isdecimal()}
+        for partition in (files | self._followers.keys()) - (held & files):
+            self._remove(partition)
+        for position in positions:
+            with self._guarded(position.partition):
+                self._look_after(position)
+
+    def _look_after(self, position: Position) -> None:
+        follower, partition = self._follower(position), position.partition
+        if follower is None or not self._work.has_room:
+            return
+        follower.retry_damaged()
+        if partition not in self._round:
+            self._round.append(partition)
+        if follower.read:
+            self._grown.add(partition)
+            self._read, follower.read = self._read + follower.read, 0
+        elif partition in self._grown and self._purge is None:
+            self._grown.remove(partition)
+            follower.index.rest()
+        if self._purge is None and self._must_purge(follower):
+            arguments = self._path(partition), self._copy, self._fields, position.bounds
+            self._purge = follower, self._threads.submit(write_purged_copy, *arguments)
+
+    def step(self) -> bool:
+        """Let the next index read a little. Return False at the end of the round."""
+        if not self._round:
+            return False
+        partition = self._round.popleft()
+        with self._guarded(partition):
+            follower = self._followers.get(partition)
+            if follower is not None and self._work.has_room and follower.step():
+                self._round.append(partition)
+        self._is_report_due |= not self._round
+        return True
+
+    def _follower(self, position: Position) -> Follower | None:
+        """Return the follower at this position, or None while the replica is behind its index.
+        After a crash, a replica applies its last entries again."""
+        partition = position.partition
+        follower = self._followers.get(partition)
+        if follower is None or follower.position.origin != position.origin:
+            self._close(partition)
+            index = open_index(self._path(partition), self._fields, position)
+            follower = self._followers[partition] = Follower(index, self._storage, position)
+        if position.applied >= follower.index.progress.applied:
+            follower.move_to(position)
+            return follower
+        if not position.is_leader:
+            return None
+        self._remove(partition)  # A repair has shortened the log.
+        return self._follower(position)
+
+    def _must_purge(self, follower: Follower) -> bool:
+        progress, position = follower.index.progress, follower.position
+        if time.monotonic() < self._purge_at:
+            return False
+        if progress.purged < min(position.erased, progress.deleted):
+            return True
+        age = abs(time.time() - progress.purged_at)
+        if progress.purged_bounds != position.bounds:
+            return self._work.is_sealing or age > EXPIRED_SECONDS_MAX
+        return age > UNCHECKED_SECONDS_MAX
+
+    def _finish_purge(self) -> None:
+        """Put a finished copy in the place of its index. The copy then catches up by itself."""
+        if self._purge is None or not self._purge[1].done():
+            return
+        (follower, future), self._purge = self._purge, None
+        partition = follower.position.partition
+        if self._followers.get(partition) is follower:
+            with self._guarded(partition):
+                future.result()
+                self._remove(partition)
+                self._copy.rename(self._path(partition))
+                sync_folder(self._folder)
+        remove_index(self._copy)
+
+    @contextmanager
+    def _guarded(self, partition: int) -> Iterator[None]:
+        """Keep the fault of one index from the others. The next round opens the index again."""
+        try:
+            yield
+        except ReplicaGone:
+            self._remove(partition)
+        except (sqlite3.Error, msgspec.DecodeError, OSError, DiskError) as error:
+            self._is_report_due = True
+            if _is_damage(error):
+                self._problems[partition] = "an index was damaged, and is built again"
+                self._remove(partition)
+            else:
+                self._problems[partition] = f"an index cannot be written ({error})"
+                self._purge_at = time.monotonic() + PURGE_RETRY_SECONDS
+                self._close(partition)
+
+    def _path(self, partition: int) -> Path:
+        return self._folder / f"{partition}.sqlite"
+
+    def _close(self, partition: int) -> None:
+        if follower := self._followers.pop(partition, None):
+            with suppress(sqlite3.Error):
+                follower.index.close()
+
+    def _remove(self, partition: int) -> None:
+        self._close(partition)
+        remove_index(self._path(partition))
+
+    def _report(self) -> Report | None:
+        if not self._is_report_due:
+            return None
+        self._is_report_due = False
+        states = []
+        for partition, follower in self._followers.items():
+            origin, at = follower.position.origin, follower.index.progress
+            states.append(IndexState(partition, origin, at.is_built, at.purged, at.purged_bounds))
+        read = self._read + sum(one.read for one in self._followers.values())
+        return Report(states, read, min(self._problems.values(), default=""))
+
+
+def _is_damage(error: Exception) -> bool:
+    if isinstance(error, sqlite3.OperationalError):
+        return getattr(error, "sqlite_errorcode", sqlite3.SQLITE_CORRUPT) & 0xFF in _DAMAGE
+    return not isinstance(error, OSError | DiskError)

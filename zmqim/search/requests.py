@@ -1,0 +1,151 @@
+"""The requests of an indexer to its storage, and their answers. The indexer waits for each answer,
+so nothing queues up between the two processes."""
+
+from __future__ import annotations
+
+from zmqim.chat.encoding import Value
+from zmqim.chat.features.deletions.model import Bounds
+from zmqim.chat.features.messages.model import MessageRow
+from zmqim.chat.features.search.model import Filters, Hits
+
+
+class Position(Value, frozen=True):
+    """The state of one replica."""
+
+    partition: int
+    origin: str
+    """Names the replica's rows. An index of other rows is worthless."""
+    applied: int
+    is_leader: bool
+    deleted: int
+    """The stamp of the newest unfinished deletion, or 0."""
+    erased: int
+    """The segments have no content of deletions up to this stamp."""
+    bounds: Bounds
+
+
+class Cursor(Value, frozen=True):
+    """A place in the messages and in the changes of a channel."""
+
+    chan16: bytes
+    sequence: int
+    change: int
+
+
+class Readable(Value, frozen=True):
+    """A channel in which the user may search, up to `end`."""
+
+    end: Cursor
+    older_versions: list[MessageRow]
+    """Messages that changed after the user's removal, as the user still sees them."""
+
+
+class Search(Value, frozen=True):
+    """A search whose permissions the storage has checked. `channels` is None for all."""
+
+    number: int
+    position: Position
+    channels: list[Readable] | None
+    is_complete: bool
+    filters: Filters
+    count: int
+    wall_ms: int
+    left_ms: int
+
+
+class IndexState(Value, frozen=True):
+    """The state of one partition's index."""
+
+    partition: int
+    origin: str
+    is_built: bool
+    purged: int
+    """The files have no words of deletions up to this stamp."""
+    bounds: Bounds
+    """The files have no words of messages that are too old by these bounds."""
+
+
+class Report(Value, frozen=True):
+    """The state of all indexes. `read` counts the messages since the indexer's start."""
+
+    indexes: list[IndexState]
+    read: int
+    problem: str
+
+
+class Poll(Value, tag=1, frozen=True):
+    """Deliver results by the numbers of their searches, and ask for `Work`."""
+
+    results: dict[int, Hits]
+    report: Report | None
+    wait_ms: int
+
+
+class Work(Value, frozen=True):
+    """The searches that wait, and the state of the storage."""
+
+    searches: list[Search]
+    is_sealing: bool
+    has_room: bool
+
+
+class ListReplicas(Value, tag=2, frozen=True):
+    """Ask for the `Position` of each replica."""
+
+
+class Read(Value, frozen=True):
+    """A read of one replica. The answer is None if the storage no longer has these rows."""
+
+    partition: int
+    origin: str
+
+
+class ListChannels(Read, tag=3, frozen=True):
+    """Ask for some `ChannelNames` after this chan16, or with None for changed channels."""
+
+    after: bytes | None
+
+
+class ChannelNames(Value, frozen=True):
+    """Some channels. With `has_lost_track` the storage does not know which ones have changed."""
+
+    chan16s: list[bytes]
+    more: bool
+    has_lost_track: bool = False
+
+
+class ReadNews(Read, tag=4, frozen=True):
+    """Ask for the `News` of these channels. The answer may have only the first ones."""
+
+    cursors: list[Cursor]
+
+
+class News(Value, frozen=True):
+    """The changed and the new messages of a channel, up to `cursor`."""
+
+    cursor: Cursor
+    channel_type: int
+    channel_id: str
+    changed: list[MessageRow]
+    added: list[MessageRow]
+    more: bool = False
+    is_damaged: bool = False
+
+
+class ReadDeletions(Read, tag=5, frozen=True):
+    """Ask for the next `Deletion`s after this stamp."""
+
+    after: int
+
+
+class Deletion(Value, frozen=True):
+    """The end of some sequences of a channel, or of all earlier messages of `uid`."""
+
+    stamp: int
+    chan16: bytes
+    first: int
+    last: int
+    uid: str
+
+
+Request = Poll | ListReplicas | ListChannels | ReadNews | ReadDeletions

@@ -1,0 +1,214 @@
+"""Reads a replica for the indexer. This runs in the storage's loop, so each read is short."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from itertools import islice
+from operator import itemgetter
+from typing import Final
+
+from zmqim.chat.channels import named_in
+from zmqim.chat.features.changes.model import EDIT
+from zmqim.chat.features.deletions.model import Bounds
+from zmqim.chat.features.deletions.rows import HASHES, NOW, place_in
+from zmqim.chat.features.members.model import HEAD, decode_head_row
+from zmqim.chat.features.messages.model import MessageRow
+from zmqim.chat.features.search.model import SearchQuery
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import DELETED, ERASED
+from zmqim.chat.machine.state import ChatState
+from zmqim.errors import SegmentDamaged
+from zmqim.limits import MB
+from zmqim.search.requests import (
+    ChannelNames,
+    Cursor,
+    Deletion,
+    IndexState,
+    ListChannels,
+    News,
+    Position,
+    Read,
+    Readable,
+    ReadDeletions,
+    ReadNews,
+    Search,
+)
+
+READ_MESSAGES_MAX = 256
+"""Maximum number of messages or other rows per read of an indexer. When reached: it asks again."""
+READ_BYTES_MAX: Final = 1 * MB
+"""Maximum size of the messages per read of an indexer. When reached: it asks again."""
+EDITED_MESSAGES_MAX: Final = 1_000
+"""Maximum number of edited messages that a search checks for a removed member, per partition. When
+reached: the search leaves out the channel, and says that it is incomplete."""
+
+
+class Source:
+    """One read of a replica. Damaged segments that it meets go into `damages`."""
+
+    def __init__(
+        self, state: ChatState, node_uuid: bytes, is_leader: bool, damages: list[SegmentDamaged]
+    ) -> None:
+        self.state = state
+        self.origin = (node_uuid + state.keys.prefix).hex()
+        self._is_leader = is_leader
+        self._damages = damages
+        self._count = self._size = 0
+
+    @property
+    def is_full(self) -> bool:
+        return self._count >= READ_MESSAGES_MAX or self._size >= READ_BYTES_MAX
+
+    def position(self) -> Position:
+        """Return the replica's state. From now on the replica keeps deletions for its index."""
+        state, deletions = self.state, self.state.deletions
+        if deletions.purged == NOW:
+            deletions.purged = 0
+        return Position(
+            state.partition,
+            self.origin,
+            state.applied.index,
+            self._is_leader,
+            deletions.last if deletions.count else 0,
+            state.sealed.sealing.erased,
+            state.retention.expiry.bounds,
+        )
+
+    def note_purge(self, index: IndexState) -> bool:
+        """Let the replica forget the deletions that have left the index. Return True for news."""
+        is_news = index.origin == self.origin and index.purged != self.state.deletions.purged
+        if is_news:
+            self.state.deletions.purged = index.purged
+        return is_news
+
+    def is_purge_due(self, purged_bounds: Bounds) -> bool:
+        """Return True if the index may have words of erased or too old messages."""
+        position = self.position()
+        is_behind = self.state.deletions.purged < min(position.deleted, position.erased)
+        return is_behind or purged_bounds != position.bounds
+
+    def read(self, request: Read) -> ChannelNames | list[News] | list[Deletion] | None:
+        """Return the answer to a request of the indexer."""
+        if request.origin != self.origin:
+            return None
+        if isinstance(request, ListChannels):
+            return self._changed() if request.after is None else self._channels(request.after)
+        if isinstance(request, ReadDeletions):
+            return self._deletions(request.after)
+        assert isinstance(request, ReadNews)
+        news = [self._news(cursor) for cursor in request.cursors if not self.is_full]
+        self.state.heads.trim()
+        return news
+
+    def _channels(self, after: bytes) -> ChannelNames:
+        if not after:
+            self.state.heads.unindexed = set()
+        rows = self.state.rows.scan(HEAD, (), READ_MESSAGES_MAX, (after,) if after else ())
+        return ChannelNames([values[0] for values, _ in rows], len(rows) == READ_MESSAGES_MAX)
+
+    def _changed(self) -> ChannelNames:
+        changed = self.state.heads.unindexed
+        if changed is None:
+            return ChannelNames([], True, has_lost_track=True)
+        some = [changed.pop() for _ in range(min(len(changed), READ_MESSAGES_MAX))]
+        return ChannelNames(some, bool(changed))
+
+    def _deletions(self, after: int) -> list[Deletion]:
+        """Return the next deletions. Those of one log entry stay together."""
+        keys, rows = self.state.keys, self.state.deletions.rows
+        found: list[Deletion] = []
+        for stamp, key in islice(rows, bisect_right(rows, after, key=itemgetter(0)), None):
+            if len(found) >= READ_MESSAGES_MAX and stamp != found[-1].stamp:
+                break
+            kind = keys.kind_of_deletion(key)
+            if kind == ERASED:
+                found.append(Deletion(stamp, b"", 0, 0, keys.erased_sender_of(key)))
+            elif kind != HASHES:
+                chan16, last = place_in(key)
+                found.append(Deletion(stamp, chan16, last if kind == DELETED else 0, last, ""))
+        return found
+
+    def _news(self, cursor: Cursor) -> News:
+        state, chan16 = self.state, cursor.chan16
+        body = state.view.get(state.keys.head_tag + chan16)
+        head = None if body is None else decode_head_row(body)
+        if head is None or head.command:
+            return News(cursor, 0, "", [], [])
+        name = head.channel_type, head.channel_id
+        channel = state.heads.find(*name)
+        try:
+            first = state.messages.first_kept(channel)
+            changed, change = self._edits(channel, first, cursor)
+            added = []
+            sequence = max(cursor.sequence, first - 1)
+            while sequence < head.last_sequence and not self.is_full:
+                sequence += 1
+                added.append(self._message(channel, sequence, ""))
+        except SegmentDamaged as fault:
+            self._damages.append(fault)
+            return News(cursor, *name, [], [], is_damaged=True)
+        return News(Cursor(chan16, sequence, change), *name, changed, added, self.is_full)
+
+    def _edits(self, channel: Channel, first: int, cursor: Cursor) -> tuple[list[MessageRow], int]:
+        """Return the next edited messages that the index has, and the last change that was read."""
+        changes, chan16 = self.state.changes, channel.chan16
+        edited = []
+        feed = changes.after(chan16, cursor.change, READ_MESSAGES_MAX) if cursor.sequence else []
+        for change, sequence in feed:
+            self._count += 1
+            if first <= sequence <= cursor.sequence and changes.state(chan16, sequence).edit_index:
+                edited.append(self._message(channel, sequence, ""))
+            if self.is_full:
+                return edited, change
+        return edited, changes.counter(chan16).change
+
+    def _message(self, channel: Channel, sequence: int, uid: str) -> MessageRow:
+        (row,) = self.state.with_extras(channel, [self.state.messages.get(channel, sequence)], uid)
+        self._count += 1
+        self._size += len(row.operation)
+        return row
+
+    def search(self, number: int, query: SearchQuery, wall_ms: int, left_ms: int) -> Search:
+        """Return the search for the indexer, with the channels that the user may read."""
+        state = self.state
+        readable = []
+        is_complete = True
+        for name in set(query.channels or ()):
+            channel = state.heads.find(*name)
+            uid = state.reader(query.uid, channel, query.past_removal)
+            is_stranger = uid and uid not in named_in(*name) and not state.membership(uid, *name)
+            visible = 0 if is_stranger else state.visible_to(uid, channel)
+            if not visible:
+                continue
+            older = self._older_versions(channel, uid, visible)
+            if older is None:
+                is_complete = False
+            else:
+                change = state.changes.counter(channel.chan16).change
+                readable.append(Readable(Cursor(channel.chan16, visible, change), older))
+        state.heads.trim()
+        channels = None if query.channels is None and not query.uid else readable
+        wanted = query.filters, query.count
+        return Search(number, self.position(), channels, is_complete, *wanted, wall_ms, left_ms)
+
+    def _older_versions(self, channel: Channel, uid: str, visible: int) -> list[MessageRow] | None:
+        """Return the messages that were edited after the removal of `uid`, as `uid` sees them.
+        Return None if they cannot all be read."""
+        state, chan16 = self.state, channel.chan16
+        removed_at = state.removed_at(uid, channel)
+        if not removed_at:
+            return []
+        older: list[MessageRow] = []
+        try:
+            sequence = state.messages.first_kept(channel) - 1
+            while self._count < EDITED_MESSAGES_MAX and self._size < READ_BYTES_MAX:
+                following = state.rows.scan(EDIT, (chan16,), 1, (sequence + 1, 0))
+                if not following or (sequence := following[0][0][1]) > visible:
+                    return older
+                if state.changes.state(chan16, sequence).edit_index >= removed_at:
+                    older.append(self._message(channel, sequence, uid))
+                else:
+                    self._count += 1
+        except SegmentDamaged as fault:
+            self._damages.append(fault)
+        return None
