@@ -35,9 +35,10 @@ def application() -> Iterator[Application]:
 def two_gateways(
     tmp_path_factory: pytest.TempPathFactory, application: Application
 ) -> Iterator[RunningCluster]:
-    """A cluster in which each gateway must ask the other one. It has a webhook."""
+    """A cluster in which each gateway must ask the other one. It has a webhook and search."""
     folder = tmp_path_factory.mktemp("cluster")
-    running = RunningCluster(folder, hooked(folder, application, topology_text(gateways=2)))
+    topology = hooked(folder, application, topology_text(gateways=2))
+    running = RunningCluster(folder, f"{topology}\n[search]\n")
     try:
         yield running.up()
     finally:
@@ -295,7 +296,7 @@ def test_the_way_of_a_message_claims_only_the_pushes_that_gateways_know(
         page.wait_text("waits for the device", ".way")
         page.wait_text("Pushed to devices: 1", ".way")
     wait_for(lambda: not post(two_gateways, "/cluster/connections", uid="bob")["total"], 20, "bob")
-    page.click("text=Search")
+    page.click(".search button")
     page.wait_text("No push is known", ".way")
 
 
@@ -446,3 +447,30 @@ def test_the_charts_show_the_time_before_the_console_opened(two_gateways, page):
     page.reload()
     first_line = page.wait("document.querySelector('.chart .line[d]')?.getAttribute('d')")
     assert first_line.count("L") >= 2
+
+
+def test_a_search_marks_its_words_and_shows_all_else_as_text(two_gateways, page):
+    for number in range(20):
+        send(two_gateways, "ada", f"明天开会 {number}")
+    text = f"<mark>&lt;</mark> 下午开会吗 {HARMFUL}"
+    payload = base64.b64encode(json.dumps({"content": text}).encode()).decode()
+    pair = {"from_uid": "finder", "channel_id": "keeper", "channel_type": 1}
+    post(two_gateways, "/message/send", payload=payload, **pair)
+    search = "/plugins/wk.plugin.search/search"
+    wait_for(
+        lambda: post(two_gateways, search, payload={"content": "开会"})["total"] == 21, 30, "hits"
+    )
+    show(page, "search")
+    page.write("#field-words", "开会")
+    page.press("Enter")
+    page.wait_text("Messages found: 21")
+    hit = "document.querySelector('.hit')"
+    assert page.run(f"{hit}.textContent") == text
+    assert page.run(f"[...{hit}.children].map(one => one.outerHTML)") == ["<mark>开会</mark>"]
+    page.click("text=Next")
+    page.wait_text("明天开会 0", "table")
+    page.write("#field-from", "finder")
+    page.press("Enter")
+    page.wait_text("Messages found: 1.")
+    page.click(".to-way")
+    page.wait_text("Stored at", ".way")

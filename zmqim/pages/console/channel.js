@@ -4,7 +4,7 @@
 import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { listChannels } from "./lists.js";
-import { sendButton, shortText } from "./texts_of_messages.js";
+import { sendButton, shortText, wayLink } from "./texts_of_messages.js";
 import { say } from "./texts.js";
 import { action, attempt, facts, field, fill, go, link, number, section, table, time } from "./tools.js";
 
@@ -121,6 +121,6 @@ const tableOfMessages = (channel, messages) =>
       time(1_000 * one.timestamp),
       one.from_uid ? link("user", one.from_uid) : say("system"),
       element("span", { class: "text" }, shortText(one)),
-      element("a", { href: `#/message/${one.message_idstr}/${channel.type}/${encodeURIComponent(channel.id)}` }, say("way")),
+      wayLink(one, channel),
     ]),
   );

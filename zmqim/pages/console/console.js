@@ -9,6 +9,7 @@ import { showConnections } from "./connections.js";
 import { showHealth } from "./health.js";
 import { showLetters } from "./letters.js";
 import { showMessage } from "./message.js";
+import { showSearch } from "./search.js";
 import { say } from "./texts.js";
 import { showUser } from "./user.js";
 
@@ -20,7 +21,8 @@ const VIEWS = {
   connections: ["people", showConnections],
   user: ["person", showUser, "users"],
   channel: ["chat", showChannel, "channels"],
-  message: ["search", showMessage],
+  search: ["search", showSearch],
+  message: ["send", showMessage],
   letters: ["warning", showLetters],
 };
 const titleOf = (name) => say(VIEWS[name][2] ?? name);

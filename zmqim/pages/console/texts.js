@@ -131,6 +131,15 @@ export const say = textsOf({
   aboutSend: ["{id} gets this message from the system account.", "{id} 将收到来自系统账号的这条消息。"],
   isSent: ["The message is sent.", "消息已发送。"],
 
+  // Search
+  words: ["Words", "关键词"],
+  from: ["Sender", "发送者"],
+  any: ["any", "不限"],
+  payloadField: ["Field of the payload", "消息体字段"],
+  hits: ["Messages found: {count}.", "找到 {count} 条消息。"],
+  incomplete: ["Some messages may be missing. Try again later.", "结果可能不完整，请稍后重试。"],
+  narrow: ["Narrow the search to see older messages.", "请缩小搜索范围以查看更早的消息。"],
+
   // The way of a message
   message: ["Where is my message?", "我的消息在哪里？"],
   id: ["Message id or client_msg_no", "消息 id 或 client_msg_no"],

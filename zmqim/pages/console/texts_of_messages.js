@@ -29,6 +29,10 @@ function textOf(message) {
   }
 }
 
+/** Return the link to the way of a message in a channel. */
+export const wayLink = (message, { id, type }) =>
+  element("a", { class: "to-way", href: `#/message/${message.message_idstr}/${type}/${encodeURIComponent(id)}` }, say("way"));
+
 /** Return a button that sends a text to a user or group as the system. */
 export function sendButton({ id, type }, then = () => {}) {
   const text = element("textarea", { name: "text", rows: 3, required: true, "aria-label": say("text") });
