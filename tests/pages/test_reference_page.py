@@ -39,6 +39,7 @@ def test_the_words_of_a_task_find_its_calls(cluster, chromium):
     assert found("create group") == found("how to create a group") == ["POST-channel"]
     page.wait_text("Create a group", ".calls nav")
     assert page.run("document.querySelectorAll('section[data-group]:not([hidden])').length") == 1
+    assert found("recall") == ["POST-message-recall"]
     muting = found("mute")
     assert {"POST-user-send_ban", "POST-channel-send_ban"} <= set(muting)
     assert len(muting) < 8

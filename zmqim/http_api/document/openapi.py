@@ -97,7 +97,9 @@ class Document:
         if not _HOST.fullmatch(host):  # The page repeats it in each command.
             host = request.origin.listener
         page = reference_page(self._content, f"{request.origin.scheme}://{host}/", _REFUSALS)
-        return Response(200, [(b"content-type", b"text/html; charset=utf-8")], page.encode())
+        # The page has buttons that make calls, so no other site may show it in a frame.
+        headers = [(b"content-type", b"text/html; charset=utf-8"), (b"x-frame-options", b"DENY")]
+        return Response(200, headers, page.encode())
 
 
 def document_of(routes: Sequence[Route]) -> Json:

@@ -21,12 +21,10 @@ _KEY: Final = "KEY=$(zmqim keys show)"
 _GROUPS: Final = {
     "messages": "Messages",
     "changes": "Edits, reactions and pins",
-    "search": "Search",
     "conversations": "Conversations",
     "channels": "Channels",
     "users": "Users",
     "lists": "Black- and whitelists",
-    "me": "Calls of a logged-in user",
     "cluster": "Whole cluster",
     "system": "Server",
     "bench": "Load driver of WuKongIM",
@@ -35,7 +33,8 @@ _GROUPS: Final = {
 _FIRST_PATH: Final = "/message/send"
 _TRIAL_FORM: Final = (
     "<template id=trial><form class=trial>"
-    "<label class=field>Key<input name=key type=password autocomplete=off></label>"
+    "<label class=field><span>API key, from <code>zmqim keys show</code></span>"
+    "<input name=key type=password autocomplete=off></label>"
     "<label class=field>Body<textarea name=text spellcheck=false></textarea></label>"
     "<div class=row><button class='button primary' name=send>Send</button>"
     "<span class=hint>This is a real call to this cluster.</span>"
@@ -177,7 +176,6 @@ def _example(path: str, method: str, call: Json, address: str) -> str:
     """Return the command, its answer, and the button with the data for `trial.js`."""
     example = _answer_of(call).get("example")
     shown = example if isinstance(example, str) else _pretty(example)
-    secret = "access-token" if path.startswith("/me/") else "api-key"
     return (
         "<div class=example><div><h4>Example</h4>"
         "<button class='button quiet small copy'>Copy</button>"
@@ -185,7 +183,7 @@ def _example(path: str, method: str, call: Json, address: str) -> str:
         f"<div><h4>{_prose(call['responses']['200']['description'])}</h4>"
         f"<pre tabindex=0>{escape(shown)}</pre></div></div>"
         f"<button class='button small try' data-method={method} data-path='{escape(path)}' "
-        f"data-secret='{secret if call['security'] != [{}] else ''}' "
+        f"{'data-needs-key' if call['security'] != [{}] else ''} "
         f"data-request='{escape(_body_of(call) or _query_of(call))}'>Try it</button>"
     )
 

@@ -106,8 +106,7 @@ TASKS: Final = {
 
 
 def task_of(method: str, path: str, summary: str) -> tuple[str, str]:
-    """Return the name of a call and its further words. A call under /me/ shares those of the
-    backend's call."""
-    call = f"{method} {path}".replace(" /me/", " /")
+    """Return the name of a call and its further words."""
+    call = f"{method} {path}"
     name, _, words = TASKS.get(call, re.split("[,:;] ", summary)[0]).partition(" | ")
     return name, words

@@ -3,27 +3,27 @@
 "use strict";
 
 const SECONDS_MAX = 30;
-/** The label for each kind of secret. "api-key" is where the other pages of this tab keep the key. */
-const SECRETS = { "api-key": "API key, from zmqim keys show", "access-token": "Access token, from /me/login" };
+/** The other pages of this tab keep the API key under the same name. */
+const KEY = "api-key";
 
 for (const button of document.querySelectorAll(".try")) {
   button.addEventListener("click", () => openTrial(button));
 }
 
 function openTrial(button) {
-  const { method, path, secret, request } = button.dataset;
+  const { method, path, request } = button.dataset;
+  const needsKey = "needsKey" in button.dataset;
   const form = document.querySelector("#trial").content.firstElementChild.cloneNode(true);
   const { key, text, send } = form.elements;
-  key.parentElement.hidden = !secret;
-  key.previousSibling.textContent = SECRETS[secret] ?? "";
-  key.value = sessionStorage.getItem(secret) ?? "";
+  key.parentElement.hidden = !needsKey;
+  if (needsKey) key.value = sessionStorage.getItem(KEY) ?? "";
   text.previousSibling.textContent = method === "GET" ? "Query" : "Body";
   text.value = request;
   text.rows = Math.min(request.split("\n").length, 16);
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     send.disabled = true;
-    const answer = await answerTo(method, path, text.value, secret, key.value.trim());
+    const answer = await answerTo(method, path, text.value, key.value.trim());
     send.disabled = false;
     const status = form.querySelector(".badge");
     status.className = `badge ${answer.isGood ? "good" : "bad"}`;
@@ -33,24 +33,22 @@ function openTrial(button) {
     status.hidden = shown.hidden = false;
   });
   button.replaceWith(form);
-  (secret && !key.value ? key : text).focus();
+  (needsKey && !key.value ? key : text).focus();
 }
 
-/** Make a call, and keep a secret that worked for the next form. */
-async function answerTo(method, path, request, secret, key) {
+/** Make a call, and keep a key that worked for the next form. */
+async function answerTo(method, path, request, key) {
   const address = new URL(`.${path}`, location.href); // The page can lie below a proxy's path.
   if (method === "GET") address.search = request.trim();
-  const headers = secret === "api-key" ? { token: key } : { authorization: `Bearer ${key}` };
   try {
     const answer = await fetch(address, {
       method,
-      headers: key ? headers : {},
+      headers: key ? { token: key } : {},
       body: method === "GET" ? null : request,
       signal: AbortSignal.timeout(1000 * SECONDS_MAX),
     });
     const text = await answer.text();
-    if (answer.ok && key) sessionStorage.setItem(secret, key);
-    if (answer.ok && path === "/me/login") sessionStorage.setItem("access-token", JSON.parse(text).access_token);
+    if (answer.ok && key) sessionStorage.setItem(KEY, key);
     return { isGood: answer.ok, status: `Status ${answer.status}`, text };
   } catch (error) {
     return { isGood: false, status: "No answer", text: error.message };
