@@ -72,9 +72,9 @@ HELP: Final = {
     "session had them, or later ones.",
     "gateway_delivery_seconds": "Time from the time stamp of a message until this gateway pushes "
     "it. The clocks of the hosts must agree.",
-    "gateway_events_dropped": "Events of streams that were not pushed, because the client was too "
+    "gateway_events_dropped": "Events that were not pushed, because the client was too "
     "slow or does not know events.",
-    "gateway_events_pushed": "Events of streams that were pushed.",
+    "gateway_events_pushed": "Events that were pushed.",
     "gateway_frames_asked_again": "Frames that the gateway asked a router to repeat.",
     "gateway_handshakes_failed": "TLS handshakes that clients did not finish.",
     "gateway_hook_allowed": "Messages that the application of [before_send] allowed.",
