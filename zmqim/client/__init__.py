@@ -1,6 +1,7 @@
 """The Python SDK (docs/build/python-sdk.md): `Client` is a user's session. `Backend` makes the
-calls of your server program."""
+calls of your server program, and `Me` those of one user."""
 
+from zmqim.client.answers import Changes, Hits, Receipts
 from zmqim.client.backend import (
     ALL_DEVICES,
     APP,
@@ -12,7 +13,9 @@ from zmqim.client.backend import (
 )
 from zmqim.client.client import Client
 from zmqim.client.core import ClientClosed
-from zmqim.client.messages import Message, Sent, text_payload
+from zmqim.client.events import Event
+from zmqim.client.me import Me
+from zmqim.client.messages import Message, Reaction, Sent, text_payload
 from zmqim.errors import DeadlinePassed, NotRunning, RefusedByServer, UsageError, ZmqimError
 
 __all__ = [
@@ -22,12 +25,18 @@ __all__ = [
     "WEB",
     "Backend",
     "BlockingBackend",
+    "Changes",
     "Client",
     "ClientClosed",
     "Conversation",
     "DeadlinePassed",
+    "Event",
+    "Hits",
+    "Me",
     "Message",
     "NotRunning",
+    "Reaction",
+    "Receipts",
     "RefusedByServer",
     "Sent",
     "UsageError",

@@ -1,4 +1,4 @@
-"""The calls of the HTTP API that a backend needs: users, groups, conversations and history.
+"""The calls of the HTTP API that a backend needs: users, groups, conversations and messages.
 
 `Backend` is for asyncio. `BlockingBackend` has the same methods for programs with threads, such as
 Flask and Django.
@@ -14,10 +14,20 @@ from secrets import token_hex
 from ssl import SSLContext
 from typing import Any, Concatenate, NamedTuple, ParamSpec, TypeVar
 
+from msgspec.structs import replace
+
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.client import http
+from zmqim.client.answers import Changes, Hits, Receipts
 from zmqim.client.core import refusal
-from zmqim.client.messages import Message, Payload, Sent, message_of_row, payload_bytes
+from zmqim.client.messages import (
+    Message,
+    Payload,
+    Sent,
+    message_of_row,
+    payload_bytes,
+    text_payload,
+)
 from zmqim.errors import UsageError
 from zmqim.limits import CLIENT_API_MS_MAX, CLIENT_BATCH_MS_MAX
 
@@ -236,6 +246,117 @@ class Backend:
         rows = rows[:count] if upwards and (start or end) else rows[-count:]
         return [message_of_row(row) for row in rows]
 
+    async def message(
+        self, uid: str, channel_id: str, message_seq: int, channel_type: int = 1
+    ) -> Message | None:
+        """Return the present state of one message as `uid` sees it, or None if there is none."""
+        body = {**_seen_by(uid, channel_id, channel_type), "message_seqs": [message_seq]}
+        rows = (await self.call("/messages", body))["messages"]
+        return replace(message_of_row(rows[0]), channel_id=channel_id) if rows else None
+
+    async def search(
+        self,
+        uid: str,
+        words: str,
+        channel_id: str = "",
+        channel_type: int = 1,
+        *,
+        from_uid: str = "",
+        field: str = "content",
+        page: int = 1,
+        limit: int = 20,
+    ) -> Hits:
+        """Find the user's messages that have `words` in a `field` of their payload, in one channel
+        or in all. The topology needs `[search]`."""
+        body = {
+            "uid": uid,
+            "payload": {field: words},
+            "channel_id": channel_id,
+            "channel_type": channel_type if channel_id else 0,
+            "from_uid": from_uid,
+            "page": page,
+            "limit": limit,
+        }
+        found = await self.call("/plugins/wk.plugin.search/usersearch", body)
+        messages = [message_of_row(row) for row in found["messages"]]
+        return Hits(messages, found["total"], found["incomplete"])
+
+    # ---- messages that change --------------------------------------------------------------------
+
+    async def edit(self, uid: str, message: Message, payload: Payload) -> Message:
+        """Replace the payload of a message, and return the edited message. A str becomes a text
+        message that every SDK shows.
+
+        Raise `RefusedByServer` with the code "version_conflict" if `message` is out of date.
+        """
+        content = text_payload(payload) if isinstance(payload, str) else payload_bytes(payload)
+        body = {
+            **_target(uid, message),
+            "expected_version": str(message.version),
+            "request_id": token_hex(16),
+            "payload": b64encode(content).decode(),
+        }
+        data = (await self.call("/message/update", body))["data"]
+        return replace(message, payload=content, version=int(data["version"]))
+
+    async def recall(self, uid: str, message: Message) -> None:
+        """Take a message back, with all its versions and reactions."""
+        await self.call("/message/recall", _target(uid, message))
+
+    async def react(self, uid: str, message: Message, emoji: str, *, on: bool = True) -> None:
+        """Set or unset the user's reaction to a message."""
+        await self.call("/message/react", {**_target(uid, message), "emoji": emoji, "on": on})
+
+    async def pin(self, uid: str, message: Message, *, on: bool = True) -> None:
+        """Pin or unpin a message for all members."""
+        await self.call("/message/pin", {**_target(uid, message), "on": on})
+
+    async def pins(self, uid: str, channel_id: str, channel_type: int = 1) -> list[Message]:
+        """Return the pinned messages of a channel."""
+        found = await self.call("/channel/pins", _seen_by(uid, channel_id, channel_type))
+        return [message_of_row(row) for row in found["messages"]]
+
+    async def receipts(
+        self, uid: str, message: Message, *, cursor: str = "", limit: int = 100
+    ) -> Receipts:
+        """Return how many members have read a message, and a page of these readers."""
+        body = {**_target(uid, message), "cursor": cursor, "limit": limit}
+        page = await self.call("/message/receipts", body)
+        return Receipts(
+            page["read_count"],
+            page["unread_count"],
+            page["readers"],
+            page["next_cursor"],
+            bool(page["more"]),
+        )
+
+    async def changes(
+        self,
+        uid: str,
+        channel_id: str,
+        channel_type: int = 1,
+        *,
+        cursor: str = "",
+        limit: int = 100,
+    ) -> Changes:
+        """Return the messages of a channel that have changed since `cursor`. A call without a
+        cursor returns the first cursor: make that call before you read the history."""
+        body = {**_seen_by(uid, channel_id, channel_type), "update_cursor": cursor, "limit": limit}
+        page = await self.call("/channel/messageupdates", body)
+        messages = [message_of_row(row) for row in page["updates"]]
+        return Changes(messages, page["next_update_cursor"], page["more"], page["reset_required"])
+
+
+def _seen_by(uid: str, channel_id: str, channel_type: int) -> dict[str, Any]:
+    return {"login_uid": uid, "channel_id": channel_id, "channel_type": channel_type}
+
+
+def _target(uid: str, message: Message) -> dict[str, Any]:
+    """Return the fields that name a message. In a person chat, `uid` must be the user for whom the
+    message was read, because its `channel_id` names the other person."""
+    channel = _seen_by(uid, message.channel_id, message.channel_type)
+    return {**channel, "message_id": str(message.message_id)}
+
 
 def has_wrong_direction(start: int, end: int, *, upwards: bool) -> bool:
     """Return True if a page of history that begins at `start` goes away from `end`."""
@@ -303,3 +424,12 @@ class BlockingBackend:
     delete_conversation = _blocking(Backend.delete_conversation)
     send = _blocking(Backend.send)
     history = _blocking(Backend.history)
+    message = _blocking(Backend.message)
+    search = _blocking(Backend.search)
+    edit = _blocking(Backend.edit)
+    recall = _blocking(Backend.recall)
+    react = _blocking(Backend.react)
+    pin = _blocking(Backend.pin)
+    pins = _blocking(Backend.pins)
+    receipts = _blocking(Backend.receipts)
+    changes = _blocking(Backend.changes)

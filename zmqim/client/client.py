@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Sequence
+from collections.abc import AsyncIterator, Sequence
 from contextlib import suppress
 from itertools import cycle
 from random import Random
@@ -25,12 +25,15 @@ from zmqim.client.core import (
     ClientCore,
     Deliver,
     HangUp,
+    Notify,
     Online,
     Resolve,
     State,
     Stop,
     Transmit,
 )
+from zmqim.client.events import Event, EventQueue
+from zmqim.client.me import Me
 from zmqim.client.messages import (
     Message,
     Payload,
@@ -88,8 +91,8 @@ class Client:
                 await message.reply(f"you said: {message.text}")
 
     `address` may name several gateways: a list, or one text with commas between the addresses. When
-    a connection ends or cannot be opened, the client tries the next address. Only `history` needs
-    `api` and `api_key`. `api` may name several gateways too.
+    a connection ends or cannot be opened, the client tries the next address. `me` needs `api`,
+    and `history` also needs `api_key`. `api` may name several gateways too.
 
     An address may begin with ``wkproto+tls://``, and that of an API with ``https://``. Then the
     client accepts the certificates that this machine accepts, or those of `ssl_context`.
@@ -107,6 +110,7 @@ class Client:
         api_key: str = "",
         version: int = LATEST_VERSION,
         ssl_context: SSLContext | None = None,
+        events: bool = False,
     ) -> None:
         addresses = http.addresses_of(address)
         if not addresses:
@@ -117,13 +121,16 @@ class Client:
         self.uid = uid
         self.logins = 0
         """Number of accepted logins. If it grows, the client may have missed messages."""
+        self.me = Me(api, uid, token, device_flag=device_flag, ssl_context=ssl_context)
+        """The user's own calls, such as edit, react and search."""
         self._endpoints = [endpoint(one) for one in addresses]
         self._api = api
         self._api_key = api_key
         self._ssl_context = ssl_context
         self._version = version
         random = Random(token_bytes(16))
-        self._core = ClientCore(uid, token, device_flag, device_id, random)
+        self._core = ClientCore(uid, token, device_flag, device_id, random, wants_events=events)
+        self._events = EventQueue()
         self._room = asyncio.Semaphore(CLIENT_OUTBOX_MAX)
         self._answers: dict[int, asyncio.Future[Sent]] = {}
         self._messages: asyncio.Queue[Message | None] = asyncio.Queue()
@@ -278,6 +285,16 @@ class Client:
         self._perform_effects()
         return message
 
+    def events(self) -> AsyncIterator[Event]:
+        """Yield the events of changes, receipts and streams until the client stops.
+
+        The event `message_updates.ready` comes after each login. Events before it may be missing,
+        so read `me.changes` then.
+        """
+        if not self._core.wants_events:
+            raise UsageError("This client gets no events. Create it with events=True.")
+        return self._events
+
     async def history(
         self,
         channel_id: str,
@@ -386,6 +403,8 @@ class Client:
                     self._resolve(client_seq, answer)
                 case Deliver(message):
                     self._messages.put_nowait(message.answered_by(self.send))
+                case Notify(event):
+                    self._events.put(event)
                 case Online():
                     self.logins += 1
                     self._online.set()
@@ -416,6 +435,7 @@ class Client:
         self._error = error
         for client_seq in list(self._answers):
             self._resolve(client_seq, error)
+        self._events.close()
         self._messages.put_nowait(None)
         self._online.set()
 

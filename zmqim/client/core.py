@@ -19,6 +19,7 @@ from typing import NamedTuple
 
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import Reason
+from zmqim.client import events
 from zmqim.client.messages import Message, Sent, check_types
 from zmqim.errors import RefusedByServer, UsageError, ZmqimError
 from zmqim.limits import (
@@ -34,6 +35,7 @@ from zmqim.wkproto.packets import (
     Connack,
     Connect,
     Disconnect,
+    Event,
     FromServer,
     Packet,
     Ping,
@@ -91,6 +93,12 @@ class Deliver(NamedTuple):
     message: Message
 
 
+class Notify(NamedTuple):
+    """Effect: queue this event for the application."""
+
+    event: events.Event
+
+
 class Online(NamedTuple):
     """Effect: the server accepted the CONNECT."""
 
@@ -111,7 +119,7 @@ class Stop(NamedTuple):
     error: ZmqimError
 
 
-Effect = Transmit | Resolve | Deliver | Online | HangUp | Stop
+Effect = Transmit | Resolve | Deliver | Notify | Online | HangUp | Stop
 
 
 @dataclass(slots=True)
@@ -139,11 +147,19 @@ class ClientCore:
     """The core of one client. `now` is in milliseconds, on a clock that never goes back."""
 
     def __init__(
-        self, uid: str, token: str, device_flag: int, device_id: str, random: Random
+        self,
+        uid: str,
+        token: str,
+        device_flag: int,
+        device_id: str,
+        random: Random,
+        *,
+        wants_events: bool = False,
     ) -> None:
         self.state = State.OFFLINE
         self.retry_at = 0
         """Earliest time at which the client connects again, while OFFLINE."""
+        self.wants_events = wants_events
         self._uid = uid
         self._token = token
         self._device_flag = device_flag
@@ -227,6 +243,8 @@ class ClientCore:
                 self._answer(packet)
             case Connack():
                 self._connack(now, packet)
+            case Event() if self.wants_events:
+                self._effects.append(Notify(events.event_of(packet)))
             case Pong():
                 self._pong_due = 0
             case Disconnect():
@@ -276,6 +294,8 @@ class ClientCore:
         self._failures = 0
         self._pong_due = 0
         self._ping_at = now + CLIENT_PING_MS
+        if self.wants_events:
+            self._packets.append(events.ENABLE)
         for outgoing in self._outbox.values():
             outgoing.sent_at = now
             self._packets.append(outgoing.packet)

@@ -45,12 +45,14 @@ async def call(
     body: Mapping[str, Any] | list[Any],
     *,
     key: str = "",
+    access_token: str = "",
     deadline_seconds: float = DEADLINE_SECONDS,
     ssl_context: SSLContext | None = None,
 ) -> Any:
     """POST `body` as JSON to `path` of the API at `api`, and return the answer's JSON. `api` may
     name several gateways, as in `addresses_of`. With `ssl_context`, the certificate of an
-    ``https://`` address is checked against that context.
+    ``https://`` address is checked against that context. A call under /me/ has a user's
+    `access_token` in place of the `key`.
 
     Raise `RefusedByServer` if the API refused the call. Its `reason` is -1 if there is no WKProto
     reason. Raise `NotRunning` if no address answers, `DeadlinePassed` if the answer takes too long,
@@ -63,6 +65,9 @@ async def call(
             raise UsageError(
                 f"{one!r} is not a valid address of the HTTP API. Example: http://127.0.0.1:5001"
             )
+    headers = {"token": as_seen(key)} if key else {}  # A key from a file may end with a newline.
+    if access_token:
+        headers["authorization"] = f"Bearer {access_token}"
     nobody: NotRunning | UsageError = UsageError("The address of the HTTP API is missing.")
     try:
         async with asyncio.timeout(deadline_seconds):
@@ -70,7 +75,7 @@ async def call(
                 # A machine that is switched off must leave some time for the other addresses.
                 open_seconds = CLIENT_OPEN_MS_MAX / 1000 if count < len(apis) else None
                 try:
-                    return await _post(one, path, body, key, ssl_context, open_seconds)
+                    return await _post(one, path, body, headers, ssl_context, open_seconds)
                 except NotRunning as error:
                     nobody = error
     except TimeoutError:
@@ -82,11 +87,10 @@ async def _post(
     api: str,
     path: str,
     body: Mapping[str, Any] | list[Any],
-    key: str,
+    headers: Mapping[str, str],
     ssl_context: SSLContext | None,
     open_seconds: float | None,
 ) -> Any:
-    headers = {"token": as_seen(key)} if key else {}  # A key from a file may end with a newline.
     timeout = aiohttp.ClientTimeout(sock_connect=open_seconds)
     try:
         async with (
@@ -119,13 +123,15 @@ def _judge(what: str, status: int, content: bytes) -> Any:
         document = None
     if 200 <= status < 300:
         return document
-    if status == 401:
+    fields = document if isinstance(document, dict) else {}
+    code = str(fields.get("code", ""))
+    if status == 401 and code not in ("login_failed", "no_access_token"):
         raise RefusedByServer(
             f"{what}: the API key is missing or wrong",
             reason=-1,
             hint="The key is in <data>/secrets/api_key. `zmqim keys show` prints it.",
+            code=code,
         )
-    fields = document if isinstance(document, dict) else {}
     text = str(fields.get("msg") or f"HTTP status {status}")
     if status >= 500:
         raise ZmqimError(f"{what}: {text}", hint=str(fields.get("hint", "")))
@@ -134,4 +140,5 @@ def _judge(what: str, status: int, content: bytes) -> Any:
         f"{what}: {text}",
         reason=reason if isinstance(reason, int) else -1,
         hint=str(fields.get("hint", "")),
+        code=code,
     )

@@ -29,6 +29,15 @@ class Sent(NamedTuple):
     message_seq: int
 
 
+class Reaction(NamedTuple):
+    """An emoji on a message."""
+
+    emoji: str
+    users: int
+    """Number of users who have set the emoji."""
+    is_mine: bool
+
+
 class Sender(Protocol):
     """The part of `Client.send` that `Message.reply` needs."""
 
@@ -58,7 +67,12 @@ class Message(msgspec.Struct, frozen=True, dict=True):
     topic: str = ""
     expire: int = 0
     is_deleted: bool = False
-    """True for the marker that a deleted message leaves in the history."""
+    """True for the marker that a deleted or recalled message leaves in the history."""
+    is_recalled: bool = False
+    version: int = 0
+    """Grows by one with each edit, and with a recall or a deletion."""
+    reactions: tuple[Reaction, ...] = ()
+    is_pinned: bool = False
 
     @property
     def text(self) -> str:
@@ -162,4 +176,11 @@ def message_of_row(row: Mapping[str, Any]) -> Message:
         row.get("topic", ""),
         row.get("expire", 0),
         bool(row.get("is_deleted")),
+        bool(row.get("revoke")),
+        int(row.get("version", 0)),
+        tuple(
+            Reaction(one["emoji"], one["count"], bool(one.get("mine")))
+            for one in row.get("reactions", ())
+        ),
+        bool(row.get("is_pinned")),
     )

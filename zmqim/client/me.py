@@ -1,0 +1,102 @@
+"""A user's own calls under /me/. They need the user's token, and no API key."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Coroutine, Sequence
+from ssl import SSLContext
+from typing import Any, Concatenate, ParamSpec, TypeVar
+
+from zmqim.client import http
+from zmqim.client.backend import APP, Backend
+from zmqim.errors import RefusedByServer
+
+_Given = ParamSpec("_Given")
+_Result = TypeVar("_Result")
+
+
+class _UserCalls(Backend):
+    """Sends the calls of `Backend` to /me/, with an access token."""
+
+    def __init__(
+        self, api: str | Sequence[str], login: dict[str, Any], ssl_context: SSLContext | None
+    ) -> None:
+        super().__init__(api, ssl_context=ssl_context)
+        self._login = login
+        self._access_token = ""
+        self._logging_in = asyncio.Lock()
+
+    async def call(self, path: str, body: dict[str, Any] | list[Any]) -> Any:
+        """Make a call. If the access token has expired, log in again once."""
+        token = await self._token_after("")
+        try:
+            return await self._post(path, body, token)
+        except RefusedByServer as error:
+            if error.code != "no_access_token":
+                raise
+        return await self._post(path, body, await self._token_after(token))
+
+    async def _token_after(self, expired: str) -> str:
+        async with self._logging_in:
+            if self._access_token == expired:
+                self._access_token = (await self._post("/login", self._login, ""))["access_token"]
+            return self._access_token
+
+    async def _post(self, path: str, body: dict[str, Any] | list[Any], token: str) -> Any:
+        return await http.call(
+            self._api, f"/me{path}", body, access_token=token, ssl_context=self._ssl_context
+        )
+
+
+def _own(
+    method: Callable[Concatenate[Backend, str, _Given], Coroutine[Any, Any, _Result]],
+) -> Callable[Concatenate[Me, _Given], Coroutine[Any, Any, _Result]]:
+    """Return a method that calls `method` with the user's own uid."""
+
+    async def run(self: Me, /, *given: _Given.args, **named: _Given.kwargs) -> _Result:
+        return await method(self.calls, self.uid, *given, **named)
+
+    run.__doc__ = method.__doc__
+    return run
+
+
+class Me:
+    """The methods of `Backend` that a user may call, without their argument `uid`.
+
+        me = Me("http://127.0.0.1:5001", "alice", token)
+        await me.react(message, "+1")
+
+    The first call logs in. The listener must serve /me/.
+    """
+
+    def __init__(
+        self,
+        api: str | Sequence[str],
+        uid: str,
+        token: str,
+        *,
+        device_flag: int = APP,
+        ssl_context: SSLContext | None = None,
+    ) -> None:
+        self.uid = uid
+        login = {"uid": uid, "token": token, "device_flag": device_flag}
+        self.calls = _UserCalls(api, login, ssl_context)
+
+    async def call(self, path: str, body: dict[str, Any]) -> Any:
+        """POST `body` to any path below /me, for example "/online", and return the answer."""
+        return await self.calls.call(path, body)
+
+    conversations = _own(Backend.conversations)
+    unread = _own(Backend.unread)
+    mark_read = _own(Backend.mark_read)
+    delete_conversation = _own(Backend.delete_conversation)
+    history = _own(Backend.history)
+    message = _own(Backend.message)
+    edit = _own(Backend.edit)
+    recall = _own(Backend.recall)
+    react = _own(Backend.react)
+    pin = _own(Backend.pin)
+    pins = _own(Backend.pins)
+    receipts = _own(Backend.receipts)
+    changes = _own(Backend.changes)
+    search = _own(Backend.search)
