@@ -1,6 +1,7 @@
 """The backend of a web chat. docs/start/web-chat.md leads through it.
 
 It knows who is logged in, and only it has the API key. The page gets a token for its own user.
+With this token the page reads history and conversations directly from zmqim.
 """
 
 from __future__ import annotations
@@ -13,15 +14,16 @@ from typing import Any
 
 from flask import Flask, abort, request, send_from_directory, session
 
-from zmqim.client import WEB, BlockingBackend, Message
+from zmqim.client import WEB, BlockingBackend
 from zmqim.errors import ZmqimError
 
 HERE = Path(__file__).parent
+API = os.environ.get("ZMQIM_API", "http://127.0.0.1:5001")
+PAGE_API = os.environ.get("ZMQIM_PAGE_API", "http://127.0.0.1:5002")  # Serves only /me/.
 API_KEY = os.environ["ZMQIM_API_KEY"].strip()
 LOBBY = "lobby"
-PERSON = 1
 
-im = BlockingBackend(os.environ.get("ZMQIM_API", "http://127.0.0.1:5001"), API_KEY)
+im = BlockingBackend(API, API_KEY)
 app = Flask(__name__)
 
 
@@ -32,13 +34,6 @@ def secret_for(purpose: str) -> str:
 
 app.secret_key = secret_for("cookies")
 app.config["SESSION_COOKIE_SAMESITE"] = "Lax"
-
-
-def me() -> str:
-    """Return the user who is logged in."""
-    if "uid" not in session:
-        abort(401)
-    return str(session["uid"])
 
 
 @app.errorhandler(ZmqimError)
@@ -75,56 +70,21 @@ def login() -> Any:
 
 @app.post("/logout")
 def logout() -> Any:
-    im.log_out(me(), device_flag=WEB)
-    session.clear()
+    if "uid" in session:
+        im.log_out(session.pop("uid"), device_flag=WEB)
     return {}
 
 
-@app.get("/me")
+@app.get("/session")
 def connection() -> Any:
     """Return what the SDK needs to connect, if somebody is logged in. Every tab of a user gets the
     same token."""
     if "uid" not in session:
         return {}
-    uid = me()
+    uid = session["uid"]
     token = secret_for(f"token of {uid}")
     im.set_token(uid, token, device_flag=WEB)
-    return {"uid": uid, "token": token, "address": im.websocket_address(uid)}
-
-
-@app.get("/conversations")
-def conversations() -> Any:
-    return [
-        {
-            "id": one.channel_id,
-            "type": one.channel_type,
-            "unread": one.unread,
-            "last": text_of(one.messages[-1]) if one.messages else "",
-        }
-        for one in im.conversations(me())
-    ]
-
-
-def text_of(message: Message) -> str:
-    return "(deleted)" if message.is_deleted else message.text
-
-
-@app.get("/history/<int:kind>/<channel>")
-def history(kind: int, channel: str) -> Any:
-    """Return a page of a person chat or of the lobby: the newest, or from `?start=` downwards."""
-    # zmqim lets everybody read a group, except removed members. So the backend checks the group.
-    if kind != PERSON and channel != LOBBY:
-        abort(403)
-    return [
-        {"seq": one.message_seq, "from": one.from_uid, "text": text_of(one)}
-        for one in im.history(me(), channel, kind, start=request.args.get("start", 0, int))
-    ]
-
-
-@app.post("/read/<int:kind>/<channel>")
-def read(kind: int, channel: str) -> Any:
-    im.mark_read(me(), channel, kind)
-    return {}
+    return {"uid": uid, "token": token, "address": im.websocket_address(uid), "api": PAGE_API}
 
 
 @app.post("/im")

@@ -1,4 +1,4 @@
-// The page of the web chat: the SDK sends and receives, and the backend knows the rest.
+// The page of the web chat: the SDK sends and receives, and zmqim's /me/ has the history.
 
 const at = (selector) => document.querySelector(selector);
 const tell = (text) => Object.assign(at("#problem"), { textContent: text, hidden: !text });
@@ -20,25 +20,53 @@ const LOBBY = { id: "lobby", type: 2 };
 const isSame = (one, other) => one.id === other.id && one.type === other.type;
 const lines = () => [...document.querySelectorAll("#messages p")];
 let open = LOBBY;
+let me = {};
+let accessToken = "";
 
-async function call(method, path, body) {
+async function call(method, path, body, headers = {}) {
   const answer = await fetch(path, {
     method,
-    headers: body && { "content-type": "application/json" },
+    headers: body && { "content-type": "application/json", ...headers },
     body: body && JSON.stringify(body),
   });
   if (!answer.ok) {
-    const { problem } = await answer.json().catch(() => ({}));
-    throw new Error(problem ?? `${path}: ${answer.status}`);
+    const { problem, msg } = await answer.json().catch(() => ({}));
+    throw new Error(problem ?? msg ?? `${path}: ${answer.status}`, { cause: answer.status });
   }
   tell("");
   return answer.json();
 }
 
+// Calls zmqim as this user. The page logs in at first, and again when the access token has expired.
+async function callAsMe(path, body) {
+  const post = () => call("POST", `${me.api}/me${path}`, body, { authorization: `Bearer ${accessToken}` });
+  try {
+    if (accessToken) return await post();
+  } catch (error) {
+    if (error.cause !== 401) throw error;
+  }
+  const login = { uid: me.uid, token: me.token, device_flag: 1 };
+  accessToken = (await call("POST", `${me.api}/me/login`, login)).access_token;
+  return post();
+}
+
+const named = ({ id, type }) => ({ channel_id: id, channel_type: type });
+
+// Returns the text of a stored message. Its payload is base64, and usually JSON.
+function textOf({ is_deleted: isDeleted, payload }) {
+  if (isDeleted) return "(deleted)";
+  const text = new TextDecoder().decode(Uint8Array.from(atob(payload), (one) => one.charCodeAt(0)));
+  try {
+    return JSON.parse(text).content ?? text;
+  } catch {
+    return text;
+  }
+}
+
 // ---- login --------------------------------------------------------------------------------------
 
 async function start() {
-  const me = await call("GET", "me");
+  me = await call("GET", "session");
   at("#login").hidden = Boolean(me.uid);
   at("#chat").hidden = !me.uid;
   if (!me.uid) return;
@@ -133,8 +161,8 @@ at("#older").addEventListener("click", async () => {
 // Shows and returns a page of history, from the number `start` downwards. 0 means the newest.
 async function load(start) {
   const channel = open;
-  const path = `history/${open.type}/${encodeURIComponent(open.id)}?start=${start}`;
-  const messages = await call("GET", path);
+  const page = await callAsMe("/channel/messagesync", { ...named(open), start_message_seq: start, limit: 50 });
+  const messages = page.messages.map((one) => ({ seq: one.message_seq, from: one.from_uid, text: textOf(one) }));
   if (channel !== open) return null; // The user has opened another one meanwhile.
   messages.forEach(add);
   at("#older").hidden = messages.length === 0 || messages[0].seq === 1;
@@ -152,14 +180,16 @@ function add({ seq, from, text, clientSeq = "" }) {
   return at("#messages").insertBefore(line, next ?? null);
 }
 
-const markRead = () => call("POST", `read/${open.type}/${encodeURIComponent(open.id)}`);
+const markRead = () => callAsMe("/conversations/clearUnread", named(open));
 
 let listsAsked = 0;
 let listShown = "";
 
 async function list() {
   const number = ++listsAsked;
-  const rows = await call("GET", "conversations");
+  const rows = (await callAsMe("/conversation/sync", { msg_count: 1 })).map((one) => ({
+    id: one.channel_id, type: one.channel_type, unread: one.unread, last: one.recents.map(textOf).join(),
+  }));
   if (number !== listsAsked) return; // A later call brings a newer list.
   // zmqim lists only conversations that have a message.
   for (const one of [LOBBY, open]) {

@@ -24,7 +24,7 @@ from zmqim.client import BlockingBackend
 
 EXAMPLE = ROOT / "examples" / "web-chat"
 MODULES = TESTS / "clients" / "node_modules"
-PORTS = ("5100", "5200", "5001", "8000")
+PORTS = ("5100", "5200", "5001", "5002", "8000")
 
 
 @dataclass
@@ -60,6 +60,7 @@ def web_chat(new_cluster: ClusterMaker, tmp_path: Path) -> Iterator[WebChat]:
     cluster.up(cwd=folder)
     output = tmp_path / "flask.out"
     environment = {**os.environ, "ZMQIM_API_KEY": cluster.api_key, "ZMQIM_API": cluster.http}
+    environment["ZMQIM_PAGE_API"] = f"http://127.0.0.1:{ports['5002']}"
     with ExitStack() as stack, output.open("w") as file:
         flask = subprocess.Popen(
             [sys.executable, "-m", "flask", "run", "--port", str(ports["8000"])],
@@ -119,8 +120,8 @@ def test_two_people_chat_in_the_browser(web_chat: WebChat, chromium: Chromium) -
     say(second, "I see")
     wait_messages(bob, "only for you", "I see")
     assert bob.errors == []
-    asked = "fetch('history/2/another-group').then((answer) => answer.status)"
-    assert bob.run(asked) == 403
+    asked = "callAsMe('/channel/messagesync', { channel_id: 'another-group', channel_type: 2 })"
+    assert bob.run(f"{asked}.catch((error) => error.cause)") == 403
 
     web_chat.cluster.kill("gateway-1")
     bob.wait_text("connecting", "#status")
@@ -168,5 +169,5 @@ def test_the_empty_lobby_stays_and_older_history_loads(web_chat, chromium):
         page.click("#older")
     wait_messages(page, *texts)
     assert page.run("document.querySelector('#older').hidden")
-    page.run("void call('GET', 'history/1/a%23b')")
+    page.run("void show({ id: 'a#b', type: 1 })")
     page.wait_text("a#b", "#problem")
