@@ -153,7 +153,7 @@ def cluster(
 def full_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RunningCluster]:
     """A cluster for the tests of a module, which serves all that quickstart serves."""
     text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text())
-    running = RunningCluster(tmp_path_factory.mktemp("cluster"), text)
+    running = RunningCluster(tmp_path_factory.mktemp("cluster"), f"{text}[search]\n")
     try:
         yield running.up()
     finally:

@@ -4,11 +4,14 @@
 import { API, callEvents, calls } from "../calls.js";
 import { element, icon, toast } from "../elements.js";
 import { say } from "./texts.js";
+import { servesMe } from "./user_calls.js";
 
 const ROWS_MAX = 100;
 const ROWS_TOGETHER = 3;
 const STRING_LENGTH_MAX = 300;
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s"{}[\],:]+/g;
+
+const isUserCall = (path) => path.startsWith("/me/");
 
 /** Fill the panel, and add each further call. `close` hides it. */
 export function fillCallsPanel(panel, close) {
@@ -20,7 +23,7 @@ export function fillCallsPanel(panel, close) {
       element("h2", {}, say("calls")),
       element("button", { class: "icon-button", "aria-label": say("close"), onclick: close }, icon("close")),
     ),
-    element("p", { class: "muted small" }, say("callsAbout")),
+    element("p", { class: "muted small" }, say(servesMe() ? "callsAboutMe" : "callsAbout")),
     list,
   );
   const add = (made) => {
@@ -61,7 +64,7 @@ function contentOf(made) {
   const request = isCall ? curlOf(made) : made.body && pretty(made.body);
   const copy = async () => {
     await navigator.clipboard.writeText(curlOf(made, (body) => body));
-    toast(say("copied"));
+    toast(say(isUserCall(made.path) ? "copiedForUser" : "copied"));
   };
   return element(
     "div",
@@ -77,7 +80,9 @@ function contentOf(made) {
 /** Return a call as a command for a shell. The key stays out of it. `shown` changes the body. */
 function curlOf({ path, body }, shown = pretty) {
   const data = body ? ` \\\n  -d '${shown(body).replaceAll("'", "'\\''")}'` : "";
-  return `curl '${new URL(path.replace(/^\//, ""), API)}' \\\n  -H "token: $KEY"${data}`;
+  const secret = isUserCall(path) ? "Authorization: Bearer $ACCESS_TOKEN" : "token: $KEY";
+  const header = path === "/me/login" ? "" : ` \\\n  -H "${secret}"`;
+  return `curl '${new URL(path.replace(/^\//, ""), API)}'${header}${data}`;
 }
 
 /** Return JSON with line breaks. The digits of large numbers stay as they are. */

@@ -4,9 +4,11 @@ import { callOnce, currentKey, forgetKey } from "../calls.js";
 import { element, icon, toast } from "../elements.js";
 import "../frame.js";
 import "../login.js";
+import { encoded } from "../payloads.js";
 import { translate } from "../words.js";
 import * as assistant from "./assistant.js";
 import { fillCallsPanel } from "./calls_panel.js";
+import { Composer, isComposing } from "./composer.js";
 import { Connection } from "./connection.js";
 import { drawConversations } from "./conversation_list.js";
 import {
@@ -14,14 +16,19 @@ import {
 } from "./conversations.js";
 import { askPeople, askPerson } from "./dialogs.js";
 import { face, listed, nameOf, newGroupId } from "./faces.js";
+import { Changes } from "./features/changes.js";
+import { showMenu } from "./features/menu.js";
+import { pinsBar } from "./features/pins.js";
+import { watchPresence } from "./features/presence.js";
+import { connectSearch } from "./features/search.js";
 import { drawMessages } from "./message_list.js";
 import { Outbox } from "./outbox.js";
 import {
   ASSISTANT, become, freeName, isDemo, linkedUid, personHere, randomDigits,
 } from "./person.js";
-import { picturePayload } from "./pictures.js";
 import {
-  addPeople, conversationsOf, GROUP, historyOf, markRead, PERSON, sendAs, socketAddress, WrongSetup,
+  addPeople, changeMessage, conversationsOf, GROUP, historyOf, markRead, PAGE_SIZE, PERSON, sendAs,
+  socketAddress, WrongSetup,
 } from "./server.js";
 import { say } from "./texts.js";
 
@@ -29,7 +36,7 @@ const BANNED = 19;
 const COMMAND = 99;
 const GROUP_CREATED = 1001;
 const PEOPLE_ADDED = 1002;
-const INPUT_METHOD_KEY = 229;
+const LIST_PAUSE_MS = 300;
 const TYPING_PAUSE_MS = 3_000;
 const LOST_SHOWN_AFTER_MS = 1_000;
 /** After so many sockets that a ready cluster did not get, the page blames the address. */
@@ -45,13 +52,13 @@ const area = part("scroll");
 translate(say);
 for (const [name, drawing] of Object.entries({
   "new-chat": "plus", back: "back", "add-members": "people", "show-calls": "code",
-  "add-picture": "picture", send: "send",
+  "add-picture": "picture", send: "send", "end-subject": "close",
 })) {
   part(name).append(icon(drawing));
 }
 
 const wishes = new URLSearchParams(location.hash.slice(1));
-history.replaceState(null, "", location.pathname);
+history.replaceState(history.state, "", location.pathname);
 // Calls that nobody waits for end here if they fail.
 addEventListener("unhandledrejection", ({ reason }) => page.hidden || tellProblem(reason));
 const person = await personHere(wishes.get("as")).catch(giveUp);
@@ -62,7 +69,13 @@ let attempts = 0;
 let wrongSetup = "";
 const connection = new Connection(person, nextAddress);
 const outbox = new Outbox(connection, conversations, outcome);
+const changes = new Changes(me, { load, draw: drawSoon });
+const composer = new Composer(me, { send, edit, typed: tellTyping });
+const drawPins = pinsBar(part("pins"), me, jump);
+const searchAgain = connectSearch(part("search"), part("hits"), me, showHit);
 let open = null;
+let listTimer = 0;
+let jumps = 0;
 let drawing = 0;
 let lostTimer = 0;
 let typedAt = 0;
@@ -119,7 +132,10 @@ function giveUp(error) {
 
 connection.addEventListener("state", () => {
   showConnection();
-  if (connection.state === "online") refresh();
+  if (connection.state !== "online") return;
+  const wish = { type: "message_updates.enable", data: { enabled: true, receipts: true } };
+  // An older gateway refuses this. Changes then show when the page reads the history.
+  connection.request("event", wish).catch(() => {}).then(refresh);
 });
 
 connection.addEventListener("recv", ({ detail }) => {
@@ -142,13 +158,33 @@ connection.addEventListener("recv", ({ detail }) => {
 
 connection.addEventListener("event", ({ detail }) => {
   const event = JSON.parse(detail.data);
+  if (!event.channel_id) return;
   const conversation = conversations.at({ type: event.channel_type, id: event.channel_id });
-  const message = conversation.messages.find((one) => one.number === event.client_msg_no);
-  if (event.event_key !== "main") return;
-  const { msg_event_seq: sequence, payload } = event;
-  if (!message || !applyEvent(message, { sequence, type: detail.type, payload })) load(conversation);
+  if (detail.type === "message_updated") takeChange(conversation, event);
+  else if (detail.type === "message_read") takeRead(conversation, event);
+  else if (event.event_key === "main") takeStreamEvent(conversation, detail.type, event);
   drawSoon();
 });
+
+function takeChange(conversation, { kind }) {
+  changes.pull(conversation);
+  const isMark = kind === "reaction" || kind === "pin";
+  // One event can stand for several changes, and a recall among them lowers the unread count.
+  if (!isMark || conversation.unread) readListSoon();
+  if (!isMark) searchAgain();
+}
+
+function takeRead(conversation, { uid, read_seq: sequence }) {
+  if (uid !== me) conversation.putRead(sequence);
+  else if (conversation.unread) readListSoon(); // The person has read on another device.
+}
+
+function takeStreamEvent(conversation, type, event) {
+  const message = conversation.messages.find((one) => one.number === event.client_msg_no);
+  if (message?.payload?.isDeleted) return;
+  const { msg_event_seq: sequence, payload } = event;
+  if (!message || !applyEvent(message, { sequence, type, payload })) load(conversation);
+}
 
 function showTyping(conversation, uid) {
   conversation.isTyping(uid);
@@ -160,13 +196,24 @@ function showTyping(conversation, uid) {
 async function refresh() {
   conversations.markOld();
   for (const conversation of loading.keys()) loading.set(conversation, true);
+  await readList();
+  if (open) await load(open);
+}
+
+/** Read the last message and the unread count of each conversation. */
+async function readList() {
+  listTimer = 0;
   for (const row of await conversationsOf(me)) {
     const conversation = conversations.at({ type: row.channel_type, id: row.channel_id });
     conversation.putUnread(row.unread, row.last_msg_seq);
-    if (row.recents.length) conversation.preview = storedMessage(row.recents.at(-1));
+    conversation.preview = row.recents.length ? storedMessage(row.recents.at(-1)) : null;
+    if (conversation.preview) conversation.note(conversation.preview);
   }
-  if (open) await load(open);
   drawSoon();
+}
+
+function readListSoon() {
+  listTimer ||= setTimeout(readList, LIST_PAUSE_MS);
 }
 
 /** The conversations that wait for history. True if the newest messages must be read afterwards. */
@@ -180,6 +227,7 @@ async function load(conversation) {
   try {
     do {
       loading.set(conversation, false);
+      await changes.begin(conversation);
       const found = await historyOf(me, conversation);
       conversation.putNewest(found.messages.map(storedMessage), found.more === 1);
       conversation.isLoaded = !loading.get(conversation);
@@ -188,21 +236,25 @@ async function load(conversation) {
   } finally {
     loading.delete(conversation);
   }
+  changes.catchUp(conversation);
 }
 
 // ---- the open conversation -----------------------------------------------------------------------
 
 async function choose(conversation, { focus = true } = {}) {
   open = conversation;
+  open.excerpt = null;
   unseen = 0;
   page.dataset.open = "";
   document.querySelector(".talk").hidden = false;
   const { type, id } = conversation;
   sessionStorage.setItem("open", JSON.stringify({ type, id }));
+  // On a phone the conversation covers the list, so the browser's Back must return to the list.
+  if (history.state) history.replaceState({ type, id }, "");
+  else if (PHONE.matches) history.pushState({ type, id }, "");
   part("talk-name").textContent = nameOf(conversation);
-  part("talk-face").replaceChildren(face(conversation));
   part("add-members").hidden = type !== GROUP;
-  part("text").value = sessionStorage.getItem(`draft ${type} ${id}`) ?? "";
+  composer.open(conversation);
   draw();
   toEnd();
   if (focus) (PHONE.matches ? part("talk-name") : part("text")).focus();
@@ -215,13 +267,27 @@ async function choose(conversation, { focus = true } = {}) {
 function leave() {
   open = null;
   delete page.dataset.open;
+  document.querySelector(".talk").hidden = true;
   sessionStorage.removeItem("open");
   draw();
 }
 
-const isAtEnd = () => area.scrollHeight - area.scrollTop - area.clientHeight < NEAR_PX;
+addEventListener("popstate", ({ state }) => {
+  if (!PHONE.matches) return;
+  document.querySelector(".menu")?.close();
+  showCalls(false);
+  if (state) choose(conversations.at(state), { focus: false });
+  else leave();
+});
+
+const pixelsBelow = () => area.scrollHeight - area.scrollTop - area.clientHeight;
+const isAtEnd = () => !open?.excerpt && pixelsBelow() < NEAR_PX;
 
 function toEnd() {
+  if (open?.excerpt) {
+    open.excerpt = null;
+    draw();
+  }
   area.scrollTop = area.scrollHeight;
   unseen = 0;
 }
@@ -245,6 +311,47 @@ async function loadOlder() {
   area.scrollTop = area.scrollHeight - fromEnd;
 }
 
+/** Show a message of the open conversation in its place, however old it is. */
+async function jump(sequence) {
+  const conversation = open;
+  const number = ++jumps;
+  if (!conversation.shown.some((one) => one.sequence === sequence)) {
+    const last = sequence + PAGE_SIZE / 2;
+    const found = await historyOf(me, conversation, last + 1);
+    if (conversation !== open || number !== jumps) return;
+    conversation.excerpt = null;
+    conversation.putExcerpt(found.messages.map(storedMessage), last, found.more === 1);
+  }
+  draw();
+  area.querySelector("[aria-current]")?.removeAttribute("aria-current");
+  const item = area.querySelector(`[data-sequence="${sequence}"]`);
+  if (!item) toast(say("gone"));
+  item?.scrollIntoView({ block: "center" });
+  item?.setAttribute("aria-current", "true");
+  draw();
+}
+
+async function showHit(channel, sequence) {
+  const conversation = conversations.at(channel);
+  if (conversation !== open) await choose(conversation, { focus: false });
+  if (conversation === open) await jump(sequence);
+}
+
+/** Add a page to the excerpt if the window is near one of its ends. */
+async function extendExcerpt() {
+  const { excerpt } = open;
+  const isOlder = excerpt.hasOlder && excerpt.first > 1 && area.scrollTop < 4 * NEAR_PX;
+  if (excerpt.isLoading || (!isOlder && pixelsBelow() > 4 * NEAR_PX)) return;
+  const last = isOlder ? excerpt.first - 1 : excerpt.last + PAGE_SIZE;
+  excerpt.isLoading = true;
+  const found = await historyOf(me, open, last + 1).finally(() => (excerpt.isLoading = false));
+  if (excerpt !== open?.excerpt) return;
+  const { scrollTop, scrollHeight } = area;
+  open.putExcerpt(found.messages.map(storedMessage), last, found.more === 1);
+  drawOpen(false);
+  area.scrollTop = scrollTop + (isOlder ? area.scrollHeight - scrollHeight : 0);
+}
+
 // ---- drawing -------------------------------------------------------------------------------------
 
 function drawSoon() {
@@ -263,7 +370,11 @@ function draw() {
 
 function drawOpen(stays) {
   part("talk-about").textContent = about(open);
-  drawMessages(part("messages"), open, me, { retry, discard });
+  part("talk-face").replaceChildren(face(open));
+  drawPins(open.pins);
+  drawMessages(part("messages"), open, me, actions);
+  composer.draw();
+  if (open.isLoaded) changes.readQuoted(open);
   const { typers } = open;
   part("typing").textContent = typers.length ? say("typing", { names: listed(typers) }) : "";
   if (stays) toEnd();
@@ -274,7 +385,8 @@ function drawOpen(stays) {
   }
 }
 
-function about({ type, id, messages }) {
+function about({ type, id, messages, isOnline }) {
+  if (isOnline) return say("online");
   if (type !== GROUP) return id === ASSISTANT ? say("assistantAbout") : "";
   const people = new Set(messages.flatMap((message) => [message.sender, ...peopleIn(message)]));
   return listed([...people].map((uid) => (uid === me ? say("self") : nameOf({ type: PERSON, id: uid }))));
@@ -340,36 +452,36 @@ function discard(message) {
   drawSoon();
 }
 
-function sendText(event) {
-  event.preventDefault();
-  const field = part("text");
-  const content = field.value.trim();
-  if (content) {
-    field.value = "";
-    keepDraft();
-    send(open, { type: 1, content });
-  }
-  field.focus();
-}
-
-async function sendPicture(file) {
-  if (!file) return;
-  const conversation = open; // Another one may be open when the picture is ready.
+async function change(conversation, message, kind, fields = {}) {
   try {
-    send(conversation, await picturePayload(file));
-  } catch {
-    toast(say("noPicture"), "bad");
+    await changeMessage(me, conversation, message, kind, fields);
+  } finally {
+    changes.pull(conversation); // A refusal can mean that the page shows an old state.
   }
 }
 
-function keepDraft() {
-  sessionStorage.setItem(`draft ${open.type} ${open.id}`, part("text").value);
+function edit(conversation, message, payload) {
+  return change(conversation, message, "update", {
+    payload: encoded(payload), expected_version: String(message.version ?? 0), request_id: randomDigits(),
+  });
 }
+
+/** What a person can do with a message of the open conversation. */
+const actions = {
+  retry,
+  discard,
+  jump,
+  menu: (button, message) => showMenu(button, open, message, me, actions),
+  reply: (message) => composer.reply(message),
+  edit: (message) => composer.edit(message),
+  recall: (message) => change(open, message, "recall"),
+  react: (message, emoji, on) => change(open, message, "react", { emoji, on }),
+  pin: (message) => change(open, message, "pin", { on: !message.isPinned }),
+};
 
 /** Tell the others that this person types, at most every few seconds. Nothing is stored. */
 function tellTyping() {
-  keepDraft();
-  if (Date.now() - typedAt < TYPING_PAUSE_MS || !part("text").value) return;
+  if (Date.now() - typedAt < TYPING_PAUSE_MS) return;
   typedAt = Date.now();
   const { id, type } = open;
   connection
@@ -385,34 +497,16 @@ function tellProblem(error) {
   toast(error.message, "bad");
 }
 
-/** True if a key belongs to an input method, such as the Enter that confirms a Chinese word. Safari
- * reports this key after the composition has ended, so only the key code tells. */
-const isComposing = (event) => event.isComposing || event.keyCode === INPUT_METHOD_KEY;
-
-part("composer").addEventListener("submit", sendText);
-part("text").addEventListener("input", tellTyping);
-part("text").addEventListener("keydown", (event) => {
-  if (event.key === "Enter" && !event.shiftKey && !isComposing(event)) sendText(event);
-});
-part("text").addEventListener("paste", (event) => {
-  const file = [...event.clipboardData.files].find(({ type }) => type.startsWith("image/"));
-  if (file) sendPicture(file);
-});
-part("add-picture").addEventListener("click", () => part("picture").click());
-part("picture").addEventListener("change", (event) => {
-  sendPicture(event.target.files[0]);
-  event.target.value = "";
-});
-
 // ---- buttons -------------------------------------------------------------------------------------
 
-part("back").addEventListener("click", leave);
+part("back").addEventListener("click", () => (history.state ? history.back() : leave()));
 part("newest").addEventListener("click", () => {
   toEnd();
   drawSoon();
 });
 area.addEventListener("scroll", () => {
-  if (area.scrollTop < 4 * NEAR_PX) loadOlder();
+  if (open?.excerpt) extendExcerpt();
+  else if (area.scrollTop < 4 * NEAR_PX) loadOlder();
   if (isAtEnd() === part("newest").hidden) return;
   drawSoon();
 });
@@ -504,6 +598,7 @@ addEventListener("keydown", (event) => {
 
 page.inert = false; // Nobody could click before everything here was ready.
 await refresh().catch(giveUp);
+watchPresence(connection, conversations, drawSoon);
 assistant.resume(me)?.catch(tellProblem);
 if (!open) await chooseFirst();
 

@@ -1,7 +1,7 @@
 // A client for the JSON-RPC protocol over WebSocket (docs/build/json-rpc.md). It connects again by itself.
 //
 //     const connection = new Connection(person, address);
-//     connection.addEventListener("recv", (event) => event.detail);     also "event" for streams
+//     connection.addEventListener("recv", (event) => event.detail);     also "event" for streams and changes
 //     connection.addEventListener("state", () => connection.state);
 //     const { messageSeq } = await connection.request("send", { … });
 

@@ -33,7 +33,7 @@ export function drawConversations(list, conversations, { open, me, choose }) {
 function fill(button, conversation, { isOpen, me }) {
   const { last, unread, typers } = conversation;
   const preview = typers.length ? say("typing", { names: listed(typers) }) : previewOf(conversation, me);
-  const drawn = JSON.stringify([preview, last?.time, unread, isOpen]);
+  const drawn = JSON.stringify([preview, last?.time, unread, isOpen, conversation.isOnline]);
   if (button.dataset.drawn === drawn) return;
   button.dataset.drawn = drawn;
   if (isOpen) button.setAttribute("aria-current", "true");
@@ -66,6 +66,7 @@ export function describe(message, me) {
   const { payload, stream, sender } = message;
   const text = textOf(message);
   if (text || stream) return text || "…";
+  if (message.revoker) return say("recalled", { name: nameFor(message.revoker, me) });
   if (payload?.isDeleted) return say("deleted");
   if (payload?.type === 2) return say("picture");
   if (payload?.type === 1001 || payload?.type === 1002) {
@@ -76,9 +77,9 @@ export function describe(message, me) {
   return payload?.type === 1 ? "" : say("otherType", { type: payload?.type ?? "?" });
 }
 
-const nameFor = (uid, me) => (uid === me ? say("self") : nameOf({ type: PERSON, id: uid }));
+export const nameFor = (uid, me) => (uid === me ? say("self") : nameOf({ type: PERSON, id: uid }));
 
-function shortTime(time) {
+export function shortTime(time) {
   const days = (new Date().setHours(0, 0, 0, 0) - new Date(time).setHours(0, 0, 0, 0)) / DAY_MS;
   if (days < 1) return clock.format(time);
   return (days < 7 ? weekday : date).format(time);

@@ -4,6 +4,9 @@
 // milliseconds, payload and state ("sending", "sent" or "failed"). A failed message has `problem`,
 // and in `after` the last sequence at that time. A streamed message has `stream` with the text so
 // far, the last event and whether it is open.
+//
+// A stored message has an `id`. From the history it also has version, reactions, isPinned and
+// `change`, which is higher for a newer state of the message.
 
 import { decoded } from "../payloads.js";
 
@@ -27,6 +30,18 @@ class Conversation {
   preview = null;
   /** Until when each person counts as typing. */
   typing = new Map();
+  /** True if the other person is connected. */
+  isOnline = false;
+  /** The highest sequence that somebody else has read. */
+  readSequence = 0;
+  /** The place in the feed of changes. Empty until the page reads the history. */
+  cursor = "";
+  /** An old part of the history that shows in place of `messages`: { first, last, hasOlder }. */
+  excerpt = null;
+  /** The sequences of the quoted messages that the page has asked for. */
+  requested = new Set();
+  /** Changed, pinned and quoted messages and those of excerpts, by sequence. */
+  #noted = new Map();
 
   constructor(type, id) {
     this.type = type;
@@ -45,6 +60,61 @@ class Conversation {
 
   get lastSequence() {
     return this.messages.findLast((message) => message.sequence)?.sequence ?? 0;
+  }
+
+  /** The messages to draw. */
+  get shown() {
+    if (!this.excerpt) return this.messages;
+    const { first, last } = this.excerpt;
+    return this.#notedWith(({ sequence }) => first <= sequence && sequence <= last);
+  }
+
+  get pins() {
+    return this.#notedWith(({ isPinned }) => isPinned);
+  }
+
+  #notedWith(test) {
+    return [...this.#noted.values()].filter(test).sort((one, other) => one.sequence - other.sequence);
+  }
+
+  find(sequence) {
+    return this.#noted.get(sequence) ?? this.messages.find((one) => one.sequence === sequence);
+  }
+
+  /** Take the state of a message without adding it to `messages`, where it could leave a gap. */
+  note(given) {
+    const { sequence } = given;
+    if (!this.#noted.has(sequence)) this.#noted.set(sequence, { ...given });
+    for (const one of [this.#noted.get(sequence), this.preview, ...this.messages]) {
+      if (one?.sequence === sequence) update(one, given);
+    }
+  }
+
+  /** Begin at a new cursor. The messages may have changed before it, so `putNewest` replaces them. */
+  restartAt(cursor) {
+    this.cursor = cursor;
+    this.excerpt = null;
+    this.#noted.clear();
+    this.requested.clear();
+    for (const one of this.messages) one.isStale = one.sequence > 0;
+  }
+
+  /** Add a page of history that ends at `last` to the excerpt. An excerpt ends when it reaches
+   * `messages`. */
+  putExcerpt(messages, last, hasOlder) {
+    for (const message of messages) this.note(message);
+    const first = messages[0]?.sequence ?? 0;
+    const excerpt = (this.excerpt ??= { first, last, hasOlder });
+    if (first <= excerpt.first) Object.assign(excerpt, { first, hasOlder });
+    excerpt.last = Math.max(excerpt.last, last);
+    if (excerpt.last + 1 < this.firstSequence) return;
+    for (const message of this.shown) this.put(message);
+    this.hasOlder = excerpt.hasOlder;
+    this.excerpt = null;
+  }
+
+  putRead(sequence) {
+    this.readSequence = Math.max(this.readSequence, sequence);
   }
 
   get unread() {
@@ -77,15 +147,13 @@ class Conversation {
         (given.number && one.number === given.number && one.sender === given.sender) ||
         (given.sequence && one.sequence === given.sequence),
     );
-    if (known) {
-      const stream = newerStream(known.stream, given.stream);
-      Object.assign(known, given, { stream });
-      this.#sort();
-      return [known, false];
-    }
-    this.messages.push(given);
+    if (known) update(known, given);
+    else this.messages.push(given);
+    // A change can overtake the push or the page of history that brings its message.
+    const noted = this.#noted.get(given.sequence);
+    if (noted) update(known ?? given, noted);
     this.#sort();
-    return [given, true];
+    return [known ?? given, !known];
   }
 
   remove(message) {
@@ -95,6 +163,8 @@ class Conversation {
   /** Take a page of history as the newest messages. Forget older ones if some between them and the
    * page may be missing. */
   putNewest(messages, hasOlder) {
+    const fresh = new Set(messages.map((one) => one.sequence));
+    this.messages = this.messages.filter((one) => !one.isStale || fresh.has(one.sequence));
     const known = new Set(this.messages.map((one) => one.sequence));
     let first = messages[0]?.sequence ?? 0;
     while (first > 1 && known.has(first - 1)) first -= 1;
@@ -117,6 +187,14 @@ class Conversation {
   get typers() {
     return [...this.typing].filter(([, until]) => until > Date.now()).map(([uid]) => uid);
   }
+}
+
+/** Give a message the state of `given`, unless that state is older. */
+function update(known, given) {
+  const isOlder = known.payload?.isDeleted || (given.change ?? 0) < (known.change ?? 0);
+  if (known.sequence && isOlder && !known.isStale && !given.payload?.isDeleted) return;
+  Object.assign(known, given, { stream: newerStream(known.stream, given.stream), isStale: false });
+  if (known.payload?.isDeleted) known.stream = null;
 }
 
 /** All conversations of a person. */
@@ -152,10 +230,16 @@ export function storedMessage(row) {
   const lane = row.event_meta?.events.find((one) => one.event_key === "main");
   return {
     number: row.client_msg_no,
-    sequence: row.message_seq,
+    id: row.message_idstr ?? row.message_id,
+    sequence: Number(row.message_seq),
     sender: row.from_uid,
     time: 1000 * row.timestamp,
     payload: row.is_deleted ? { isDeleted: true } : decoded(row.payload),
+    revoker: row.revoke ? row.revoker ?? "" : null,
+    version: Number(row.version ?? 0),
+    change: Number(row.change_seq ?? 0),
+    reactions: row.reactions ?? [],
+    isPinned: Boolean(row.is_pinned),
     state: "sent",
     stream: !(row.setting & STREAM) ? null : {
       text: lane?.snapshot?.text ?? "",
@@ -171,6 +255,7 @@ export function pushedMessage(params) {
   const { payload } = params;
   return {
     number: params.clientMsgNo,
+    id: params.messageId,
     sequence: params.messageSeq,
     sender: params.fromUid,
     time: 1000 * params.timestamp,
@@ -202,6 +287,12 @@ export function applyEvent(message, { sequence, type, payload }) {
 export function peopleIn({ payload }) {
   const extra = payload?.type >= 1000 && Array.isArray(payload.extra) ? payload.extra : [];
   return extra.map((one) => String(one?.uid ?? "")).filter(Boolean);
+}
+
+/** Return the sequence of the message that a reply quotes, or 0. */
+export function quotedSequence({ payload }) {
+  const sequence = payload?.reply?.message_seq;
+  return Number.isInteger(sequence) && sequence > 0 && sequence < 2 ** 32 ? sequence : 0;
 }
 
 function newerStream(known, given) {

@@ -18,12 +18,13 @@ export function nameOf({ type, id }) {
   return id === ASSISTANT ? say("assistant") : id;
 }
 
-/** Return a round picture with the first letter of a name. */
+/** Return a round picture with the first letter of a name, and a dot if the person is online. */
 export function face(channel) {
   const name = withoutDemo(nameOf(channel));
   const sum = [...channel.id].reduce((total, sign) => (31 * total + sign.codePointAt(0)) % 9973, 0);
   const kind = `face ${channel.type === GROUP ? "group" : ""} colour-${(sum % COLOURS) + 1}`;
-  return element("span", { class: kind, "aria-hidden": "true" }, [...name][0].toUpperCase());
+  const dot = channel.isOnline && element("span", { class: "online" });
+  return element("span", { class: kind, "aria-hidden": "true" }, [...name][0].toUpperCase(), dot);
 }
 
 /** Return a list of names in the language of the page. */

@@ -2,14 +2,16 @@
 
 import { element, icon } from "../elements.js";
 import { language } from "../words.js";
-import { textOf } from "./conversations.js";
-import { describe } from "./conversation_list.js";
+import { quotedSequence, textOf } from "./conversations.js";
+import { describe, nameFor } from "./conversation_list.js";
 import { arrange, face, nameOf } from "./faces.js";
+import { withLinks } from "./features/links.js";
 import { GROUP, PERSON } from "./server.js";
 import { say } from "./texts.js";
 
 const PICTURE_WIDTH_MAX = 420;
 const PICTURE_HEIGHT_MAX = 320;
+const QUOTE_LENGTH_MAX = 200;
 const TOGETHER_MS = 5 * 60_000;
 const DAY_MS = 86_400_000;
 const clock = new Intl.DateTimeFormat(language, { hour: "numeric", minute: "2-digit" });
@@ -21,9 +23,9 @@ const ONLY_EMOJI = /^(?:\p{Extended_Pictographic}[\u{FE0F}\u{1F3FB}-\u{1F3FF}]?(
 const drawn = new WeakMap();
 const days = new Map();
 
-/** Draw the messages of a conversation into `list`. `actions` has `retry` and `discard`. */
+/** Draw the messages of a conversation into `list`. `actions` has retry, discard, menu, react and jump. */
 export function drawMessages(list, conversation, me, actions) {
-  const { messages } = conversation;
+  const messages = conversation.shown;
   const items = [];
   messages.forEach((message, index) => {
     const before = messages[index - 1];
@@ -33,6 +35,8 @@ export function drawMessages(list, conversation, me, actions) {
       itemOf(message, {
         me,
         actions,
+        quote: quoteOf(message, conversation, me),
+        isRead: message.sender === me && message.sequence <= conversation.readSequence,
         inGroup: conversation.type === GROUP,
         isFirst: !areTogether(before, message),
         isLast: !areTogether(message, next),
@@ -69,11 +73,17 @@ function itemOf(message, place) {
   const { payload, state, problem, stream } = message;
   const shows = JSON.stringify([
     place.isFirst, place.isLast, state, problem, stream, payload?.type, payload?.isDeleted,
+    place.quote, place.isRead, message.id, message.version, message.reactions, message.isPinned,
+    message.revoker,
   ]);
   const known = drawn.get(message);
   if (known?.shows === shows) return known.item;
   const item = known?.item ?? element("li");
-  drawn.set(message, { shows, item });
+  // The button stays when the message changes, because a browser drops a click on a part that is gone.
+  const more = known?.more ?? menuButton(message, place.actions);
+  more.disabled = !message.id;
+  drawn.set(message, { shows, item, more });
+  item.dataset.sequence = message.sequence;
   if (isNotice(message)) {
     item.className = "notice";
     item.replaceChildren(describe(message, place.me));
@@ -85,8 +95,10 @@ function itemOf(message, place) {
   item.setAttribute("aria-busy", String(Boolean(stream?.isOpen)));
   const sender = { type: PERSON, id: message.sender };
   const showsName = place.isFirst && !isOwn && place.inGroup;
-  item.replaceChildren(
-    ...[
+  arrange(
+    item,
+    [
+      more,
       !isOwn && place.inGroup && (place.isLast ? face(sender) : element("span", { class: "face none" })),
       element(
         "div",
@@ -94,13 +106,55 @@ function itemOf(message, place) {
         showsName
           ? element("span", { class: "sender" }, nameOf(sender))
           : element("span", { class: "visually-hidden" }, isOwn ? say("self") : nameOf(sender)),
+        place.quote && quoteButton(place.quote, place.actions),
         contentOf(message),
-        element("span", { class: "when" }, clock.format(message.time), isOwn && stateOf(message)),
+        reactionsOf(message, place.actions),
+        element(
+          "span",
+          { class: "when" },
+          message.isPinned && mark("pin", "pinned"),
+          message.version > 0 && element("span", { class: "edited" }, say("edited")),
+          clock.format(message.time),
+          isOwn && stateOf(message, place.isRead),
+        ),
       ),
       state === "failed" && failure(message, place.actions),
     ].filter(Boolean),
   );
   return item;
+}
+
+function menuButton(message, { menu }) {
+  const onclick = (event) => menu(event.currentTarget, message);
+  const properties = { class: "icon-button more", "aria-label": say("actions"), "aria-haspopup": "dialog" };
+  return element("button", { ...properties, onclick }, icon("more"));
+}
+
+/** Return the present state of the message that a reply quotes, or null if this is no reply. */
+function quoteOf(message, conversation, me) {
+  const sequence = quotedSequence(message);
+  if (!sequence) return null;
+  const quoted = conversation.find(sequence);
+  if (!quoted) return { sequence, name: say("reply"), text: say("earlier") };
+  const name = quoted.payload?.isDeleted ? say("reply") : nameFor(quoted.sender, me);
+  return { sequence, name, text: describe(quoted, me).slice(0, QUOTE_LENGTH_MAX) };
+}
+
+const quoteButton = ({ sequence, name, text }, { jump }) =>
+  element(
+    "button",
+    { class: "quote", onclick: () => jump(sequence) },
+    element("strong", { class: "truncate" }, name),
+    element("span", { class: "truncate" }, text),
+  );
+
+function reactionsOf(message, { react }) {
+  if (!message.reactions?.length) return null;
+  const buttons = message.reactions.map(({ emoji, count, mine = false }) => {
+    const onclick = () => react(message, emoji, !mine);
+    return element("button", { class: "reaction", "aria-pressed": String(mine), onclick }, `${emoji} ${count}`);
+  });
+  return element("span", { class: "reactions" }, buttons);
 }
 
 function contentOf(message) {
@@ -114,7 +168,7 @@ function contentOf(message) {
   return element(
     "div",
     { class: kind, dir: "auto" },
-    text,
+    withLinks(text),
     stream?.isOpen && element("span", { class: "caret", role: "img", "aria-label": say("writing") }),
     stream?.hasFailed && element("p", { class: "small" }, say("interrupted")),
   );
@@ -127,10 +181,16 @@ function sizeOf({ width, height }) {
   return { width: Math.round(scale * width), height: Math.round(scale * height) };
 }
 
-function stateOf({ state }) {
-  const mark = icon({ sending: "clock", sent: "tick", failed: "warning" }[state]);
-  const text = state === "failed" ? "" : say(state);
-  return element("span", { class: "state" }, mark, element("span", { class: "visually-hidden" }, text));
+function stateOf({ state }, isRead) {
+  if (state === "failed") return element("span", { class: "state" }, icon("warning"));
+  if (state === "sending") return mark("clock", "sending");
+  return isRead ? mark("ticks", "read") : mark("tick", "sent");
+}
+
+/** Return a small icon with the text `name` as its label. */
+function mark(drawing, name) {
+  const label = say(name);
+  return element("span", { class: `state is-${name}`, role: "img", "aria-label": label, title: label }, icon(drawing));
 }
 
 function failure(message, { retry, discard }) {

@@ -46,7 +46,7 @@ export class Outbox {
           payload: message.payload,
           header: { redDot: true },
         });
-        conversation.put({ ...message, state: "sent", sequence: stored.messageSeq });
+        conversation.put({ ...message, state: "sent", id: stored.messageId, sequence: stored.messageSeq });
       } catch (error) {
         if (!(error instanceof RequestRefused)) break; // "state" comes when it is online again.
         if (error.code === BUSY) {

@@ -1,0 +1,133 @@
+// The field in which a person writes: a new message, a reply, or the new text of an own message.
+
+import { toast } from "../elements.js";
+import { describe, nameFor } from "./conversation_list.js";
+import { textOf } from "./conversations.js";
+import { picturePayload } from "./pictures.js";
+import { say } from "./texts.js";
+
+const INPUT_METHOD_KEY = 229;
+const part = (name) => document.getElementById(name);
+const field = part("text");
+
+/** True if a key belongs to an input method, such as the Enter that confirms a Chinese word. Safari
+ * reports this key after the composition has ended, so only the key code tells. */
+export const isComposing = (event) => event.isComposing || event.keyCode === INPUT_METHOD_KEY;
+
+export class Composer {
+  #me;
+  #page;
+  #conversation = null;
+  /** The message that the person answers or edits: { message, isEdit }, or null. */
+  #subject = null;
+
+  /** `page` has `send(conversation, payload)`, `edit(conversation, message, payload)` and `typed()`. */
+  constructor(me, page) {
+    this.#me = me;
+    this.#page = page;
+    part("composer").addEventListener("submit", (event) => this.#submit(event));
+    part("end-subject").addEventListener("click", () => this.#begin(null));
+    field.addEventListener("input", () => {
+      if (this.#subject?.isEdit) return;
+      sessionStorage.setItem(this.#draftKey, field.value);
+      if (field.value) page.typed();
+    });
+    field.addEventListener("keydown", (event) => {
+      if (isComposing(event)) return;
+      if (event.key === "Enter" && !event.shiftKey) this.#submit(event);
+      if (event.key === "Escape") this.#begin(null);
+    });
+    field.addEventListener("paste", (event) => {
+      this.#sendPicture([...event.clipboardData.files].find(({ type }) => type.startsWith("image/")));
+    });
+    part("add-picture").addEventListener("click", () => part("picture").click());
+    part("picture").addEventListener("change", (event) => {
+      this.#sendPicture(event.target.files[0]);
+      event.target.value = "";
+    });
+  }
+
+  /** Show the draft of a conversation. */
+  open(conversation) {
+    this.#conversation = conversation;
+    this.#show(null);
+  }
+
+  reply(message) {
+    this.#begin({ message, isEdit: false });
+  }
+
+  /** Put the text of a message into the field. The draft comes back afterwards. */
+  edit(message) {
+    this.#begin({ message, isEdit: true });
+  }
+
+  /** Draw the bar above the field. Its message can change while the person writes. */
+  draw() {
+    const { message, isEdit } = this.#subject ?? {};
+    part("subject").hidden = !message;
+    part("subject-text").textContent = message ? describe(message, this.#me) : "";
+    if (!message) return;
+    const name = nameFor(message.sender, this.#me);
+    part("subject-title").textContent = say(isEdit ? "editing" : "replyTo", { name });
+  }
+
+  get #draftKey() {
+    return `draft ${this.#conversation.type} ${this.#conversation.id}`;
+  }
+
+  #begin(subject) {
+    this.#show(subject);
+    field.focus();
+  }
+
+  #show(subject) {
+    this.#subject = subject;
+    field.value = subject?.isEdit ? textOf(subject.message) : sessionStorage.getItem(this.#draftKey) ?? "";
+    this.draw();
+  }
+
+  #submit(event) {
+    event.preventDefault();
+    field.focus();
+    const content = field.value.trim();
+    if (!content) return;
+    if (this.#subject?.isEdit) {
+      this.#save(this.#subject, content);
+      return;
+    }
+    const payload = { type: 1, content };
+    if (this.#subject) {
+      // A reply only names its message. A copy of the text would outlive a recall.
+      const { id, sequence, sender } = this.#subject.message;
+      payload.reply = { message_id: id, message_seq: sequence, from_uid: sender, from_name: sender };
+    }
+    sessionStorage.removeItem(this.#draftKey);
+    this.#show(null);
+    this.#page.send(this.#conversation, payload);
+  }
+
+  /** Store an edit. If the server refuses it, the new text stays in the field. */
+  async #save(subject, content) {
+    if (field.readOnly) return;
+    const { message } = subject;
+    field.readOnly = true;
+    try {
+      const payload = { ...message.payload, content };
+      if (content !== textOf(message)) await this.#page.edit(this.#conversation, message, payload);
+      if (this.#subject === subject) this.#show(null);
+    } finally {
+      field.readOnly = false;
+    }
+  }
+
+  async #sendPicture(file) {
+    if (!file) return;
+    const conversation = this.#conversation; // Another one may be open when the picture is ready.
+    try {
+      this.#page.send(conversation, await picturePayload(file));
+    } catch {
+      toast(say("noPicture"), "bad");
+    }
+  }
+}
