@@ -6,6 +6,7 @@ import functools
 import msgspec
 import pytest
 from helpers.clients.me_rig import MeRig, outcome
+from helpers.cores.search_rig import SearchRig
 
 from zmqim.bus.messages import OnlineSession
 from zmqim.http_api.calls.signature import signature_of
@@ -14,11 +15,10 @@ from zmqim.http_api.routes import ROUTES
 LENIENT = """check_tokens = false
 chat.removed_members_read_all = true
 me.calls_per_second = 10_000
-search.fields = ["content"]
 """
 CALLS = sorted(
     (one for one in ROUTES if one.for_users),
-    key=lambda one: one.path.endswith(("/recall", "/delete")),  # These two hide messages.
+    key=lambda one: one.path.endswith(("/update", "/recall", "/delete")),  # These hide the text.
 )
 CHANNELS = [
     *[(kind, "room") for kind in (2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 200)],
@@ -31,9 +31,18 @@ ONLY_MEMBERS = {
     "/conversations/activate", "/message/update", "/message/recall", "/message/react",
     "/message/pin", "/message/receipts", "/channel/messageupdates",
 }  # fmt: skip
+SEARCH = "/plugins/wk.plugin.search/usersearch"
+REVIEWED_FIELDS = """
+channel_id channel_type channels client_msg_no client_msg_nos completed_coverage cursor emoji
+end_message_seq end_time event_key event_summary_mode exclude_channel_types expected_content_epoch
+expected_version from_msg_event_seq from_uid highlights include_private intranet items
+last_message_seq last_msg_seqs limit login_uid message_id message_ids message_seq message_seqs
+msg_count on only_unread order_by_last page page_size payload payload_types pull_mode request_id
+start_message_seq start_time topic uid unread update_cursor version
+"""
 SHOW_HISTORY = {
     "/channel/messagesync", "/channel/messagesyncbatch", "/messages", "/message",
-    "/message/byclientmsgno", "/conversation/syncMessages",
+    "/message/byclientmsgno", "/conversation/syncMessages", SEARCH,
 }  # fmt: skip
 
 
@@ -60,6 +69,8 @@ def request_of(route, channel, message_id):
         "message_id": str(message_id),
         "client_msg_no": "first",
     }
+    if route.path == SEARCH:
+        values["payload"] = {"content": "text"}
     wanted = fields_of(route) - {"uid", "login_uid", "from_uid", "expected_content_epoch"}
     return {name: value for name, value in values.items() if name in wanted}
 
@@ -68,9 +79,18 @@ async def everybody(uids):
     return [OnlineSession(uid, 0, 0, "gateway-1") for uid in uids]
 
 
+class LenientRig(MeRig):
+    def __init__(self):
+        super().__init__(LENIENT, needs_key=False)
+
+
+class SearchingRig(SearchRig, LenientRig):
+    """Has the lenient settings and a real index."""
+
+
 @pytest.fixture
-def rig():
-    with MeRig(LENIENT, needs_key=False) as rig:
+def rig(tmp_path):
+    with SearchingRig(tmp_path) as rig:
         rig.port.online_sessions = everybody
         yield rig
 
@@ -100,6 +120,15 @@ def test_each_call_as_each_kind_of_user(rig, kind, name):
 
     def call(token, route, **more):
         return rig.call(token, route.path, route.method, **request_of(route, channel, first) | more)
+
+    rig.follow()
+    everywhere = [
+        rig.call(one, SEARCH, payload={"content": "text"}).json()
+        for one in (member, stranger, removed)
+    ]
+    is_past_kept = has_members and members is channel and not is_temporary
+    assert [one["total"] for one in everywhere[1:]] == [0, int(is_past_kept)]
+    assert not (is_temporary and everywhere[0]["total"])
 
     for route in CALLS:
         for token in (stranger, removed):
@@ -139,6 +168,11 @@ def test_each_call_as_each_kind_of_user(rig, kind, name):
     rig.done("/channel/info", channel_id="ann", channel_type=1, ban=0)
     rig.done("/user/device_quit", uid="ann", device_flag=0)
     assert outcomes() == {(401, "no_access_token")}
+
+
+def test_no_new_field_reaches_users_without_a_review():
+    new = set().union(*map(fields_of, CALLS)) - set(REVIEWED_FIELDS.split())
+    assert not new, "If a field names a user or a channel, or shows more, me/policy.py needs it."
 
 
 def test_the_fields_and_channels_of_backends_are_refused(rig):
