@@ -38,6 +38,7 @@ simulate 1000 "${LISTS:-1000}" --lists
 simulate 1000 "${BACKUPS:-1000}" --backups
 simulate 1000 "${REPLACING:-500}" --replacing
 simulate 1000 "${FORGETTING:-1000}" --forgetting
+simulate 1000 "${EDITS:-1000}" --edits
 simulate 1000 "${SPLITS:-1000}" --splits
 simulate 1000 "${ZONES:-500}" --zones
 

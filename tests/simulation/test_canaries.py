@@ -9,6 +9,7 @@ import pytest
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.codes import Reason
+from zmqim.sim.checks.changes import CaughtUp, Intended
 from zmqim.sim.checks.history import (
     MARKER,
     Absence,
@@ -571,6 +572,11 @@ def report_an_erasure_that_nobody_asked_for(history: History) -> None:
     history.erasures_seen.append(ErasureSeen(1 * SECOND, 2 * SECOND, was_erased=True))
 
 
+def miss_an_edit(history: History) -> None:
+    shown = {1: Intended(b"old").seen_by("bob")}
+    history.caught_up.append(CaughtUp("g", "bob", shown, 1, [{1: Intended(b"new", 1)}]))
+
+
 def forget_an_erasure(history: History) -> None:
     history.deletions.append(Deletion(9 * SECOND, sender="cid", answered=10 * SECOND))
     history.erasures_seen.append(ErasureSeen(11 * SECOND, 12 * SECOND, was_erased=False))
@@ -696,6 +702,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-32", store_a_token_twice),
     ("I-33", report_an_erasure_that_nobody_asked_for),
     ("I-33", forget_an_erasure),
+    ("I-34", miss_an_edit),
 ]
 
 

@@ -53,6 +53,7 @@ from zmqim.sim.cluster.operator import Operator
 from zmqim.sim.cluster.seals import SealingOperator
 from zmqim.sim.users.applications.backend import Backend
 from zmqim.sim.users.applications.deleting import Deleter
+from zmqim.sim.users.applications.editing import Editor
 from zmqim.sim.users.applications.erasure_asker import ErasureAsker
 from zmqim.sim.users.applications.lists import ListKeeper
 from zmqim.sim.users.applications.token_setter import TokenSetter
@@ -143,7 +144,7 @@ class Report:
     segments: int = 0
     """Number of segments that were written."""
     looks: int = 0
-    """Number of observations by readers: streams, conversations and commands."""
+    """Number of observations by readers: streams, conversations, commands and changes."""
     changes: int = 0
     """Number of changes of the topology, with those that end a storage which has left."""
     elections_us: tuple[int, ...] = ()
@@ -232,6 +233,10 @@ class Simulation:
         self.token_setters = [
             TokenSetter(self.world, self.history, self.gateways, f"t{number}")
             for number in range(self.plan.token_setters)
+        ]
+        self.editors = [
+            Editor(self.world, self.history, self.gateways, number)
+            for number in range(self.plan.editors)
         ]
         self.operator = Operator(
             self.world,
@@ -366,7 +371,7 @@ class Simulation:
             tuple(sorted(self.nemesis.done.items())),
             sum(storage.installs for storage in self.storages),
             sum(storage.segments for storage in self.storages),
-            len(history.told) + len(history.viewed) + len(history.shown),
+            len(history.told) + len(history.viewed) + len(history.shown) + len(history.caught_up),
             self._version - 1,
             tuple(self._elections_us),
         )
@@ -512,6 +517,8 @@ class Simulation:
             person.live()
         for setter in self.token_setters:
             setter.live()
+        for editor in self.editors:
+            editor.live()
         self.nemesis.start()
         if self.absences is not None and self.replacements is not None:
             self.absences.start()
@@ -550,6 +557,8 @@ class Simulation:
             person.is_quiet = True
         for setter in self.token_setters:
             setter.is_quiet = True
+        for editor in self.editors:
+            editor.is_quiet = True
         self.world.run_until(self.world.now + BOOTED_US)
         self._end_absences()
         self._must("everyone lives", SETUP_US_MAX, self._all_run)
@@ -729,6 +738,8 @@ class Simulation:
             found += self.list_keeper.waiting
         for subscriber in self.subscribers:
             found += subscriber.waiting
+        for editor in self.editors:
+            found += editor.waiting
         return found + self.backend.waiting + self._audience_waiting()
 
     def _audience_waiting(self) -> list[str]:

@@ -12,6 +12,7 @@ from typing import Literal, NamedTuple
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.channels import canonical_channel_id
+from zmqim.sim.checks.changes import CaughtUp
 
 ChannelKey = tuple[int, str, bool]
 """(channel type, canonical id, True for the command channel)."""
@@ -501,6 +502,7 @@ class History:
     taken: list[Taken] = field(default_factory=list)
     subscriber_steps: list[SubscriberStep] = field(default_factory=list)
     deletions: list[Deletion] = field(default_factory=list)
+    caught_up: list[CaughtUp] = field(default_factory=list)
     completed: list[Completed] = field(default_factory=list)
     erasures_seen: list[ErasureSeen] = field(default_factory=list)
     contents: dict[int, str] = field(default_factory=dict)

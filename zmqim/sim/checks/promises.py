@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from operator import attrgetter
 
 from zmqim.limits import REDELIVERY_PAUSES_MS
+from zmqim.sim.checks.changes import stale_messages
 from zmqim.sim.checks.cluster.backups import backups_are_whole
 from zmqim.sim.checks.deletions import (
     complete_means_gone,
@@ -369,6 +370,11 @@ def one_zone_may_fail(history: History) -> Complaints:
     yield from history.zone_failures
 
 
+def devices_catch_up(history: History) -> Complaints:
+    """P15: after catching up, every device shows the same state of each message."""
+    yield from stale_messages(history.caught_up)
+
+
 CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-1": acknowledged_is_stored,
     "I-2": stored_was_sent,
@@ -401,6 +407,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-31": one_zone_may_fail,
     "I-32": changes_stay,
     "I-33": erased_stays_erased,
+    "I-34": devices_catch_up,
 }
 
 

@@ -124,6 +124,8 @@ class Plan:
     transients: bool = False
     """True if the backend sends many messages with `no_persist` to the channel that the `fickle`
     member leaves."""
+    editors: int = 0
+    """Number of groups whose messages change while devices are away."""
 
     @property
     def processes(self) -> int:
@@ -354,6 +356,16 @@ def draw_forgetting(random: Random) -> Plan:
     )
 
 
+def draw_edits(random: Random) -> Plan:
+    """Return a random plan in which messages change, together with the faults of another kind of
+    run: moving replicas, seals and retention, backups, splits or lost zones."""
+    other = random.choice(
+        (draw, draw_changing, draw_sealing, draw_backups, draw_splits, draw_zones)
+    )
+    plan = other(random)
+    return replace(plan if plan.one_split else _with_small_load(plan), editors=2, phone_changers=0)
+
+
 def draw_logins(random: Random) -> Plan:
     """Return a random plan in which logins compete, at several gateways."""
     return replace(
@@ -442,6 +454,7 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "backups": draw_backups,
     "replacing": draw_replacing,
     "forgetting": draw_forgetting,
+    "edits": draw_edits,
     "logins": draw_logins,
     "splits": draw_splits,
     "zones": draw_zones,

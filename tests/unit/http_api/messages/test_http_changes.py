@@ -161,6 +161,7 @@ def test_bounds_have_clear_refusals(group):
     assert group.pins() == [*range(3, model.PINS_MAX + 1), model.PINS_MAX + 3]
 
 
+@pytest.mark.promise("P15")
 def test_the_feed_has_one_row_for_each_changed_message(group):
     assert group.feed()["reset_required"] is True
     group.edit(1, "a")

@@ -1,0 +1,84 @@
+"""The simulated cluster, in which messages change and devices catch up.
+
+To repeat a failure: ``python -m zmqim.sim --edits --seeds 1 --first SEED``.
+"""
+
+from dataclasses import replace
+from random import Random
+
+import pytest
+from helpers.cores.seeds import assert_promises_hold, seeds
+
+from zmqim.chat.features.changes.rows import Changes
+from zmqim.sim.cluster.faults import CALM, draw_small
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.run import run
+from zmqim.sim.world import SECOND
+from zmqim.storage.core import StorageCore
+
+pytestmark = pytest.mark.promise("P15")
+
+
+@seeds(slow=[0], soak=range(1, 100))
+def test_devices_catch_up(seed):
+    assert_promises_hold("edits", seed)
+
+
+class _SkipsOneChange(Changes):
+    def after(self, chan16, change, limit):
+        return super().after(chan16, change + 1, limit)
+
+
+class _HidesDeletions(Changes):
+    def note_deleted(self, chan16, sequence, hlc, revoker):
+        return False
+
+
+class _HidesClearing(Changes):
+    def note_cleared(self, chan16, upto, hlc):
+        return False
+
+
+class _HidesErasures(Changes):
+    def erased_after(self, number):
+        return []
+
+
+class _KeepsFeedInMemory(Changes):
+    counted = frozenset()
+
+    def count(self, chan16, hlc):
+        change = super().count(chan16, hlc)
+        self.counted |= {(chan16, change)}
+        return change
+
+    def after(self, chan16, change, limit):
+        found = super().after(chan16, change, 1_000)
+        return [one for one in found if (chan16, one[0]) in self.counted][:limit]
+
+
+def _broken_checks(changes, faults=()):
+    class Storage(StorageCore):
+        def __init__(self, *arguments, **more):
+            super().__init__(*arguments, **more)
+            for replica in self.partitions.values():
+                replica.state.changes.__class__ = changes
+
+    plan = replace(draw_small(Random(0)), faults=faults, weather=CALM, safety_us=6 * SECOND)
+    plan = replace(plan, gateways=1, routers=1, storages=1, replicas=1, readers=False)
+    plan = replace(plan, editors=2, fault_pause_ms=(2_000, 3_000))
+    return {one.split()[0] for one in run(0, Cores(storage=Storage), plan).violations}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "mistake", [_SkipsOneChange, _HidesDeletions, _HidesClearing, _HidesErasures]
+)
+def test_a_planted_mistake_is_noticed(mistake):
+    assert _broken_checks(mistake) == {"I-34"}
+
+
+@pytest.mark.slow
+def test_a_feed_that_a_restart_loses_is_noticed():
+    assert _broken_checks(Changes, ("kill_storage",)) == set()
+    assert "I-34" in _broken_checks(_KeepsFeedInMemory, ("kill_storage",))
