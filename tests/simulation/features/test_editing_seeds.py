@@ -13,6 +13,7 @@ from zmqim.chat.features.changes.rows import Changes
 from zmqim.sim.cluster.faults import CALM, draw_small
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
+from zmqim.sim.users.applications import editing
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
 
@@ -72,9 +73,16 @@ def _broken_checks(changes, faults=()):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "mistake", [_SkipsOneChange, _HidesDeletions, _HidesClearing, _HidesErasures]
+    ("mistake", "resets"),
+    [
+        (_SkipsOneChange, {}),
+        (_HidesDeletions, {}),
+        (_HidesClearing, {"clear": 6}),
+        (_HidesErasures, {"erase": 6}),
+    ],
 )
-def test_a_planted_mistake_is_noticed(mistake):
+def test_a_planted_mistake_is_noticed(mistake, resets, monkeypatch):
+    monkeypatch.setattr(editing, "RESETS", resets)
     assert _broken_checks(mistake) == {"I-34"}
 
 

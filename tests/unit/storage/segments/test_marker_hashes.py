@@ -88,6 +88,15 @@ def test_old_hashes_go_after_the_upgrade(trio, cause):
     assert len(trio.digests()) == 1
 
 
+@pytest.mark.parametrize("is_old", [True, False])
+def test_a_deletion_counts_as_a_change_unless_a_replica_is_old(trio, is_old):
+    trio.is_old = is_old
+    trio.run(3_000)
+    assert trio.write(DeleteMessages(2, "g", [1])).log_index
+    state = trio.group(ONE).state
+    assert state.changes.counter(state.heads.find(2, "g").chan16).change == (0 if is_old else 1)
+
+
 def test_a_replica_that_writes_its_segments_late_gets_the_same_ones():
     partition = Partition()
     for operation in (AddMembers(2, "g", ["ann"]), SECRET, DeleteMessages(2, "g", [1])):
