@@ -7,17 +7,17 @@ Options:
   --topology NAME  A shipped topology [default: quickstart].
   --searches N     Searches for each text [default: 100].
 
-Run it as `python -m tools.bench.search`. One user is in 200 of 10,000 groups, which have a fiftieth
+Run it as `python -m tools.bench.search`. One user is in 200 groups, which have a fiftieth
 of the messages. The tool searches when the other groups have a tenth of their messages, and again
 at the end. The texts are made-up Chinese and English with the frequencies of Zipf's law. One client
-sends them over WKProto, and nobody receives them: no send is cheaper.
+sends them over WKProto, and nobody receives them: no send is cheaper. Each other group has about
+100 messages.
 """
 
 from __future__ import annotations
 
 import asyncio
 import json
-import re
 from contextlib import ExitStack
 from itertools import accumulate
 from pathlib import Path
@@ -38,7 +38,7 @@ from zmqim.node.cluster import Running
 from zmqim.node.control import ask
 from zmqim.search.indexer import ROUND_SECONDS
 
-OWN_GROUPS, ALL_GROUPS = 200, 10_000
+OWN_GROUPS = 200
 AT_ONCE = 64
 LIMITS = "\n[limits]\nsends_per_second = 1_000_000\nsend_burst = 1_000_000\n"
 
@@ -73,15 +73,17 @@ class Run:
     def __init__(self, cluster: Running, data: Path, http: aiohttp.ClientSession) -> None:
         self.cluster, self.data, self.http = cluster, data, http
         self.texts = Texts()
+        self.groups = OWN_GROUPS
         self.cpu_seconds: dict[str, float] = {}
 
     async def post(self, path: str, **body: object) -> Any:
         async with self.http.post(path, json=body, raise_for_status=True) as answer:
             return await answer.json()
 
-    async def prepare(self) -> None:
+    async def prepare(self, messages: int) -> None:
+        self.groups += 1 + messages // 100
         await self.post("/user/token", uid="writer", token="token")
-        numbers = iter(range(ALL_GROUPS))
+        numbers = iter(range(self.groups))
 
         async def create() -> None:
             for one in numbers:
@@ -95,6 +97,13 @@ class Run:
         states: list[Any] = [ask(self.data / "run", name, "status") for name in names]
         return [one["search"] for one in states]
 
+    def _pids(self) -> dict[str, int]:
+        indexers = {f"indexer-{n}": one["pid"] for n, one in enumerate(self._indexers(), 1)}
+        return self.cluster.pids() | indexers
+
+    def _cpu_ms(self) -> float:
+        return sum(one.cpu_seconds for one in usages_of(self._pids()).values()) * 1_000
+
     async def _wait_for_indexers(self) -> None:
         before: list[dict[str, Any]] = []
         while before != (before := self._indexers()):
@@ -104,10 +113,9 @@ class Run:
         """Send to the user's and to other groups, and count the cluster's processor time."""
         random = self.texts.random
         groups = random.choices(range(OWN_GROUPS), k=own)
-        groups += random.choices(range(OWN_GROUPS, ALL_GROUPS), k=others)
+        groups += random.choices(range(OWN_GROUPS, self.groups), k=others)
         random.shuffle(groups)
-        indexers = {f"indexer-{n}": one["pid"] for n, one in enumerate(self._indexers(), 1)}
-        pids = self.cluster.pids() | indexers
+        pids = self._pids()
         before = usages_of(pids)
 
         async def send_some() -> None:
@@ -140,9 +148,11 @@ class Run:
             ("the most common word", words[0]),
             ("a rare word", words[500]),
         ):
+            before = self._cpu_ms()
             found = sorted([await self.search(text) for _ in range(count)])
             (p50, total), (p99, _) = found[count // 2], found[(count * 99 - 1) // 100]
-            print(f"  {name}: p50 {p50} ms, p99 {p99} ms, {total} hits", flush=True)
+            cpu = (self._cpu_ms() - before) / count
+            print(f"  {name}: p50 {p50} ms, p99 {p99} ms, processor {cpu:.0f} ms, {total} hits")
 
 
 async def measure(cluster: Running, data: Path, messages: int, searches: int) -> float:
@@ -150,8 +160,8 @@ async def measure(cluster: Running, data: Path, messages: int, searches: int) ->
     gateway = cluster.gateways[0]
     async with aiohttp.ClientSession(gateway["http"], headers={"token": cluster.api_key()}) as http:
         run = Run(cluster, data, http)
-        await run.prepare()
-        own = messages * OWN_GROUPS // ALL_GROUPS
+        await run.prepare(messages)
+        own = messages // 50
         tenth = (messages - own) // 10
         async with Client(gateway["tcp"], uid="writer", token="token") as client:
             for name, counts in (("a tenth", (own, tenth)), ("all", (0, messages - own - tenth))):
@@ -177,7 +187,7 @@ def main() -> None:
     treat_signals_as_ctrl_c()
     costs = []
     for table, searches in (("[search]\n", int(arguments["--searches"])), ("", 0)):
-        text = re.sub(r"(?m)^\[search\].*$", "", on_free_ports(arguments["--topology"]))
+        text = on_free_ports(arguments["--topology"])
         with TemporaryDirectory() as folder, ExitStack() as stack:
             cluster = start_cluster(text + LIMITS + table, str(ROOT), stack, Path(folder))
             data, messages = Path(folder) / "data", int(arguments["MESSAGES"])

@@ -28,8 +28,9 @@ ENCRYPTED_BUS = "encrypt_bus = true\n"
 
 
 def on_free_ports(topology: str) -> str:
-    """Return the text of a shipped topology, with ports that no process uses."""
-    text = shipped(f"{topology}.toml").read_text()
+    """Return the text of a shipped topology, with ports that no process uses. Search is off,
+    because WuKongIM and earlier builds have none."""
+    text = re.sub(r"(?m)^\[search\].*\n", "", shipped(f"{topology}.toml").read_text())
     text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda _: str(free_port(1)), text)
     return re.sub(r"(?<=bus_port = )\d+", str(free_port(20)), text)
 
