@@ -272,7 +272,7 @@ def _disorder(history: History) -> Complaints:
 
 def pushed_until_received(history: History) -> Complaints:
     """P4: a push without a RECVACK is repeated, at most five times. After the RECVACK it is not
-    repeated."""
+    repeated. A deletion of the message may end the repeats."""
     received = {(one.session, one.message_id): one.at for one in reversed(history.received)}
     closed = {session.key: session.closed for session in history.sessions}
     tries: dict[tuple[SessionKey, int], list[Push]] = defaultdict(list)
@@ -288,7 +288,8 @@ def pushed_until_received(history: History) -> Complaints:
         until = min(closed.get(session, history.ended), history.ended if done is None else done)
         if len(pushes) <= len(REDELIVERY_PAUSES_MS) and session not in history.deaf:
             due = pushes[-1].at + REDELIVERY_PAUSES_MS[len(pushes) - 1] * MS + REDELIVERY_SLACK
-            if until > due:
+            earlier = (one for one in history.deletions if one.began <= due)
+            if until > due and not any(one.may_cover(pushes[-1].seen) for one in earlier):
                 yield f"{session} did not get {pushes[-1].seen} again by {due}"
 
 
