@@ -1,6 +1,7 @@
 // Searches the person's messages. The hits stand in place of the conversations.
 
 import { element } from "../../elements.js";
+import { highlighted } from "../../highlights.js";
 import { shortTime } from "../conversation_list.js";
 import { storedMessage } from "../conversations.js";
 import { face, nameOf } from "../faces.js";
@@ -8,17 +9,6 @@ import { HITS_MAX, searchFor } from "../server.js";
 import { say } from "../texts.js";
 
 const PAUSE_MS = 250;
-/** So many characters stay in front of the first highlight. */
-const LEAD_LENGTH = 24;
-const ESCAPES = { "&amp;": "&", "&lt;": "<", "&gt;": ">", "&quot;": '"', "&#x27;": "'" };
-
-/** Return text nodes and <mark> elements for the server's HTML. The browser never parses it. */
-function highlighted(html) {
-  const parts = html.split(/<\/?mark>/).map((part) => part.replace(/&#?\w+;/g, (one) => ESCAPES[one] ?? one));
-  const lead = [...parts[0]];
-  if (parts.length > 1 && lead.length > LEAD_LENGTH) parts[0] = `…${lead.slice(-LEAD_LENGTH).join("")}`;
-  return parts.map((part, index) => (index % 2 ? element("mark", {}, part) : part));
-}
 
 /** Search for the words in `field`, and show the hits in `place`. A click on a hit calls
  * `show(channel, sequence)`. Return a function that repeats the search. */
