@@ -205,9 +205,10 @@ class Index:
             if not numbers:
                 return Hits([], 0, search.is_complete)
             conditions.append(_visibility(search.channels, numbers))
-            conditions.append(f"channel IN ({_listed(list(numbers.values()))})")
+            if not search.filters.texts:
+                conditions.append(f"channel IN ({_listed(list(numbers.values()))})")
             places = f" AND ({' OR '.join(f'c{one}' for one in numbers.values())})"
-        values = []
+        values: list[object] = [search.wall_ms]
         if search.filters.texts:
             expression = self._expression(search.filters.texts)
             if not expression:
@@ -226,7 +227,7 @@ class Index:
         finally:
             self._db.set_progress_handler(None, 0)
 
-    def _select(self, matching: str, values: list[str], search: Search) -> Hits:
+    def _select(self, matching: str, values: list[object], search: Search) -> Hits:
         select = f"""
             WITH found AS (SELECT stamp, channel, sequence {matching})
             SELECT stamp, type, name, sequence, (SELECT count(*) FROM found)
@@ -247,9 +248,9 @@ class Index:
 
 
 def _conditions(search: Search) -> list[str]:
-    """Return the filters as SQL. All their values are numbers."""
+    """Return the filters as SQL. The present time is its one parameter."""
     filters = search.filters
-    conditions = [f"expiry NOT BETWEEN 1 AND {search.wall_ms:d}"]
+    conditions = ["expiry NOT BETWEEN 1 AND ?"]
     for comparison, value in (
         ("sender =", _digest(filters.from_uid)),
         ("topic =", _digest(filters.topic)),
