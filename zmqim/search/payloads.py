@@ -43,11 +43,17 @@ def _json(text: str) -> object:
         return None
 
 
-def text_in(content: dict[str, Any], field: str) -> str:
-    """Return the text or whole number in a field such as `name` or `file.name`, or ""."""
+def value_in(content: dict[str, Any], field: str) -> object:
+    """Return the value of a field such as `name` or `file.name`, or None."""
     value: object = content
     for key in field.split("."):
         value = value.get(key) if isinstance(value, dict) else None
+    return value
+
+
+def text_in(content: dict[str, Any], field: str) -> str:
+    """Return the text or whole number in a field, or ""."""
+    value = value_in(content, field)
     return str(value) if type(value) in (str, int) else ""
 
 

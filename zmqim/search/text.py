@@ -25,9 +25,10 @@ _UNSPACED: Final = re.compile(
 )
 """Thai, Lao, Tibetan, Burmese, Khmer, Chinese, Japanese and Korean, and their neighbours."""
 _IGNORED: Final = re.compile(
-    "[\xad\u0300-\u036f\u0591-\u05bd\u064b-\u065f\u200c\u200d\ufe00-\ufe0f\U000e0100-\U000e01ef]"
+    "[\xad\u0300-\u036f\u0591-\u05bd\u064b-\u065f\u0640"
+    "\u200b-\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff\ufe00-\ufe0f\U000e0100-\U000e01ef]"
 )
-"""Accents, optional vowel signs, and invisible characters inside words and emojis."""
+"""Accents, optional vowel signs, the stroke that stretches Arabic, and invisible characters."""
 _PLAIN_LETTERS: Final = str.maketrans(
     {"ø": "o", "ł": "l", "đ": "d", "\u0131": "i", "æ": "ae", "œ": "oe"}
 )

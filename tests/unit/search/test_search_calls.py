@@ -52,6 +52,9 @@ def test_it_finds_and_marks_what_people_type(rig):
         ("iphone", "新[ｉＰｈｏｎｅ]１５"),
         ("4711", "SO2026[4711]00"),
         ("ab-12-3", "no. [AB-12-3]4"),
+        ("ภาษาไทย", "[ภาษา\u200bไทย]"),
+        ("上海", "在[上\u2060海]"),
+        ("مرحبا", "[مر\u0640حب\u0627]"),
         ("meet", "a [meet]ing"),
         ("🙂", "ok[🙂]"),
         ('NOT "x* OR f0:(y', "[not] [x] [or] [f0 y]"),
@@ -72,6 +75,29 @@ def test_a_highlight_makes_no_markup_of_a_users_text(rig):
         (message,) = search(rig, "", payload=payload, highlights=["payload.content"])["messages"]
         assert content_in(message) == html
         assert json.loads(message["payload_json"])["content"] == "<mark>&"
+
+
+def test_a_list_in_a_highlighted_field_is_no_markup(rig):
+    send(rig, "", payload=payload_of(["<img>", ["<b>", 1]], name="plan"))
+    answer = search(rig, "", payload={"name": "plan"}, highlights=["payload.content"])
+    assert content_in(answer["messages"][0]) == ["&lt;img&gt;", ["&lt;b&gt;", 1]]
+
+
+def test_a_word_that_sqlite_cuts_leaves_the_index(rig):
+    send(rig, "", payload=b64encode(("xylophone" + "ж" * 20_000).encode()).decode())
+    assert found(rig, "xylophone") == [1]
+    rig.done("/user/erase", uid="ann")
+    rig.erase_content()
+    assert b"xylophone" not in index_bytes(rig)
+
+
+def test_a_user_finds_a_live_channel_by_its_name(rig):
+    live = {"channel_id": "show", "channel_type": 9}
+    rig.done("/channel", **live, subscribers=["ann", "bob"])
+    send(rig, "word", **live)
+    assert found(rig, "word", **live) == [1]
+    rig.done("/conversations/activate", uid="bob", channels=[live])
+    assert found(rig, "word") == [1]
 
 
 def test_it_reads_odd_payloads_and_skips_binary_encrypted_and_expired_ones(rig):

@@ -18,7 +18,7 @@ from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.requests import PartitionCalls
 from zmqim.http_api.search.shapes import FoundMessage
 from zmqim.ids import Channel
-from zmqim.search.payloads import content_of, replace_text, text_in
+from zmqim.search.payloads import content_of, replace_text, text_in, value_in
 from zmqim.search.text import Phrase, highlighted, matches
 
 MARKED_CHARACTERS_MAX: Final = 10_000
@@ -74,6 +74,17 @@ def _highlight(content: dict[str, Any], field: str, phrases: list[Phrase]) -> No
     if text := text_in(content, field):
         end = MARKED_CHARACTERS_MAX if phrases else 0
         replace_text(content, field, highlighted(text[:end], phrases) + html.escape(text[end:]))
+    else:
+        _escape_list(value_in(content, field))
+
+
+def _escape_list(value: object) -> None:
+    """Escape the texts of a list in place. JavaScript joins them when it shows a list as HTML."""
+    lists = [value] if isinstance(value, list) else []
+    while lists:
+        items = lists.pop()
+        items[:] = [html.escape(one) if isinstance(one, str) else one for one in items]
+        lists += [one for one in items if isinstance(one, list)]
 
 
 def _json_of(content: dict[str, Any]) -> bytes:
