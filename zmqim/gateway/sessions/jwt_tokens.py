@@ -30,11 +30,15 @@ class JwtChecker:
             keys["the secret"] = secret_of(settings)
         self._keys = [(key, _algorithms_for(key, name, settings)) for name, key in keys.items()]
 
-    def valid_until(self, token: str, uid: str, logout_ms: int, wall_ms: int) -> int:
+    def valid_until(
+        self, token: str, uid: str, device_flag: int, logout_ms: int, wall_ms: int
+    ) -> int:
         """Return the JWT's expiry in milliseconds since 1970. Return 0 unless it is a valid JWT of
-        `uid` that was issued after `logout_ms`."""
+        `uid` for this device flag, and was issued after `logout_ms`."""
         claims = self._claims(token)
         if claims.get("sub") != uid or uid == SYSTEM_UID:
+            return 0
+        if claims.get("device_flag", device_flag) != device_flag:
             return 0
         try:
             issued = int(float(claims["iat"]) * 1_000)

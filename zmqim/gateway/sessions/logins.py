@@ -179,7 +179,9 @@ class Logins:
         if token_is_right(token, row.salt, row.token_hash):
             return True
         wall_ms = now + self.wall_offset_ms
-        if self.jwt is None or not self.jwt.valid_until(token, session.uid, row.logout_ms, wall_ms):
+        if self.jwt is None or not self.jwt.valid_until(
+            token, session.uid, session.device_flag, row.logout_ms, wall_ms
+        ):
             return False
         session.jwt_logout_ms = row.logout_ms
         return True

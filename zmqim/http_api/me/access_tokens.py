@@ -91,7 +91,9 @@ class AccessTokens:
         by_jwt = not token_is_right(data.token, row.salt, row.token_hash)
         if by_jwt:
             until = (
-                self._jwt.valid_until(data.token, data.uid, row.logout_ms, wall_ms)
+                self._jwt.valid_until(
+                    data.token, data.uid, data.device_flag, row.logout_ms, wall_ms
+                )
                 if self._jwt
                 else 0
             )

@@ -21,6 +21,7 @@ from zmqim.http_api.calls.query import values_of
 from zmqim.http_api.calls.route import BODY, Route
 from zmqim.http_api.calls.shapes import Ok, OptionalText
 from zmqim.http_api.calls.signature import signature_of
+from zmqim.http_api.conversations.receipts import Receipts
 from zmqim.http_api.dispatcher import client_of, response_of, response_or_refusal
 from zmqim.http_api.me.access_tokens import AccessTokens, LoginRequest, User
 from zmqim.http_api.me.policy import OwnDirectory, Policy, as_user, channels_in, user_field
@@ -54,6 +55,8 @@ BYTES_PER_CALL: Final = 128 * KB
 """So many bytes of an answer count as one more call."""
 CHANNELS_PER_CALL: Final = 10
 """So many channels of a request count as one more call."""
+MEMBERS_PER_CALL: Final = 500
+"""The read positions of so many members count as one more call."""
 
 _NO_STORE: Final = (b"cache-control", b"no-store")
 _LOGIN: Final = BodyReader(LoginRequest)
@@ -178,7 +181,11 @@ class WithUserCalls:
         given = {**self._given, ORIGIN: request.origin}
         if route.for_users is Right.COMMANDS:
             given["directory"] = self._with_temporary
-        return await route.fn(**values, **{name: given[name] for name in types.given})
+        answer = await route.fn(**values, **{name: given[name] for name in types.given})
+        if isinstance(answer, Receipts):
+            members = answer.read_count + answer.unread_count
+            self._rate.charge(monotonic(), user.uid, members // MEMBERS_PER_CALL)
+        return answer
 
     def _charge_channels(self, user: User, fields: Mapping[str, Any]) -> None:
         count = len(channels_in(user.uid, fields))

@@ -64,3 +64,8 @@ def test_a_large_group_has_pages_and_reading_it_adds_no_work(rig):
 def test_only_the_position_of_a_member_is_announced(rig):
     assert rig.port.partition.query(AnnounceRead(2, "g", "bob", 1)).notice
     assert not rig.port.partition.query(AnnounceRead(2, "g", "stranger", 1)).notice
+
+
+def test_a_temporary_channel_announces_no_reader(rig):
+    rig.done("/channel/subscriber_add", channel_id="t", channel_type=8, subscribers=["ann", "bob"])
+    assert not rig.port.partition.query(AnnounceRead(8, "t", "bob", 1)).notice

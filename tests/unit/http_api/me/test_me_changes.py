@@ -90,3 +90,12 @@ def test_a_removed_member_sees_no_later_change():
     assert FIELDS["payload"] in str(rig.done("/channel/messagesync", **GROUP, login_uid="bob"))
     assert seen() == before
     assert "x-wk-content-epoch" in rig.call(bob, "/channel/messagesync", **GROUP).headers
+
+
+def test_receipts_of_a_large_group_count_as_several_calls(monkeypatch):
+    monkeypatch.setattr(dispatcher, "monotonic", lambda: 0.0)
+    rig, body = with_message("me.calls_per_second = 1")
+    rig.done("/channel/subscriber_add", **GROUP, subscribers=[f"u{n}" for n in range(2_000)])
+    ann = rig.log_in("ann")
+    found = [outcome(rig.call(ann, "/message/receipts", **body)) for _ in range(3)]
+    assert found == [200, 200, (429, "too_many_requests")]

@@ -114,3 +114,22 @@ def test_connect_takes_a_jwt_as_long_as_the_users_row_allows(first, second, reas
         rig.answer(rig.asked[-1], UserRow("ann", False, **second))
         effects += rig.turn()
     assert [packet.reason for packet in to_client(effects, 1)] == reasons
+
+
+def test_a_jwt_of_one_device_flag_cannot_avoid_its_logout():
+    rig, token = MeRig(SETTINGS), signed(device_flag=1)
+    access = rig.try_login("ann", token, 1).json()["access_token"]
+    assert outcome(rig.call(access, "/logout")) == 200
+    assert {outcome(rig.try_login("ann", token, flag)) for flag in (0, 1, 2)} == {FAILED}
+
+
+@pytest.mark.parametrize(("flag", "reasons"), [(2, []), (0, [Reason.AUTH_FAILED])])
+def test_connect_checks_the_device_flag_of_a_jwt(flag, reasons):
+    rig = Rig()
+    rig.up()
+    rig.core.accept_jwts(JwtChecker(MeRig(SETTINGS).port.context.topology.jwt))
+    rig.accept(1)
+    rig.packets(1, connect_packet("ann", signed(device_flag=2), device_flag=flag))
+    rig.turn()
+    rig.answer(rig.asked[-1], UserRow("ann", False))
+    assert [packet.reason for packet in to_client(rig.turn(), 1)] == reasons

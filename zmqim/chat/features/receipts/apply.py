@@ -7,6 +7,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.channels import members_channel, named_in
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.receipts.model import (
     READ_EVENT,
@@ -28,6 +29,8 @@ def _positions(state: Tables, query: PositionsQuery, hlc: int) -> Positions:
 
 def _announce(state: Tables, query: AnnounceRead, hlc: int) -> Announced:
     kind, name, uid = query.channel_type, query.channel_id, query.uid
+    if kind == ChannelType.TEMPORARY:
+        return Announced()  # The receivers of a backend's list must not learn of each other.
     audience = state.heads.find(*members_channel(kind, name))
     if audience.head.member_count > READ_EVENT_MEMBERS_MAX:
         return Announced(is_too_large=True)
