@@ -9,11 +9,13 @@ import asyncio
 from collections.abc import Iterable
 from typing import Final
 
+from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel, route_key_of_user
+from zmqim.chat.encoding import encode
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.operations import DeleteMessages, EraseUser
 from zmqim.chat.queries import ErasureQuery, MessagesBy, OutboxQuery
-from zmqim.chat.results import Done, Erasure, MessagesFound
+from zmqim.chat.results import Done, Erasure, MessagesFound, decode_result
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.dependencies import GivenDirectory, GivenPartitions, GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request
@@ -36,6 +38,8 @@ from zmqim.http_api.users.shapes import ErasureAnswer, Uid, UserRequest
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, CONVERSATIONS_SHOWN_MAX, HTTP_SENDS_AT_ONCE_MAX
 from zmqim.ring.partitions import partition_of
 
+ID_DEADLINE_MS: Final = 500
+"""Maximum time for which a deletion looks for a message's id. When reached: its event has no id."""
 LEAVING_ROUNDS_MAX: Final = 3
 """Maximum number of times that /user/erase removes the user from temporary channels. A send to a
 list during the call adds the user again. When reached: the user stays a member."""
@@ -68,7 +72,9 @@ async def delete_messages(data: MessageDeleteRequest, partitions: GivenPartition
     if not sequences and not data.message_ids:
         raise bad_request("no message is named", "send message_seqs or message_ids")
     if sequences:
-        last_id = id_of.get(max(sequences), 0)
+        last_id = id_of.get(max(sequences)) or await _id_at(
+            partitions, data.channel_type, channel_id, max(sequences)
+        )
         operation = DeleteMessages(
             data.channel_type,
             channel_id,
@@ -78,6 +84,17 @@ async def delete_messages(data: MessageDeleteRequest, partitions: GivenPartition
         )
         await partitions.write(key, operation)
     return Ok()
+
+
+async def _id_at(partitions: PartitionCalls, kind: int, channel_id: str, sequence: int) -> int:
+    """Return a message's id, by which SDKs update their conversation list. Return 0 after a
+    failure, because operators also delete messages whose segments are damaged."""
+    key = route_key_of_channel(kind, channel_id)
+    query = MessagesBy(kind, channel_id, sequences=[sequence])
+    answer = await partitions.port.ask(ItemKind.READ, key, encode(query), ID_DEADLINE_MS)
+    found = decode_result(answer.result) if answer.code == OutcomeCode.DONE else None
+    messages = found.messages if isinstance(found, MessagesFound) else []
+    return messages[0].message_id if messages else 0
 
 
 @post(

@@ -7,6 +7,7 @@ from helpers.cores.http_rig import KEY, HttpRig
 
 from zmqim.chat.features.changes import model
 from zmqim.chat.features.changes.rows import body_of_number
+from zmqim.chat.operations import decode_logged
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 
@@ -245,3 +246,8 @@ def test_a_new_epoch_is_in_the_header_and_ends_cursors(group, path):
     assert group.feed()["reset_required"] is True
     assert group.edit(1, "a", expected_content_epoch="0") == (409, "content_epoch_conflict")
     assert group.edit(1, "a", expected_content_epoch="7")["version"] == "1"
+
+
+def test_a_deletion_by_sequence_has_the_id_for_its_event(group):
+    group.done("/message/delete", message_seqs=[3, 1])
+    assert decode_logged(group.partition.log[-1][-1]).last_id == group.ids[3]
