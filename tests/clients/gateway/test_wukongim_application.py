@@ -24,6 +24,11 @@ OUR_CALLS = (
     "/user/erase",
     "/message/delete",
     "/channel/clear",
+    "/channel/pins",
+    "/message/pin",
+    "/message/react",
+    "/message/recall",
+    "/message/receipts",
 )
 ROUTE = {"tcp_addr": "tcp://a:1", "ws_addr": "wss://a/ws", "wss_addr": "wss://b"}
 

@@ -3,6 +3,7 @@
 import json
 from base64 import b64decode, b64encode
 
+import pytest
 from helpers.clients.http_calls import Api
 from helpers.clients.json_user import JsonUser
 from helpers.clients.raw_client import WEB, fresh, token_for
@@ -19,6 +20,7 @@ def await_event(user, kind, **fields):
         assert event["event"] != "error", event
 
 
+@pytest.mark.needs_node
 def test_the_sdk_edits_sees_edits_live_and_catches_up(cluster, tmp_path):
     api = Api(cluster.http, cluster.api_key)
     ann, bob = fresh("ann"), fresh("bob")
@@ -82,6 +84,7 @@ def censor(question):
     return {"refuse": text == b"spam", "payload": b64encode(text.upper()).decode()}
 
 
+@pytest.mark.needs_node
 def test_an_application_judges_edits_and_a_v2_app_gets_commands(new_cluster, tmp_path, request):
     application = Application().start()
     request.addfinalizer(application.stop)

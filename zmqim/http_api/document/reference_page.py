@@ -25,6 +25,7 @@ _GROUPS: Final = {
     "channels": "Channels",
     "users": "Users",
     "lists": "Black- and whitelists",
+    "search": "Search",
     "cluster": "Whole cluster",
     "system": "Server",
     "bench": "Load driver of WuKongIM",

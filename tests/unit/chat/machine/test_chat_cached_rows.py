@@ -171,7 +171,7 @@ def test_the_last_message_is_read_from_the_store_once() -> None:
     counted = Counted()
     counted.apply(message(b"1", "1"), message(b"2", "2", "h"))
     first, reads = counted.head()
-    assert reads == 1, "only the message, because the send has cached the membership"
+    assert reads == 2, "the message and the change counter: the send has cached the membership"
     assert counted.head() == (first, 0)
     counted.head("h")
     assert counted.head() == (first, 0)
