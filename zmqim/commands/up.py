@@ -225,6 +225,8 @@ def present_topology(wanted: Topology, data: DataFolder) -> Topology:
     is_old = len(last.hosts) > 1 or wanted.text == last.layout.before
     if is_old or not _is_described(last, wanted):
         return last
+    if wanted.hosts == HOSTS_DEFAULT and wanted.text == shipped(QUICKSTART).read_text("utf-8"):
+        return last  # An upgrade changes this file, which must not undo the operator's settings.
     has_moved = len(wanted.hosts) == 1 and wanted.hosts != last.hosts
     if has_moved and wanted.hosts == HOSTS_DEFAULT:
         return last  # The file is from the time before the host got its name.

@@ -12,7 +12,7 @@ from zmqim.errors import UsageError
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.folders import DataFolder
 from zmqim.ring.document import birth_hash_of, ring_of
-from zmqim.topology import Topology, read_learned
+from zmqim.topology import Topology, read_learned, shipped
 
 PROCESSES = """
 [[router]]
@@ -56,6 +56,13 @@ def test_an_old_file_does_not_undo_a_change(tmp_path: Path) -> None:
         assert started(tmp_path, last, text) == last
     older = TWO_HOSTS.replace("days = 90", "days = 30")
     assert started(tmp_path, last, older) == last
+
+
+def test_the_quickstart_of_a_new_version_does_not_undo_a_change(tmp_path):
+    new = shipped("quickstart.toml").read_text()
+    old = f"# An older version.\n{new}"
+    last = next_topology(read_learned(old), f"{old}\n[retention]\ndays = 90\n")
+    assert started(tmp_path, last, new) == last
 
 
 def test_only_a_real_change_of_the_file_is_named(tmp_path: Path) -> None:
