@@ -44,6 +44,8 @@ from zmqim.sim.checks.reading import (
 from zmqim.sim.checks.webhooks import webhook_reports_everything
 from zmqim.sim.world import MS, SECOND
 
+OVERTAKEN_WAIT = 1_000 * MS
+"""The extra pause of a push after the RECVACK of a later push."""
 REDELIVERY_SLACK = 2 * SECOND
 """Maximum delay of a repetition beyond its pause, because the gateway was stopped or slow."""
 ANNOUNCED_WITHIN = 500 * MS
@@ -272,13 +274,15 @@ def _disorder(history: History) -> Complaints:
 
 def pushed_until_received(history: History) -> Complaints:
     """P4: a push without a RECVACK is repeated, at most five times. After the RECVACK it is not
-    repeated. A deletion of the message may end the repeats."""
+    repeated. A deletion of the message may end the repeats. The RECVACK of an earlier push
+    restarts the pause."""
     received = {(one.session, one.message_id): one.at for one in reversed(history.received)}
     closed = {session.key: session.closed for session in history.sessions}
     tries: dict[tuple[SessionKey, int], list[Push]] = defaultdict(list)
     for push in history.pushes:
         if push.seen.sequence:
             tries[push.session, push.seen.message_id].append(push)
+    earlier_recvacks: dict[SessionKey, list[int]] = defaultdict(list)
     for (session, message_id), pushes in tries.items():
         done = received.get((session, message_id))
         if done is not None and pushes[-1].at > done:
@@ -287,10 +291,17 @@ def pushed_until_received(history: History) -> Complaints:
             yield f"{session} got {pushes[-1].seen} {len(pushes)} times"
         until = min(closed.get(session, history.ended), history.ended if done is None else done)
         if len(pushes) <= len(REDELIVERY_PAUSES_MS) and session not in history.deaf:
-            due = pushes[-1].at + REDELIVERY_PAUSES_MS[len(pushes) - 1] * MS + REDELIVERY_SLACK
+            pause = REDELIVERY_PAUSES_MS[len(pushes) - 1] * MS
+            due = pushes[-1].at + pause + OVERTAKEN_WAIT + REDELIVERY_SLACK
+            if until > due:
+                for at in sorted(earlier_recvacks[session]):
+                    if at <= due:
+                        due = max(due, at + pause + OVERTAKEN_WAIT + REDELIVERY_SLACK)
             earlier = (one for one in history.deletions if one.began <= due)
             if until > due and not any(one.may_cover(pushes[-1].seen) for one in earlier):
                 yield f"{session} did not get {pushes[-1].seen} again by {due}"
+        if done is not None:
+            earlier_recvacks[session].append(done)
 
 
 def removed_hear_nothing(history: History) -> Complaints:
