@@ -115,6 +115,9 @@ SHOWN: Final = 50
 TEXT_SHOWN: Final = 80
 RUNS_SHOWN: Final = 20
 """Number of damaged ranges of messages that are printed for each file. --json has all."""
+SEAL_ROUNDS_MAX: Final = 3
+"""Maximum number of requests to each storage. A follower can finish before a slow leader on the
+same host, and must then seal again. When reached: the command names the partitions."""
 SEAL_LOOK_SECONDS: Final = 0.5
 SEAL_SHOWN_SECONDS: Final = 5.0
 """Time between two lines of progress."""
@@ -334,6 +337,34 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
     data = running_cluster(arguments["--data"]).folder
     names = [place.name for place in places]
     before = sum(_stored_bytes(place) for place in places)
+    for _ in range(SEAL_ROUNDS_MAX):
+        states = _seal_once(data, names)
+        # A storage of an earlier version does not report `undone` and `log_kept_for`.
+        undone = dict(sorted(pair for state in states.values() for pair in state.get("undone", [])))
+        if set(undone.values()).isdisjoint(names):
+            break
+    after = sum(_stored_bytes(place) for place in places)
+    readers = sorted({one for state in states.values() for one in state.get("log_kept_for", [])})
+    if arguments["--json"]:
+        facts = {"storages": names, "bytes_before": before, "bytes_after": after}
+        not_sealed = [{"partition": number, "leader": name} for number, name in undone.items()]
+        print_json(facts | {"not_sealed": not_sealed, "log_kept_for": readers})
+        return EXIT_OK
+    sizes = f"{before / 1e6:,.1f} MB before, {after / 1e6:,.1f} MB now"
+    if undone:
+        print(f"Not all partitions are sealed, on {', '.join(names)}: {sizes}.")
+        _print_leaders(Counter(undone.values()))
+    else:
+        print(f"All messages are in segments, on {', '.join(names)}: {sizes}.")
+    for reader in readers:
+        print(f"The logs keep messages, also deleted ones, because {reader} is behind.")
+    if readers:
+        print("To remove them from the logs, run this command again later.")
+    return EXIT_OK
+
+
+def _seal_once(data: DataFolder, names: list[str]) -> dict[str, Mapping[str, Any]]:
+    """Ask the storages to seal, show their progress, and return their last states."""
     for name in names:
         _seal_state(data, name, "seal")
     left = names
@@ -363,26 +394,7 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
                 could_seal_at = monotonic()
             elif monotonic() - could_seal_at > SEAL_DAMAGED_SECONDS_MAX:
                 raise faults[0][0]
-    after = sum(_stored_bytes(place) for place in places)
-    # A storage of an earlier version does not report `undone` and `log_kept_for`.
-    undone = dict(sorted(pair for state in states.values() for pair in state.get("undone", [])))
-    readers = sorted({one for state in states.values() for one in state.get("log_kept_for", [])})
-    if arguments["--json"]:
-        facts = {"storages": names, "bytes_before": before, "bytes_after": after}
-        not_sealed = [{"partition": number, "leader": name} for number, name in undone.items()]
-        print_json(facts | {"not_sealed": not_sealed, "log_kept_for": readers})
-        return EXIT_OK
-    sizes = f"{before / 1e6:,.1f} MB before, {after / 1e6:,.1f} MB now"
-    if undone:
-        print(f"Not all partitions are sealed, on {', '.join(names)}: {sizes}.")
-        _print_leaders(Counter(undone.values()))
-    else:
-        print(f"All messages are in segments, on {', '.join(names)}: {sizes}.")
-    for reader in readers:
-        print(f"The logs keep messages, also deleted ones, because {reader} is behind.")
-    if readers:
-        print("To remove them from the logs, run this command again later.")
-    return EXIT_OK
+    return states
 
 
 def _seal_state(data: DataFolder, name: str, question: str) -> Mapping[str, Any]:
