@@ -16,7 +16,7 @@ COVERAGE ?=
 EXCEPT_COMPILED ?=
 SLOW := slow and not soak$(if $(EXCEPT_COMPILED), and (not compiled or plain_source))
 # Folders of tests/unit whose modules are compiled (setup.py) or call compiled modules.
-USING_COMPILED := backup bus chat gateway gossip http_api jsonrpc raft repair router segments storage store wkproto
+USING_COMPILED := backup bus chat gateway gossip http_api jsonrpc raft repair router search segments storage store wkproto wukongim
 COMPILED_FOLDERS := tests/clients tests/property tests/simulation $(addprefix tests/unit/,$(USING_COMPILED))
 # The other files that have tests with the marker `compiled`.
 COMPILED_FILES = $(filter-out $(addsuffix /%,$(COMPILED_FOLDERS)),$(shell grep -rlF --include='test_*.py' mark.compiled tests))

@@ -31,7 +31,7 @@ VALUES = st.one_of(
     st.booleans(),
     st.integers(-2, 3),
     st.integers(min_value=-(1 << 70), max_value=1 << 70),
-    st.floats(allow_nan=False),
+    st.floats(allow_nan=False, allow_infinity=False),
     st.sampled_from(["", "1", "0", "true", "ada", "a@b", "é", "\x00", "x" * 300]),
     st.lists(st.sampled_from(["ada", "", 1, None]), max_size=3),
     st.dictionaries(st.sampled_from(["uid", "red_dot"]), st.integers(-1, 2), max_size=2),

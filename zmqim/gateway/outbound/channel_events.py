@@ -48,7 +48,7 @@ class ChannelEvents:
             fields = _decode_fields(event.body)
             change = _decode_change(event.body) if event.name == UPDATED_EVENT else None
             removal = None if change is None else _removal_of(change)
-            uid = bytes(fields.get("uid", b"")).decode()
+            uid = bytes(fields["uid"]).decode() if "uid" in fields else ""
         except (msgspec.DecodeError, ValueError, RecursionError):
             self._counters.wire_errors += 1
             return
