@@ -353,3 +353,9 @@ def test_the_comparison_finds_a_wrong_message(tmp_path, monkeypatch):
     with pytest.raises(ZmqimError, match="differs from WuKongIM's data"):
         run([team().write(tmp_path / "old")], tmp_path / "new")
     assert not (tmp_path / "new").exists()
+
+
+def test_a_channel_stays_whole_if_its_head_leaves_the_cache_meanwhile(imported, monkeypatch):
+    monkeypatch.setattr(target, "CACHED_MAX", 0)
+    state, _ = imported(team(messages=13))
+    assert state.heads.find(2, "team").head.last_sequence == 13

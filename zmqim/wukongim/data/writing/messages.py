@@ -63,6 +63,8 @@ class HistoryWriter:
             self._fill_gap(message.sequence - 1)
             self._put(message)
         self._fill_gap(history.last_sequence)
+        # The cache may have dropped this head meanwhile. The next reader then takes the row.
+        self._tables.heads.flush()
         if self._expires:
             self._report.note(Finding.EXPIRE, str(self._name), self._name)
         self._target.last_message_id = max(self._target.last_message_id, self._highest_id)
