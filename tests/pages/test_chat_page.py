@@ -242,8 +242,8 @@ def test_a_long_history_with_strange_messages_can_be_read_to_its_beginning(
     for payload in STRANGE:
         send(payload, "")
     alice.wait_text("Message of type 77")
-    alice.run("document.querySelector('#scroll').scrollTop = 0")
-    alice.wait(f"{TEXTS}[0] === 'message 0'")
+    # Each scroll to the top loads one more page.
+    alice.wait(f"(document.querySelector('#scroll').scrollTop = 0, {TEXTS}[0] === 'message 0')")
     assert alice.run(f"{TEXTS}.slice(0, 60)") == texts
     assert alice.errors == []
 
