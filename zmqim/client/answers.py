@@ -20,7 +20,7 @@ class Changes(NamedTuple):
 
 
 class Receipts(NamedTuple):
-    """Who has read a message. The sender does not count."""
+    """The readers of a message. The sender does not count."""
 
     read_count: int
     unread_count: int

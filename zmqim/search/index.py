@@ -58,7 +58,7 @@ _SECONDS: Final = f"(stamp >> {HLC_COUNTER_BITS}) / 1000"
 
 
 class Progress(msgspec.Struct):
-    """How far an index is. Each transaction stores it."""
+    """The progress of an index, which each transaction stores."""
 
     label: str = ""
     """The version, the fields and the rows from which the index is made."""

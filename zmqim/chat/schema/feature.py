@@ -12,7 +12,7 @@ from zmqim.chat.schema.row_kinds import RowKind
 
 
 class Sender(Enum):
-    """Who sends an operation."""
+    """The sender of an operation."""
 
     GATEWAY = auto()
     PARTITION = auto()
@@ -30,7 +30,7 @@ class Route(Enum):
 
 
 class Content(Enum):
-    """What an operation does to content that users wrote."""
+    """The effect of an operation on content that users wrote."""
 
     NONE = auto()
     CARRIES = auto()

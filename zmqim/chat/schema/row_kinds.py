@@ -43,7 +43,7 @@ class Backup(Enum):
 
 
 class Fate(Enum):
-    """What happens to a row when its message or its user goes."""
+    """The fate of a row when its message or its user goes."""
 
     KEPT = auto()
     DELETED = auto()

@@ -52,9 +52,9 @@ OPEN_CALLS_MAX: Final = 32
 BURST_SECONDS: Final = 10
 """A user can make the calls of so many seconds at once."""
 BYTES_PER_CALL: Final = 128 * KB
-"""So many bytes of an answer count as one more call."""
+"""Number of bytes of an answer that count as one more call."""
 CHANNELS_PER_CALL: Final = 10
-"""So many channels of a request count as one more call."""
+"""Number of channels of a request that count as one more call."""
 MEMBERS_PER_CALL: Final = 500
 """The read positions of so many members count as one more call."""
 
