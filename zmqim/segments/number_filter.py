@@ -1,10 +1,8 @@
 """The number filter of a segment: a Bloom filter of the hashes in its number index.
 
 Nearly every new message repeats none of the stored ones. The filter shows this without a read of
-the file, except for about 15 % of the new messages.
-
-The product of a hash and the number of bits fits into an `i64` for up to 2²⁹ messages. The 65,536
-blocks of the largest segment have room for less than a third of that number.
+the file, except for one in 200 new messages. A filter can have any size: those of version 0.2 have
+4 bits for each message, and let one in seven through.
 """
 
 from __future__ import annotations
@@ -14,10 +12,12 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from mypy_extensions import i64  # With `int`, compiled code multiplies slow big integers.
 
-BITS_FOR_MESSAGE: Final = 4
-"""Size of the filter. All filters of a storage stay in memory. With 5 bits, 9 % of the new messages
-need a read."""
+BITS_FOR_MESSAGE: Final = 16
+"""Size of the filter. All filters of a storage stay in memory. With 12 bits, twice as many new
+messages need a read."""
 _HASH_BITS: Final = 32
+_PLACE_SHIFT: Final = _HASH_BITS - 3
+"""Turns the product of a probe and the size of a filter into the number of a bit."""
 _HASH_MASK: Final = (1 << _HASH_BITS) - 1
 _FACTOR: Final = 0x9E3779B1 - (1 << _HASH_BITS)
 """An odd number that spreads the bits of one hash over the filter. Only its lowest 32 bits count.
@@ -31,10 +31,12 @@ def empty_filter(count: int) -> bytearray:
 
 def add_hash(number_filter: bytearray, number_hash: int) -> None:
     """Add a hash to the filter."""
-    bits: i64 = len(number_filter) * 8
-    for probe in _probes(number_hash):
-        place = probe * bits >> _HASH_BITS
+    size: i64 = len(number_filter)
+    probe: i64 = number_hash
+    for _ in range(3):
+        place = probe * size >> _PLACE_SHIFT
         number_filter[place >> 3] |= 1 << (place & 7)
+        probe = _next_probe(probe)
 
 
 def filters_with(filters: list[bytes], number_hash: int) -> list[int]:
@@ -43,20 +45,25 @@ def filters_with(filters: list[bytes], number_hash: int) -> list[int]:
     An empty filter counts as one that has every hash.
     """
     found: list[int] = []
-    probes = _probes(number_hash)
-    for at in range(len(filters) - 1, -1, -1):
-        number_filter = filters[at]
-        bits: i64 = len(number_filter) * 8
-        for probe in probes:
-            place = probe * bits >> _HASH_BITS
-            if bits and not number_filter[place >> 3] >> (place & 7) & 1:
-                break
-        else:
-            found.append(at)
+    first: i64 = number_hash
+    second = _next_probe(first)
+    third = _next_probe(second)
+    for at, one in enumerate(filters):
+        # The first probe excludes five filters in six. A call for it would double the time.
+        size: i64 = len(one)
+        place = first * size >> _PLACE_SHIFT
+        if not size or (
+            one[place >> 3] >> (place & 7) & 1 and _has_bit(one, second) and _has_bit(one, third)
+        ):
+            found.insert(0, at)
     return found
 
 
-def _probes(number_hash: i64) -> list[int]:
-    """Return the numbers that give the places of the hash in a filter of any size."""
-    second = number_hash * _FACTOR & _HASH_MASK
-    return [number_hash, second, second * _FACTOR & _HASH_MASK]
+def _next_probe(probe: i64) -> i64:
+    return probe * _FACTOR & _HASH_MASK
+
+
+def _has_bit(number_filter: bytes, probe: i64) -> bool:
+    size: i64 = len(number_filter)
+    place = probe * size >> _PLACE_SHIFT
+    return number_filter[place >> 3] >> (place & 7) & 1 == 1

@@ -11,7 +11,7 @@ from helpers.disks.segment_content import CHANNELS, Records, records_of, written
 
 from zmqim.errors import DamagedData
 from zmqim.segments.layout import HEADER, segment_name
-from zmqim.segments.number_filter import add_hash, empty_filter, filters_with
+from zmqim.segments.number_filter import add_hash, filters_with
 from zmqim.segments.numbers import number_hash
 from zmqim.segments.segment import BlockCache, Segment
 
@@ -58,7 +58,7 @@ def test_the_filter_knows_every_number_and_few_others() -> None:
         return sum(filters_with(filters, number_hash(name)) == [1, 0] for name in names)
 
     assert passed(records.values()) == info.count
-    assert passed([b"unknown %d" % number for number in range(10_000)]) < 2_000
+    assert passed([b"unknown %d" % number for number in range(10_000)]) < 100
 
 
 def test_a_hash_has_the_same_bits_as_in_stored_filters() -> None:
@@ -66,7 +66,7 @@ def test_a_hash_has_the_same_bits_as_in_stored_filters() -> None:
     hashes = (1, 0x7FFFFFFF, 0xDEADBEEF, 0xFFFFFFFF)
     places = (0, 30763, 30557281, 34909422, 39999999, 40030763)
     further_places = (48975802, 49442718, 69587092, 70557281, 79969236, 79999999)
-    stored, made = empty_filter(20_000_000), empty_filter(20_000_000)
+    stored, made = bytearray(10_000_000), bytearray(10_000_000)
     for place in places + further_places:
         stored[place // 8] |= 1 << place % 8
     for one in hashes:
