@@ -1,0 +1,1 @@
+"""Chooses the processes for a machine, and writes their topology."""

@@ -1,0 +1,56 @@
+"""How many processes of each kind one machine gets (docs/operate/sizing.md).
+
+A process uses one core. So each kind gets the share of the cores that it takes at full load.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from zmqim.limits import MB
+from zmqim.ring.guarantee import counted
+from zmqim.sizing.machine import Machine
+
+SIZED_CORES_MAX: Final = 20
+"""Maximum number of cores per machine that get a process of their own, because all processes
+exchange heartbeats. When reached: further cores serve the indexers and LevelDB's threads."""
+_SHARES_OF_ONE_REPLICA: Final = (0.4, 0.15, 0.4)
+_SHARES_OF_MORE_REPLICAS: Final = (0.3, 0.1, 0.55)
+_WORKER_BYTES: Final = 150 * MB
+_ROUTER_BYTES: Final = 100 * MB
+_STORAGE_BYTES: Final = 600 * MB
+"""Memory of a busy storage with its indexer."""
+
+
+class Shape(NamedTuple):
+    """The processes of one machine."""
+
+    workers: int = 1
+    routers: int = 1
+    storages: int = 1
+
+    @property
+    def memory_bytes(self) -> int:
+        """The memory of the busy processes, without connections and old messages."""
+        return (
+            self.workers * _WORKER_BYTES
+            + self.routers * _ROUTER_BYTES
+            + self.storages * _STORAGE_BYTES
+        )
+
+    def __str__(self) -> str:
+        return (
+            f"a gateway with {counted(self.workers, 'worker')}, {counted(self.routers, 'router')} "
+            f"and {counted(self.storages, 'storage')}"
+        )
+
+
+def shape_for(machine: Machine, replicas: int) -> Shape:
+    """Return the processes for a machine. They leave half of the memory to connections, filters
+    and the file cache, unless the machine is too small for that."""
+    shares = _SHARES_OF_ONE_REPLICA if replicas == 1 else _SHARES_OF_MORE_REPLICAS
+    for cores in range(min(machine.cores, SIZED_CORES_MAX), 3, -1):
+        shape = Shape(*[max(round(share * cores), 1) for share in shares])
+        if 2 * shape.memory_bytes <= machine.memory_bytes:
+            return shape
+    return Shape()

@@ -1,0 +1,135 @@
+"""Writes the commented topology of `zmqim init`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
+
+from zmqim.sizing.machine import Machine
+from zmqim.sizing.shape import Shape, shape_for
+
+_PARTITIONS_MIN: Final = 32
+
+_HEAD: Final = """\
+# `zmqim init` sized this topology for {place} with {machine}.
+# docs/reference/topology.md explains each key, and docs/operate/sizing.md the numbers.
+# To change a running cluster, edit this file and run `zmqim apply FILE`.
+
+# These three keys are fixed once the cluster has data.
+cluster = "chat"
+id = "{cluster_id}"
+partitions = {partitions}
+
+# Copies of each message. Three replicas on three hosts survive the loss of any host.
+replicas = {replicas}
+
+# The processes talk to each other on the ports from here on.
+bus_port = 5600
+
+[data]
+folder = "zmqim-data"      # relative to where `zmqim up` is started
+
+[search]                   # remove this line to save the disk space and time of the index
+
+# Without these two lines, zmqim keeps all messages.
+# [retention]
+# days = 365
+"""
+
+_LOCAL_GATEWAY: Final = """\
+# The gateway holds the clients. Its workers share its ports, and each worker uses one core.
+# Only this machine reaches these listeners. To let other machines in, write for example:
+#     {{ url = "wkproto://0.0.0.0:5100", advertise = "chat.example.com:5100" }},
+#     {{ url = "ws://0.0.0.0:5200", advertise = "ws://chat.example.com:5200" }},
+[[gateway]]
+name = "gateway-1"
+workers = {workers}
+listeners = [
+    "wkproto://127.0.0.1:5100",                     # SDKs over TCP
+    "ws://127.0.0.1:5200",                          # SDKs over WebSocket
+    {{ url = "http://127.0.0.1:5001", me = true }},   # backends, the console and the demo chat
+]
+"""
+
+_ABOUT_GATEWAYS: Final = """\
+# A gateway holds clients. Its workers share its ports, and each worker uses one core.
+# `advertise` is the address that clients get from /route. Only a host itself reaches its HTTP API.
+# For backends on other machines, replace 127.0.0.1. docs/operate/secure.md adds TLS."""
+
+_GATEWAY: Final = """\
+[[gateway]]
+name = "gateway-{number}"
+host = "host-{number}"
+workers = {workers}
+listeners = [
+    {{ url = "wkproto://{any_address}:5100", advertise = "{address}:5100" }},
+    {{ url = "ws://{any_address}:5200", advertise = "ws://{address}:5200" }},
+    {{ url = "http://127.0.0.1:5001", me = true }},
+]
+"""
+
+
+class Plan(NamedTuple):
+    """A new cluster of equal machines."""
+
+    machine: Machine
+    addresses: Sequence[str]
+    """The hosts. Empty for a cluster that only this machine reaches."""
+
+    @property
+    def replicas(self) -> int:
+        """Two replicas survive no loss, and neither do three on one disk."""
+        return 3 if len(self.addresses) >= 3 else 1
+
+    @property
+    def shape(self) -> Shape:
+        return shape_for(self.machine, self.replicas)
+
+    @property
+    def partitions(self) -> int:
+        """A power of two that lets each storage lead a partition."""
+        storages = self.shape.storages * max(len(self.addresses), 1)
+        return max(_PARTITIONS_MIN, 1 << (storages - 1).bit_length())
+
+
+def topology_text(plan: Plan, cluster_id: str) -> str:
+    """Return the topology file of a plan."""
+    head = _HEAD.format(
+        place="hosts" if len(plan.addresses) > 1 else "a machine",
+        machine=plan.machine,
+        cluster_id=cluster_id,
+        partitions=plan.partitions,
+        replicas=plan.replicas,
+    )
+    parts = [
+        head,
+        *_hosts_and_gateways(plan),
+        "# A router passes requests to the storages, and pushes to the gateways.",
+        *_processes(plan, "router", plan.shape.routers),
+        "# A storage keeps its share of the partitions in a folder of its own.",
+        *_processes(plan, "storage", plan.shape.storages),
+    ]
+    return "\n".join(parts)
+
+
+def _hosts_and_gateways(plan: Plan) -> Iterator[str]:
+    workers = plan.shape.workers
+    if not plan.addresses:
+        yield _LOCAL_GATEWAY.format(workers=workers)
+        return
+    yield "# The hosts reach each other's bus ports at these addresses."
+    for number, address in enumerate(plan.addresses, 1):
+        yield f'[[host]]\nname = "host-{number}"\naddress = "{address}"\n'
+    yield _ABOUT_GATEWAYS
+    for number, address in enumerate(plan.addresses, 1):
+        any_address, shown = ("[::]", f"[{address}]") if ":" in address else ("0.0.0.0", address)
+        yield _GATEWAY.format(
+            number=number, workers=workers, any_address=any_address, address=shown
+        )
+
+
+def _processes(plan: Plan, kind: str, count: int) -> Iterator[str]:
+    """Yield the tables of `count` processes for each host."""
+    for at in range(count * max(len(plan.addresses), 1)):
+        host = f'host = "host-{at // count + 1}"\n' if plan.addresses else ""
+        yield f'[[{kind}]]\nname = "{kind}-{at + 1}"\n{host}'
