@@ -28,6 +28,17 @@ HLC_COUNTER_BITS: Final = 16
 1970."""
 
 
+def worker_name(gateway: str, worker: int) -> NodeName:
+    """Return the name of a gateway's worker, such as ``gateway-1.2``. The names in a topology file
+    have no dot."""
+    return NodeName(f"{gateway}.{worker}")
+
+
+def gateway_of(name: str) -> NodeName:
+    """Return the name of a worker's gateway. Return the name of any other process as it is."""
+    return NodeName(name.partition(".")[0])
+
+
 def seconds_of(hlc: int) -> int:
     """Return the Unix seconds of an hlc."""
     return (hlc >> HLC_COUNTER_BITS) // 1000

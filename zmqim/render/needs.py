@@ -44,7 +44,7 @@ def needs_of(topology: Topology, host: str) -> HostNeeds:
         listener.port
         for gateway in topology.gateways
         for listener in gateway.listeners
-        if gateway in processes and not listener.connects
+        if host in ("", gateway.host) and not listener.connects
     ]
     return HostNeeds(
         files=files_for(topology.limits.sessions_max),

@@ -6,7 +6,7 @@ from it. docs/reference/topology.md describes each key, and topology/*.toml are 
 Two rules:
 
 - `_bus_ports` assigns all ports of the bus, in the order of the file. A process gets two: the first
-  for ROUTER, the next for PUB.
+  for ROUTER, the next for PUB. Each worker of a gateway is a process.
 - If an address of the bus is not loopback, the bus is encrypted, unless the topology has
   ``insecure_bus = true``.
 """
@@ -24,13 +24,14 @@ from zmqim import limits
 from zmqim.bus.messages import Role
 from zmqim.errors import TopologyError, WireError
 from zmqim.formats.toml_tables import Document, Table, did_you_mean
-from zmqim.ids import NodeName
+from zmqim.ids import NodeName, worker_name
 from zmqim.layout import TABLE, Layout, read_layout
 from zmqim.topology import webhook_settings
 from zmqim.topology.listeners import faults_of_url, is_webhook, read_datasource, read_listener
 from zmqim.topology.user_settings import read_jwt, read_me
 from zmqim.topology.values import (
     CHANNEL_TYPES,
+    WORKERS_MAX,
     ChatSettings,
     Gateway,
     Host,
@@ -297,10 +298,17 @@ class _ProcessReader:
         if self.name in _RESERVED:
             table.fault("name", f"{self.name!r} is already the name of one of zmqim's own files")
         self.host = self._host(hosts)
-        self.bus: tuple[str, int] | None = self._address() if "address" in table else None
+        count = table.integer("workers", 1, 1, WORKERS_MAX) if role is Role.GATEWAY else 1
+        workers = [worker_name(self.name, number) for number in range(1, count + 1)]
+        self.processes = workers if count > 1 else [NodeName(self.name)]
+        self.buses: dict[NodeName, tuple[str, int]] = {}
+        """The bus address of each process. `_bus_ports` adds those that the table does not name."""
+        if "address" in table and (address := self._address()):
+            for place, name in enumerate(self.processes):
+                self.buses[name] = address[0], address[1] + 2 * place
 
     def gateway(self, schemes: AbstractSet[str] | None) -> Gateway:
-        self.table.only(("name", "host", "address", "listeners", "route"))
+        self.table.only(("name", "host", "address", "listeners", "route", "workers"))
         listeners = []
         for index, item in enumerate(self.table.array("listeners")):
             listener = read_listener(self.table, index, item, schemes)
@@ -308,7 +316,23 @@ class _ProcessReader:
                 listeners.append(listener)
         if not self.table.array("listeners"):
             self.table.fault("", "listeners is missing: a gateway needs at least one")
-        return Gateway(*self._common(), tuple(listeners), _route(self.table.table("route")))
+        gateway = Gateway(*self._common(), tuple(listeners), _route(self.table.table("route")))
+        return self._with_workers(gateway) if len(self.processes) > 1 else gateway
+
+    def _with_workers(self, gateway: Gateway) -> Gateway:
+        for listener in gateway.listeners:
+            scheme = listener.plain_scheme if listener.has_tls else listener.scheme
+            if scheme not in SHIPPED_SCHEMES:
+                self.table.fault(
+                    "workers",
+                    f"workers cannot share the port of the plug-in for {listener.url}: move this "
+                    "listener to a gateway without workers",
+                )
+        workers = []
+        for number, name in enumerate(self.processes, 1):
+            host, port = self.buses[name]
+            workers.append(replace(gateway, name=name, bus_host=host, bus_port=port, worker=number))
+        return replace(gateway, workers=tuple(workers))
 
     def router(self) -> Process:
         self.table.only(("name", "host", "address"))
@@ -321,8 +345,7 @@ class _ProcessReader:
         return Storage(*self._common(), zone, weight, "zone" in self.table)
 
     def _common(self) -> tuple[NodeName, Role, str, str, int]:
-        assert self.bus is not None, "_bus_ports sets it"
-        return (NodeName(self.name), self.role, self.host.name, *self.bus)
+        return (NodeName(self.name), self.role, self.host.name, *self.buses[self.processes[0]])
 
     def _host(self, hosts: tuple[Host, ...]) -> Host:
         if "host" not in self.table:
@@ -344,9 +367,10 @@ class _ProcessReader:
             self.table.fault("address", f"{text!r} is not an address: tcp://HOST:PORT")
             return None
         port = int(found.group(2))
-        if not 1 <= port < 65_535:
+        last = 65_536 - 2 * len(self.processes)
+        if not 1 <= port <= last:
             self.table.fault(
-                "address", f"port {port} is not between 1 and 65534 (PUB takes the next one)"
+                "address", f"port {port} is not between 1 and {last} (PUB takes the next one)"
             )
         return found.group(1), port
 
@@ -361,8 +385,9 @@ def _process_readers(
         if not readers[role]:
             root.fault("", f"there is no [[{key}]]: a cluster needs at least one")
     everyone = [reader for role in Role for reader in readers[role]]
-    if len(everyone) > limits.PROCESSES_MAX:
-        root.fault("", f"{len(everyone)} processes are more than {limits.PROCESSES_MAX}")
+    count = sum(len(reader.processes) for reader in everyone)
+    if count > limits.PROCESSES_MAX:
+        root.fault("", f"{count} processes are more than {limits.PROCESSES_MAX}")
     _bus_ports(root, everyone, {} if layout is None else dict(layout.addresses))
     return readers
 
@@ -373,15 +398,16 @@ def _bus_ports(
     port = root.integer("bus_port", BUS_PORT_DEFAULT, 1, 65_534)
     used = {_parted(address)[1] for address in addresses.values()}
     for reader in sorted(readers, key=lambda r: r.table.document.line_of(r.table.path)):
-        known = addresses.get(NodeName(reader.name))
-        if reader.bus is None and known is not None:
-            reader.bus = _parted(known)
-        if reader.bus is None:
+        for name in reader.processes:
+            if name in addresses:
+                reader.buses.setdefault(name, _parted(addresses[name]))
+            if name in reader.buses:
+                continue
             while used.intersection((port - 1, port, port + 1)):
                 port += 1
             if port > 65_534:
                 reader.table.fault("", f"no bus port is left above bus_port (wanted {port})")
-            reader.bus = (reader.host.address, port)
+            reader.buses[name] = (reader.host.address, port)
             port += 2
 
 
@@ -423,9 +449,9 @@ def _check_ports(
 
     for role in Role:
         for reader in readers[role]:
-            assert reader.bus is not None
-            take(reader, reader.bus[1], f"the bus of {reader.name}", "address", "")
-            take(reader, reader.bus[1] + 1, f"PUB of {reader.name}", "address", "")
+            for name, (_, bus_port) in reader.buses.items():
+                take(reader, bus_port, f"the bus of {name}", "address", "")
+                take(reader, bus_port + 1, f"PUB of {name}", "address", "")
     for reader, gateway in zip(readers[Role.GATEWAY], topology.gateways, strict=True):
         for index, listener in enumerate(gateway.listeners):
             if listener.connects:

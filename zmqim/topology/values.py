@@ -15,7 +15,7 @@ from zmqim import limits
 from zmqim.bus.messages import Role
 from zmqim.errors import UsageError
 from zmqim.formats.toml_tables import did_you_mean
-from zmqim.ids import ClusterId, NodeName
+from zmqim.ids import ClusterId, NodeName, gateway_of
 from zmqim.layout import FIRST_VERSION, Layout
 from zmqim.topology import http_settings, webhook_settings
 from zmqim.topology.user_settings import JwtSettings, MeSettings
@@ -25,6 +25,8 @@ _ANY_IPV4: Final = re.compile(r"(0x)?0+(\.(0x)?0+){0,3}", re.IGNORECASE)
 
 TLS_SCHEMES: Final = {"wkproto+tls": "wkproto", "wss": "ws", "https": "http"}
 """URL schemes with TLS, and the scheme of the same plug-in without TLS."""
+WORKERS_MAX: Final = 99
+"""Maximum number of workers per gateway. When reached: the topology is refused."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -141,10 +143,17 @@ class RouteAddresses:
 
 @dataclass(frozen=True, slots=True)
 class Gateway(Process):
-    """A process that holds client connections."""
+    """A gateway, which holds client connections, or one of its workers.
+
+    A gateway without workers is one process. Otherwise only its workers are processes. They have
+    the same listeners, and the bus knows each worker as a gateway of its own.
+    """
 
     listeners: tuple[Listener, ...]
     route: RouteAddresses = RouteAddresses()
+    workers: tuple[Gateway, ...] = ()
+    worker: int = 0
+    """The number of a worker, from 1. A gateway has 0."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -263,7 +272,8 @@ class Topology:
 
     def processes(self, host: str = "") -> tuple[Process, ...]:
         """Return all processes in the order in which they start, or only those of `host`."""
-        everyone = (*self.storages, *self.routers, *self.gateways)
+        gateways = [one for gateway in self.gateways for one in gateway.workers or (gateway,)]
+        everyone = (*self.storages, *self.routers, *gateways)
         return tuple(process for process in everyone if not host or process.host == host)
 
     def process(self, name: str) -> Process:
@@ -274,10 +284,14 @@ class Topology:
         names = [process.name for process in self.processes()]
         raise UsageError(f"The topology has no process {name!r}{did_you_mean(name, names)}.")
 
+    def workers_of(self, name: str) -> list[NodeName]:
+        """Return the names of the workers of the gateway `name`. Most gateways have none."""
+        return [worker.name for one in self.gateways if one.name == name for worker in one.workers]
+
     def gateway_number(self, name: NodeName) -> int:
         """Return a gateway's place among the gateways, from 1. Clients and the HTTP API call it the
-        node id."""
-        return [gateway.name for gateway in self.gateways].index(name) + 1
+        node id. A worker has the number of its gateway."""
+        return [gateway.name for gateway in self.gateways].index(gateway_of(name)) + 1
 
     @property
     def is_local(self) -> bool:

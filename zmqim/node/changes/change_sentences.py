@@ -189,6 +189,8 @@ def _process_changes(before: Topology, after: Topology) -> Iterator[str]:
         known = old.get(gateway.name)
         if not isinstance(known, Gateway):
             continue
+        if len(gateway.workers) != len(known.workers):
+            yield _workers_sentence(known, gateway)
         if gateway.route != known.route:
             yield f"/route gives other addresses for {gateway.name}"
         urls = [listener.url for listener in known.listeners]
@@ -204,6 +206,16 @@ def _process_changes(before: Topology, after: Topology) -> Iterator[str]:
         how = "" if len(restarted) == 1 else ", one after the other"
         verb = "restarts" if len(restarted) == 1 else "restart"
         yield f"{', '.join(restarted)} {verb} with the changed settings{how}"
+
+
+def _workers_sentence(before: Gateway, after: Gateway) -> str:
+    old, new = len(before.workers) or 1, len(after.workers) or 1
+    sentence = f"the number of workers of {after.name} changes from {old} to {new}"
+    if min(old, new) == 1:
+        return f"{sentence}: its ports close for a few seconds, and its clients connect again"
+    if new < old:
+        return f"{sentence}: the clients of the removed workers connect again"
+    return sentence
 
 
 def _lost_webhooks(before: Topology, after: Topology) -> Iterator[str]:

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Sequence
 
 from zmqim.bus.messages import Role
 from zmqim.errors import PortInUse
+from zmqim.ids import gateway_of
 from zmqim.system.listening import listening_sockets
 from zmqim.system.resolver import is_host_name
 from zmqim.topology import Gateway, Process
@@ -34,7 +35,7 @@ def check_ports(
             owner = owners.get(number)
             if owner is None:
                 why = _why_not(host, number)
-            elif owner != process.name and owner in staying:
+            elif gateway_of(owner) != gateway_of(process.name) and owner in staying:
                 why = f"{owner} has the port now, so free it with a change before this one"
             else:
                 why = _why_not(host, 0)  # The port will be free, but the address may be wrong.
@@ -68,7 +69,7 @@ def _addresses(process: Process) -> list[tuple[str, str, int]]:
     if process.role is not Role.GATEWAY:
         found.append(("bus", process.bus_host, process.bus_port))
     found.append(("bus PUB", process.bus_host, process.bus_port + 1))
-    if isinstance(process, Gateway):
+    if isinstance(process, Gateway) and process.worker <= 1:  # All workers have the same ports.
         found += [
             (listener.scheme, listener.host, listener.port)
             for listener in process.listeners
