@@ -26,7 +26,7 @@ up bench chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTH
 NEEDED := .compiled/.installed
 endif
 
-.PHONY: help setup compiled wheel test-compiled up format lint test test-all sim processes check coverage bench compare side-by-side soak chaos pins clean
+.PHONY: help setup compiled wheel test-compiled up format lint test test-all sim processes check coverage bench compare side-by-side growth soak chaos pins clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
@@ -123,6 +123,9 @@ compare: .compiled/.installed  ## Measure beside WuKongIM: COMPARE="--wukongim P
 
 side-by-side: .compiled/.installed  ## Measure this build beside another one: SIDE=FOLDER.
 	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.side_by_side $(SIDE)
+
+growth: .compiled/.installed  ## Measure whether costs grow with the past: GROWTH=--help.
+	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.growth $(GROWTH)
 
 soak: $(ALL) $(NEEDED)  ## Test for hours, as root. tools/soak.sh has the schedule.
 	tools/soak.sh
