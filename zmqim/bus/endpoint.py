@@ -554,6 +554,10 @@ class Endpoint:
         `level`, return those that do not know layouts (`zmqim apply`)."""
         return self._membership.below(level)
 
+    def unheard(self) -> list[NodeName]:
+        """Return the processes of the topology whose feature level is unknown."""
+        return self._membership.unheard()
+
     def note_cluster_level(self, level: int) -> None:
         """Take over the feature level that the meta group has set, and tell the other processes."""
         self._membership.cluster_level = max(self._membership.cluster_level, level)

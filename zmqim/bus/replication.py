@@ -274,12 +274,14 @@ class BirthStatus(Body, frozen=True):
 
     `born` is the digest of the birth record. Without a record, `born` is empty or
     `zmqim.meta.birth.SET_ASIDE`. `complete`: all storages are known to have the record. `asks`: the
-    receiver should answer with its own status.
+    receiver should answer with its own status. `log_version` is the version of the log with which
+    the sender can begin a new cluster.
     """
 
     born: bytes
     complete: bool
     asks: bool
+    log_version: int = 0
 
 
 class BirthOffer(Body, frozen=True):

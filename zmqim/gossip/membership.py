@@ -443,6 +443,11 @@ class Membership:
         distant = [name for name, (_, known) in self._distant.items() if known < level]
         return sorted(heard + distant)
 
+    def unheard(self) -> list[NodeName]:
+        """Return the expected processes whose feature level no heartbeat has told."""
+        heard = {life.member.name for life in self._present_lives() if life.heard_counter >= 0}
+        return [name for name in self._expected if name not in heard and name not in self._distant]
+
     def builds(self) -> dict[str, str]:
         """Return the build of each process, by name. An early build does not tell its own: then the
         text is empty."""

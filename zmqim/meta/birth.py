@@ -75,12 +75,13 @@ Effect = Send | WriteBirth | CompleteBirth
 class _Peer:
     """A linked storage and its status on this link. `told` is None until a status arrives."""
 
-    __slots__ = ("complete", "node_uuid", "told")
+    __slots__ = ("complete", "log_version", "node_uuid", "told")
 
     def __init__(self, node_uuid: bytes) -> None:
         self.node_uuid = node_uuid
         self.told: bytes | None = None
         self.complete = False
+        self.log_version = 0
 
 
 class BirthCore:
@@ -96,11 +97,14 @@ class BirthCore:
         record: BirthRecord | None,
         *,
         was_set_aside: bool = False,
+        log_version: int = 0,
     ) -> None:
         """Begin with the `record` of the folder, if there is one.
 
         `was_set_aside` is True if this storage must not help to found a cluster (`SET_ASIDE`).
+        `log_version` is the version of the log with which it can begin a new cluster.
         """
+        self._log_version = log_version
         self._empty = SET_ASIDE if was_set_aside else b""
         self.record = record
         self.refused = 0
@@ -147,7 +151,8 @@ class BirthCore:
             return
         self._changed = True
         match message:
-            case BirthStatus(born=told, complete=complete, asks=asks):
+            case BirthStatus(born=told, complete=complete, asks=asks, log_version=log_version):
+                peer.log_version = log_version
                 self._told(peer, told, complete)
                 self._look_for_former(source, told)
                 if asks:
@@ -275,7 +280,8 @@ class BirthCore:
             return
         uuids: dict[str, bytes] = {name: peer.node_uuid for name, peer in self._peers.items()}
         uuids[self._name] = self._node_uuid
-        record = born(self._cluster_id, self._ring, self._storages, uuids)
+        log_version = min([self._log_version, *(peer.log_version for peer in self._peers.values())])
+        record = born(self._cluster_id, self._ring, self._storages, uuids, log_version)
         self._write(record.with_complete(not self._others))
 
     def _write(self, record: BirthRecord) -> None:
@@ -292,7 +298,7 @@ class BirthCore:
     def _tell(self, name: NodeName, *, asks: bool) -> None:
         record = self.record
         status = (
-            BirthStatus(self._empty, False, asks)
+            BirthStatus(self._empty, False, asks, self._log_version)
             if record is None
             else BirthStatus(record.digest, record.complete, asks)
         )

@@ -41,6 +41,8 @@ class BirthRecord(msgspec.Struct, array_like=True, frozen=True):
 
     After a recovery, `former` has the digests of the earlier births and the node uuids of their
     disks, which must never come back.
+
+    `log_version` is a version of the log that all storages knew at the birth, or 0.
     """
 
     cluster_id: bytes
@@ -51,6 +53,7 @@ class BirthRecord(msgspec.Struct, array_like=True, frozen=True):
     genesis: tuple[Genesis, ...]
     complete: bool = False
     former: tuple[bytes, ...] = ()
+    log_version: int = 0
 
     def encode(self) -> bytes:
         return _encode(self)
@@ -99,6 +102,7 @@ def born(
     ring: RingDocument,
     storages: Iterable[StorageLike],
     node_uuids: Mapping[str, bytes],
+    log_version: int = 0,
 ) -> BirthRecord:
     """Return the birth record of a cluster whose storages have these uuids."""
     uuids = {name: node_uuids[name] for name in sorted(node_uuids)}
@@ -114,7 +118,15 @@ def born(
             replica += 1
             places.append(Place(replica, name, uuids[name]))
         genesis.append(Genesis(_group_uuid(seed, number), GroupConfig(tuple(places))))
-    return BirthRecord(cluster_id, uuids, ring.version, ring.hash, ring.partitions, tuple(genesis))
+    return BirthRecord(
+        cluster_id,
+        uuids,
+        ring.version,
+        ring.hash,
+        ring.partitions,
+        tuple(genesis),
+        log_version=log_version,
+    )
 
 
 def meta_voters(

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from zmqim.bus.frames.batches import appends_of, results_of
 from zmqim.bus.replication import (
+    LOG_VERSION,
     Append,
     AppendResult,
     AppendResults,
@@ -69,6 +70,8 @@ class MultiRaft:
         """Groups that the process must look at in its next turn."""
         self.may_vote = True
         """True if this life may vote and start elections. Replicas of the meta group always may."""
+        self.log_version_max = LOG_VERSION
+        """Highest version of the log that the operator lets this storage begin to use."""
         self.has_room = True
         """True if this disk has room for proposals. Otherwise other storages should lead."""
         self.meta_group = -1
@@ -127,6 +130,7 @@ class MultiRaft:
         # This may be a new life, which leads nothing. If it still leads, a heartbeat says so soon.
         self._replace_leader(now, peer)
         peer.node_uuid = node_uuid
+        peer.log_version = 0  # A new life may run an earlier version.
         peer.is_linked = True
         peer.changed_at = now
         peer.told.forget()
@@ -301,6 +305,8 @@ class MultiRaft:
 
     def know_log(self, partition: int, version: int) -> bool:
         """Return True if the storages of all replicas of the group know this version of the log."""
+        if version > self.log_version_max:
+            return False
         core = self.cores[partition]
         others = [place.name for place in core.places.values() if place.replica != core.replica]
         by_name = self.peers.by_name

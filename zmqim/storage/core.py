@@ -73,6 +73,7 @@ from zmqim.storage.partition.replicas import HeldReplicas
 from zmqim.storage.partition.row_buffer import RowBuffer
 from zmqim.storage.requests.items import frames_of
 from zmqim.storage.requests.proposals import Proposals
+from zmqim.storage.requests.rule_gate import RuleGate
 from zmqim.storage.segments.mender import SegmentMender, Verdict
 from zmqim.storage.segments.old_entries import OldEntries
 from zmqim.storage.segments.sealer import Sealer
@@ -196,8 +197,9 @@ class StorageCore:
         self.old_entries = OldEntries(self.partitions, journal)
         self.mender = SegmentMender(self.partitions, self.multi_raft)
         self.comparison = ReplicaComparison(self.held_replicas, self.multi_raft)
+        gate = RuleGate(self.multi_raft, now, record.log_version)
         self.proposals = Proposals(
-            ring.partitions, self.partitions, self.multi_raft, journal, sizes.friends_only
+            ring.partitions, self.partitions, self.multi_raft, journal, gate, sizes.friends_only
         )
         self.dispatcher = Dispatcher(journal, ring.placement)
         self._inbox: list[tuple[NodeName, Replicated]] = []
@@ -440,6 +442,10 @@ class StorageCore:
 
     def _propose(self, turn: _Turn) -> None:
         now, wall_ms, effects = turn.now, turn.wall_ms, turn.effects
+        if not self.proposals.is_disk_full:
+            gate = self.proposals.rule_gate
+            for replica in gate.raise_due(now, turn.stamp, self.partitions.values()):
+                self._touched[replica.partition] = replica
         self._admit_all(now, turn.stamp)
         if turn.looks_at_all and not self.proposals.is_disk_full:
             for replica in self.dispatcher.record_acknowledgements(now, turn.stamp):

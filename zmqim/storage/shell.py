@@ -20,6 +20,7 @@ from typing import Final, assert_never
 from zmqim.bus.effects import Send
 from zmqim.bus.endpoint import Endpoint, feed, perform_send
 from zmqim.bus.messages import Load
+from zmqim.bus.replication import LOG_VERSION
 from zmqim.bus.sockets import Sockets
 from zmqim.errors import DamagedData
 from zmqim.ids import Milliseconds
@@ -33,6 +34,7 @@ from zmqim.storage.clocks import now_ms, wall_ms
 from zmqim.storage.cluster.birth import StorageBirth, begin
 from zmqim.storage.cluster.description import adopt_published, notes, progress, propose
 from zmqim.storage.cluster.status import clock_problems, room_problems, stamp_problems
+from zmqim.storage.cluster.way_back import WayBack
 from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import (
     FinishSegment,
@@ -102,6 +104,7 @@ def _run(context: ProcessContext) -> None:
         record,
         # A cluster with a layout was born long ago, so this storage joins and never founds one.
         was_set_aside=holds_quarantine(folder) or topology.layout is not None,
+        log_version=LOG_VERSION,
     )
     # Open existing data before any message is sent, so that damaged data joins no cluster.
     opened = None if birth.phase is Phase.WAITING else _open(context, ring, birth)
@@ -203,6 +206,7 @@ class _Shell:
         self._loop_lag_ms = 0
         self._mismatches = 0
         self._event_log = EventLog()
+        self._way_back = WayBack(core, context.data, context.folder)
         self._answer_backups()
         endpoint.answers["apply"] = self._propose
         endpoint.answers["status"] = lambda _: self._status()
@@ -270,7 +274,9 @@ class _Shell:
         if self._is_idle:
             return
         feed(core, now, events)
-        for effect in core.turn(now, wall):
+        effects = core.turn(now, wall)
+        self._way_back.close_if_passed()
+        for effect in effects:
             match effect:
                 case Send():
                     perform_send(endpoint, core, now, effect)
@@ -331,6 +337,7 @@ class _Shell:
             return
         self._next_second = now + DURABLE_MARK_MS
         stores.keep_witness()
+        self._way_back.look()
         logger = self._context.logger
         for line in self._event_log.look(core):
             tell = logger.warning if line.is_warning else logger.info
@@ -481,7 +488,7 @@ class _Shell:
         if self._core.registry.sentence:
             problems.append(self._core.registry.sentence)
         problems += self._auditor.problems()
-        remarks = self._auditor.notes() + notes(self._core)
+        remarks = self._auditor.notes() + notes(self._core) + self._way_back.notes()
         search: dict[str, object] = {}
         if self._search is not None:
             problems += self._search.problems()

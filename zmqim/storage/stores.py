@@ -20,6 +20,7 @@ from zmqim.store.folder.names import JOURNAL_NAME, MARK_NAME, RESERVE_NAME, ROWS
 from zmqim.store.interface import End, Journal, JournalBatch, Rows, RowStore
 from zmqim.store.journal import open_journal
 from zmqim.store.leveldb.background_thread import lower_priority
+from zmqim.store.leveldb.database import mark_later_log
 from zmqim.store.mark import DurableMark
 from zmqim.store.rows import open_rows
 from zmqim.store.segments import SegmentFiles
@@ -160,6 +161,8 @@ def create_stores(
         stores.journal.write(first_batch(record, node_uuid))
     finally:
         stores.close()
+    if record.log_version:
+        mark_later_log(folder / ROWS_NAME)
     write_birth(folder, record)
 
 

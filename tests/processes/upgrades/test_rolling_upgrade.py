@@ -74,6 +74,8 @@ def test_processes_change_to_this_version_and_back_while_people_chat(
         (old,) = versions(cluster)
         api = Api(http[0], cluster.api_key)
         messages = {path: read_message(api) for path in NEW_CALLS}
+        keep = cluster.data / "keep-0.2"
+        keep.touch()
         installed.install(ROOT)
         assert "gateway-2 serves again (7 of 7)" in restart(cluster, "--all")
         (new,) = versions(cluster)
@@ -88,6 +90,7 @@ def test_processes_change_to_this_version_and_back_while_people_chat(
             restart(cluster, name)
         assert versions(cluster) == {old}
 
+        keep.unlink()
         installed.install(ROOT)
         for step in ["gateway-1"], ["storage-1", "storage-2"]:
             for name in step:
@@ -102,3 +105,7 @@ def test_processes_change_to_this_version_and_back_while_people_chat(
         assert not refused_calls(api, {path: read_message(api) for path in NEW_CALLS})
     people.check()
     assert [one for name in names for one in cluster.log(name) if one["level"] == "error"] == []
+    installed.install(before)
+    refused = zmqim("restart", "storage-1", "--data", str(cluster.data), timeout=250)
+    assert refused.returncode != 0
+    assert "was made by another version of zmqim" in cluster.output()

@@ -18,6 +18,7 @@ from typing import Final
 
 import msgspec
 
+from zmqim.bus.replication import LOG_VERSION
 from zmqim.chat.features.changes.model import EPOCH
 from zmqim.chat.features.changes.rows import body_of_number
 from zmqim.chat.features.conversations.rows import Conversations
@@ -101,7 +102,8 @@ class NewStorages:
         ring = ring_of(topology)
         self._uuids: dict[str, bytes] = {one.name: os.urandom(16) for one in topology.storages}
         record = msgspec.structs.replace(
-            born(topology.cluster_id, ring, topology.storages, self._uuids), former=former
+            born(topology.cluster_id, ring, topology.storages, self._uuids, LOG_VERSION),
+            former=former,
         )
         self._handled = 0
         """Number of rows that were handled since the last `flush`."""

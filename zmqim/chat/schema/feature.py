@@ -56,6 +56,9 @@ class OperationKind(Generic[_OperationT]):
     log_version: int
     """A leader logs the operation only when all replicas know this version of the log
     (`zmqim.bus.replication.LOG_VERSION`)."""
+    has_fallback: bool = False
+    """True if a gateway can serve its call with earlier operations too. Such an operation never
+    raises the log version: until the version has risen, the leader refuses it as unknown."""
 
     def __post_init__(self) -> None:
         for field in self.route.value or ():

@@ -14,6 +14,7 @@ from zmqim.bus.effects import Peer, Send, View
 from zmqim.bus.endpoint import BusCore, BusEvent, Endpoint, feed, perform_send
 from zmqim.bus.messages import Answers, Message, NoticeBatches, Propose, Role, Submit
 from zmqim.bus.peers.link_events import Received
+from zmqim.bus.replication import LOG_VERSION
 from zmqim.errors import NotAdmitted
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.effects import (
@@ -345,7 +346,7 @@ def give_birth(cluster: Cluster, storages: Sequence[StorageNode]) -> None:
     """Give every storage its first replicas."""
     uuids: dict[str, bytes] = {storage.name: storage.uuid for storage in storages}
     topology = cluster.topology
-    record = born(topology.cluster_id, cluster.ring, topology.storages, uuids)
+    record = born(topology.cluster_id, cluster.ring, topology.storages, uuids, LOG_VERSION)
     cluster.record.append(record.with_complete(True))
     for storage in storages:
         storage.disk.journal.write(first_batch(record, storage.uuid))

@@ -18,6 +18,7 @@ from zmqim.meta.record import BirthRecord
 from zmqim.process import ProcessContext
 from zmqim.storage.audit.record import JOURNAL, ROWS, SEGMENTS, SMALL_FILES, Place
 from zmqim.storage.partition.partition import Partition
+from zmqim.storage.requests.rule_gate import has_later_log
 from zmqim.storage.stores import Stores
 from zmqim.store.folder.files import disk_errors
 from zmqim.store.folder.identity import mend_identity
@@ -105,8 +106,9 @@ class AuditedFiles:
 
     def _check_markers(self, place: Place, folder: Path) -> Iterator[int | DamagedRange]:
         has_segments = place.kind == ROWS and (self._folder / SEGMENTS_NAME).exists()
+        is_later = place.kind == ROWS and has_later_log(self._partitions.values())
         if folder.exists():
-            fault = mend_markers(folder, has_segments=has_segments)
+            fault = mend_markers(folder, has_segments=has_segments, has_later_log=is_later)
             if fault is not None:
                 yield _renewed(fault)
 

@@ -22,6 +22,7 @@ def adopt_published(core: StorageCore, endpoint: Endpoint, now: Milliseconds) ->
     newer description of the cluster."""
     endpoint.note_cluster_level(core.registry.feature_level)
     core.proposals.rule_gate.outdated = endpoint.outdated
+    core.proposals.rule_gate.unheard = endpoint.unheard
     published = core.registry.published
     if published is None or published.layout.version <= endpoint.topology.version:
         return

@@ -86,6 +86,7 @@ class Proposals:
         partitions: Mapping[int, Partition],
         multi_raft: MultiRaft,
         journal: JournalReader,
+        rule_gate: RuleGate,
         friends_only: bool,
     ) -> None:
         self.outcomes: dict[NodeName, list[Outcome]] = {}
@@ -98,7 +99,7 @@ class Proposals:
         """Confirmed reads that the shell passes to the indexer, if the storage `has_index`."""
         self.damages: list[SegmentDamaged] = []
         self.repeats = Repeats()
-        self.rule_gate = RuleGate(multi_raft)
+        self.rule_gate = rule_gate
         self.counters = {"refused": 0, "reads": 0, "repeats": 0}
         self.busy_channels = BusyChannels()
         self.durations = Durations()
@@ -316,7 +317,7 @@ class Proposals:
             look_ahead = LOOK_AHEAD_OF.get(type(operation))
             if look_ahead is not None and len(replica.raft.config.voters) == 1:
                 look_ahead(replica.state, operation)
-            if not replica.may_log(type(operation), self._multi_raft):
+            if not self.rule_gate.admits(replica, operation):
                 self._refuse_write(replica, source, item, OutcomeCode.UNAVAILABLE)
                 return
             deletes = OPERATIONS[type(operation)].content is Content.DELETES

@@ -177,6 +177,10 @@ class SnapshotSender:
             return
         if now < self._unfit_until.get(group.partition, 0):
             return
+        known = self._multi_raft.peers.by_name[name].log_version
+        if isinstance(group, Partition) and known < group.state.version.number:
+            # The storage would take the rows, and apply the next entries with its earlier rules.
+            return
         raft = group.raft
         is_needed = lead.lacks_log(replica) and not lead.progress[replica].is_damaged
         if not raft.has_rows or not (raft.serving or is_needed):

@@ -181,6 +181,7 @@ def read_birth(folder: Path) -> BirthRecord | None:
             ),
             complete=fields["complete"],
             former=tuple(bytes.fromhex(one) for one in fields.get("former", ())),
+            log_version=fields.get("log_version", 0),
         )
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         raise damaged(path, f"cannot be read: {error}") from error
@@ -214,6 +215,7 @@ def _write_birth(path: Path, record: BirthRecord) -> None:
         ],
         "complete": record.complete,
         "former": [one.hex() for one in record.former],
+        "log_version": record.log_version,
     }
     _write_sealed(path, lambda inode: fields)
 

@@ -58,6 +58,9 @@ CLEAN_CONTENT: Final = b"leveldb 3\n"
 CLEAN_WITH_SEGMENTS: Final = b"leveldb 4\n"
 """Content of the file CLEAN in the folder of the rows, once the storage has segments. Versions that
 know no segments must not open these rows, because messages would be missing."""
+CLEAN_WITH_LATER_LOG: Final = b"leveldb 5\n"
+"""Content of the file CLEAN in the folder of the rows, once a partition has log version 3. Version
+0.2 must not open these rows, because it would apply the next entries with its own rules."""
 _LAYOUT: Final = re.compile(rb"leveldb \d+\n")
 FRAME_HEADER: Final = b"\x01\x00"
 """First bytes of each frame: version 1, no flags."""
@@ -119,10 +122,24 @@ def mark_segments(path: Path) -> None:
         write_file(marker, CLEAN_WITH_SEGMENTS)
 
 
-def mend_markers(path: Path, *, has_segments: bool) -> DamagedData | None:
+def mark_later_log(path: Path) -> None:
+    """Record in the folder of the rows, durably, that a partition has log version 3."""
+    if not _is_marked_later(path):
+        write_file(path / CLEAN_NAME, CLEAN_WITH_LATER_LOG)
+
+
+def _is_marked_later(path: Path) -> bool:
+    marker = path / CLEAN_NAME
+    return marker.exists() and marker.read_bytes() == CLEAN_WITH_LATER_LOG
+
+
+def mend_markers(path: Path, *, has_segments: bool, has_later_log: bool) -> DamagedData | None:
     """Compare CURRENT and CLEAN in an open folder with their right content. Write a wrong file
-    again, and return its damage. `has_segments` says that some messages are in segments."""
+    again, and return its damage. `has_segments` says that some messages are in segments, and
+    `has_later_log` that a partition has log version 3."""
     wanted = {CLEAN_NAME: CLEAN_WITH_SEGMENTS if has_segments else CLEAN_CONTENT}
+    if has_later_log or _is_marked_later(path):
+        wanted[CLEAN_NAME] = CLEAN_WITH_LATER_LOG
     manifests = list(path.glob("MANIFEST-*"))
     if len(manifests) == 1:
         wanted["CURRENT"] = manifests[0].name.encode() + b"\n"
@@ -437,7 +454,7 @@ def _compact(database: Any) -> None:
 
 def _check_layout(path: Path) -> None:
     content = (path / CLEAN_NAME).read_bytes()
-    if content in (CLEAN_CONTENT, CLEAN_WITH_SEGMENTS):
+    if content in (CLEAN_CONTENT, CLEAN_WITH_SEGMENTS, CLEAN_WITH_LATER_LOG):
         return
     wanted = CLEAN_CONTENT.decode().strip()
     if not _LAYOUT.fullmatch(content):

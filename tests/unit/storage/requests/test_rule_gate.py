@@ -2,15 +2,19 @@
 
 import pytest
 from helpers.cores.chat_partition import Partition
-from helpers.cores.storage_trio import ONE, Trio
+from helpers.cores.storage_trio import NAMES, ONE, THREE, Trio
 from helpers.cores.storage_world import private, result_of
+from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
+from zmqim.bus.replication import NodeHeartbeatEcho
 from zmqim.chat.codes import Reason
 from zmqim.chat.later_rules import guarded
 from zmqim.chat.operations import AddMembers, SendMessage, decode_operation
 from zmqim.chat.results import Done, Rejected, Sent
 from zmqim.errors import WireError
+from zmqim.storage.core import StorageCore
+from zmqim.storage.requests.rule_gate import LOOK_MS, UNHEARD_MS
 from zmqim.storage.sizes import Sizes
 
 STRANGERS = private("eve", "bob", "1")
@@ -72,3 +76,68 @@ def test_an_unknown_type_is_served_but_stays_refused_in_an_old_log():
     message = SendMessage(251, "c", "ann", "1", b"", backend=True)
     assert isinstance(started().write(message), Sent)
     assert Partition().apply(message) == Rejected(Reason.CHANNEL_TYPE_NOT_SUPPORTED)
+
+
+def born_new(me, ring, rows, journal, loaded, birth, *others, **named):
+    birth.record = replace(birth.record, log_version=3)
+    return StorageCore(me, ring, rows, journal, loaded, birth, *others, **named)
+
+
+def versions(trio):
+    trio.run(5 * LOOK_MS)
+    return [trio.group(name).state.version.number for name in NAMES]
+
+
+def test_a_new_cluster_has_the_later_version_although_a_replica_was_never_heard():
+    trio = Trio(is_led=False, core=born_new)
+    trio.crash(THREE)
+    trio.until(lambda: trio.leader() is not None)
+    assert versions(trio) == [3, 3, 0]
+
+
+def test_an_upgraded_cluster_waits_for_its_last_process_and_for_the_operator():
+    trio, old = started(), ["gateway-1"]
+    core = trio[ONE].core
+    core.proposals.rule_gate.outdated = lambda level: old
+    core.proposals.rule_gate.unheard = list
+    assert versions(trio) == [0, 0, 0]
+    old.clear()
+    core.multi_raft.log_version_max = 2
+    assert outcome_of(trio, STRANGERS).code == OutcomeCode.UNAVAILABLE
+    assert versions(trio) == [0, 0, 0]
+    core.multi_raft.log_version_max = 3
+    assert versions(trio) == [3, 3, 3]
+
+
+def test_a_process_that_is_never_heard_delays_the_version_only_for_a_while():
+    trio = started()
+    gate = trio[ONE].core.proposals.rule_gate
+    gate.outdated, gate.unheard = lambda level: [], lambda: ["gateway-1"]
+    assert versions(trio) == [0, 0, 0]
+    trio.run(UNHEARD_MS)
+    assert versions(trio) == [3, 3, 3]
+
+
+class WithOldThird(Trio):
+    is_old = True
+
+    def _put(self, name, to, message, effect):
+        if self.is_old and name == THREE and isinstance(message, NodeHeartbeatEcho):
+            message = replace(message, log_version=2)
+        super()._put(name, to, message, effect)
+
+
+def test_an_old_storage_gets_no_snapshot_of_the_later_version():
+    trio = WithOldThird(is_led=False, core=born_new)
+    trio.crash(THREE)
+    trio.until(lambda: trio.leads(ONE))
+    trio.add("g", "ann")
+    trio.run(5_000)
+    leader = trio.group(ONE)
+    leader.cut_log(trio[ONE].journal, leader.raft.applied, 0)
+    trio.boot(THREE)
+    trio.run(5_000)
+    assert versions(trio) == [3, 3, 0]
+    trio.is_old = False
+    trio.until(trio.applied_alike)
+    assert trio[THREE].core.counters["snapshots_installed"] == 1
