@@ -62,7 +62,7 @@ damaged backup by its name. `remove` waits for each `create`, `verify` and `rest
 they wait for `remove`, for an hour at most. `remove` also removes the unfinished files of a
 `create`, `follow` or `remove` that was killed.
 
-`adopt` allows a cluster with one storage to run on a plain copy of its data folder. Make the copy
+`adopt` allows a cluster of one host to run on a plain copy of its data folder. Make the copy
 while the cluster is stopped, and never start the original again.
 """
 
@@ -100,6 +100,7 @@ from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.first_start import print_first_start
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_FAILED, EXIT_OK, DamagedData, UsageError
+from zmqim.formats.words import listed
 from zmqim.limits import CLOCK_JUMP_MS
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder
@@ -442,8 +443,8 @@ def _remove(arguments: Mapping[str, Any]) -> int:
 
 
 def _adopt(arguments: Mapping[str, Any]) -> int:
-    name = adopt(DataFolder(arguments["--data"]), is_forced=arguments["--force"])
-    print(f"{name} can start on this copy now. Never start the original again.")
+    names = adopt(DataFolder(arguments["--data"]), is_forced=arguments["--force"])
+    print(f"{listed(names)} can start on this copy now. Never start the original again.")
     return EXIT_OK
 
 

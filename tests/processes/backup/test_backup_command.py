@@ -273,7 +273,7 @@ def test_a_backup_fails_if_a_reader_without_the_lock_takes_a_page(
 def test_a_copy_of_a_stopped_cluster_goes_on_after_it_was_adopted(
     new_cluster: ClusterMaker,
 ) -> None:
-    old, new = new_cluster(), new_cluster()
+    old, new = new_cluster(topology_text(storages=2)), new_cluster()
     Api(old.up().http, old.api_key).sent("ann", "bob", "before the move")
     done = zmqim("backup", "adopt", "--data", str(old.data))
     assert (done.returncode, "runs on" in done.stderr) == (4, True)
@@ -284,6 +284,9 @@ def test_a_copy_of_a_stopped_cluster_goes_on_after_it_was_adopted(
     new.topology.write_text(old.topology.read_text())
     refused = zmqim("up", str(new.topology), "--data", str(new.data))
     assert "`zmqim backup adopt` takes the copy" in refused.stdout + refused.stderr
+    aside = (new.data / "storage-2").rename(new.data.parent / "aside")
+    assert "storages elsewhere" in zmqim("backup", "adopt", "--data", str(new.data)).stderr
+    aside.rename(new.data / "storage-2")
     done = zmqim("backup", "adopt", "--data", str(new.data))
     assert done.returncode == 0, done.stderr
     api = Api(new.up().http, new.api_key)

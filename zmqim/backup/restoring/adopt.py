@@ -1,18 +1,19 @@
-"""Lets a cluster with one storage go on with a copy of its data folder, on another machine.
+"""Lets a cluster of one host go on with a copy of its data folder, on another machine.
 
 A storage refuses to start on a copy, because the original may have acknowledged later messages.
-With only one storage, the operator can know that the original was stopped before the copy was made.
+With only one host, the operator can know that the original was stopped before the copy was made.
 """
 
 from __future__ import annotations
 
 import socket
+from collections.abc import Iterable
 from typing import Final
 
 from zmqim.backup.owner import give_storages
 from zmqim.errors import AlreadyRunning, UsageError
 from zmqim.node.folders import DataFolder
-from zmqim.store.folder.identity import adopt_copy, read_birth
+from zmqim.store.folder.identity import adopt_copy, disk_of, read_birth
 from zmqim.store.folder.names import NODE_NAME
 from zmqim.topology import Topology, load
 
@@ -31,8 +32,8 @@ def answering(topology: Topology) -> str:
     return ""
 
 
-def adopt(data: DataFolder, *, is_forced: bool = False) -> str:
-    """Take the copied data folder as the original. Return the name of its storage.
+def adopt(data: DataFolder, *, is_forced: bool = False) -> list[str]:
+    """Take the copied data folder as the original. Return the names of its storages.
 
     Raise `AlreadyRunning` if a cluster runs on this folder, and `UsageError` if the folder cannot
     be adopted. `is_forced` skips the checks that the original is stopped.
@@ -49,17 +50,27 @@ def adopt(data: DataFolder, *, is_forced: bool = False) -> str:
             hint="Name the copy of a whole data folder with --data.",
         )
     record = read_birth(folders[0])
-    if record is None or len(record.node_uuids) != 1:
+    names = [folder.name for folder in folders]
+    if record is None or not _storages_of(data, record.node_uuids) <= set(names):
         raise UsageError(
-            f"The cluster on {str(data.path)!r} has several storages, or was never complete.",
-            hint="Use `zmqim backup create` and `restore`. Only a cluster with one storage can go"
-            " on with a copy.",
+            f"The cluster on {str(data.path)!r} has storages elsewhere, or was never complete.",
+            hint="Use `zmqim backup create` and `restore`. Only a cluster with all storages in"
+            " one folder can go on with a copy.",
         )
     if not is_forced:
         _check_original(data)
-    adopt_copy(folders[0])
-    give_storages(data, [folders[0].name])
-    return folders[0].name
+    copies = [folder for folder in folders if (disk := disk_of(folder)) and disk[1]]
+    for folder in copies or folders:  # Without a copy, `adopt_copy` raises the error.
+        adopt_copy(folder)
+    give_storages(data, names)
+    return names
+
+
+def _storages_of(data: DataFolder, at_birth: Iterable[str]) -> set[str]:
+    """Return the names of all storages of the cluster."""
+    if not data.topology.exists():
+        return set(at_birth)
+    return {storage.name for storage in load(data.topology, key_needed=False).storages}
 
 
 def _check_original(data: DataFolder) -> None:
