@@ -4,7 +4,6 @@ import json
 import resource
 import subprocess
 import sys
-from base64 import b64decode
 from contextlib import ExitStack, closing
 from random import Random
 
@@ -210,7 +209,7 @@ def test_a_wrong_time_changes_only_its_own_message(imported):
 
 def test_records_that_do_not_fit_are_in_the_file(imported):
     node = NodeFolder()
-    node.message("a@b@c", 1, 1, payload="kept")
+    node.message("a@b@c", 1, 1)
     node.token(b"\xff", "secret")
     node.members("never-named", 2, "ada")
     node.message("team", 2, 1, sender=b"\xff")
@@ -218,10 +217,10 @@ def test_records_that_do_not_fit_are_in_the_file(imported):
     state, notes = imported(node)
     assert payloads(state) == ["text 1", None]
     message, user, device = notes["bad_name"]
-    assert (message["channel_id"], b64decode(message["payload"])) == ("a@b@c", b"kept")
+    assert (message["channel_id"], message["sequence"]) == ("a@b@c", 1)
     assert user["uid"] == device["uid"] == notes["text"][0]["from_uid"] == "\udcff"
     assert notes["no_channel"] == [{"uid": "ada"}]
-    assert len(b64decode(notes["too_large"][0]["payload"])) == 3_000_000
+    assert {"payload", "token"}.isdisjoint({*notes["too_large"][0], *message, *device})
 
 
 def test_the_newest_replica_counts_and_the_others_are_noted(imported):

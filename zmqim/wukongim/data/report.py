@@ -13,6 +13,10 @@ from zmqim.errors import UsageError
 
 EXAMPLES_MAX: Final = 3
 """Maximum number of examples in memory per finding. When reached: the rest is only in the file."""
+_PRIVATE_FIELDS: Final = frozenset(
+    ("token", "payload", "snapshot_payload", "topic", "error", "value")
+)
+"""The fields that notes leave out, because no erasure reaches their file. `value` is a raw row."""
 _PROGRESS_RECORDS: Final = 10_000
 
 
@@ -107,7 +111,7 @@ def _plain(value: object) -> object:
     if isinstance(value, list):
         value = {name: field for part in value for name, field in part._asdict().items()}
     if isinstance(value, dict):
-        return {name: _plain(field) for name, field in value.items()}
+        return {name: _plain(field) for name, field in value.items() if name not in _PRIVATE_FIELDS}
     if isinstance(value, tuple):
         return _plain([value])
     return b64encode(value).decode() if isinstance(value, bytes) else value
