@@ -22,6 +22,7 @@ gateway with the webhook. The cluster need not run.
 
 `replay` posts each event with a new signature, and splits a batch that the application does not
 accept as a whole. A dead letter keeps only the refused items. Without such items it is dropped.
+Deleted messages lose their content first. If this host serves no HTTP API, `replay` warns instead.
 
 `forget` removes the position that the cluster keeps for a webhook. Use it after you removed the
 webhook from the topology, and the gateways of all hosts have restarted. A gateway that still runs
@@ -38,16 +39,20 @@ import json
 import sys
 from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
+from functools import partial
 from typing import Any, NamedTuple
 
 from rich.table import Table
 
 from zmqim.commands.output.tables import print_table
-from zmqim.commands.parts.access import access_of
-from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError
+from zmqim.commands.parts.access import Access, access_of
+from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError, ZmqimError
 from zmqim.gateway.webhooks.calls.posters import AnyPoster
 from zmqim.gateway.webhooks.calls.replay import post_letter, poster_of
 from zmqim.gateway.webhooks.letters import DeadLetters, Letter, all_letters
+from zmqim.gateway.webhooks.recipients import Unanswered
+from zmqim.gateway.webhooks.redaction import History
+from zmqim.limits import MESSAGES_BY_MAX
 from zmqim.node.folders import DataFolder
 from zmqim.topology import load
 
@@ -186,13 +191,14 @@ async def _replay(
         )
     topology = load(data.topology, key_needed=False)
     posters: dict[tuple[str, str], AnyPoster] = {}
+    find_deleted = partial(_deleted_in, _access_or_warning(data) if chosen else None)
     done, left = [], []
     try:
         for one, letter in _still_there(chosen):
             place = (one.gateway, letter.webhook)
             if place not in posters:
                 posters[place] = poster_of(topology, *place)
-            why = await post_letter(posters[place].post, one.letters, one.name)
+            why = await post_letter(posters[place].post, one.letters, one.name, find_deleted)
             if not why:
                 done.append(one.title)
             else:
@@ -201,3 +207,35 @@ async def _replay(
         for poster in posters.values():
             await poster.close()
     return done, left
+
+
+def _access_or_warning(data: DataFolder) -> Access | None:
+    try:
+        return access_of({"--data": str(data.path), "--api": None, "--key": None})
+    except ZmqimError as error:
+        print(
+            f"Warning: {error.what} So recently deleted messages are posted with their content.",
+            file=sys.stderr,
+        )
+        return None
+
+
+async def _deleted_in(access: Access | None, history: History, sequences: set[int]) -> set[int]:
+    """Ask the HTTP API which of these messages are deleted. No call looks up commands, so only the
+    gateway checks them."""
+    if access is None or history.has_commands:
+        return set()
+    channel = {"channel_type": history.channel_type, "channel_id": history.channel_id}
+    deleted: set[int] = set()
+    left = sorted(sequences)
+    while asked := left[:MESSAGES_BY_MAX]:
+        try:
+            page = await access.ask("/messages", {**channel, "message_seqs": asked})
+        except ZmqimError:
+            raise Unanswered from None
+        messages = page["messages"]
+        deleted |= {one["message_seq"] for one in messages if one.get("is_deleted")}
+        reached = messages[-1]["message_seq"] if messages else asked[0]
+        last = reached if page["more"] else asked[-1]
+        left = [one for one in left if one > last]
+    return deleted

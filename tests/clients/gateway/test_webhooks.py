@@ -218,9 +218,11 @@ def test_what_is_refused_becomes_a_dead_letter_that_can_be_shown_replayed_and_dr
     left = _webhooks(cluster, "replay", "--all", "--json", code=8)
     assert [one["why"] for one in json.loads(left.stdout)["left"]] == ["HTTP status 500"] * 2
     application.status = 200
+    deleted = {"channel_id": "ada@bob", "channel_type": 1, "message_seqs": [1]}
+    assert api.call("POST", "/message/delete", deleted)[0] == 200
     done = _webhooks(cluster, "replay", first["letter"], "--json")
     assert json.loads(done.stdout) == {"done": [first["letter"]], "left": []}
-    assert application.texts() == ["the next goes on", "nobody wants it"]
+    assert application.texts() == ["the next goes on", "{}"]
     assert _webhooks(cluster, "drop", second["letter"]).stdout == "dropped: 1\n"
     assert _webhooks(cluster, "list").stdout == "No dead letters on this host.\n"
     assert "no dead letter" in _webhooks(cluster, "show", second["letter"], code=2).stderr

@@ -6,6 +6,7 @@ import asyncio
 import base64
 import json
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Any, cast
 
 import structlog
@@ -19,6 +20,7 @@ from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.gateway.webhooks.calls.http_post import Taken, Verdict, judge
 from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.follower import Place, WebhookFollower
+from zmqim.gateway.webhooks.redaction import History, deleted_in
 from zmqim.ids import NodeName
 from zmqim.limits import WEBHOOK_BOOK_MS
 from zmqim.storage.sizes import Sizes
@@ -26,6 +28,10 @@ from zmqim.topology.webhook_settings import EVENTS, WebhookSettings
 
 OTHER_PARTITION = b"[]"
 ME, OTHER = NodeName("gateway-1"), NodeName("gateway-2")
+
+
+async def none_deleted(history: History, sequences: set[int]) -> set[int]:
+    return set()
 
 
 class Gateway:
@@ -55,7 +61,10 @@ class Gateway:
         self.now = 10 * WEBHOOK_BOOK_MS
         settings = WebhookSettings("im", "s", "", events, 1, False)
         logger = structlog.wrap_logger(structlog.ReturnLogger())
-        self.delivery = Delivery("im", "", self.post, cast(Any, None), self, logger, self.pause)
+        self.find_deleted = partial(deleted_in, cast(GatewayPort, self))
+        self.delivery = Delivery(
+            "im", "", self.post, cast(Any, None), self, logger, self.find_deleted, self.pause
+        )
         self.delivery.bury = self.bury  # type: ignore[method-assign]
         self.follower = WebhookFollower(
             cast(GatewayPort, self), settings, [ME, OTHER], self.delivery, partitions

@@ -15,12 +15,15 @@ import asyncio
 import time
 from collections import Counter
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from typing import TYPE_CHECKING, Protocol
 
 from zmqim.errors import DiskError
 from zmqim.gateway.webhooks.batch import Batch, EncodedBatch, Item
 from zmqim.gateway.webhooks.calls.http_post import Taken, Verdict
 from zmqim.gateway.webhooks.letters import DeadLetters, letter_of
+from zmqim.gateway.webhooks.recipients import Unanswered
+from zmqim.gateway.webhooks.redaction import UNCHECKED, FindDeleted, redacted
 from zmqim.limits import WEBHOOK_RETRY_MS_MAX, WEBHOOK_RETRY_MS_MIN
 from zmqim.topology.webhook_settings import MESSAGE_OFFLINE
 
@@ -33,6 +36,9 @@ becomes a dead letter. A try without a connection does not count."""
 WEBHOOK_STATUS_TRIES_MAX = 5
 """Maximum number of tries per POST with user.onlinestatus events. When reached: the events are
 dropped and counted."""
+WEBHOOK_FRESH_MS_MAX = 1_000
+"""Maximum time between the read of a message and its POST. When reached: the gateway first asks
+whether the message is deleted."""
 DEAD_LETTERS_LOOK_MS = 5_000
 """Interval at which a gateway counts the dead letters for `zmqim status`."""
 
@@ -93,6 +99,7 @@ class Delivery:
         letters: DeadLetters,
         port: Reporter,
         logger: FilteringBoundLogger,
+        find_deleted: FindDeleted,
         sleep: Pause = asyncio.sleep,
     ) -> None:
         self._webhook = webhook
@@ -101,7 +108,9 @@ class Delivery:
         self._letters = letters
         self._port = port
         self._logger = logger
+        self._find_deleted = find_deleted
         self._sleep = sleep
+        self._failed_at = 0.0
         self._is_well = True
         self._taken: Counter[str] = Counter()
 
@@ -112,6 +121,7 @@ class Delivery:
         tries_max: int = WEBHOOK_TRIES_MAX,
         *,
         aside: Callable[[str, bytes], Awaitable[None]] | None = None,
+        read_at: float = 0.0,
     ) -> None:
         """Post an event, with retries. The items that the gateway gives up become one dead letter.
 
@@ -120,11 +130,19 @@ class Delivery:
 
         `aside` takes over a refused msg.offline. It also takes over an item that seems to be at
         fault: the application refuses it twice, and accepts another event of this type in between.
+
+        `read_at` is the monotonic time at which the caller read the messages. Such a caller gets
+        `Unanswered` if their partition no longer answers, and must read them again.
         """
         batch, tries = EncodedBatch(event, body), _Tries(tries_max)
         while batch.waiting:
             part, taken = batch.body_of(batch.part), self._taken[event]
-            verdict = await self.attempt(event, part)
+            try:
+                verdict = await self.attempt(event, await self._current(part, read_at))
+            except Unanswered:
+                if read_at:
+                    raise
+                verdict = Verdict(Taken.LATER, UNCHECKED)
             if aside is not None and verdict.taken is Taken.REFUSED:
                 if event == MESSAGE_OFFLINE:
                     await aside(event, batch.body_of(batch.waiting))
@@ -140,7 +158,16 @@ class Delivery:
                 stays_whole = event == MESSAGE_OFFLINE and part == body
                 await self._act_on(verdict, batch, tries, stays_whole=stays_whole)
         if batch.failed:
-            await self.bury(event, batch.body_of(batch.failed), batch.why)
+            failed = batch.body_of(batch.failed)
+            with suppress(Unanswered):  # The gateway checks its dead letters regularly.
+                failed = await self._current(failed, read_at)
+            await self.bury(event, failed, batch.why)
+
+    async def _current(self, body: bytes, read_at: float) -> bytes:
+        """Return a body without deleted content. While all POSTs succeed quickly, read nothing."""
+        if read_at > max(self._failed_at, time.monotonic() - WEBHOOK_FRESH_MS_MAX / 1000):
+            return body
+        return await redacted(self._find_deleted, body)
 
     async def offer(
         self, event: str, batch: Batch[Item], make_body: Callable[[list[Item]], Awaitable[bytes]]
@@ -189,6 +216,7 @@ class Delivery:
                 self._port.report(self._source, "")
                 self._logger.info("the application accepts events again", webhook=self._webhook)
             return verdict
+        self._failed_at = time.monotonic()
         self._port.count("webhook_posts_failed")
         if verdict.taken is not Taken.NEVER:
             sentence = (

@@ -19,6 +19,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from functools import partial
+from time import monotonic
 from typing import Final
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
@@ -199,7 +200,8 @@ class WebhookFollower:
         return result is not None
 
     async def _tell(self, place: Place, page: FollowedPage) -> None:
-        name, events, deliver = self._settings.name, self._settings.events, self._delivery.deliver
+        name, events = self._settings.name, self._settings.events
+        deliver = partial(self._delivery.deliver, read_at=monotonic())
         rows: list[MessageRow] = page.messages
         offline = await offline_of(self._port, rows) if MESSAGE_OFFLINE in events else None
         if page.lost_upto:

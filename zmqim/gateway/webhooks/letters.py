@@ -3,9 +3,9 @@ them.
 
     <data>/<gateway>/dead-letters/<webhook>/<milliseconds>-<number>.json
 
-The gateway only adds letters; `zmqim webhooks` shows, replays and drops them, also while the
-gateway runs. Letters contain messages, so only the system user of the gateway can open their
-folder.
+The gateway adds letters, and removes deleted content from them. `zmqim webhooks` shows, replays and
+drops them, also while the gateway runs. Letters contain messages, so only the system user of the
+gateway can open their folder.
 """
 
 from __future__ import annotations

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping
+from functools import partial
 
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.webhooks.calls.http_post import Poster
@@ -11,6 +12,7 @@ from zmqim.gateway.webhooks.calls.posters import AnyPoster, new_poster
 from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.follower import WebhookFollower
 from zmqim.gateway.webhooks.letters import letters_of
+from zmqim.gateway.webhooks.redaction import deleted_in, keep_redacted
 from zmqim.gateway.webhooks.secret import SecretWatch
 from zmqim.gateway.webhooks.statuses import Statuses
 from zmqim.gateway.webhooks.transients import Transients
@@ -46,7 +48,11 @@ class WebhookListener:
         poster = self._poster = new_poster(self._url, settings)
         letters = letters_of(context.folder, settings.name)
         name, address = settings.name, poster.address
-        delivery = Delivery(name, address, poster.post, letters, self._port, context.logger)
+        find_deleted = partial(deleted_in, self._port)
+        delivery = Delivery(
+            name, address, poster.post, letters, self._port, context.logger, find_deleted
+        )
+        self._tasks.append(asyncio.create_task(keep_redacted(find_deleted, letters)))
         self._tasks.append(asyncio.create_task(delivery.watch_letters()))
         if isinstance(poster, Poster):
             secret = SecretWatch(settings, poster, self._port, context.logger)

@@ -108,7 +108,7 @@ async def replay_dead_letter(data: LetterRequest, port: GivenPort) -> LetterAnsw
         return msgspec.convert(answer, LetterAnswer)
     try:
         letters = await asyncio.to_thread(_folder_of, port, data)
-        why = await replay(port.context.topology, port.name, letters, data.name)
+        why = await replay(port, letters, data.name)
         return LetterAnswer(0, why) if why else LetterAnswer(1)
     except ZmqimError as error:
         raise Problem(400, "bad_request", error.what, hint=error.hint) from error

@@ -5,6 +5,7 @@ import json
 
 import pytest
 import structlog
+from helpers.cores.webhook_gateway import none_deleted
 
 from zmqim.gateway.webhooks.batch import FAILED_UIDS_MAX, Batch
 from zmqim.gateway.webhooks.calls.http_post import Taken, Verdict, judge
@@ -42,7 +43,9 @@ class Receiver:
         self.accepted, self.sizes, self.waited = [], [], 0
         self.letters = DeadLetters(folder)
         logger = structlog.wrap_logger(structlog.ReturnLogger())
-        self.delivery = Delivery("im", "", self.post, self.letters, self, logger, self.sleep)
+        self.delivery = Delivery(
+            "im", "", self.post, self.letters, self, logger, none_deleted, self.sleep
+        )
 
     async def post(self, event, body):
         items = items_in(event, body)
@@ -65,7 +68,9 @@ class Receiver:
         return [items_in(one.event, one.content) for one in letters]
 
     def replay(self):
-        return asyncio.run(post_letter(self.post, self.letters, self.letters.names()[0]))
+        return asyncio.run(
+            post_letter(self.post, self.letters, self.letters.names()[0], none_deleted)
+        )
 
 
 @each_event
@@ -98,7 +103,7 @@ def test_an_interrupted_replay_keeps_the_rest(tmp_path):
     receiver = Receiver(tmp_path, judge(413))
     receiver.letters.keep(letter_of("im", NOTIFY, "old", 1, body_of(NOTIFY, ITEMS)))
     with pytest.raises(asyncio.CancelledError):
-        asyncio.run(post_letter(post, receiver.letters, receiver.letters.names()[0]))
+        asyncio.run(post_letter(post, receiver.letters, receiver.letters.names()[0], none_deleted))
     assert (receiver.accepted, receiver.dead()) == ([1], [[0, *ITEMS[2:]]])
 
 

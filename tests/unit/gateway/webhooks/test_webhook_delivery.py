@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 import structlog
+from helpers.cores.webhook_gateway import none_deleted
 from helpers.repository import ROOT
 
 from zmqim.bus.messages import OnlineSession
@@ -61,7 +62,9 @@ class Told:
             processors=[self._log],
             wrapper_class=structlog.make_filtering_bound_logger(0),
         )
-        self.delivery = Delivery("im", "host:1", self.post, letters, self, logger, self.sleep)
+        self.delivery = Delivery(
+            "im", "host:1", self.post, letters, self, logger, none_deleted, self.sleep
+        )
 
     def _log(self, _logger: object, _level: str, event: structlog.typing.EventDict) -> str:
         self.logged.append(str(event))

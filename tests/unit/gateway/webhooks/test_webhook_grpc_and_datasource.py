@@ -9,6 +9,7 @@ from unittest.mock import Mock
 import pytest
 import uvloop
 from grpclib import GRPCError, Status
+from helpers.cores.webhook_gateway import none_deleted
 from helpers.machine.certificates import Authority
 from helpers.real.wukongim_application import ERROR, SUCCESS, WukongimApplication
 
@@ -119,13 +120,14 @@ def test_a_refused_item_is_split_off_and_its_dead_letter_is_replayed_over_grpc(t
                 letters,
                 Mock(),
                 Mock(),
+                none_deleted,
                 lambda _: asyncio.sleep(0),
             )
             await delivery.deliver("msg.notify", b"[1,2,3,4]")
             assert [one for _, body in application.calls for one in body] == [1, 2, 4]
             application.answer = lambda body: SUCCESS
             (name,) = letters.names()
-            assert await post_letter(poster.post, letters, name) == ""
+            assert await post_letter(poster.post, letters, name, none_deleted) == ""
             assert application.calls[-1] == ("msg.notify", [3])
             await poster.close()
 

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 
 from zmqim.errors import UsageError
+from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.webhooks.batch import EncodedBatch
 from zmqim.gateway.webhooks.calls.posters import AnyPoster, new_poster
 from zmqim.gateway.webhooks.delivery import Post
 from zmqim.gateway.webhooks.letters import TAKEN_BY_ANOTHER, DeadLetters, letter_of
+from zmqim.gateway.webhooks.recipients import Unanswered
+from zmqim.gateway.webhooks.redaction import UNCHECKED, FindDeleted, deleted_in, redacted
 from zmqim.limits import WEBHOOK_TIMEOUT_MS_MAX
 from zmqim.topology.values import Topology
 from zmqim.topology.webhook_settings import settings_of
@@ -28,19 +32,21 @@ def poster_of(topology: Topology, gateway: str, webhook: str) -> AnyPoster:
     )
 
 
-async def replay(topology: Topology, gateway: str, letters: DeadLetters, name: str) -> str:
+async def replay(port: GatewayPort, letters: DeadLetters, name: str) -> str:
     """Call `post_letter` for a caller who waits no longer than the longest timeout of a webhook."""
-    poster = poster_of(topology, gateway, letters.folder.name)
+    poster = poster_of(port.context.topology, port.name, letters.folder.name)
     try:
         async with asyncio.timeout(WEBHOOK_TIMEOUT_MS_MAX / 1_000):
-            return await post_letter(poster.post, letters, name)
+            return await post_letter(poster.post, letters, name, partial(deleted_in, port))
     except TimeoutError:
         return "the application needs more time: use `zmqim webhooks replay`"
     finally:
         await poster.close()
 
 
-async def post_letter(post: Post, letters: DeadLetters, name: str) -> str:
+async def post_letter(
+    post: Post, letters: DeadLetters, name: str, find_deleted: FindDeleted
+) -> str:
     """Post a dead letter, in parts if needed. The letter keeps only the items that the application
     did not accept. Return why the letter stays, or an empty string if it is dropped."""
     lock = await asyncio.to_thread(letters.lock, name)
@@ -48,7 +54,8 @@ async def post_letter(post: Post, letters: DeadLetters, name: str) -> str:
         return TAKEN_BY_ANOTHER
     try:
         letter = await asyncio.to_thread(letters.read, name)
-        batch = EncodedBatch(letter.event, letter.content, tries_each_uid=True)
+        content = await redacted(find_deleted, letter.content)
+        batch = EncodedBatch(letter.event, content, tries_each_uid=True)
         try:
             while batch.waiting:
                 batch.settle(await post(letter.event, batch.body_of(batch.part)))
@@ -61,5 +68,7 @@ async def post_letter(post: Post, letters: DeadLetters, name: str) -> str:
                 rest = letter_of(letter.webhook, letter.event, why, letter.at, body)
                 await asyncio.to_thread(letters.replace, name, rest)
         return batch.why
+    except Unanswered:
+        return UNCHECKED
     finally:
         lock.release()
