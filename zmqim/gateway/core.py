@@ -329,10 +329,14 @@ class GatewayCore:
         key: bytes,
         body: bytes,
         deadline_ms: int,
-    ) -> None:
-        """Send a request to the partition of `key`. One `Answered` with the same `token`
-        follows."""
-        self._questions.ask(now, token, kind, key, body, deadline_ms)
+    ) -> int:
+        """Send a request to the partition of `key`, and return the request's number. One `Answered`
+        with the same `token` follows."""
+        return self._questions.ask(now, token, kind, key, body, deadline_ms)
+
+    def abandon(self, now: Milliseconds, request: int) -> None:
+        """Stop the retries of a request whose caller has left. Its answer is UNKNOWN."""
+        self._requests.abandon(now, request)
 
     def online(self, now: Milliseconds, token: int, uids: Sequence[str]) -> None:
         """Find the online sessions of `uids`. One `OnlineFound` with the same `token` follows."""

@@ -25,6 +25,7 @@ from zmqim.bus.endpoint import Endpoint, feed, perform_send
 from zmqim.bus.messages import ItemKind, Load, OnlineSession, OutcomeCode
 from zmqim.bus.sockets import Sockets
 from zmqim.chat.results import Sent, decode_result
+from zmqim.chat.tickets import needs_ticket
 from zmqim.errors import DeadlinePassed, WireError, ZmqimError
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.effects import (
@@ -539,11 +540,17 @@ class Shell:
 
     def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Awaitable[Answer]:
         token, future = self._token()
-        self._core.ask(_now(), token, kind, key, body, deadline_ms)
+        request = self._core.ask(_now(), token, kind, key, body, deadline_ms)
         self._want_turn()
         if kind == ItemKind.TRANSIENT and self._transient_watchers:
             future.add_done_callback(partial(self._transient_answered, body))
+        elif kind == ItemKind.WRITE and needs_ticket(body):
+            future.add_done_callback(partial(self._change_ended, request))
         return future
+
+    def _change_ended(self, request: int, future: asyncio.Future[Answer]) -> None:
+        if future.cancelled():
+            self._core.abandon(_now(), request)
 
     def _transient_answered(self, body: bytes, future: asyncio.Future[Answer]) -> None:
         if future.cancelled() or future.result().code != OutcomeCode.DONE:

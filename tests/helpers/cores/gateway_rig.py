@@ -26,9 +26,10 @@ from zmqim.bus.messages import (
 )
 from zmqim.chat.channels import SYSTEM_UIDS
 from zmqim.chat.encoding import encode
-from zmqim.chat.operations import SendMessage, decode_operation
+from zmqim.chat.operations import Operation, SendMessage, decode_operation
 from zmqim.chat.queries import MembersQuery, Probe, decode_query
 from zmqim.chat.results import Done, MembersPage, Sent, UserRow
+from zmqim.chat.tickets import split_ticket
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.effects import CloseClient, Effect, ToClient
 from zmqim.gateway.plugin import CloseReason
@@ -250,6 +251,11 @@ def messages(effects: list[Effect], to: str = "router-1") -> list[Message]:
     ]
 
 
+def operation_in(item: Item) -> Operation:
+    """Return the operation of a write, without its ticket."""
+    return decode_operation(split_ticket(item.body)[1])
+
+
 def submitted(effects: list[Effect]) -> list[SendMessage]:
     """Return the messages in the `Submit`s among `effects`."""
     return [
@@ -257,7 +263,7 @@ def submitted(effects: list[Effect]) -> list[SendMessage]:
         for effect in effects
         if isinstance(effect, Send) and isinstance(effect.message, Submit)
         for item in effect.message.items
-        if item.kind != 1 and isinstance(operation := decode_operation(item.body), SendMessage)
+        if item.kind != 1 and isinstance(operation := operation_in(item), SendMessage)
     ]
 
 

@@ -59,6 +59,10 @@ class OperationKind(Generic[_OperationT]):
     has_fallback: bool = False
     """True if a gateway can serve its call with earlier operations too. Such an operation never
     raises the log version: until the version has risen, the leader refuses it as unknown."""
+    may_be_late: bool = False
+    """True if a late copy undoes nothing, as with a message. For each other operation of a gateway,
+    the leader refuses a copy that follows a later change with the same route key
+    (`zmqim.chat.tickets`). `Route.ANY` counts as all route keys of the partition."""
 
     def __post_init__(self) -> None:
         for field in self.route.value or ():

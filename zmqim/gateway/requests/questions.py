@@ -75,9 +75,9 @@ class Questions:
 
     def ask(
         self, now: int, token: int, kind: int, key: bytes, body: bytes, deadline_ms: int
-    ) -> None:
-        """Send a listener's request to a partition."""
-        self._requests.ask(now, kind, key, body, deadline_ms, self._answered, token)
+    ) -> int:
+        """Send a listener's request to a partition, and return the request's number."""
+        return self._requests.ask(now, kind, key, body, deadline_ms, self._answered, token)
 
     def _answered(self, now: int, token: int, code: int, result: bytes) -> None:
         self._effects.append(Answered(token, code, result))

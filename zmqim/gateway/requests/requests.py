@@ -1,8 +1,11 @@
 """Send requests to partitions through routers, and retry them until they are answered.
 
 `Requests` has all requests except SENDs, which `zmqim.gateway.inbound.sender` retries in the same
-way. A retry has the same bytes. It comes after a refusal that may pass, after some time without an
-answer, or as soon as a router has found another leader.
+way. A retry has the same operation. It comes after a refusal that may pass, after some time without
+an answer, or as soon as a router has found another leader.
+
+A change travels with a ticket (`zmqim.chat.tickets`). If the leader refuses the ticket, the gateway
+retries at once with the leader's new ticket. Nothing renews the ticket of a request that has ended.
 """
 
 from __future__ import annotations
@@ -13,6 +16,14 @@ from typing import Any, Final
 from zmqim import limits
 from zmqim.bus.messages import Item, ItemKind, OutcomeCode
 from zmqim.chat.results import UserRow, decode_result
+from zmqim.chat.tickets import (
+    NO_TICKET,
+    TICKETS_UNKNOWN,
+    Ticket,
+    needs_ticket,
+    split_ticket,
+    with_ticket,
+)
 from zmqim.errors import WireError
 from zmqim.gateway.requests.routers import ITEM_OVERHEAD_BYTES, Routers
 from zmqim.gateway.wheel import Wheel
@@ -26,6 +37,11 @@ UNKNOWN: Final = int(OutcomeCode.UNKNOWN)
 BAD_REQUEST: Final = int(OutcomeCode.BAD_REQUEST)
 UNAVAILABLE: Final = int(OutcomeCode.UNAVAILABLE)
 
+QUICK_RENEWALS_MAX: Final = 8
+"""Maximum number of times that a gateway retries a change at once with a new ticket. When reached:
+each further retry waits for the next tick of the gateway's timers."""
+
+_WRITE: Final = int(ItemKind.WRITE)
 _DEFINITE: Final = (DONE, DISK_FULL, BAD_REQUEST)
 _LEADERLESS: Final = (int(OutcomeCode.NOT_LEADER), UNAVAILABLE, UNKNOWN)
 
@@ -63,10 +79,12 @@ class PendingRequest:
         "partition",
         "pause",
         "proposed",
+        "renewals",
         "retries_busy",
         "retry_at",
         "router",
         "since",
+        "ticket",
         "timeout_ms",
         "tries",
     )
@@ -94,6 +112,8 @@ class PendingRequest:
         self.tries = 0
         self.proposed = False
         """True if a leader may have accepted the request."""
+        self.ticket: Ticket | None = None
+        self.renewals = 0
 
 
 class Requests:
@@ -104,6 +124,8 @@ class Requests:
         self._wheel = wheel
         self._numbers = numbers
         self._pending: dict[int, PendingRequest] = {}
+        self._tickets: dict[int, Ticket] = {}
+        """By partition: the latest ticket, with which the next change begins."""
         self.served_since = 0
         """The latest time at which a request began that a leader has answered."""
         self.reads = Durations()
@@ -122,21 +144,32 @@ class Requests:
         answer: OnAnswer,
         argument: object,
         retries_busy: bool = False,
-    ) -> None:
-        """Send a request to the partition of `key`, and call `answer` exactly once.
+    ) -> int:
+        """Send a request to the partition of `key`, and call `answer` exactly once. Return the
+        number for `abandon`.
 
         With `retries_busy` the request is retried when a storage answers BUSY. This is for requests
         of the gateway itself, which no caller would repeat.
         """
         if len(self._pending) >= limits.GATEWAY_REQUESTS_MAX:
             answer(now, argument, BUSY, b"")
-            return
+            return 0
         item = Item(self._numbers.take(), key, kind, body)
         partition = self._routers.partition_of(key)
         pending = PendingRequest(item, partition, now, now + deadline_ms, answer, argument)
         pending.retries_busy = retries_busy
+        if kind == _WRITE and needs_ticket(body):
+            pending.ticket = self._tickets.get(partition, NO_TICKET)
         self._pending[item.request] = pending
         self._launch(now, pending)
+        return item.request
+
+    def abandon(self, now: int, request: int) -> None:
+        """End a request whose caller has left, because a retry could undo the caller's next
+        call."""
+        pending = self._pending.get(request)
+        if pending is not None:
+            self._finish(now, pending, UNKNOWN, b"")
 
     def _launch(self, now: int, pending: PendingRequest, router: NodeName | None = None) -> None:
         router = router or self._routers.router_for(pending.partition, pending.tries)
@@ -144,10 +177,12 @@ class Requests:
         if router is None:
             self._retry_later(now, pending, limits.LEADER_RETRY_MS_MAX)
             return
-        size = len(pending.item.body) + ITEM_OVERHEAD_BYTES
-        self._routers.submit(router, (pending.item,), size)
+        item = pending.item
+        if pending.ticket is not None:
+            item = Item(item.request, item.key, item.kind, with_ticket(pending.ticket, item.body))
+        self._routers.submit(router, (item,), len(item.body) + ITEM_OVERHEAD_BYTES)
         pending.retry_at = now + pending.timeout_ms
-        self._wheel.add(min(pending.retry_at, pending.deadline), self._due, pending)
+        self._wheel.add(min(pending.retry_at, pending.deadline), self._due, pending.item.request)
 
     def _retry_later(self, now: int, pending: PendingRequest, longest: int) -> None:
         pending.router = None
@@ -155,10 +190,12 @@ class Requests:
         pause = min(pending.pause, longest)
         pending.pause = 2 * pause
         pending.retry_at = now + pause
-        self._wheel.add(min(pending.retry_at, pending.deadline), self._due, pending)
+        self._wheel.add(min(pending.retry_at, pending.deadline), self._due, pending.item.request)
 
-    def _due(self, now: int, pending: PendingRequest) -> None:
-        if pending.item.request not in self._pending:
+    def _due(self, now: int, request: int) -> None:
+        # The wheel has only the number, so that the body of an answered request is freed at once.
+        pending = self._pending.get(request)
+        if pending is None:
             return
         if pending.router is not None and now >= pending.retry_at:
             pending.proposed = True
@@ -185,12 +222,41 @@ class Requests:
         pending = self._pending.get(request)
         if pending is None:
             return False
-        if self._is_definite(pending, code):
+        ticket, result = split_ticket(result)
+        if ticket is not None:
+            self._keep(pending.partition, ticket)
+        if ticket is not None and code != DONE:
+            self._renew(now, pending, ticket)
+        elif code == BAD_REQUEST and result.startswith(TICKETS_UNKNOWN):
+            if pending.ticket is not None:
+                pending.ticket = None
+                self._launch(now, pending)
+        elif self._is_definite(pending, code):
             self._finish(now, pending, code, result)
         elif pending.router is not None:
             pending.proposed = pending.proposed or code == UNKNOWN
             self._retry_later(now, pending, longest_pause(code))
         return True
+
+    def _keep(self, partition: int, ticket: Ticket) -> None:
+        # A refusal overtakes the answers that wait for their commit.
+        known = self._tickets.get(partition, NO_TICKET)
+        if ticket.term != known.term or ticket.number > known.number:
+            self._tickets[partition] = ticket
+
+    def _renew(self, now: int, pending: PendingRequest, ticket: Ticket) -> None:
+        """Retry a change with the ticket of the leader's refusal."""
+        old = pending.ticket or NO_TICKET
+        first = old.first if old.term == ticket.term else 0
+        if first and ticket.number <= old.number:
+            return  # The refusal belongs to an earlier copy.
+        pending.ticket = Ticket(ticket.term, ticket.number, first or ticket.number)
+        pending.renewals += 1
+        if pending.renewals <= QUICK_RENEWALS_MAX:
+            self._launch(now, pending, pending.router)
+        else:
+            pending.router, pending.retry_at = None, now
+            self._wheel.add(now, self._due, pending.item.request)
 
     def _is_definite(self, pending: PendingRequest, code: int) -> bool:
         # The refusal of a write is not final if a leader may have accepted an earlier try.

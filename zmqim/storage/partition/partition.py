@@ -44,12 +44,13 @@ webhook."""
 _READ_BYTES: Final = 4 * MB
 _NOTICES_READ: Final = 512
 
-Waiting = tuple[int, int, NodeName, RoutedItem, SendMessage | Query | Part | None, int]
+Waiting = tuple[int, int, NodeName, RoutedItem, SendMessage | Query | Part | bytes | None, int]
 """A request that waits for its answer: (index, round, router, item, read, since).
 
 The answer can be sent once the entry at the index is applied and the round of heartbeats is
 confirmed. A write has no `read`, and its round is 0, because its commit proves the leadership. The
 `read` of a NO_PERSIST message is the message. `since` is the time at which a write arrived.
+A write with a ticket has bytes in place of `read`: the ticket that goes before its result.
 """
 
 

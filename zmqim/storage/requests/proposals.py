@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind, NoticeItem, Outcome, OutcomeCode, RoutedItem
 from zmqim.chat.codes import ChannelType, Reason
-from zmqim.chat.encoding import encode
+from zmqim.chat.encoding import Operation, encode
 from zmqim.chat.features.messages.rows import TransientIds
 from zmqim.chat.features.receipts.model import Announced
 from zmqim.chat.features.search.model import SearchQuery
@@ -43,6 +43,7 @@ from zmqim.chat.queries import (
 from zmqim.chat.results import Done, Rejected, Sent, UserRow
 from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.chat.schema.feature import Content
+from zmqim.chat.tickets import NO_RESULT, Ticket, split_ticket, subject_of, with_ticket
 from zmqim.errors import SegmentDamaged, WireError
 from zmqim.ids import HLC_COUNTER_BITS, NodeName
 from zmqim.limits import MB, READ_DEADLINE_MS
@@ -50,6 +51,7 @@ from zmqim.raft.groups import MultiRaft
 from zmqim.storage.partition.bundles import Bundle, Part
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.requests.busy_channels import BusyChannels
+from zmqim.storage.requests.fence import Fence
 from zmqim.storage.requests.items import check_change, check_message, check_query
 from zmqim.storage.requests.login_numbers import LoginNumbers
 from zmqim.storage.requests.repeats import NO_ORIGIN, Repeats
@@ -69,7 +71,8 @@ further deletions are refused as busy."""
 _WRITE: Final = int(ItemKind.WRITE)
 _TRANSIENT: Final = int(ItemKind.TRANSIENT)
 _GROUP: Final = int(ChannelType.GROUP)
-_GUARD: Final = GUARD
+_WRAPPED: Final = GUARD[:1]
+"""The first byte of a guard and of a ticket."""
 _DONE: Final = OutcomeCode.DONE
 _LOST: Final = encode(
     Rejected(Reason.SYSTEM_ERROR, "a damaged segment hides whether this message is a repeat")
@@ -99,6 +102,7 @@ class Proposals:
         """Confirmed reads that the shell passes to the indexer, if the storage `has_index`."""
         self.damages: list[SegmentDamaged] = []
         self.repeats = Repeats()
+        self.fence = Fence()
         self.rule_gate = rule_gate
         self.counters = {"refused": 0, "reads": 0, "repeats": 0}
         self.busy_channels = BusyChannels()
@@ -144,12 +148,14 @@ class Proposals:
             self.refuse(source, item, OutcomeCode.UNAVAILABLE)
             return
         friends_only = self._friends_only
-        if item.body.startswith(_GUARD):
-            body, is_asked = unguarded(item.body)
+        ticket: Ticket | None = None
+        if item.body.startswith(_WRAPPED):
+            ticket, body = split_ticket(item.body)
+            body, is_asked = unguarded(body)
             item, friends_only = replace(item, body=body), friends_only or is_asked
         try:
             if item.kind == _WRITE:
-                self._propose(replica, now, wall_ms, source, item, friends_only)
+                self._propose(replica, now, wall_ms, source, item, friends_only, ticket)
             elif item.kind == _TRANSIENT:
                 self._start_transient(replica, wall_ms, source, item, friends_only)
             else:
@@ -278,6 +284,7 @@ class Proposals:
         source: NodeName,
         item: RoutedItem,
         friends_only: bool,
+        ticket: Ticket | None,
     ) -> None:
         body = item.body
         size = len(body)
@@ -327,13 +334,29 @@ class Proposals:
         if not is_usual and not self.rule_gate.prepare(replica, wall_ms, operation):
             self._refuse_write(replica, source, item, OutcomeCode.UNAVAILABLE)
             return
+        if not is_usual and not self._passes_fence(replica, now, operation, ticket):
+            refusal = self._next_ticket(replica) + NO_RESULT
+            self.answer_with(source, item, OutcomeCode.UNAVAILABLE, refusal)
+            return
         index = replica.raft.propose(body, wall_ms)
         replica.operations[index] = operation
         replica.uncommitted += size
         self._uncommitted += size
-        replica.waiting.append((index, 0, source, item, None, now))
+        next_ticket = None if ticket is None else self._next_ticket(replica)
+        replica.waiting.append((index, 0, source, item, next_ticket, now))
         self.repeats.note(source, item, (replica.raft.term, index))
         self.touched[item.partition] = replica
+
+    def _passes_fence(
+        self, replica: Partition, now: int, operation: Operation, ticket: Ticket | None
+    ) -> bool:
+        subject = subject_of(operation)
+        if subject is None:
+            return True
+        return self.fence.admit(now, replica.partition, replica.raft.term, subject, ticket)
+
+    def _next_ticket(self, replica: Partition) -> bytes:
+        return with_ticket(self.fence.ticket(replica.raft.term), b"")
 
     def _is_repeat(self, replica: Partition, source: NodeName, item: RoutedItem) -> bool:
         """Return True if this write was proposed before, so that the log needs no second entry."""
@@ -373,6 +396,9 @@ class Proposals:
             waiting.popleft()
             if asked is None:
                 result = results.pop(index)
+                self.durations.add(now - since)
+            elif isinstance(asked, bytes):
+                result = asked + results.pop(index)
                 self.durations.add(now - since)
             elif isinstance(asked, SendMessage):
                 result = self._check_transient(replica, wall_ms, asked, item.body)
@@ -416,7 +442,7 @@ class Proposals:
         for _, _, source, item in asked_outbox:
             self._refuse_not_leader(source, item, replica)
         for _, _, source, item, asked, _ in replica.give_up():
-            if asked is None:
+            if asked is None or isinstance(asked, bytes):
                 self.answer_with(source, item, OutcomeCode.UNKNOWN, b"")
             elif isinstance(asked, Part):
                 asked.bundle.put(asked.number, b"")

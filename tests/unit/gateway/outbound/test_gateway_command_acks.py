@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import pytest
-from helpers.cores.gateway_rig import Rig, delivery, recvs
+from helpers.cores.gateway_rig import Rig, delivery, operation_in, recvs
 
 from zmqim import limits
 from zmqim.bus.messages import Item, OutcomeCode
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import MASTER, MessageFlag
-from zmqim.chat.operations import AcknowledgeCommands, CommandPlace, decode_operation
+from zmqim.chat.operations import AcknowledgeCommands, CommandPlace
 from zmqim.chat.results import Done
 from zmqim.gateway.outbound.command_acks import COMMAND_ACKS_DELAY_MS
 
@@ -33,7 +33,7 @@ def push_commands(rig: Rig, *numbers: int, session: int = 1, flags: int = COMMAN
 def stored(rig: Rig) -> list[tuple[Item, AcknowledgeCommands]]:
     """Return the acknowledgements that are submitted to be stored."""
     rig.turn()
-    found = [(item, decode_operation(item.body)) for item in rig.asked if item.kind == 0]
+    found = [(item, operation_in(item)) for item in rig.asked if item.kind == 0]
     return [(item, one) for item, one in found if isinstance(one, AcknowledgeCommands)]
 
 

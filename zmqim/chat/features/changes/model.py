@@ -301,7 +301,13 @@ FEATURE: Final = Feature(
         ),
         OperationKind(Pin, Sender.GATEWAY, Route.CHANNEL, Content.NONE, no_check, log_version=3),
         OperationKind(
-            CountChanges, Sender.GATEWAY, Route.ANY, Content.NONE, no_check, log_version=3
+            CountChanges,
+            Sender.GATEWAY,
+            Route.ANY,
+            Content.NONE,
+            no_check,
+            log_version=3,
+            may_be_late=True,
         ),
     ],
     queries=[QueryKind(ChangesQuery, no_check), QueryKind(PinsQuery, no_check)],

@@ -99,7 +99,13 @@ FEATURE: Final = Feature(
     operations=[
         OperationKind(Follow, Sender.GATEWAY, Route.ANY, Content.NONE, _check, log_version=0),
         OperationKind(
-            FollowerMoved, Sender.GATEWAY, Route.ANY, Content.NONE, _check, log_version=0
+            FollowerMoved,
+            Sender.GATEWAY,
+            Route.ANY,
+            Content.NONE,
+            _check,
+            log_version=0,
+            may_be_late=True,
         ),
         OperationKind(Unfollow, Sender.GATEWAY, Route.ANY, Content.NONE, _check, log_version=0),
     ],

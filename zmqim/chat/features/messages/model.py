@@ -229,7 +229,13 @@ FEATURE: Final = Feature(
     # The SEND path calls the compiled `zmqim.storage.requests.items.check_message` itself.
     operations=[
         OperationKind(
-            SendMessage, Sender.GATEWAY, Route.CHANNEL, Content.CARRIES, no_check, log_version=0
+            SendMessage,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.CARRIES,
+            no_check,
+            log_version=0,
+            may_be_late=True,
         )
     ],
     queries=[QueryKind(MessagesQuery, no_check), QueryKind(MessagesBy, no_check)],

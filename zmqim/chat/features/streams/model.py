@@ -238,7 +238,13 @@ FEATURE: Final = Feature(
     rows=[EVENT, EVENT_ID, STREAM_NAME, OPEN_STREAM, STREAM, LANE_SNAPSHOT],
     operations=[
         OperationKind(
-            AppendEvent, Sender.GATEWAY, Route.CHANNEL, Content.CARRIES, _check_event, log_version=0
+            AppendEvent,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.CARRIES,
+            _check_event,
+            log_version=0,
+            may_be_late=True,
         )
     ],
     queries=[QueryKind(EventsQuery, no_check)],

@@ -1,0 +1,76 @@
+"""Tickets show a leader whether a copy of a change can belong to a call that has ended (P16).
+
+A gateway sends a change as ``[125, ticket, operation]``. The leader checks the ticket
+(`zmqim.storage.requests.fence`), and logs only the operation. The leader's answer has a new ticket:
+``[125, ticket, result]`` with DONE, or ``[125, ticket, nil]`` with UNAVAILABLE.
+"""
+
+from __future__ import annotations
+
+from struct import Struct
+from typing import Final, NamedTuple
+
+from zmqim.chat.encoding import Operation, encode
+from zmqim.chat.later_rules import unguarded
+from zmqim.chat.schema.catalog import OPERATIONS, route_key_of
+from zmqim.chat.schema.feature import Sender
+
+
+class Ticket(NamedTuple):
+    """Numbers that the leader of a partition has given out in `term`. They only grow."""
+
+    term: int
+    number: int
+    """The latest number that the gateway knew. So the call had not ended at this number."""
+    first: int
+    """The number in the call's first refusal, or 0. So the call had begun at this number."""
+
+
+NO_TICKET: Final[Ticket] = Ticket(0, 0, 0)
+"""Every leader refuses this ticket, and so tells the gateway a valid one."""
+WHOLE_PARTITION: Final = b""
+"""The subject of an operation without a route key, such as an erasure."""
+NO_RESULT: Final = b"\xc0"
+TICKETS_UNKNOWN: Final = b"not an operation: Invalid value 125 "
+"""The beginning of the BAD_REQUEST with which a leader of 0.2 answers a ticket."""
+
+_HEAD: Final = b"\x93\x7d\xc4\x18"
+"""An array of three, the tag, and the head of 24 bytes. No operation or result may take the tag."""
+_NUMBERS: Final = Struct(">QQQ")
+_SIZE: Final = len(_HEAD) + _NUMBERS.size
+_LONG_ARRAY: Final = b"\xdc"
+_FENCED: Final = frozenset(
+    [
+        struct
+        for struct, kind in OPERATIONS.items()
+        if kind.sender is Sender.GATEWAY and not kind.may_be_late
+    ]
+)
+_FENCED_TAGS: Final = frozenset([encode(struct.__struct_config__.tag)[:1] for struct in _FENCED])
+
+
+def subject_of(operation: Operation) -> bytes | None:
+    """Return the user or channel that an operation changes, or None if it may arrive late."""
+    if type(operation) not in _FENCED:
+        return None
+    return route_key_of(operation) or WHOLE_PARTITION
+
+
+def needs_ticket(body: bytes) -> bool:
+    """Return True if this encoded operation has a subject."""
+    body, _ = unguarded(body)
+    tag = body[3:4] if body.startswith(_LONG_ARRAY) else body[1:2]
+    return tag in _FENCED_TAGS
+
+
+def with_ticket(ticket: Ticket, body: bytes) -> bytes:
+    """Return an encoded operation or result together with a ticket."""
+    return _HEAD + _NUMBERS.pack(*ticket) + body
+
+
+def split_ticket(body: bytes) -> tuple[Ticket | None, bytes]:
+    """Return the ticket in `body` or None, and the encoded operation or result."""
+    if len(body) <= _SIZE or not body.startswith(_HEAD):
+        return None, body
+    term, number, first = _NUMBERS.unpack_from(body, len(_HEAD))
+    return Ticket(term, number, first), body[_SIZE:]
