@@ -6,6 +6,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from zmqim.chat.channels import peers_of
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.conversations.model import (
     ConversationsQuery,
     DeriveConversations,
@@ -25,6 +27,8 @@ from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, PULL_BYTES_MAX
+
+_AGENT: Final = int(ChannelType.AGENT)
 
 
 def _derive(state: Tables, operation: DeriveConversations) -> None:
@@ -59,6 +63,8 @@ def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
 
 def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tuple[HeadView, int]:
     """Return the channel as the person sees it, and the size of its messages and streams."""
+    if wanted.channel_type == _AGENT and query.uid not in ("", *peers_of(wanted.channel_id)):
+        return HeadView(0, 0, 0, 0, []), 0  # Version 0.2 let a third user activate this channel.
     channel = state.heads.find(wanted.channel_type, wanted.channel_id)
     last = channel.head.last_sequence
     sent = state.senders.last(channel, query.uid)
