@@ -57,6 +57,8 @@ TIME_LENGTH: Final = 15
 """Length of the time at the start of the names of backups and of log files."""
 NAME: Final = r"\d{8}-\d{6}(?:-(?P<host>[a-z0-9-]+))?"
 """The name of a backup, and of a file of the archived log without its endings."""
+OUTDATED_AFTER: Final = timedelta(hours=1)
+"""Age, against the chosen backup, from which the backup of another host causes a warning."""
 
 
 class StoredFile(msgspec.Struct, frozen=True):
@@ -151,6 +153,15 @@ class BackupSet(NamedTuple):
             if manifest.name != self.main.name:
                 found.setdefault(manifest.name, (manifest, []))[1].append(partition.id)
         return [found[name] for name in sorted(found)]
+
+    def outdated(self) -> list[int]:
+        """Return the partitions that no host backed up at about the time of `main`."""
+        main = self.main
+        return [
+            partition.id
+            for _, other, partition, _ in self.sources
+            if main.at - other.at > (timedelta() if other.host == main.host else OUTDATED_AFTER)
+        ]
 
 
 def check_folder(folder: Path) -> None:

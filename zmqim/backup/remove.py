@@ -46,6 +46,9 @@ class Removed(NamedTuple):
     """The backups that are left although their hosts make no more backups."""
     in_doubt: list[str]
     """The backups that are left only because their times say that they are the newest."""
+    last_copies: dict[str, list[int]]
+    """The old or named backups that have the newest copy of partitions, with their numbers. Only a
+    removal by name removes such a backup."""
 
 
 def older_than(found: Collection[Manifest], keep: int) -> list[str]:
@@ -66,6 +69,21 @@ def newest_by_time(found: Collection[Manifest], keep: int) -> set[str]:
     """Return the names of the `keep` backups of each host that have the latest times up to now."""
     past = latest_times_first(found)
     return {one.name for one in past} - set(older_than(past, keep))
+
+
+def last_copies(found: Sequence[Manifest]) -> dict[str, list[int]]:
+    """Return the backups that have the newest copy of partitions which the newest backup lacks.
+
+    Example: partition 3 has moved to a host that makes no backups. `found` must begin with the
+    newest backup.
+    """
+    copies = {}
+    missing = set(found[0].missing) if found else set()
+    for one in found:
+        if one.birth == found[0].birth and (held := missing.difference(one.missing)):
+            copies[one.name] = sorted(held)
+            missing -= held
+    return copies
 
 
 def of_gone_hosts(found: Sequence[Manifest]) -> list[str]:
@@ -100,6 +118,9 @@ def remove_backups(
             old, recent = older_than(found, keep), newest_by_time(found, keep)
             chosen = [name for name in old if name not in recent]
             in_doubt = [name for name in old if name in recent]
+        last = {name: held for name, held in last_copies(found).items() if name in chosen}
+        if keep is not None:
+            chosen = [name for name in chosen if name not in last]
         unknown = sorted(set(chosen) - {one.name for one in found} - set(map(name_in, damaged)))
         if unknown:
             raise UsageError(
@@ -120,7 +141,7 @@ def remove_backups(
                 size += remove_rows(folder, name)
             if not left:
                 size += _remove_segments(folder, kept) + _remove_log(folder, kept)
-    return Removed(chosen, size, left, of_gone_hosts(kept), in_doubt)
+    return Removed(chosen, size, left, of_gone_hosts(kept), in_doubt, last)
 
 
 def _remove_unfinished_log(folder: Path) -> int:

@@ -18,7 +18,8 @@ Options:
   --also DIR     Another folder with backups of the same cluster, from another host.
   --every N      End a file of the archived log after N seconds [default: 60]. If all storages are
                  lost at once, the messages of this time may be lost too.
-  --keep N       Remove all backups except the newest N of each host.
+  --keep N       Remove all backups except the newest N of each host, and the newest backup of each
+                 partition.
   --data FOLDER  create, follow: the data folder of the cluster [default: zmqim-data].
                  restore: an empty folder, which becomes the data folder of the new cluster.
                  adopt: a copy of a whole data folder.
@@ -29,11 +30,13 @@ Options:
                  "file", "bytes"} for each file, and {"event"} for each sentence; list: [{"name",
                  "cluster", "host", "time", "zmqim", "partitions", "missing", "bytes", "until"}];
                  verify: {"name", "time", "messages", "channels", "missing", "other_backups":
-                 [{"name", "time", "partitions"}], "damaged": [{"partition", "file", "what"}]};
+                 [{"name", "time", "partitions"}], "damaged": [{"partition", "file", "what"}],
+                 "outdated": [partition]};
                  restore: {"name", "time", "messages", "channels", "other_backups", "lost":
                  [{"channel_id", "channel_type", "commands", "first", "last"}], "folders":
                  [{"storage", "host", "folder"}], "ahead": [partition]}; remove: {"removed":
-                 [name], "bytes", "of_gone_hosts": [name], "in_doubt": [name]}.
+                 [name], "bytes", "of_gone_hosts": [name], "in_doubt": [name], "last_copies":
+                 {name: [partition]}}.
   -h --help      Show this.
 
 `create` works while clients chat. Old messages are in files that are called segments. All backups
@@ -50,7 +53,7 @@ of several hosts, run it on each host that has storages. A second `follow` on a 
 A backup is not encrypted: everybody who can read DIR can read all messages.
 
 `verify` needs no cluster. It checks the files that `restore` would take, and the archived log. Its
-exit code is 6 if something is damaged or missing.
+exit code is 6 if something is damaged or missing. It warns of partitions from an older backup.
 
 `restore` writes the data folder of a new cluster. TOPOLOGY may have other storages, replicas,
 partitions and hosts than the old one. Then `zmqim up TOPOLOGY --data FOLDER` starts the cluster.
@@ -126,6 +129,7 @@ _NOT_MADE = (
     "No backup was made. Run the command again: it copies only the segments that are missing."
 )
 _WAITING = "Another `zmqim backup` uses this folder or this cluster. Waiting for its end ..."
+_ON_EACH_HOST = "Run `zmqim backup create` on all hosts that have storages."
 _NO_MOMENT = "With --at, all segments must be whole. Restore a backup without --at."
 _EVERY_MAX = 3_600
 """Maximum for --every. The storages keep their logs for this time."""
@@ -291,6 +295,7 @@ def _list(arguments: Mapping[str, Any]) -> int:
 def _verify(arguments: Mapping[str, Any]) -> int:
     found = _chosen(arguments)
     _warn_of_rival(found.main, found.rival)
+    _warn_of_outdated(found)
     log = LogReader(_folders(arguments))
     line = ProgressLine("checked", _size_of(found) + log.bytes)
     try:
@@ -307,6 +312,7 @@ def _verify(arguments: Mapping[str, Any]) -> int:
             "messages": checked.messages,
             "channels": checked.channels,
             "missing": found.missing,
+            "outdated": found.outdated(),
             "other_backups": _facts_of_others(found),
             "damaged": [damage._asdict() for damage in (*checked.damages, *log_damages)],
         }
@@ -358,6 +364,8 @@ def _restore(arguments: Mapping[str, Any]) -> int:
     finally:
         line.clear()
     main = found.main
+    if replay is None:
+        _warn_of_outdated(found)
     ahead = _warn_of_future_changes(next_times)
     if arguments["--json"]:
         folders = [
@@ -414,13 +422,13 @@ def _remove(arguments: Mapping[str, Any]) -> int:
     if arguments["--json"]:
         facts = {"removed": removed.names, "bytes": removed.bytes}
         left = {"of_gone_hosts": removed.of_gone_hosts, "in_doubt": removed.in_doubt}
-        print(json.dumps(facts | left))
+        print(json.dumps(facts | left | {"last_copies": removed.last_copies}))
     else:
         for name in removed.names:
             print(f"removed: {name}")
         if removed.names or removed.bytes:
             print(f"{removed.bytes / _MB:,.1f} MB are free again.")
-        else:
+        elif not removed.last_copies:
             print("No backup is old enough to be removed.")
         if removed.of_gone_hosts:
             print("--keep never removes the last backups of hosts that have left the cluster.")
@@ -431,6 +439,11 @@ def _remove(arguments: Mapping[str, Any]) -> int:
             names = ", ".join(removed.in_doubt)
             print(f"A clock was wrong. These backups may be the newest, so they stay too: {names}.")
             print("Check all backups with `zmqim backup list`, and remove old ones by name.")
+    for name, numbers in removed.last_copies.items():
+        what = f"this folder's newest copy of partitions {ranges(numbers)}"
+        fate = f"had {what}" if name in removed.names else f"stays, because it has {what}"
+        then = "" if name in removed.names else " If they use other folders, remove it by name."
+        print(f"Warning: backup {name} {fate}. {_ON_EACH_HOST}{then}", file=sys.stderr)
     if removed.damaged:
         error = removed.damaged[0]
         raise DamagedData(
@@ -512,6 +525,16 @@ def _refuse_rival(found: BackupSet) -> None:
 def _warn_of_rival(main: Manifest, rival: Manifest | None) -> None:
     if rival:
         print(_sentence_of_rival(main, rival), file=sys.stderr)
+
+
+def _warn_of_outdated(found: BackupSet) -> None:
+    if numbers := found.outdated():
+        oldest = min(one.manifest.at for one in found.sources)
+        print(
+            f"Warning: partitions {ranges(numbers)} are up to {found.main.at - oldest} older than"
+            f" backup {found.main.name}, and lack the messages of this time. {_ON_EACH_HOST}",
+            file=sys.stderr,
+        )
 
 
 def _sentence_of_rival(main: Manifest, rival: Manifest) -> str:

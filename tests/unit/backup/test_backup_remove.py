@@ -38,6 +38,8 @@ def make(
     clock: int = 1,
     year: int = 2026,
     birth: str = "",
+    number: int = 0,
+    count: int = 1,
 ) -> None:
     """Write a backup of one partition with these segments."""
     rows = folder / "rows" / name / "0000.rows"
@@ -48,10 +50,10 @@ def make(
     for one in files:
         (folder / one.file).write_bytes(b"segment")
     partition = StoredPartition(
-        0, "", applied, clock, 1, StoredFile(f"rows/{name}/0000.rows", 4, ""), files
+        number, "", applied, clock, 1, StoredFile(f"rows/{name}/0000.rows", 4, ""), files
     )
     time = f"{year}-01-0{name[-1]}T00:00:00Z"
-    manifest = Manifest(FORMAT, name, "", "", birth, host, "", time, 1, [partition], topology)
+    manifest = Manifest(FORMAT, name, "", "", birth, host, "", time, count, [partition], topology)
     write_manifest(folder, manifest)
 
 
@@ -74,7 +76,7 @@ def left(folder: Path) -> tuple[set[str], set[str], set[str]]:
 def test_the_newest_backups_of_each_host_stay(folder: Path) -> None:
     (folder / "segments" / "0000" / "s4.segment.a.tmp").write_bytes(b"part")
     removed = remove_backups(folder, [], 2)
-    assert removed == (["a-1"], 4 + 7 + 4, [], [], [])
+    assert removed == (["a-1"], 4 + 7 + 4, [], [], [], {})
     kept = {"a-2", "a-3", "b-1"}
     assert left(folder) == (kept, kept, {"s2", "s3", "s9"})
 
@@ -126,6 +128,23 @@ def test_the_newest_backup_stays_after_the_cluster_went_back_to_an_old_copy(tmp_
     assert remove_backups(tmp_path, [], 1).names == ["a-1"]
 
 
+def test_the_last_copy_of_a_partition_stays_and_its_age_causes_a_warning(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    for day, number in enumerate((1, 1, 0, 0), 1):
+        make(tmp_path, f"a-{day}", "a", f"s{day}", number=number, count=2)
+    assert main(["backup", "remove", str(tmp_path), "--keep", "1"]) == EXIT_OK
+    assert "backup a-2 stays" in capsys.readouterr().err
+    assert left(tmp_path) == ({"a-2", "a-4"}, {"a-2", "a-4"}, {"s2", "s4"})
+    main(["backup", "verify", str(tmp_path), "--json"])
+    out, err = capsys.readouterr()
+    assert '"outdated": [1]' in out
+    assert "partitions 1 are up to 2 days" in err
+    make(tmp_path, "b-4", "b", number=1, count=2)
+    assert backup_set([tmp_path]).outdated() == []
+    assert remove_backups(tmp_path, [], 1).names == ["a-2"]
+
+
 def test_a_named_backup_is_removed(folder: Path) -> None:
     assert remove_backups(folder, ["a-2"], None).names == ["a-2"]
     assert left(folder)[2] == {"s1", "s2", "s3", "s9"}
@@ -163,7 +182,7 @@ def test_the_files_of_killed_commands_are_removed(folder: Path) -> None:
     FileLock(folder / "log" / "b.lock", folder).release()
     follower = FileLock(folder / "log" / "a.lock", folder)
     before = set(folder.rglob("*"))
-    assert remove_backups(folder, [], 3) == ([], 3 * 4, [], [], [])
+    assert remove_backups(folder, [], 3) == ([], 3 * 4, [], [], [], {})
     follower.release()
     gone = {str(path.relative_to(folder)) for path in before - set(folder.rglob("*"))}
     assert gone == {*killed, "rows/20260101-040000-b"}
