@@ -83,6 +83,14 @@ def test_a_list_in_a_highlighted_field_is_no_markup(rig):
     assert content_in(answer["messages"][0]) == ["&lt;img&gt;", ["&lt;b&gt;", 1]]
 
 
+def test_an_object_in_a_highlighted_field_is_escaped_once(rig):
+    send(rig, "", payload=payload_of({"<a>": [{"b": "<i>"}], "c": "<u>", "d": ["&"]}, name="plan"))
+    fields = ["content", "content.c", "content.d"]
+    answer = search(rig, "", payload={"name": "plan"}, highlights=fields)
+    escaped = {"&lt;a&gt;": [{"b": "&lt;i&gt;"}], "c": "&lt;u&gt;", "d": ["&amp;"]}
+    assert content_in(answer["messages"][0]) == escaped
+
+
 def test_a_word_that_sqlite_cuts_leaves_the_index(rig):
     send(rig, "", payload=b64encode(("xylophone" + "ж" * 20_000).encode()).decode())
     assert found(rig, "xylophone") == [1]
@@ -96,6 +104,8 @@ def test_a_user_finds_a_live_channel_by_its_name(rig):
     rig.done("/channel", **live, subscribers=["ann", "bob"])
     send(rig, "word", **live)
     assert found(rig, "word", **live) == [1]
+    assert search(rig, "word", **live)["not_searched"] == ["streams"]
+    assert search(rig, "word")["not_searched"] == ["streams", "live_channels", "topics"]
     rig.done("/conversations/activate", uid="bob", channels=[live])
     assert found(rig, "word") == [1]
 

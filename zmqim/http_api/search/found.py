@@ -64,27 +64,41 @@ def found_message(
     message = msgspec.convert(stored_message(row, uid), FoundMessage, from_attributes=True)
     message.payload_json = send.payload.decode()
     if highlights:
-        for field in {one.removeprefix("payload.") for one in highlights}:
-            _highlight(content, field, phrases.get(field, []))
+        fields = {one.removeprefix("payload.") for one in highlights}
+        # A field can lie inside of another one. So read all texts before any of them is escaped.
+        texts = {field: text for field in fields if (text := text_in(content, field))}
+        for field in fields:
+            if not any(field.startswith(f"{outer}.") for outer in fields):
+                _escape_inside(value_in(content, field))
+        for field, text in texts.items():
+            if text_in(content, field):
+                replace_text(content, field, _marked(text, phrases.get(field, [])))
         message.payload = b64encode(_json_of(content)).decode()
     return message
 
 
-def _highlight(content: dict[str, Any], field: str, phrases: list[Phrase]) -> None:
-    if text := text_in(content, field):
-        end = MARKED_CHARACTERS_MAX if phrases else 0
-        replace_text(content, field, highlighted(text[:end], phrases) + html.escape(text[end:]))
-    else:
-        _escape_list(value_in(content, field))
+def _marked(text: str, phrases: list[Phrase]) -> str:
+    end = MARKED_CHARACTERS_MAX if phrases else 0
+    return highlighted(text[:end], phrases) + html.escape(text[end:])
 
 
-def _escape_list(value: object) -> None:
-    """Escape the texts of a list in place. JavaScript joins them when it shows a list as HTML."""
-    lists = [value] if isinstance(value, list) else []
-    while lists:
-        items = lists.pop()
-        items[:] = [html.escape(one) if isinstance(one, str) else one for one in items]
-        lists += [one for one in items if isinstance(one, list)]
+def _escape_inside(value: object) -> None:
+    """Escape all texts and keys in a list or an object, in place."""
+    parts = [value]
+    while parts:
+        part = parts.pop()
+        if isinstance(part, list):
+            part[:] = map(_escaped, part)
+            parts += part
+        elif isinstance(part, dict):
+            items = {html.escape(key): _escaped(one) for key, one in part.items()}
+            part.clear()
+            part.update(items)
+            parts += items.values()
+
+
+def _escaped(value: object) -> object:
+    return html.escape(value) if isinstance(value, str) else value
 
 
 def _json_of(content: dict[str, Any]) -> bytes:

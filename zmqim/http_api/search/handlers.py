@@ -10,6 +10,7 @@ from heapq import nlargest
 from typing import Final
 
 from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.search.model import (
     SEARCH_CHANNELS_MAX,
     SEARCH_DEPTH_MAX,
@@ -44,7 +45,10 @@ _ANSWER: Final = {
     "cost": 4,
     "incomplete": False,
     "messages": [{**MESSAGE, "payload_json": b64decode(PAYLOAD).decode(), "score": 1}],
+    "not_searched": ["streams"],
 }
+_UNLISTED: Final = {ChannelType.LIVE: "live_channels", ChannelType.COMMUNITY_TOPIC: "topics"}
+"""The channels that a member's conversations can lack, with their names in `not_searched`."""
 _SAYS: Final = "A page of matching messages. With status 404 the topology has no [search]."
 
 
@@ -64,14 +68,18 @@ async def search_for_user(
     channels in which `uid` is or was a member."""
     filters, uid = _filters(data, partitions), data.uid
     check_uid(uid)
+    left_out: list[str] = []
     if data.channel_id and data.channel_type:
         channels = {(data.channel_type, channel_read_by(data.channel_type, data.channel_id, uid))}
     else:
+        left_out = [name for kind, name in _UNLISTED.items() if data.channel_type in (0, kind)]
         rows = (await directory.rows(uid)).rows
         channels = {(one.row.channel_type, one.row.channel_id) for one in rows}
         if data.channel_id:
             channels = {one for one in channels if channel_shown(*one, uid) == data.channel_id}
-    return await _search(data, filters, uid, channels, partitions)
+    answer = await _search(data, filters, uid, channels, partitions)
+    answer.not_searched += left_out
+    return answer
 
 
 @post(
@@ -155,6 +163,7 @@ async def _search(
         cost=round((time.monotonic() - began) * 1_000),
         incomplete=lost > 0 or sum(one.is_complete for one in found) < len(answers),
         messages=messages,
+        not_searched=["streams"],
     )
 
 

@@ -88,9 +88,16 @@ class FoundMessage(Struct):
 class SearchAnswer(Struct):
     """A page of matching messages."""
 
-    total: Annotated[int, about("The number of matching messages on all pages.")]
+    total: Annotated[int, about("Number of matches on all pages. An estimate if `incomplete`.")]
     page: Annotated[int, about("The number of this page.")]
     limit: Annotated[int, about("Messages per page.")]
     cost: Annotated[int, about("Milliseconds that the search took.")]
     incomplete: Annotated[bool, about("True if messages may be missing. Try again later.")]
     messages: Annotated[list[FoundMessage], about("The newest message comes first.")]
+    not_searched: Annotated[
+        list[str],
+        about(
+            "The content that this search leaves out: the text of `streams`, and `live_channels` "
+            "and `topics` that are not among the user's conversations."
+        ),
+    ]
