@@ -12,7 +12,7 @@ Options:
   --data DIR       The data folder is made in this folder, and removed again [default: /tmp].
   -h --help        Show this.
 
-`zmqim bench` fills a new cluster with messages. Then
+`zmqim bench` fills a new cluster with messages. Search is off. Then
 
 restart  The tool kills the storage with kill -9. In every partition it then sends a message to a
          private chat, and repeats it until it is acknowledged. It prints the seconds until the
@@ -46,12 +46,14 @@ from typing import Any
 import aiohttp
 from docopt import docopt
 
+from tools.bench.parts.servers import without_search
 from tools.chaos.cluster import has_ended
 from zmqim.chat.channels import person_channel_id, route_key_of_channel
 from zmqim.chat.codes import ChannelType
 from zmqim.commands.bench import is_compiled
 from zmqim.node.cluster import running_cluster
 from zmqim.ring.partitions import partition_of
+from zmqim.topology import find
 
 ZMQIM = (sys.executable, "-P", "-m", "zmqim.cli")
 FILL_SECONDS = 30
@@ -72,8 +74,10 @@ def main() -> None:
     topology = arguments["--topology"] or usual
     with TemporaryDirectory(prefix="zmqim-recovery-", dir=arguments["--data"]) as folder:
         data = Path(folder) / "data"
+        file = Path(folder) / "topology.toml"
+        file.write_text(without_search(find(topology).read_text()))
         with (Path(folder) / "up.log").open("wb") as log:
-            words = [*ZMQIM, "up", topology, "--data", str(data)]
+            words = [*ZMQIM, "up", str(file), "--data", str(data)]
             up = subprocess.Popen(words, stdout=log, stderr=log)
         try:
             _until(lambda: _is_whole(data), START_SECONDS)

@@ -27,10 +27,15 @@ ENCRYPTED_BUS = "encrypt_bus = true\n"
 """The line that encrypts the bus. It must stand before the first table of a topology."""
 
 
+def without_search(text: str) -> str:
+    """Return the text of a topology without the table [search]."""
+    return re.sub(r"(?m)^\[search\].*\n(?:(?!\[).*\n)*", "", text)
+
+
 def on_free_ports(topology: str) -> str:
     """Return the text of a shipped topology, with ports that no process uses. Search is off,
     because WuKongIM and earlier builds have none."""
-    text = re.sub(r"(?m)^\[search\].*\n", "", shipped(f"{topology}.toml").read_text())
+    text = without_search(shipped(f"{topology}.toml").read_text())
     text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda _: str(free_port(1)), text)
     return re.sub(r"(?<=bus_port = )\d+", str(free_port(20)), text)
 
