@@ -13,6 +13,7 @@ from html import escape
 from typing import Any, Final
 
 from zmqim.http_api.document.tasks import task_of
+from zmqim.http_api.document.user_calls import USER_CALLS, WITH_ACCESS_TOKEN
 from zmqim.http_api.page_files import page_files
 
 DEPTH_MAX: Final = 6
@@ -24,6 +25,7 @@ _GROUPS: Final = {
     "conversations": "Conversations",
     "channels": "Channels",
     "users": "Users",
+    "me": "Calls only for users",
     "lists": "Black- and whitelists",
     "search": "Search",
     "cluster": "Whole cluster",
@@ -104,6 +106,7 @@ Call = tuple[str, str, Json]
 
 def _calls_by_tag(document: Json) -> dict[str, list[Call]]:
     groups: dict[str, list[Call]] = {tag: [] for tag in _GROUPS}
+    groups["me"] = [(path, "POST", call) for path, call in USER_CALLS.items()]
     for path, methods in document["paths"].items():
         for method, call in methods.items():
             tag = (call.get("tags") or ["system"])[0]
@@ -177,12 +180,16 @@ def _example(path: str, method: str, call: Json, address: str) -> str:
     """Return the command, its answer, and the button with the data for `trial.js`."""
     example = _answer_of(call).get("example")
     shown = example if isinstance(example, str) else _pretty(example)
-    return (
+    command = (
         "<div class=example><div><h4>Example</h4>"
         "<button class='button quiet small copy'>Copy</button>"
         f"<pre tabindex=0>{escape(_curl(path, method, call, address))}</pre></div>"
         f"<div><h4>{_prose(call['responses']['200']['description'])}</h4>"
         f"<pre tabindex=0>{escape(shown)}</pre></div></div>"
+    )
+    if call["security"] == WITH_ACCESS_TOKEN:
+        return command
+    return command + (
         f"<button class='button small try' data-method={method} data-path='{escape(path)}' "
         f"{'data-needs-key' if call['security'] != [{}] else ''} "
         f"data-request='{escape(_body_of(call) or _query_of(call))}'>Try it</button>"
@@ -220,7 +227,9 @@ def _curl(path: str, method: str, call: Json, address: str) -> str:
     query = _query_of(call)
     url = f"{address.rstrip('/')}{path}{'?' if query else ''}{query}"
     lines = [f"curl '{url}'" if query else f"curl {url}"]
-    if needs_key:
+    if call["security"] == WITH_ACCESS_TOKEN:
+        lines.append('-H "Authorization: Bearer $ACCESS_TOKEN"')
+    elif needs_key:
         lines.append('-H "token: $KEY"')
     if body := _body_of(call):
         text = body.replace("'", "'\\''")

@@ -14,6 +14,7 @@ from helpers.clients.http_examples import EXAMPLES
 from helpers.cores.http_rig import HttpRig
 
 from zmqim.http_api.calls.route import OPEN_PATHS
+from zmqim.http_api.document.user_calls import USER_CALLS
 
 ADDRESS = "http://testserver.local"
 
@@ -33,7 +34,7 @@ def test_each_example_is_a_curl_line_with_the_request_of_the_document(page: str)
         _, url, *options = shlex.split(line)
         parts = urlsplit(url)
         assert url.startswith(f"{ADDRESS}/")
-        assert ("token: $KEY" in options) is (parts.path not in OPEN_PATHS)
+        assert ("token: $KEY" in options) is (parts.path not in {*OPEN_PATHS, *USER_CALLS})
         body = json.loads(options[-1]) if "-d" in options else None
         is_post = "-d" in options or "POST" in options
         request = body if is_post else dict(parse_qsl(parts.query)) or None
@@ -43,6 +44,20 @@ def test_each_example_is_a_curl_line_with_the_request_of_the_document(page: str)
         if name.startswith("GET") and isinstance(wanted, dict):
             wanted = {key: str(value) for key, value in wanted.items()}
         assert made[name] == wanted, name
+
+
+def test_the_examples_of_the_calls_for_users_work(page: str) -> None:
+    lines = re.findall(rf">(curl {ADDRESS}/me/.*?)</pre>", page, re.S)
+    assert len(lines) == 3
+    with HttpRig() as rig:
+        rig.done("/user/token", uid="demo-alice", token="her token")
+        token = ""
+        for line in lines:
+            _, url, *options = shlex.split(unescape(line).replace("$ACCESS_TOKEN", token))
+            headers = dict(one.split(": ") for one in options if one.startswith("Authorization"))
+            answer = rig.client.post(url, content=options[-1], headers=headers)
+            assert answer.status_code == 200, url
+            token = token or answer.json()["access_token"]
 
 
 def test_each_group_of_calls_has_a_heading_for_people(page: str) -> None:
