@@ -7,9 +7,9 @@ from collections.abc import Callable
 
 import pytest
 
-from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.codes import Reason
 from zmqim.sim.checks.changes import CaughtUp, Intended
+from zmqim.sim.checks.changing_calls import Action, Request, Subject
 from zmqim.sim.checks.history import (
     MARKER,
     Absence,
@@ -42,10 +42,10 @@ from zmqim.sim.checks.history import (
     Shown,
     SignIn,
     Taken,
-    TokenCall,
     Told,
     Viewed,
 )
+from zmqim.sim.checks.linearizable import Call
 from zmqim.sim.checks.promises import CHECKS, check
 from zmqim.sim.world import SECOND
 
@@ -582,23 +582,26 @@ def forget_an_erasure(history: History) -> None:
     history.erasures_seen.append(ErasureSeen(11 * SECOND, 12 * SECOND, was_erased=False))
 
 
-def undo_a_token(history: History, code: OutcomeCode, pause: int) -> None:
-    """Let a call that ended with `code` undo a call that began `pause` seconds later."""
-    began = (1 + pause) * SECOND
-    later = TokenCall(began, began + 10, OutcomeCode.DONE, found=1)
-    history.token_calls["ada"] = [TokenCall(0, SECOND, code), later]
+def undo_a_token(history: History, ended: int, *, is_known: bool) -> None:
+    """Let a call that `ended` undo a call that began at the time 5."""
+    history.changing_calls["ada"] = [
+        Call(0, ended, is_known, True, Request(Action.SET_TOKEN, "old"), True),
+        Call(5, 6, True, True, Request(Action.SET_TOKEN, "new"), True),
+        Call(8, 9, True, False, Request(Action.READ), Subject("old")),
+    ]
 
 
 def store_a_copy_too_late(history: History) -> None:
-    undo_a_token(history, OutcomeCode.UNKNOWN, 11)
+    undo_a_token(history, 4, is_known=False)
 
 
 def store_a_refused_token(history: History) -> None:
-    undo_a_token(history, OutcomeCode.UNAVAILABLE, 1)
+    undo_a_token(history, 7, is_known=False)
+    del history.changing_calls["ada"][0]
 
 
 def store_a_token_twice(history: History) -> None:
-    undo_a_token(history, OutcomeCode.DONE, 1)
+    undo_a_token(history, 4, is_known=True)
 
 
 def end_the_later_login(history: History) -> None:
@@ -717,9 +720,9 @@ def test_a_violation_is_named(number: str, harm: Callable[[History], None]) -> N
     assert number in {complaint.split()[0] for complaint in check(history)}
 
 
-def test_a_late_copy_may_undo_a_call_that_follows_soon() -> None:
+def test_a_call_may_undo_a_call_that_began_before_its_end() -> None:
     history = valid()
-    undo_a_token(history, OutcomeCode.UNKNOWN, 9)
+    undo_a_token(history, 7, is_known=False)
     assert check(history) == []
 
 

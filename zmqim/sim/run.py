@@ -56,7 +56,7 @@ from zmqim.sim.users.applications.deleting import Deleter
 from zmqim.sim.users.applications.editing import Editor
 from zmqim.sim.users.applications.erasure_asker import ErasureAsker
 from zmqim.sim.users.applications.lists import ListKeeper
-from zmqim.sim.users.applications.token_setter import TokenSetter
+from zmqim.sim.users.applications.rival_backends import RivalBackends
 from zmqim.sim.users.applications.webhook import Webhook
 from zmqim.sim.users.audience import Audience
 from zmqim.sim.users.channels import Channels, make_channels
@@ -230,9 +230,9 @@ class Simulation:
         if self.plan.backups:
             self.backups = BackupOperator(self.cluster, self.history, self.storages)
         self.phone_changers: list[PhoneChanger] = []
-        self.token_setters = [
-            TokenSetter(self.world, self.history, self.gateways, f"t{number}")
-            for number in range(self.plan.token_setters)
+        self.rival_backends = [
+            RivalBackends(self.world, self.history, self.gateways, number)
+            for number in range(self.plan.rival_backends)
         ]
         self.editors = [
             Editor(self.world, self.history, self.gateways, number)
@@ -515,8 +515,8 @@ class Simulation:
             self.backups.live()
         for person in self.phone_changers:
             person.live()
-        for setter in self.token_setters:
-            setter.live()
+        for rivals in self.rival_backends:
+            rivals.live()
         for editor in self.editors:
             editor.live()
         self.nemesis.start()
@@ -555,8 +555,8 @@ class Simulation:
             client.is_quiet = True
         for person in self.phone_changers:
             person.is_quiet = True
-        for setter in self.token_setters:
-            setter.is_quiet = True
+        for rivals in self.rival_backends:
+            rivals.is_quiet = True
         for editor in self.editors:
             editor.is_quiet = True
         self.world.run_until(self.world.now + BOOTED_US)

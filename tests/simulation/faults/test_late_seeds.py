@@ -14,8 +14,7 @@ from helpers.cores.seeds import seeds
 
 from zmqim.bus.messages import Item, OutcomeCode
 from zmqim.chat.codes import MessageFlag
-from zmqim.chat.encoding import Operation
-from zmqim.chat.machine.state import ChatState, Outcome
+from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import SendMessage
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.requests.requests import PendingRequest, Requests
@@ -45,7 +44,7 @@ SMALL = replace(
 )
 TOKENS = replace(
     SMALL,
-    token_setters=12,
+    rival_backends=12,
     faults=("cut_one_way",),
     cut_ms=(1_500, 2_300),  # A longer cut would end the link, and the copies with it.
     fault_pause_ms=(100, 400),
@@ -68,8 +67,9 @@ REMOVALS = replace(
 """The partitions often change their routers, so routers miss removals."""
 
 
+@pytest.mark.promise("P16")
 @seeds(quick=[FIRST], soak=HUNTED[1:])
-def test_a_late_copy_undoes_no_call_after_the_documented_time(seed: int) -> None:
+def test_changes_of_tokens_bans_and_members_are_linearizable(seed: int) -> None:
     report = run(seed, plan=TOKENS)
     assert not report.violations, report
 
@@ -86,19 +86,13 @@ def _is_found(rule: str, cores: Cores, plan: Plan) -> bool:
     return any(one.startswith(rule) for report in reports for one in report.violations)
 
 
-@pytest.mark.slow
-def test_the_runs_have_late_copies_that_undo_a_call(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("zmqim.sim.checks.late_copies.LATE_US_MAX", -1)
-    assert _is_found("I-32 ", Cores(), TOKENS)
-
-
 class _Persistent(Requests):
-    """Tries a request once more, long after the answer that its outcome is unknown."""
+    """Tries a request once more, after the answer that its outcome is unknown."""
 
     def _finish(self, now: int, pending: PendingRequest, code: int, result: bytes) -> None:
         super()._finish(now, pending, code, result)
         if code == OutcomeCode.UNKNOWN:
-            self._wheel.add(now + 12_000, self._again, pending.item)
+            self._wheel.add(now + 2_000, self._again, pending.item)
 
     def _again(self, now: int, item: Item) -> None:
         self.ask(now, item.kind, item.key, item.body, 1_000, lambda *_: None, None)
@@ -110,13 +104,6 @@ class _Certain(Requests):
     def _finish(self, now: int, pending: PendingRequest, code: int, result: bytes) -> None:
         certain = OutcomeCode.UNAVAILABLE if code == OutcomeCode.UNKNOWN else code
         super()._finish(now, pending, certain, result)
-
-
-class _Forgetful(ChatState):
-    """Applies each copy of a change."""
-
-    def _apply_once(self, index: int, hlc: int, operation: Operation) -> Outcome:
-        return self._apply_request(index, hlc, operation)
 
 
 class _Versionless(ChatState):
@@ -151,7 +138,6 @@ def _with_state(state: type[ChatState]) -> Cores:
     [
         pytest.param("I-32 ", _with_requests(_Persistent), LOSSES, id="tries again"),
         pytest.param("I-32 ", _with_requests(_Certain), TOKENS, id="nothing stored"),
-        pytest.param("I-32 ", _with_state(_Forgetful), TOKENS, id="each copy"),
         pytest.param("I-11 ", _with_state(_Versionless), REMOVALS, id="any members"),
     ],
 )

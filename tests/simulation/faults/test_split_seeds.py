@@ -50,7 +50,7 @@ def one_split(fault: str, seconds: int) -> Plan:
         replicas=3,
         partitions=8,
         heal_spread_ms=500,
-        token_setters=0,
+        rival_backends=0,
         transients=False,
         faults=(fault,),
         cut_ms=(cut_ms,),

@@ -2,8 +2,8 @@
 These users are called guests. They send no messages.
 
 An absence begins with the answer to the removal, and ends when the tool requests the addition. The
-tool repeats a removal that got no answer. An addition without an answer may still happen at any
-time, so the tool does not remove this guest from this group again.
+tool repeats a removal that got no answer. An addition that failed must not follow the next removal
+(P16). The tool waits for a paused gateway, because such a gateway may not have read the call yet.
 """
 
 from __future__ import annotations
@@ -20,7 +20,6 @@ ABSENCES_MAX = 40
 """Maximum number of absences per run, because the check compares each absence with every push."""
 AWAY_SECONDS = (0.5, 3.0)
 BETWEEN_SECONDS = (0.2, 1.5)
-ANSWER_SECONDS_MAX = 20.0
 
 Stay = tuple[str, ChannelPlan]
 """A guest's uid, and a group to which the guest belongs."""
@@ -31,17 +30,15 @@ async def keep_leaving(plan: Plan, number: int, book: Book) -> None:
     cancelled, or until there were ABSENCES_MAX absences."""
     stays = stays_of(plan)[number :: len(plan.gateways)]
     headers = {"token": plan.api_key}
-    timeout = aiohttp.ClientTimeout(ANSWER_SECONDS_MAX)
     api = plan.gateways[number].api
-    async with aiohttp.ClientSession(api, headers=headers, timeout=timeout) as session:
+    async with aiohttp.ClientSession(api, headers=headers) as session:
         while stays and len(book.history.absences) < ABSENCES_MAX:
             await asyncio.sleep(book.random.uniform(*BETWEEN_SECONDS))
             stay = book.random.choice(stays)
             while not await _change(session, "/channel/subscriber_remove", stay):
                 await asyncio.sleep(0.5)
             await _be_away(book, stay)
-            if not await _change(session, "/channel/subscriber_add", stay):
-                stays.remove(stay)
+            await _change(session, "/channel/subscriber_add", stay)
 
 
 def stays_of(plan: Plan) -> list[Stay]:

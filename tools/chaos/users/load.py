@@ -31,6 +31,7 @@ from tools.chaos.users.guests import keep_leaving
 from tools.chaos.users.person import Book, Person, now_us
 from tools.chaos.users.plan import GROUP, ChannelPlan, Plan
 from tools.chaos.users.reading import keep_reading, read_all
+from tools.chaos.users.rivals import keep_changing
 from zmqim.bench.prepare import REQUESTS_AT_ONCE
 
 TICK_SECONDS = 0.002
@@ -199,7 +200,7 @@ async def run(plan: Plan) -> dict[str, Any]:
     others = [
         asyncio.create_task(act(plan, number, load.book))
         for number in range(len(plan.gateways))
-        for act in (keep_reading, keep_leaving)
+        for act in (keep_reading, keep_leaving, keep_changing)
     ]
     await asyncio.to_thread(sys.stdin.readline)
     load.is_offering = False

@@ -10,9 +10,10 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
-from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.channels import canonical_channel_id
 from zmqim.sim.checks.changes import CaughtUp
+from zmqim.sim.checks.changing_calls import Request
+from zmqim.sim.checks.linearizable import Call
 
 ChannelKey = tuple[int, str, bool]
 """(channel type, canonical id, True for the command channel)."""
@@ -131,18 +132,6 @@ class SignIn:
     began: int
     answered: int = 0
     kicked: int = 0
-
-
-@dataclass
-class TokenCall:
-    """A call that sets a user's token. `ended` is the time of the answer, or of the gateway's
-    death. `found` is the number of the call whose token a read found before the next call: the
-    first call has the number 1, and 0 stands for no token."""
-
-    began: int
-    ended: int = 0
-    code: OutcomeCode = OutcomeCode.UNKNOWN
-    found: int | None = None
 
 
 class Pull(NamedTuple):
@@ -462,8 +451,8 @@ class History:
     received: list[Received] = field(default_factory=list)
     sessions: list[Session] = field(default_factory=list)
     sign_ins: list[SignIn] = field(default_factory=list)
-    token_calls: dict[str, list[TokenCall]] = field(default_factory=dict)
-    """By uid."""
+    changing_calls: dict[str, list[Call[Request]]] = field(default_factory=dict)
+    """By user or group. A call that has certainly stored nothing is left out."""
     pulls: list[Pull] = field(default_factory=list)
     absences: list[Absence] = field(default_factory=list)
     gauges: list[Gauge] = field(default_factory=list)

@@ -37,7 +37,8 @@ def unexplained_call(
 
     `step` is the model. It returns the state after a request, and the request's answer.
     """
-    ordered = sorted(calls, key=lambda call: call.began)
+    relevant = [call for call in calls if call.is_known or call.is_change]
+    ordered = sorted(relevant, key=lambda call: call.began)
     # Bit n of a place is set while call n can still take effect.
     start = (1 << len(ordered)) - 1, initial
     places, seen = [start], {start}

@@ -119,8 +119,8 @@ class Plan:
     zones: str = ""
     """A letter for the zone of each storage, also of those that the operator may add. With "aab",
     storage-3 is in zone b. Empty if the topology names no zones."""
-    token_setters: int = 0
-    """Number of users whose token a backend changes again and again, also after failed calls."""
+    rival_backends: int = 0
+    """Number of users and groups that several backends change at once, also after failed calls."""
     transients: bool = False
     """True if the backend sends many messages with `no_persist` to the channel that the `fickle`
     member leaves."""
@@ -299,7 +299,7 @@ def draw_lists(random: Random) -> Plan:
     """Return a random plan in which lists change and people bind to commands. In half of these
     plans replicas move. A quarter of the plans has long lists, and another one friends only."""
     plan = replace(random.choice((draw, draw_changing))(random), lists=True, binds=True)
-    plan = replace(plan, token_setters=3, transients=True)
+    plan = replace(plan, rival_backends=3, transients=True)
     dice = random.randrange(4)
     if dice:
         return replace(plan, sizes=plan.sizes._replace(friends_only=dice == 1))
@@ -394,7 +394,7 @@ def draw_splits(random: Random) -> Plan:
         heal_spread_ms=random.choice((500, 5_000)),
         one_split=True,
         listeners=4,
-        token_setters=3,
+        rival_backends=3,
         transients=True,
         fault_pause_ms=(pause_ms, pause_ms + 2_000),
         safety_us=max(40_000, 2 * pause_ms) * MS,

@@ -1,13 +1,15 @@
 """The backend of the simulated application.
 
 The simulation has no HTTP. The backend sends the gateways the requests that their HTTP API would
-send.
+send. The repeat of a change is a new call, with a new request id.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
+
+from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import members_channel, route_key_of_channel, route_key_of_user
@@ -70,22 +72,20 @@ class Backend:
     def set_token(self, uid: str, flag: int, token: str) -> None:
         """Set a token, as `/user/token` does."""
         salt = self.random.randbytes(16)
-        operation = SetToken(uid, flag, 1, salt, token_hash(salt, token), self._request_id())
+        operation = SetToken(uid, flag, 1, salt, token_hash(salt, token))
         self._change(route_key_of_user(uid), operation)
 
     def clear_token(self, uid: str, flag: int) -> None:
         """Log a device out, as `/user/device_quit` does."""
-        self._change(route_key_of_user(uid), ClearToken(uid, flag, self._request_id()))
+        self._change(route_key_of_user(uid), ClearToken(uid, flag))
 
     def ban(self, uid: str) -> None:
         """Ban a user, as `/channel/info` does."""
-        self._change(
-            route_key_of_user(uid), SetUser(uid, True, False, request_id=self._request_id())
-        )
+        self._change(route_key_of_user(uid), SetUser(uid, True, False))
 
     def add_members(self, channel_type: int, channel_id: str, uids: Sequence[str]) -> None:
         """Add members, as `/channel/subscriber_add` does."""
-        operation = AddMembers(channel_type, channel_id, list(uids), False, self._request_id())
+        operation = AddMembers(channel_type, channel_id, list(uids), False)
         self._change(route_key_of_channel(channel_type, channel_id), operation)
 
     def toggle(self, channel_type: int, channel_id: str, uid: str) -> None:
@@ -96,11 +96,11 @@ class Backend:
         self._is_toggling = True
         key = route_key_of_channel(channel_type, channel_id)
         if self._removed_at is None:
-            remove = RemoveMembers(channel_type, channel_id, [uid], False, self._request_id())
+            remove = RemoveMembers(channel_type, channel_id, [uid], False)
             self._change(key, remove, self._removed)
             return
         self.note_absence()
-        add = AddMembers(channel_type, channel_id, [uid], False, self._request_id())
+        add = AddMembers(channel_type, channel_id, [uid], False)
         self._change(key, add, self._added)
 
     def note_absence(self) -> None:
@@ -127,15 +127,12 @@ class Backend:
         self._removed_at = None
         self._is_toggling = False
 
-    def _request_id(self) -> bytes:
-        return self.random.randbytes(16)
-
     def _change(
         self, key: bytes, operation: Operation, done: Callable[[], None] | None = None
     ) -> None:
         self._last += 1
         self._open[self._last] = type(operation).__name__
-        self._ask(self._last, key, encode(operation), None, done)
+        self._ask(self._last, key, operation, None, done)
 
     def post(
         self, uid: str, channel: ChannelKey, text: str, *, flags: int = 0, setting: int = 0
@@ -163,7 +160,7 @@ class Backend:
             backend=True,
         )
         key = route_key_of_channel(channel_type, channel_id)
-        self._ask(self._last, key, encode(operation), sending)
+        self._ask(self._last, key, operation, sending)
         return sending
 
     def live(self) -> None:
@@ -181,20 +178,22 @@ class Backend:
         self,
         call: int,
         key: bytes,
-        body: bytes,
+        operation: Operation,
         sending: Sending | None,
         done: Callable[[], None] | None = None,
     ) -> None:
         if call not in self._open:
             return
         gateway = self.random.choice(self._gateways)
-        again = partial(self._ask, call, key, body, sending, done)
+        again = partial(self._ask, call, key, operation, sending, done)
         if not gateway.is_alive or gateway.sockets.is_stopped:
             self.world.after(500 * MS, again)
             return
         attempt = Attempt(("http", call, 0), self.world.now)
         if sending is not None:
             sending.attempts.append(attempt)
+        if hasattr(operation, "request_id"):
+            operation = replace(operation, request_id=self.random.randbytes(16))
         is_answered = False
 
         def answer(code: int, result: bytes) -> None:
@@ -212,8 +211,15 @@ class Backend:
             self.world.after(300 * MS, again)
 
         kind = ItemKind.TRANSIENT if sending is not None and sending.transient else ItemKind.WRITE
-        gateway.ask(kind, key, body, ASK_DEADLINE_MS, answer)
-        self.world.after(2 * ASK_DEADLINE_MS * MS, lambda: None if is_answered else again())
+        hang_up = gateway.ask(kind, key, encode(operation), ASK_DEADLINE_MS, answer)
+
+        def time_out() -> None:
+            if not is_answered:
+                if sending is None:
+                    hang_up()
+                again()
+
+        self.world.after(2 * ASK_DEADLINE_MS * MS, time_out)
 
     def _posted(self, attempt: Attempt, result: bytes) -> None:
         done = decode_result(result)
