@@ -268,11 +268,13 @@ def _conditions(search: Search) -> list[str]:
 
 
 def _visibility(channels: list[Readable], numbers: dict[bytes, int]) -> str:
-    """Return SQL that hides from a removed member the later messages and versions."""
+    """Return SQL that hides the messages and versions that the user may not read."""
     cases = []
     for one in channels:
         if one.end.chan16 in numbers:
             case = f"WHEN {numbers[one.end.chan16]:d} THEN sequence <= {one.end.sequence:d}"
+            if one.floor:
+                case += f" AND sequence > {one.floor:d}"
             if older := [row.sequence for row in one.older_versions]:
                 case += f" AND sequence NOT IN ({_listed(older)})"
             cases.append(case)

@@ -38,6 +38,8 @@ class Readable(Value, frozen=True):
     end: Cursor
     older_versions: list[MessageRow]
     """Messages that changed after the user's removal, as the user still sees them."""
+    floor: int = 0
+    """The messages up to this sequence were for an erased owner of the uid."""
 
 
 class Search(Value, frozen=True):

@@ -21,6 +21,7 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import EventType, ListAction, ListName
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes import model as changes
+from zmqim.chat.features.owners import model as owners
 from zmqim.chat.features.send_bans.model import SetSendBan
 from zmqim.chat.features.users.model import LogOut
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery
@@ -52,6 +53,9 @@ OPERATIONS = [
     ops.ChangeList(PERSON, "ada", ListName.ALLOW, ListAction.ADD, ["bob"]),
     ops.DeleteMessages(GROUP, "g", [1]),
     ops.EraseUser("ada"),
+    owners.BeginErasure("ada", 5),
+    owners.ForgetUser(GROUP, "g", "ada", 5),
+    owners.EndErasure("ada", 5, (5,)),
     changes.EditMessage(GROUP, "g", 1, "ada", b"", b"new", 0, FRESH),
     changes.RecallMessage(GROUP, "g", 1, "ada"),
     changes.React(GROUP, "g", 1, "ada", b"", "+1"),

@@ -26,6 +26,7 @@ from zmqim.chat.features.followers.model import Follow
 from zmqim.chat.features.members.model import AddMembers, ChangeList
 from zmqim.chat.features.messages.body import stamp_in
 from zmqim.chat.features.messages.model import DUPLICATE, MESSAGE, SendMessage
+from zmqim.chat.features.owners.model import FENCE, FENCE_FILTER, BeginErasure, EndErasure
 from zmqim.chat.features.partition.model import APPLIED, OUTBOX
 from zmqim.chat.features.streams.model import STREAM_NAME, AppendEvent
 from zmqim.chat.features.users.model import SetToken
@@ -71,6 +72,8 @@ def home_of(states, kind, values):
 def old():
     """A cluster in which ann has sent message 1, and anna message 2. Message 3 is deleted."""
     old = OldCluster()
+    for operation in (BeginErasure("ann", 1), EndErasure("ann", 1, ())):
+        old.do(route_key_of_user("ann"), operation)
     for uid in ("ann", "anna", "bob", *PEOPLE, *"wxyz"):
         for operation in operations_of(uid):
             old.do(route_key_of(operation), operation)
@@ -120,7 +123,13 @@ def test_a_restore_treats_each_kind_as_declared(old, new, kind):
         marker = rows_of(new.states, MESSAGE)[CHAN16, 3]
         assert b"secret" not in marker
         assert xxh3_128_digest(b"secret of bob") not in marker
-    elif kind.backup is Backup.CONVERTED or kind in (APPLIED, DUPLICATE, EPOCH):
+    elif kind.backup is Backup.CONVERTED or kind in (
+        APPLIED,
+        DUPLICATE,
+        EPOCH,
+        FENCE,
+        FENCE_FILTER,
+    ):
         assert after.keys() == before.keys()
     elif kind is USER_INDEX:
         assert len(after) == sum(

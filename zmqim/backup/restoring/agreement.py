@@ -14,7 +14,7 @@ person decides the person's lists. All other rows are changed to agree with thes
 - The rules of person channels are computed again from the lists of both people.
 
 A missing conversation is created again only if the change in the channel is so recent that the
-report to the person's partition may be lost, and only if the uid was never erased (`EraseUser`).
+report to the person's partition may be lost, and only if no erasure has followed the change.
 """
 
 from __future__ import annotations
@@ -39,6 +39,7 @@ from zmqim.chat.features.conversations.model import ConversationRow, decode_conv
 from zmqim.chat.features.members.apply import derive_rule
 from zmqim.chat.features.members.model import decode_head_row
 from zmqim.chat.features.messages.body import stamp_in
+from zmqim.chat.features.owners.rows import erased_upto
 from zmqim.chat.machine.rows.heads import Channel, Head
 from zmqim.chat.machine.rows.keys import (
     ALLOW_TAG,
@@ -111,16 +112,16 @@ class Agreement:
     def _tell(self, uid: str, report: DeriveConversations) -> None:
         """Give a person's partition a report about a channel."""
         home = self._partition_of(route_key_of_user(uid))
-        # A report would create the conversation of an erased person again.
-        if not home.users.is_gone(uid):
-            home.conversations.derive(self._hlc, report)
+        # Without an owner number, nobody knows whether the change was before the erasure.
+        if home.owners.owner(uid).number or not home.users.is_gone(uid):
+            home.conversations.derive(self._hlc, home.owners.without_erased(report))
 
     def _tell_again(self, uid: str, report: DeriveConversations) -> None:
         """Give a person's partition a report that it may have got before."""
         home = self._partition_of(route_key_of_user(uid))
         row = home.conversations.get(uid, report.channel_type, report.channel_id)
         # An erasure may have removed the conversation. A new user with this uid must not get it.
-        if row.version or not home.users.was_erased(uid):
+        if row.version or home.owners.owner(uid).number or not home.users.was_erased(uid):
             self._tell(uid, report)
 
     # ---- rows of people --------------------------------------------------------------------------
@@ -165,7 +166,8 @@ class Agreement:
         channel, uid = self._channel(partition, key), key[CHAN_BYTES + 1 :].decode()
         head = channel.head
         member = partition.sets.get(MEMBER_TAG, channel, uid)
-        assert member is not None
+        if member is None:
+            return  # The member is erased.
         old = partition_of(
             route_key_of_head(head.channel_type, head.channel_id), len(self._applied)
         )
@@ -214,14 +216,21 @@ class Agreement:
         them may be lost."""
         head = decode_head_row(body)
         named = named_in(head.channel_type, head.channel_id) if head.last_sequence else ()
-        if not named:
-            return
-        first = partition.view.get(partition.keys.messages(key[1:], 1, 1)[0])
-        # If retention has removed the first message, its report arrived long ago.
-        if first is not None and stamp_in(first) > self._since:
-            for uid in named:
-                report = DeriveConversations(head.channel_type, head.channel_id, [uid], True, 1, 0)
-                self._tell_again(uid, report)
+        route_key = route_key_of_head(head.channel_type, head.channel_id)
+        for uid in named:
+            name = head.channel_type, head.channel_id
+            floor = partition.heads.find(*name).head.floors.get(uid, (0, 0))
+            sequence = floor[head.command] + 1
+            first = partition.view.get(partition.keys.messages(key[1:], sequence, sequence)[0])
+            # If retention has removed the first message, its report arrived long ago.
+            if first is None or stamp_in(first) <= self._since:
+                continue
+            owner = self._partition_of(route_key_of_user(uid)).owners.owner(uid)
+            erased_at = erased_upto(owner, *name)
+            if erased_at < self._applied[partition_of(route_key, len(self._applied))]:
+                self._tell_again(
+                    uid, DeriveConversations(*name, [uid], True, erased_at + 1, *floor)
+                )
 
     def _channel(self, partition: NewPartition, key: bytes) -> Channel:
         """Return the channel of a row with `chan16` after its tag."""

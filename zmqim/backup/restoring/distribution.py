@@ -28,6 +28,7 @@ from zmqim.chat.features.followers.model import FOLLOWER, FollowerRow
 from zmqim.chat.features.members.model import HEAD, HeadRow, decode_head_row
 from zmqim.chat.features.messages.body import is_marker, row_of, without_hash
 from zmqim.chat.features.messages.model import MESSAGE
+from zmqim.chat.features.owners.model import OWNER
 from zmqim.chat.features.partition.model import APPLIED, OUTBOX, VERSION, OutboxRow
 from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import name_of
@@ -180,6 +181,10 @@ class Distribution:
             partition, chan16 = self._place(source, rest[:CHAN_BYTES])
             key = kind.tag + chan16 + rest[CHAN_BYTES:]
         DeclaredRows(partition.keys, partition.view).put_key(kind, key, body)
+        if kind is OWNER:
+            # No message is on its way to the new cluster, so the fences only mark an erased uid.
+            for each in self._new.partitions:
+                each.owners.set_fence(kind.uid_in(key), 0)
 
     def _convert(self, source: Source, key: bytes, body: bytes) -> None:
         tag, rest = key[:1], key[1:]

@@ -27,8 +27,10 @@ from zmqim.chat.features.deletions.rows import Deletions
 from zmqim.chat.features.members.model import decode_head_row
 from zmqim.chat.features.members.rows import MemberSets
 from zmqim.chat.features.messages.rows import MessageRows
+from zmqim.chat.features.owners.rows import Owners
 from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.chat.features.users.rows import Users
+from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.heads import Heads
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys
 from zmqim.ids import HLC_COUNTER_BITS, NodeUuid, PartitionId
@@ -73,6 +75,7 @@ class NewPartition:
         self.sets = MemberSets(self.keys, self.view, cached_max)
         self.conversations = Conversations(self.keys, self.view, cached_max)
         self.users = Users(self.keys, self.view)
+        self.owners = Owners(DeclaredRows(self.keys, self.view))
 
     def message_count(self) -> int:
         """Return the number of messages that retention has not removed. Markers count too."""

@@ -14,6 +14,7 @@ from zmqim.chat.features.followers import apply as followers
 from zmqim.chat.features.listings import apply as listings
 from zmqim.chat.features.members import apply as members
 from zmqim.chat.features.messages import apply as messages
+from zmqim.chat.features.owners import apply as owners
 from zmqim.chat.features.partition import apply as partition
 from zmqim.chat.features.receipts import apply as receipts
 from zmqim.chat.features.sealing import apply as sealing
@@ -38,6 +39,7 @@ ALL_RULES: Final[list[Rules]] = [
     changes.RULES,
     followers.RULES,
     deletions.RULES,
+    owners.RULES,
     sealing.RULES,
     search.RULES,
     partition.RULES,

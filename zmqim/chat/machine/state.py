@@ -30,6 +30,9 @@ from zmqim.chat.features.messages.model import (
 )
 from zmqim.chat.features.messages.permissions import are_strangers, is_friend, judge
 from zmqim.chat.features.messages.rows import next_message_id
+from zmqim.chat.features.owners.floors import next_owner_reports
+from zmqim.chat.features.owners.model import SENDER_ERASED
+from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.partition.model import (
     HASHLESS_VERSION,
     Derived,
@@ -177,7 +180,8 @@ class ChatState(Tables):
 
     def refusal(self, send: SendMessage) -> bytes | None:
         """Return the encoded refusal of a message, or None if the message may be sent."""
-        return self._refusal(self.heads.find(send.channel_type, send.channel_id), send)
+        channel = self.heads.find(send.channel_type, send.channel_id)
+        return self._refusal(channel, send, self.owners.fence(send.from_uid))
 
     def member_version(self, send: SendMessage) -> int:
         """Return the member version that a router must know before it pushes this message."""
@@ -265,9 +269,12 @@ class ChatState(Tables):
             first = messages.first(log, key)
             if first is not None:
                 return self._without_notice(self._repeated_answer(send, first))
-        refusal = self._refusal(base, send)
+        fence = self.owners.fence(sender) if self.owners.has_fences else NO_FENCE
+        refusal = self._refusal(base, send, fence)
         if refusal is not None:
             return self._without_notice(refusal)
+        if fence != NO_FENCE:
+            self.owners.note_sender(sender)
         if not log.dirty:
             heads.changed(log)
         if not key:
@@ -278,6 +285,10 @@ class ChatState(Tables):
             head.red_count += 1
         if log is base:
             self.senders.note(log, sender)
+        if base.head.floors and (
+            derived := next_owner_reports(base.head, head, self.applied.index)
+        ):
+            self._put_outbox(derived)
         if sequence == 1 and (
             derived := first_message_reports(log, self.applied.index, self.partitions)
         ):
@@ -296,7 +307,9 @@ class ChatState(Tables):
         notice = _message_notice(version, send, payload, sequence, message_id, hlc)
         return encode(Sent(sequence, message_id, hlc)), notice
 
-    def _refusal(self, base: Channel, send: SendMessage) -> bytes | None:
+    def _refusal(self, base: Channel, send: SendMessage, fence: int) -> bytes | None:
+        if fence > 0 and 0 <= send.owner < fence:
+            return encode(SENDER_ERASED)
         if not base.chan16 and not self.serves(send.channel_type):
             return encode(Rejected(Reason.CHANNEL_TYPE_NOT_SUPPORTED))
         reason = judge(self.heads, base, send, self.sets)

@@ -28,6 +28,7 @@ from zmqim.chat.features.followers.rows import Followers
 from zmqim.chat.features.members.rows import MemberSets, Membership
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, decode_send
 from zmqim.chat.features.messages.rows import MessageRows, size_of_messages
+from zmqim.chat.features.owners.rows import Owners
 from zmqim.chat.features.partition.model import HASHLESS_VERSION
 from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import SealedMessages
@@ -71,6 +72,7 @@ class Tables:
         self.heads = Heads(self.keys, view, heads_max)
         self.sets = MemberSets(self.keys, view, heads_max)
         self.users = Users(self.keys, view)
+        self.owners = Owners(self.rows)
         self.conversations = Conversations(self.keys, view, heads_max)
         self.commands = Commands(self.keys, view, self.conversations)
         self.senders = Senders(self.keys, view)
@@ -138,6 +140,17 @@ class Tables:
             return 0
         removed = membership.last_command if channel.head.command else membership.last_sequence
         return min(last, removed)
+
+    def floor(self, uid: str, channel: Channel) -> int:
+        """Return the last sequence that was for an erased owner of `uid`, or 0."""
+        head = channel.head
+        base = self.heads.find(head.channel_type, head.channel_id) if head.command else channel
+        found = base.head.floors.get(uid)
+        return 0 if found is None else found[1] if head.command else found[0]
+
+    def visible_from(self, uid: str, channel: Channel) -> int:
+        """Return the first sequence of the channel that exists, and that `uid` may see."""
+        return max(self.messages.first_kept(channel), self.floor(uid, channel) + 1)
 
     def sequence_of(self, channel: Channel, message_id: int) -> int | None:
         """Return the sequence of a message, or None if it is unknown, deleted or too old."""

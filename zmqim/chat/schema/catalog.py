@@ -15,6 +15,7 @@ from zmqim.chat.features.followers import model as followers
 from zmqim.chat.features.listings import model as listings
 from zmqim.chat.features.members import model as members
 from zmqim.chat.features.messages import model as messages
+from zmqim.chat.features.owners import model as owners
 from zmqim.chat.features.partition import model as partition
 from zmqim.chat.features.receipts import model as receipts
 from zmqim.chat.features.sealing import model as sealing
@@ -39,6 +40,7 @@ FEATURES: Final = (
     changes.FEATURE,
     followers.FEATURE,
     deletions.FEATURE,
+    owners.FEATURE,
     sealing.FEATURE,
     search.FEATURE,
     partition.FEATURE,

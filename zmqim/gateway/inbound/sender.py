@@ -187,6 +187,8 @@ class Sender:
             session.origin,
             session.uid in self._system.uids,
             _ASK if packet.channel_type == _PERSON else 0,
+            False,
+            session.owner,
         )
         if self._friends_only or packet.channel_type > _GROUP:
             body = guarded(message, self._friends_only, self._system.uids)

@@ -64,6 +64,7 @@ class Session:
         "origin",
         "out",
         "outbound",
+        "owner",
         "packets_in",
         "packets_out",
         "peer_address",
@@ -98,6 +99,8 @@ class Session:
         self.send_ban = False
         self.ban_version = 0
         """Version of the user's row from which `send_ban` comes."""
+        self.owner = 0
+        """`UserRow.owner` at the login. An erasure makes the session's messages invalid."""
         self.user_version = -1
         """Version of the user's row with which the gateway checked the login; -1 before that."""
         self.salt = b""

@@ -18,18 +18,15 @@ from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.channels.shapes import TemporaryRequest
-from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.messages.shapes import SendRequest
-from zmqim.http_api.partitions.batches import add_members, remove_members
+from zmqim.http_api.partitions.batches import add_members
 from zmqim.http_api.partitions.requests import (
     PartitionCalls,
     check_members,
     check_uids,
-    write_together,
 )
 from zmqim.http_api.scopes import Scope
-from zmqim.limits import CONVERSATIONS_PAGE_MAX, HTTP_SENDS_AT_ONCE_MAX
 
 SEND_UIDS_MAX = 10_000
 """Maximum number of receivers in a message to a list of uids. When reached: HTTP 400."""
@@ -100,28 +97,6 @@ async def make_list(partitions: PartitionCalls, uids: Sequence[str]) -> str:
         key = route_key_of_channel(TEMPORARY, channel_id)
         await add_members(partitions, key, TEMPORARY, channel_id, missing, False)
     return channel_id
-
-
-async def leave_temporary_channels(
-    partitions: PartitionCalls, directory: Directory, uid: str
-) -> bool:
-    """Remove `uid` from the temporary channels that the user's conversation rows name. Return False
-    if the rows name no such channel."""
-
-    async def leave(channel_id: str) -> None:
-        key = route_key_of_channel(TEMPORARY, channel_id)
-        await remove_members(partitions, key, TEMPORARY, channel_id, [uid])
-
-    after, has_left = b"", False
-    while True:
-        page = await directory.page(uid, after, CONVERSATIONS_PAGE_MAX)
-        rows = [one.row for one in page.rows]
-        ids = [row.channel_id for row in rows if row.channel_type == TEMPORARY and row.present]
-        for first in range(0, len(ids), HTTP_SENDS_AT_ONCE_MAX):
-            await write_together(map(leave, ids[first : first + HTTP_SENDS_AT_ONCE_MAX]))
-        after, has_left = page.next, has_left or bool(ids)
-        if not after:
-            return has_left
 
 
 async def _members_of(partitions: PartitionCalls, channel_id: str) -> MembersPage:

@@ -6,23 +6,20 @@ A marker takes the place of each message, so the sequences of a channel have no 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
 from typing import Final
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
-from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel, route_key_of_user
+from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.users.rows import EVERY_FLAG
-from zmqim.chat.operations import DeleteMessages, EraseUser
-from zmqim.chat.queries import ErasureQuery, MessagesBy, OutboxQuery
-from zmqim.chat.results import Done, Erasure, MessagesFound, decode_result
+from zmqim.chat.operations import DeleteMessages
+from zmqim.chat.queries import ErasureQuery, MessagesBy
+from zmqim.chat.results import Erasure, MessagesFound, decode_result
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.http_api.calls.dependencies import GivenDirectory, GivenPartitions, GivenPort
-from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
-from zmqim.http_api.channels.temporary import TEMPORARY, leave_temporary_channels
-from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.document.example import DONE, TEAM, Example
 from zmqim.http_api.messages.shapes import ChannelClearRequest, MessageDeleteRequest
 from zmqim.http_api.partitions.batches import request_id
@@ -33,16 +30,12 @@ from zmqim.http_api.partitions.requests import (
     write_together,
 )
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.users.eraser import Eraser
 from zmqim.http_api.users.logout import log_out
 from zmqim.http_api.users.shapes import ErasureAnswer, Uid, UserRequest
-from zmqim.limits import CONVERSATIONS_PAGE_MAX, CONVERSATIONS_SHOWN_MAX, HTTP_SENDS_AT_ONCE_MAX
-from zmqim.ring.partitions import partition_of
 
 ID_DEADLINE_MS: Final = 500
 """Maximum time for which a deletion looks for a message's id. When reached: its event has no id."""
-LEAVING_ROUNDS_MAX: Final = 3
-"""Maximum number of times that /user/erase removes the user from temporary channels. A send to a
-list during the call adds the user again. When reached: the user stays a member."""
 
 
 @post(
@@ -120,78 +113,21 @@ async def clear_channel(data: ChannelClearRequest, partitions: GivenPartitions) 
     tag="users",
     example=Example({"uid": "demo-former-user"}, DONE, "The user's messages and data are deleted."),
 )
-async def erase_user(
-    data: UserRequest, partitions: GivenPartitions, directory: GivenDirectory, port: GivenPort
-) -> Ok:
+async def erase_user(data: UserRequest, partitions: GivenPartitions, port: GivenPort) -> Ok:
     """Delete all messages that a user has sent, in all channels, as /message/delete does. Also
-    delete the user's tokens, bans and conversations, and end the user's sessions.
+    delete the user's tokens, bans, conversations and own lists, and end the user's sessions and
+    memberships. Then a new user can have the uid.
 
-    First remove the user from all channels and lists, because this call removes the user only from
-    temporary channels. If the call fails, repeat it. GET /user/erase says when the content has also
-    left the disks.
+    Live channels, and the lists of channels and of other users, keep the uid. If the call fails,
+    repeat it. GET /user/erase says when the content has also left the disks.
     """
     check_uid(data.uid)
     if data.uid == SYSTEM_UID:
         raise bad_request(f"{SYSTEM_UID} is the system account, not a user", "use another uid")
-    count, own_key = port.context.topology.partitions, route_key_of_user(data.uid)
-    # An open session could go on sending to partitions that have already erased the user.
-    await log_out(partitions, data.uid, EVERY_FLAG)
-    keys = keys_of_partitions(count)
-    own = partition_of(own_key, count)
-    operation = EraseUser(data.uid, request_id())
-    await write_together([partitions.write(keys[one], operation) for one in keys if one != own])
-    is_settled = await _wait_for_outboxes(partitions, keys.values())
-    # The backend cannot know the channels of its sends to lists of users. A repeat cannot find
-    # these channels either, because the last step deletes the conversations.
-    for _ in range(LEAVING_ROUNDS_MAX):
-        if not await leave_temporary_channels(partitions, directory, data.uid) or not is_settled:
-            break
-        is_settled = await _wait_for_outboxes(partitions, keys.values())
-    channels = await _channels_of(directory, data.uid)
-    near = {one for one in channels if partition_of(route_key_of_channel(*one), count) == own}
-    await _announce_erasure(partitions, data.uid, sorted(channels - near))
-    # The user's partition comes last, because GET /user/erase reads `is_erased` there.
-    await partitions.write(own_key, EraseUser(data.uid, request_id()))
-    await _announce_erasure(partitions, data.uid, sorted(near))
-    if not is_settled:
-        raise Problem(
-            503,
-            "not_yet_everywhere",
-            "the user is erased, but earlier changes of members may still add a conversation",
-            hint="send the same call again",
-        )
+    number = await log_out(partitions, data.uid, EVERY_FLAG)
+    count = port.context.topology.partitions
+    await Eraser(partitions, count, data.uid, write_together).erase(number)
     return Ok()
-
-
-async def _channels_of(directory: Directory, uid: str) -> set[tuple[int, str]]:
-    """Return the channels in the conversation rows of `uid`, also those that the user has left."""
-    channels: set[tuple[int, str]] = set()
-    after = b""
-    while True:
-        page = await directory.page(uid, after, CONVERSATIONS_PAGE_MAX)
-        rows = [one.row for one in page.rows if one.row.channel_type != TEMPORARY]
-        channels |= {(row.channel_type, row.channel_id) for row in rows}
-        after = page.next
-        if not after or len(channels) >= CONVERSATIONS_SHOWN_MAX:
-            return channels
-
-
-async def _announce_erasure(
-    partitions: PartitionCalls, uid: str, channels: list[tuple[int, str]]
-) -> None:
-    """Let these channels count the erasure as a change, for open screens and conversation lists."""
-    for first in range(0, len(channels), HTTP_SENDS_AT_ONCE_MAX):
-        await write_together(
-            partitions.write(route_key_of_channel(*one), DeleteMessages(*one, [], erased_uid=uid))
-            for one in channels[first : first + HTTP_SENDS_AT_ONCE_MAX]
-        )
-
-
-async def _wait_for_outboxes(partitions: PartitionCalls, keys: Iterable[bytes]) -> bool:
-    """Wait until earlier changes of members and first messages have reached the users'
-    conversations. Return False if a partition does not confirm that in time."""
-    waits = await partitions.read_each([(key, OutboxQuery(0)) for key in keys], Done)
-    return not any(isinstance(wait, Problem) for wait in waits)
 
 
 @get(
@@ -213,5 +149,7 @@ async def erasure_state(uid: Uid, partitions: GivenPartitions, port: GivenPort) 
         *[partitions.read(key, ErasureQuery(uid), Erasure) for key in keys]
     )
     left = sum([one.is_open for one in found])
-    is_erased = any(one.was_erased for one in found)
+    has_ended = max(one.begun for one in found) <= max(one.ended for one in found)
+    is_unused = not any(one.is_used for one in found)
+    is_erased = has_ended and is_unused and any(one.was_erased for one in found)
     return ErasureAnswer(int(is_erased), int(is_erased and not left), left)

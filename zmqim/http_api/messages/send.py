@@ -16,6 +16,7 @@ from zmqim import limits
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import SYSTEM_UID, peer_of, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
+from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.operations import STREAM_SETTING, SendMessage
 from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import Rejected, Sent, Strangers, UserRow
@@ -37,6 +38,7 @@ from zmqim.http_api.partitions.requests import (
 from zmqim.http_api.scopes import Scope
 
 _BY_APPLICATION: Final = "the application of [before_send] refused the message"
+_END_ERASURE: Final = "wait until /user/erase has answered, and repeat that call if it has failed"
 _CLOSED: Final = frozenset((Reason.BANNED, Reason.DISBANDED))
 """Refusals that a backend gets with HTTP status 200, as in WuKongIM."""
 
@@ -126,6 +128,10 @@ async def commit(partitions: PartitionCalls, operation: SendMessage) -> Sent | R
     if operation.channel_type == ChannelType.PERSON and not operation.backend:
         operation = replace(operation, stranger=int(Stranger.ASK))
     result = await partitions.send(key, operation, kind)
+    if result == SENDER_ERASED:
+        # Only a call that is still open learns the number. So a late copy is never stored.
+        operation = replace(operation, owner=(await _user(partitions, operation.from_uid)).owner)
+        result = await partitions.send(key, operation, kind)
     if isinstance(result, Strangers):
         receiver = await _user(partitions, peer_of(operation.channel_id, operation.from_uid))
         says = Stranger.WELCOME if receiver.allow_stranger else Stranger.UNWELCOME
@@ -133,7 +139,7 @@ async def commit(partitions: PartitionCalls, operation: SendMessage) -> Sent | R
     if isinstance(result, Rejected):
         if operation.backend and result.reason in _CLOSED:
             return result
-        raise refused(result.reason, result.text)
+        raise refused(result.reason, result.text, _END_ERASURE if result == SENDER_ERASED else None)
     assert isinstance(result, Sent)
     partitions.port.count("backend_sends")
     return result
@@ -157,6 +163,7 @@ def _operation_of(data: SendRequest, system_uids: frozenset[str]) -> SendMessage
         # The sender need not be among the subscribers.
         privileged=bool(data.subscribers) or sender in system_uids,
         backend=not data.as_client,
+        owner=0,
     )
 
 

@@ -71,6 +71,7 @@ async def send_batch(data: SendBatchRequest, partitions: GivenPartitions) -> Sen
         flags=flags_of(data.header),
         privileged=sender in port.system_uids,
         backend=not data.as_client,
+        owner=0,
     )
     batch = _Batch(partitions, port, message, list(dict.fromkeys(data.subscribers)))
     try:

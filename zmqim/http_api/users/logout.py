@@ -8,7 +8,9 @@ from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import PartitionCalls
 
 
-async def log_out(partitions: PartitionCalls, uid: str, device_flag: int) -> None:
-    """End the token, the JWTs, the access tokens and the sessions of a device flag."""
+async def log_out(partitions: PartitionCalls, uid: str, device_flag: int) -> int:
+    """End the token, the JWTs, the access tokens and the sessions of a device flag. Return the log
+    index of the change."""
     kind = ClearToken if partitions.port.context.topology.jwt is None else LogOut
-    await partitions.write(route_key_of_user(uid), kind(uid, device_flag, request_id()))
+    done = await partitions.write(route_key_of_user(uid), kind(uid, device_flag, request_id()))
+    return done.log_index

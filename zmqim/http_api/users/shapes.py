@@ -45,9 +45,9 @@ Uid = Annotated[str, Meta(min_length=1, max_length=512, description="The user.")
 class ErasureAnswer(Struct):
     """Answer of GET /user/erase."""
 
-    is_erased: Annotated[int, about("1: the user was erased. 0: never, so check the uid.")]
+    is_erased: Annotated[int, about("1: the user is erased, and the uid is not in use again.")]
     is_complete: Annotated[
-        int, about("1: the disks have no content of the user's deleted messages.")
+        int, about("1: the user is erased, and the disks have no content of the messages.")
     ]
     partitions_left: Annotated[int, about("Number of partitions that still have such content.")]
 

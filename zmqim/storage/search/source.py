@@ -185,7 +185,8 @@ class Source:
                 is_complete = False
             else:
                 change = state.changes.counter(channel.chan16).change
-                readable.append(Readable(Cursor(channel.chan16, visible, change), older))
+                end = Cursor(channel.chan16, visible, change)
+                readable.append(Readable(end, older, state.floor(uid, channel)))
         state.heads.trim()
         channels = None if query.channels is None and not query.uid else readable
         wanted = query.filters, query.count

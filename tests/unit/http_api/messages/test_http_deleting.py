@@ -13,7 +13,8 @@ from helpers.cores.http_rig import HttpRig
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user, uid_list_id
 from zmqim.chat.encoding import encode
-from zmqim.chat.operations import AddMembers, ClearToken, EraseUser, RemoveMembers, decode_operation
+from zmqim.chat.features.owners.model import BeginErasure, EndErasure
+from zmqim.chat.operations import ClearToken, EraseUser, RemoveMembers, decode_operation
 from zmqim.chat.queries import OutboxQuery
 from zmqim.chat.results import Done
 from zmqim.gateway.plugin import Answer
@@ -73,7 +74,7 @@ def test_a_user_is_erased_everywhere(rig: HttpRig) -> None:
     complete = {"is_erased": 1, "is_complete": 1, "partitions_left": 0}
     assert rig.get("/user/erase", uid=ADA) == (200, complete)
     assert texts(rig, **GROUP) == ["-", "-", "-", "stays"]
-    rig.done("/user/token", uid=ADA, token="new")
+    rig.done("/channel/info", channel_id=ADA, channel_type=1, ban=1)
     assert rig.get("/user/erase", uid=ADA) == (200, complete)
 
 
@@ -90,11 +91,16 @@ def test_a_late_change_of_members_leaves_no_conversation_of_an_erased_user(rig: 
 @pytest.fixture
 def erased_elsewhere(rig: HttpRig, monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
     """Return the route keys of the other partitions that get an EraseUser. The rig's partition must
-    not apply these operations, because it would delete ADA's conversations too early."""
+    not apply these operations, because it would delete ADA's conversations too early. All
+    partitions have the log version of 0.2."""
     ask, own_key = rig.port.ask, route_key_of_user(ADA)
     keys: list[bytes] = []
 
     async def routed(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        if kind == ItemKind.WRITE and type(decode_operation(body)) is BeginErasure:
+            return Answer(
+                OutcomeCode.BAD_REQUEST, b"not an operation: Invalid value 86 - at `$[0]`"
+            )
         if kind == ItemKind.WRITE and key != own_key and type(decode_operation(body)) is EraseUser:
             keys.append(key)
             return Answer(OutcomeCode.DONE, encode(Done(1)))
@@ -128,26 +134,6 @@ def test_a_reused_uid_gets_only_the_new_commands_to_a_list(
     rig.port.settle()
     state = rig.port.partition.state
     assert not state.view.scan(*state.keys.conversations(ADA, b""))
-    assert commands_of_new_user(rig) == [b"for the new user"]
-
-
-@pytest.mark.usefixtures("erased_elsewhere")
-def test_an_erasure_also_leaves_a_list_that_a_send_joins_during_the_call(
-    rig: HttpRig, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    command(rig, b"for the erased user")
-    ask = rig.port.ask
-    joins = [AddMembers(8, uid_list_id([ADA, "bob"]), [ADA], False, b"a late send")]
-
-    async def with_a_send(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
-        answer = await ask(kind, key, body, deadline_ms)
-        if joins and kind == ItemKind.WRITE and isinstance(decode_operation(body), RemoveMembers):
-            await ask(kind, key, encode(joins.pop()), deadline_ms)
-        return answer
-
-    monkeypatch.setattr(rig.port, "ask", with_a_send)
-    rig.done("/user/erase", uid=ADA)
-    assert not joins
     assert commands_of_new_user(rig) == [b"for the new user"]
 
 
@@ -224,7 +210,8 @@ def test_an_erasure_first_ends_the_sessions_and_marks_the_user_only_after_all_pa
 
     monkeypatch.setattr(rig.port, "ask", noted)
     rig.done("/user/erase", uid=ADA)
-    assert writes == [(True, ClearToken), *[(False, EraseUser)] * (count - 1), (True, EraseUser)]
+    assert (writes[0], writes[-1]) == ((True, ClearToken), (True, EndErasure))
+    assert [kind for _, kind in writes[1 : count + 1]] == [BeginErasure] * count
 
 
 def test_a_user_who_was_never_erased_does_not_look_erased(rig: HttpRig) -> None:

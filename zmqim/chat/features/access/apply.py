@@ -8,6 +8,7 @@ from zmqim.chat.channels import named_in, peer_of
 from zmqim.chat.features.access.model import Access, AccessPage, AccessQuery
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.messages.permissions import is_friend, judge
+from zmqim.chat.features.owners.floors import shared_floor
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 
@@ -18,7 +19,9 @@ def _access(state: Tables, uid: str, channel_type: int, channel_id: str) -> Acce
     reason = int(judge(state.heads, channel, send, state.sets))
     if uid in named_in(channel_type, channel_id):
         peer = peer_of(channel_id, uid)
-        has_written = channel.exists and state.senders.last(channel, peer) > 0
+        has_written = channel.exists and state.senders.last(channel, peer) > shared_floor(
+            channel.head
+        )
         return Access(True, True, reason, has_written, peer == uid or is_friend(channel.head, uid))
     membership = state.membership(uid, channel_type, channel_id)
     if membership is None:

@@ -9,7 +9,6 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import members_channel
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.changes.deleted import count_erasure
 from zmqim.chat.features.changes.feed import (
     is_deleted,
     message_at,
@@ -41,7 +40,6 @@ from zmqim.chat.features.changes.model import (
     Refusal,
     Updated,
 )
-from zmqim.chat.features.deletions.model import EraseUser
 from zmqim.chat.features.messages.model import MessageRow, decode_send
 from zmqim.chat.features.messages.rows import RED_DOT, announces_stream
 from zmqim.chat.machine.rows.heads import Channel
@@ -205,6 +203,5 @@ RULES: Final[Rules] = Rules(
         CountChanges: _count_changes,
     },
     queries={ChangesQuery: read_changes, PinsQuery: read_pins},
-    before={EraseUser: count_erasure},
     look_ahead={EditMessage: _find, RecallMessage: _find, React: _find, Pin: _find_with_pins},
 )

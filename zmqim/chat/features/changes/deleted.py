@@ -4,7 +4,7 @@ delete messages whose segments are damaged."""
 from __future__ import annotations
 
 from zmqim.chat.features.changes.model import CHANGES_VERSION, REACTION, UPDATED_EVENT, Updated
-from zmqim.chat.features.deletions.model import USER_INDEX, DeleteMessages, EraseUser
+from zmqim.chat.features.deletions.model import USER_INDEX, DeleteMessages
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.notices import EventNotice
@@ -40,15 +40,15 @@ def count_deletion(
     return state.event(channel, UPDATED_EVENT, body)
 
 
-def count_erasure(state: Tables, operation: EraseUser) -> None:
+def count_erasure(state: Tables, uid: str) -> None:
     """Record an erasure for the feeds, and remove the user's reactions."""
     if state.version.number < CHANGES_VERSION:
         return
     changes = state.changes
-    changes.note_erasure(operation.uid)
-    for values, _ in state.rows.scan(USER_INDEX, (operation.uid,), None):
+    changes.note_erasure(uid)
+    for values, _ in state.rows.scan(USER_INDEX, (uid,), None):
         if values[1].startswith(REACTION.tag):
-            chan16, sequence, uid = REACTION.values_of(values[1])
+            chan16, sequence, _ = REACTION.values_of(values[1])
             row = changes.state(chan16, sequence)
             if row.change and not row.is_deleted:
                 changes.set_emojis(chan16, sequence, uid, [])

@@ -56,7 +56,8 @@ def read_pins(state: Tables, query: PinsQuery, hlc: int) -> MessagesFound:
     channel = state.heads.find(query.channel_type, query.channel_id)
     uid = state.reader(query.login_uid, channel, query.past_removal)
     pinned = [] if state.removed_at(uid, channel) else pins_of(state, channel, hlc)[0]
-    shown = state.with_extras(channel, pinned, uid)
+    floor = state.floor(uid, channel)
+    shown = state.with_extras(channel, [one for one in pinned if one.sequence > floor], uid)
     streams: list[StreamView] = []
     if shown:
         # If the streams are too large, the last messages come without theirs.
@@ -88,7 +89,7 @@ def read_changes(state: Tables, query: ChangesQuery, hlc: int) -> ChangesPage:
             cursor = replace(end, change=change - 1)
             return ChangesPage(cursor, messages, streams, more=True, epoch=end.epoch)
         message = message_at(state, channel, sequence, hlc)
-        if message is not None:
+        if message is not None and sequence > state.floor(uid, channel):
             shown = state.with_extras(channel, [message], uid)
             views = with_streams(state, channel, shown, uid, WITH_SNAPSHOTS, hlc)[1]
             size += size_of_messages(shown) + sum([size_of(view) for view in views])

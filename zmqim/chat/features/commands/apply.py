@@ -29,6 +29,10 @@ def _note(state: Tables, operation: NoteCommands) -> Rejected | None:
 
 
 def _acknowledge(state: Tables, operation: AcknowledgeCommands) -> None:
+    uid = operation.uid
+    # A gateway stores the RECVACKs of a master device a little later, maybe after an erasure.
+    if operation.pushed and state.owners.owner(uid).number and state.users.is_gone(uid):
+        return
     state.commands.acknowledge(operation)
 
 
@@ -63,7 +67,7 @@ def _commands_of(
         return []  # A removed member gets no commands, not even earlier ones.
     end = channel.head.last_sequence
     found: list[MessageRow] = []
-    start = max(wanted.above + 1, state.messages.first_kept(channel))
+    start = max(wanted.above + 1, state.visible_from(wanted.uid, channel))
     room = PULL_BYTES_MAX
     for first, last in (*wanted.taken, (end + 1, end)):
         stop = min(first - 1, end, start + limit - len(found) - 1)

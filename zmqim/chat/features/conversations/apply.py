@@ -19,7 +19,6 @@ from zmqim.chat.features.conversations.model import (
     PackedConversations,
 )
 from zmqim.chat.features.conversations.unread import floor_leaving, unread_behind
-from zmqim.chat.features.deletions.model import EraseUser
 from zmqim.chat.features.messages.rows import announces_stream, size_of_messages
 from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.features.streams.views import last_event_hlc, size_of, with_streams
@@ -32,15 +31,11 @@ _AGENT: Final = int(ChannelType.AGENT)
 
 
 def _derive(state: Tables, operation: DeriveConversations) -> None:
-    state.conversations.derive(state.applied.hlc, operation)
+    state.conversations.derive(state.applied.hlc, state.owners.without_erased(operation))
 
 
 def _move(state: Tables, operation: MoveCursor) -> None:
     state.conversations.move(state.applied.hlc, operation)
-
-
-def _uncache(state: Tables, operation: EraseUser) -> None:
-    state.conversations.uncache(operation.uid)
 
 
 def _conversations(state: Tables, query: ConversationsQuery, hlc: int) -> PackedConversations:
@@ -78,12 +73,13 @@ def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tup
     if visible < last:
         # The person was removed, but the person's own row may still list the channel.
         return HeadView(0, 0, 0, sent, [], read_to), 0
-    floor = max(wanted.floor, sent)
+    hidden = state.floor(uid, channel)
+    floor = max(wanted.floor, sent, hidden)
     unread = unread_behind(state.messages, changes, channel, floor, counts_all)
     newest = state.messages.newest(channel)
-    if newest is None:
+    if newest is None or last == hidden:
         return HeadView(0, 0, unread, sent, []), 0
-    first, mode = max(wanted.above + 1, last - wanted.messages + 1, 1), wanted.streams
+    first, mode = max(wanted.above + 1, last - wanted.messages + 1, hidden + 1), wanted.streams
     if first == last:
         messages, size, announced = [newest.row], newest.size, newest.announces_stream
     else:
@@ -115,5 +111,4 @@ def _with_changes(state: Tables, channel: Channel, uid: str, view: HeadView) -> 
 RULES: Final[Rules] = Rules(
     operations={DeriveConversations: _derive, MoveCursor: _move},
     queries={ConversationsQuery: _conversations, HeadsQuery: _heads},
-    before={EraseUser: _uncache},
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.chat.channels import route_key_of_user
-from zmqim.chat.features.changes.deleted import count_deletion
+from zmqim.chat.features.changes.deleted import count_deletion, count_erasure
 from zmqim.chat.features.deletions.model import (
     DeleteMessages,
     DropHashes,
@@ -19,7 +19,25 @@ from zmqim.chat.features.users.model import ClearToken
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.notices import UserNotice
 from zmqim.ring.partitions import partition_of
+
+
+def erase_messages(state: Tables, uid: str) -> None:
+    """Delete the messages of `uid` here, and the rows of channels that go with `uid`."""
+    count_erasure(state, uid)
+    state.deletions.erase(state.applied.hlc, uid)
+    state.heads.forget_newest()
+    state.rows.delete_naming(uid)
+
+
+def erase_rows(state: Tables, uid: str) -> UserNotice:
+    """Delete the rows of a user of this partition. Return the notice that ends the sessions."""
+    notice = state.users.clear_token(state.applied.index, ClearToken(uid, EVERY_FLAG))
+    state.users.forget(uid)
+    state.conversations.uncache(uid)
+    state.rows.delete_of_user(uid)
+    return notice
 
 
 def _delete_messages(state: Tables, operation: DeleteMessages) -> Change:
@@ -34,16 +52,10 @@ def _delete_messages(state: Tables, operation: DeleteMessages) -> Change:
 
 
 def _erase_user(state: Tables, operation: EraseUser) -> Change | None:
-    uid = operation.uid
-    state.deletions.erase(state.applied.hlc, uid)
-    state.heads.forget_newest()
-    state.rows.delete_naming(uid)
-    if partition_of(route_key_of_user(uid), state.partitions) != state.partition:
+    erase_messages(state, operation.uid)
+    if partition_of(route_key_of_user(operation.uid), state.partitions) != state.partition:
         return None
-    notice = state.users.clear_token(state.applied.index, ClearToken(uid, EVERY_FLAG))
-    state.users.forget(uid)
-    state.rows.delete_of_user(uid)
-    return Change(notice)
+    return Change(erase_rows(state, operation.uid))
 
 
 def _erased(state: Tables, operation: Erased) -> None:
@@ -62,7 +74,17 @@ def _drop_hashes(state: Tables, operation: DropHashes) -> None:
 
 
 def _erasure(state: Tables, query: ErasureQuery, hlc: int) -> Erasure:
-    return Erasure(state.deletions.is_erasing(query.uid), state.users.was_erased(query.uid))
+    uid, owners = query.uid, state.owners
+    user = state.users.find(uid)
+    # A backend can ban an erased uid just to keep it unused.
+    has_new_user = user is not None and not (user.ban or user.send_ban)
+    return Erasure(
+        state.deletions.is_erasing(uid),
+        state.users.was_erased(uid),
+        has_new_user or owners.has_sent(uid),
+        owners.fence(uid),
+        owners.owner(uid).number,
+    )
 
 
 RULES: Final[Rules] = Rules(

@@ -52,7 +52,7 @@ class EraseUser(Operation, tag=13, frozen=True):
     """Delete all messages that `uid` has sent in this partition.
 
     In the partition of `uid`, also delete the person's tokens, bans and
-    conversations, and end all sessions.
+    conversations, and end all sessions. From log version 3 on, gateways use `BeginErasure`.
     """
 
     uid: str
@@ -94,11 +94,16 @@ class ErasureQuery(Query, tag=8, frozen=True):
 class Erasure(Result, tag=25, frozen=True):
     """Whether content of an erased user's messages may still be on the disk.
 
-    `was_erased` is only set in the partition of the user.
+    `was_erased` and `ended` are only set in the partition of the user.
     """
 
     is_open: bool
     was_erased: bool = False
+    is_used: bool = False
+    """True if the uid has got a token or has sent a message since its erasure."""
+    begun: int = 0
+    ended: int = 0
+    """The numbers of the last erasure that has begun here, and of the last one that has ended."""
 
 
 def _check(operation: DeleteMessages) -> None:

@@ -114,6 +114,17 @@ def _remove_members(state: Tables, operation: RemoveMembers) -> Change:
     return Change(notice, membership_reports(heads, channel, index, [], removed, state.partitions))
 
 
+def forget_member(state: Tables, channel: Channel, uid: str) -> MembersNotice | None:
+    """Remove an erased user without a report, because the erasure deletes the conversation."""
+    index = state.applied.index
+    removed = state.sets.remove(MEMBER_TAG, channel, [uid], Membership(False, index))
+    state.sets.forget(channel, uid)
+    if not removed:
+        return None
+    state.heads.changed(channel)
+    return _members_changed(channel, index, [], removed, 0, False)
+
+
 def _change_list(state: Tables, operation: ChangeList) -> Rejected | Change:
     """Change a deny or allow list, and return the resulting rules for person channels."""
     heads, sets, index = state.heads, state.sets, state.applied.index

@@ -46,8 +46,8 @@ class PersonRule(msgspec.Struct, array_like=True):
     restricts: bool = False
 
 
-class HeadRow(msgspec.Struct, array_like=True, frozen=True):
-    """Row `C`: the head of a channel (`zmqim.chat.machine.rows.heads.Head`)."""
+class PlainHeadRow(msgspec.Struct, array_like=True, frozen=True):
+    """A `HeadRow` without floors, in the bytes that a replica of version 0.2 writes too."""
 
     channel_type: int
     channel_id: str
@@ -67,6 +67,14 @@ class HeadRow(msgspec.Struct, array_like=True, frozen=True):
     senders: dict[str, int] = msgspec.field(default_factory=dict)
     """Sequence of the last message of each of the latest senders.
     Earlier senders have a row `Y`."""
+
+
+class HeadRow(PlainHeadRow, frozen=True):
+    """Row `C`: the head of a channel (`zmqim.chat.machine.rows.heads.Head`)."""
+
+    floors: dict[str, tuple[int, int]] = msgspec.field(default_factory=dict)
+    """For each erased user whom the channel's id names: the sequences of the last message and the
+    last command at the erasure (`zmqim.chat.features.owners.floors`)."""
 
 
 decode_head_row: Final = msgspec.msgpack.Decoder(HeadRow).decode

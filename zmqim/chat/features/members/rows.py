@@ -32,6 +32,10 @@ class Membership(NamedTuple):
     last_command: int = 0
 
 
+FORGOTTEN: Final = Membership(False, 0)
+"""The tombstone of an erased member. It counts as no row, but pages of earlier versions need it."""
+
+
 class MemberSets:
     """Reads and changes the sets of all channels in one partition."""
 
@@ -49,7 +53,8 @@ class MemberSets:
         if not channel.exists:
             return None
         body = self._view.get(self._keys.member(tag, channel.chan16, uid))
-        return None if body is None else Membership(*_MEMBERSHIP.unpack(body))
+        found = None if body is None else Membership(*_MEMBERSHIP.unpack(body))
+        return None if found == FORGOTTEN else found
 
     def of_member(self, channel: Channel, uid: str) -> Membership | None:
         """Return the membership of `uid` among the members, as `get` does. The answer is cached,
@@ -78,6 +83,12 @@ class MemberSets:
     ) -> list[str]:
         """Remove `uids`, and return those that were in the set."""
         return self._change(tag, channel, uids, tombstone)
+
+    def forget(self, channel: Channel, uid: str) -> None:
+        """Let a removed member count as a user who never was a member."""
+        key = self._keys.member(MEMBER_TAG, channel.chan16, uid)
+        self._view.put(key, _MEMBERSHIP.pack(*FORGOTTEN))
+        self._cached.pop((channel.chan16, uid), None)
 
     def page(
         self,

@@ -21,7 +21,7 @@ def _messages(state: Tables, query: MessagesQuery, hlc: int) -> MessagesPage:
     visible = state.visible_to(uid, channel)
     limit = max(1, min(query.limit, PULL_MESSAGES_MAX))
     start, end = max(query.start, 0), max(query.end, 0)
-    kept = state.messages.first_kept(channel)
+    kept = state.visible_from(uid, channel)
     upwards = query.pull_mode == _UPWARDS and (start or end)
     if upwards:
         first = max(start, kept)

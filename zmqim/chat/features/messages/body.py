@@ -16,7 +16,7 @@ from __future__ import annotations
 from struct import Struct
 from typing import Final
 
-from msgspec.structs import replace
+from msgspec.structs import astuple, replace
 from xxhash import xxh3_128_digest
 
 from zmqim.chat.encoding import encode
@@ -37,6 +37,9 @@ _FLAG: Final = 1 << 63
 _RED_COUNT: Final = _FLAG - 1
 _NO_HASH: Final = bytes(16)
 _PAYLOAD: Final = b"{}"
+_SEND_TAG: Final = SendMessage.__struct_config__.tag
+_MARKER_FIELDS: Final = SendMessage.__struct_fields__.index("owner")
+"""A marker has only the fields of version 0.2, because replicas of both versions must agree."""
 
 pack_numbers: Final = _NUMBERS.pack
 """Return the start of a message body, from the message id, the stamp and the
@@ -111,4 +114,5 @@ def marker_of(body: bytes) -> bytes:
         origin=0,
     )
     numbers = body[:_FLAG_AT] + (red_count_in(body) | _FLAG).to_bytes(8, "big")
-    return numbers + xxh3_128_digest(send.payload) + encode(marker)
+    fields = (_SEND_TAG, *astuple(marker)[:_MARKER_FIELDS])
+    return numbers + xxh3_128_digest(send.payload) + encode(fields)

@@ -32,7 +32,7 @@ def messages_by(state: Tables, query: MessagesBy, hlc: int) -> MessagesFound:
     found: list[MessageRow] = []
     size = 0
     cut = False
-    kept = state.messages.first_kept(channel)
+    kept = state.visible_from(uid, channel)
     for sequence in sorted(one for one in sequences if kept <= one <= visible):
         message = state.messages.get(channel, sequence)
         size += len(message.operation)

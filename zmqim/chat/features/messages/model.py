@@ -68,6 +68,9 @@ class SendMessage(Operation, tag=1, frozen=True):
     `stranger` is a `zmqim.chat.codes.Stranger`. In a person channel the gateway first sends ASK. If
     the result is `Strangers`, the gateway reads the receiver's setting and sends the message again
     with WELCOME or UNWELCOME.
+
+    `owner` is `UserRow.owner` of the sender. A partition rejects the message if this owner of the
+    uid is erased. With -1 the partition does not check that.
     """
 
     channel_type: int
@@ -83,6 +86,7 @@ class SendMessage(Operation, tag=1, frozen=True):
     privileged: bool = False
     stranger: int = 0
     backend: bool = False
+    owner: int = -1
 
 
 _send: Final[msgspec.msgpack.Decoder[SendMessage]] = msgspec.msgpack.Decoder(SendMessage)

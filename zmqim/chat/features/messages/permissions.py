@@ -15,6 +15,7 @@ from zmqim.chat.channels import CHANNEL_TYPE_MAX, is_topic, members_channel, nam
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason
 from zmqim.chat.features.members.rows import MemberSets
 from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.features.owners.floors import shared_floor
 from zmqim.chat.machine.rows.heads import Channel, Head, Heads
 from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG
 
@@ -73,7 +74,9 @@ def are_strangers(head: Head, send: SendMessage) -> bool:
 
     `head` is the head of the person channel, also for a command.
     """
-    if head.last_sequence or head.channel_type != _PERSON or send.privileged or send.backend:
+    if head.last_sequence > shared_floor(head):
+        return False
+    if head.channel_type != _PERSON or send.privileged or send.backend:
         return False
     sender = send.from_uid
     return peer_of(head.channel_id, sender) != sender and not is_friend(head, sender)

@@ -36,7 +36,7 @@ def _events(state: Tables, query: EventsQuery, hlc: int) -> EventsPage:
     query = replace(query, uid=state.reader(query.uid, channel, query.past_removal))
     visible, messages = state.visible_to(query.uid, channel), state.messages
     for stream in streams_named(state, channel, query):
-        if messages.first_kept(channel) <= stream.sequence <= visible:
+        if state.visible_from(query.uid, channel) <= stream.sequence <= visible:
             message = messages.get(channel, stream.sequence)
             send = decode_send(message.operation)
             until_ms = expiry_of(message.hlc, send.expire)

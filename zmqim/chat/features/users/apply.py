@@ -60,6 +60,8 @@ def _set_user(state: Tables, operation: SetUser) -> Change:
 def _user(state: Tables, query: UserQuery, hlc: int) -> UserRow:
     uid, flag = query.uid, query.device_flag
     row = state.users.row(uid, flag)
+    if owner := state.owners.owner(uid).number:
+        row = replace(row, owner=owner)
     logout_ms = _logout_ms(state, uid, EVERY_FLAG)
     if is_flag(flag):
         logout_ms = max(logout_ms, _logout_ms(state, uid, flag))

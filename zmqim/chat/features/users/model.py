@@ -112,6 +112,8 @@ class UserRow(Result, tag=4, frozen=True):
     earlier builds send 0."""
     logout_ms: int = 0
     """Time of the last `LogOut` of the device flag, in milliseconds since 1970."""
+    owner: int = 0
+    """The number of the uid's last erasure, for `SendMessage.owner`."""
 
 
 FEATURE: Final = Feature(

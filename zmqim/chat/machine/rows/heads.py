@@ -9,8 +9,9 @@ from __future__ import annotations
 from typing import Final
 
 import msgspec
+from msgspec.structs import astuple
 
-from zmqim.chat.features.members.model import HeadRow, PersonRule, decode_head_row
+from zmqim.chat.features.members.model import HeadRow, PersonRule, PlainHeadRow, decode_head_row
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.machine.rows.keys import Keys, channel_digest, probes
 from zmqim.replicated.view import RowView
@@ -35,6 +36,7 @@ class Head:
         "command",
         "deny_count",
         "disband",
+        "floors",
         "large",
         "last_sequence",
         "member_count",
@@ -62,28 +64,28 @@ class Head:
         self.allow_count = row.allow_count
         self.rules: list[PersonRule] = row.rules
         self.senders: dict[str, int] = row.senders
+        self.floors: dict[str, tuple[int, int]] = row.floors
 
     def encode(self) -> bytes:
-        return _encode(
-            HeadRow(
-                self.channel_type,
-                self.channel_id,
-                self.command,
-                self.last_sequence,
-                self.red_count,
-                self.large,
-                self.ban,
-                self.disband,
-                self.send_ban,
-                self.allow_stranger,
-                self.member_count,
-                self.member_version,
-                self.deny_count,
-                self.allow_count,
-                self.rules,
-                self.senders,
-            )
+        row = PlainHeadRow(
+            self.channel_type,
+            self.channel_id,
+            self.command,
+            self.last_sequence,
+            self.red_count,
+            self.large,
+            self.ban,
+            self.disband,
+            self.send_ban,
+            self.allow_stranger,
+            self.member_count,
+            self.member_version,
+            self.deny_count,
+            self.allow_count,
+            self.rules,
+            self.senders,
         )
+        return _encode((*astuple(row), self.floors) if self.floors else row)
 
 
 class Newest:

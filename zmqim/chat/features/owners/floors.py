@@ -1,0 +1,34 @@
+"""Floors: where a channel begins again for the next owner of a uid.
+
+A user cannot leave a channel whose id names the user, such as a person channel. Example: ann is
+erased after 7 messages with bob. Her floor is 7. Bob keeps his own messages, the next ann reads
+from sequence 8 on, and message 8 gives her the conversation.
+"""
+
+from __future__ import annotations
+
+from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.conversations.model import DeriveConversations
+from zmqim.chat.features.partition.model import Derived
+from zmqim.chat.machine.rows.heads import Head
+
+
+def next_owner_reports(base: Head, log: Head, index: int) -> list[Derived]:
+    """Return the reports for the users whose first message is the last message of `log`.
+
+    `log` is `base`, or the head of its command channel.
+    """
+    reports: list[Derived] = []
+    for uid, (sequence, command) in base.floors.items():
+        if log.last_sequence == (command if log.command else sequence) + 1:
+            report = DeriveConversations(
+                base.channel_type, base.channel_id, [uid], True, index, sequence, command
+            )
+            reports.append(Derived(route_key_of_user(uid), encode(report)))
+    return reports
+
+
+def shared_floor(head: Head) -> int:
+    """Return the sequence after which all messages are between the present owners of the uids."""
+    return max([floor[0] for floor in head.floors.values()]) if head.floors else 0

@@ -1,0 +1,89 @@
+"""The erased uids that a partition knows. Each message looks for the fence of its sender."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+from zlib_ng.zlib_ng import crc32
+
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.conversations.model import DeriveConversations
+from zmqim.chat.features.owners.model import FENCE, FENCE_FILTER, OWNER, REUSED, OwnerRow
+from zmqim.chat.machine.rows.declared import DeclaredRows
+from zmqim.ring.partitions import partition_of
+
+NO_FENCE: Final = -1
+_BLOCK_BITS: Final = 1 << 11
+_FILTER_BITS: Final = 1 << 20
+"""The filter takes 128 KB at most. After 100,000 erasures, 1 sender in 11 needs a read."""
+
+_decode_number: Final = msgspec.msgpack.Decoder(int).decode
+_decode_owner: Final = msgspec.msgpack.Decoder(OwnerRow).decode
+
+
+class Owners:
+    """The fences and owner numbers in one partition."""
+
+    def __init__(self, rows: DeclaredRows) -> None:
+        self._rows = rows
+        self._filter: dict[int, bytes] = {
+            values[0]: body for values, body in rows.scan(FENCE_FILTER, (), None)
+        }
+        self.has_fences = bool(self._filter)
+
+    def fence(self, uid: str) -> int:
+        """Return the lowest owner number with which `uid` may send, or NO_FENCE."""
+        place = _place_in_filter(uid)
+        block = self._filter.get(place // _BLOCK_BITS)
+        if block is None or not block[place % _BLOCK_BITS // 8] & (1 << place % 8):
+            return NO_FENCE
+        body = self._rows.get(FENCE, (uid,))
+        return NO_FENCE if body is None else _decode_number(body)
+
+    def set_fence(self, uid: str, number: int) -> None:
+        self._rows.put(FENCE, (uid,), encode(number))
+        block, bit = divmod(_place_in_filter(uid), _BLOCK_BITS)
+        bits = int.from_bytes(self._filter.get(block, b""), "little") | (1 << bit)
+        self._filter[block] = bits.to_bytes(_BLOCK_BITS // 8, "little")
+        self._rows.put(FENCE_FILTER, (block,), self._filter[block])
+        self.has_fences = True
+
+    def note_sender(self, uid: str) -> None:
+        """Record that the partition has stored a message of a uid with a fence."""
+        self._rows.put(REUSED, (uid,), b"")
+
+    def has_sent(self, uid: str) -> bool:
+        """Return True if the partition has stored a message of `uid` since its erasure."""
+        return self._rows.get(REUSED, (uid,)) is not None
+
+    def owner(self, uid: str) -> OwnerRow:
+        """Return the row of a user of this partition. It is empty for the first owner."""
+        body = None if self.fence(uid) == NO_FENCE else self._rows.get(OWNER, (uid,))
+        return OwnerRow() if body is None else _decode_owner(body)
+
+    def without_erased(self, report: DeriveConversations) -> DeriveConversations:
+        """Return a report without the users who were erased after its change."""
+        if not self.has_fences:
+            return report
+        channel = report.channel_type, report.channel_id
+        uids = [
+            one for one in report.uids if report.version > erased_upto(self.owner(one), *channel)
+        ]
+        return replace(report, uids=uids)
+
+
+def erased_upto(owner: OwnerRow, channel_type: int, channel_id: str) -> int:
+    """Return the log index up to which the changes of a channel concern an earlier owner."""
+    if not owner.begun_at:
+        return 0
+    # After a restore the cluster can have another number of partitions. Its logs then begin above
+    # all earlier indexes.
+    key = route_key_of_channel(channel_type, channel_id)
+    return owner.begun_at[partition_of(key, len(owner.begun_at))]
+
+
+def _place_in_filter(uid: str) -> int:
+    return crc32(uid.encode()) % _FILTER_BITS

@@ -1,0 +1,126 @@
+"""Takes an erasure through all partitions (ADR 0034).
+
+1. Each partition deletes the user's messages, and rejects those that are still on their way.
+2. The outboxes bring all earlier changes of members to the user's conversation rows.
+3. Each channel in these rows forgets the user.
+4. The user's partition deletes the rows. Until then, the repeat of a failed call finds the
+   channels.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Iterable
+from typing import Final
+
+from zmqim.chat.channels import SYSTEM_UIDS, route_key_of_channel, route_key_of_user
+from zmqim.chat.codes import ChannelType, ListAction, ListName
+from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.owners.model import BeginErasure, EndErasure, ForgetUser
+from zmqim.chat.operations import ChangeList, DeleteMessages, EraseUser, RemoveMembers
+from zmqim.chat.queries import ConversationsQuery, ListQuery, OutboxQuery
+from zmqim.chat.results import ConversationsPage, Done, MembersPage
+from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.partitions.batches import request_id
+from zmqim.http_api.partitions.requests import PartitionCalls, StorageTooOld
+from zmqim.limits import HTTP_SENDS_AT_ONCE_MAX, MEMBERS_PER_ENTRY_MAX
+from zmqim.ring.partitions import partition_of
+
+_PERSON: Final = int(ChannelType.PERSON)
+_TEMPORARY: Final = int(ChannelType.TEMPORARY)
+
+Together = Callable[[Iterable[Awaitable[object]]], Awaitable[None]]
+"""Makes several writes, as `write_together` does. The simulator has no event loop for that."""
+
+
+class Eraser:
+    """One erasure of a user who is logged out."""
+
+    def __init__(
+        self, partitions: PartitionCalls, partition_count: int, uid: str, together: Together
+    ) -> None:
+        self._partitions = partitions
+        self._uid = uid
+        self._together = together
+        self._home = route_key_of_user(uid)
+        self._keys = keys_of_partitions(partition_count)
+        self._begun_at = [0] * partition_count
+
+    async def erase(self, number: int) -> None:
+        """Erase the user, or raise `Problem`. `number` is the log index of the logout."""
+        try:
+            await self._together(self._begin(partition, number) for partition in self._keys)
+        except StorageTooOld:
+            await self._erase_beside_old_storages()
+            return
+        await self._empty_list(ListName.DENY)
+        await self._empty_list(ListName.ALLOW)
+        await self._wait_for_outboxes()
+        await self._for_each_conversation(self._forget)
+        end = EndErasure(self._uid, number, tuple(self._begun_at), request_id())
+        await self._partitions.write(self._home, end)
+
+    async def _begin(self, partition: int, number: int) -> None:
+        begin = BeginErasure(self._uid, number, request_id())
+        done = await self._partitions.write(self._keys[partition], begin)
+        self._begun_at[partition] = done.log_index
+
+    async def _empty_list(self, which: int) -> None:
+        uid, after = self._uid, ""
+        while True:
+            query = ListQuery(_PERSON, uid, which, after, MEMBERS_PER_ENTRY_MAX)
+            page = await self._partitions.read(self._home, query, MembersPage)
+            if page.uids:
+                change = ChangeList(_PERSON, uid, which, ListAction.REMOVE, page.uids, request_id())
+                await self._partitions.write(self._home, change)
+            if not (after := page.next_after):
+                return
+
+    async def _wait_for_outboxes(self) -> None:
+        queries = [(key, OutboxQuery(0)) for key in self._keys.values()]
+        if any(isinstance(one, Problem) for one in await self._partitions.read_each(queries, Done)):
+            raise Problem(
+                503,
+                "not_yet_everywhere",
+                "the erasure has begun, but a partition has not yet reported the user's channels",
+                hint="send the same call again",
+            )
+
+    async def _for_each_conversation(
+        self, change: Callable[[ConversationRow], Awaitable[None]]
+    ) -> None:
+        """Run `change` for each row, also for channels that the user has left or deleted."""
+        after = b""
+        while True:
+            query = ConversationsQuery(self._uid, after, HTTP_SENDS_AT_ONCE_MAX)
+            page = await self._partitions.read(self._home, query, ConversationsPage)
+            await self._together(map(change, page.rows))
+            if not (after := page.next):
+                return
+
+    async def _forget(self, row: ConversationRow) -> None:
+        channel = row.channel_type, row.channel_id
+        if channel == SYSTEM_UIDS:
+            return
+        key = route_key_of_channel(*channel)
+        begun_at = self._begun_at[partition_of(key, len(self._keys))]
+        await self._partitions.write(key, ForgetUser(*channel, self._uid, begun_at, request_id()))
+        if row.channel_type != _TEMPORARY:
+            # The channel counts a change, for open screens and conversation lists.
+            await self._partitions.write(key, DeleteMessages(*channel, [], erased_uid=self._uid))
+
+    async def _erase_beside_old_storages(self) -> None:
+        """Erase the user with the operations of version 0.2, which know no owners."""
+        home = partition_of(self._home, len(self._keys))
+        erase = EraseUser(self._uid, request_id())
+        others = [key for partition, key in self._keys.items() if partition != home]
+        await self._together(self._partitions.write(key, erase) for key in others)
+        await self._wait_for_outboxes()
+        await self._for_each_conversation(self._leave_if_temporary)
+        await self._wait_for_outboxes()
+        await self._partitions.write(self._home, EraseUser(self._uid, request_id()))
+
+    async def _leave_if_temporary(self, row: ConversationRow) -> None:
+        if row.channel_type == _TEMPORARY and row.present:
+            leave = RemoveMembers(_TEMPORARY, row.channel_id, [self._uid], False, request_id())
+            await self._partitions.write(route_key_of_channel(_TEMPORARY, row.channel_id), leave)
