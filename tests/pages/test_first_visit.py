@@ -48,6 +48,21 @@ def test_the_demo_leaves_real_users_alone(cluster, page):
     assert backend.conversations("Assistant") == backend.conversations("Real") == []
 
 
+def test_an_old_tab_leaves_the_token_of_a_later_real_user_alone(cluster, page):
+    page.go(f"{cluster.http}/chat/#key={cluster.api_key}&as=Later")
+    page.wait_text("Later", "#me")
+    page.go("about:blank")
+    BlockingBackend(cluster.http, cluster.api_key).set_token("Later", "real", device_flag=WEB)
+    page.go(f"{cluster.http}/chat/")
+    page.wait_text("demo-later", "#me")
+
+    async def log_in():
+        async with Client(cluster.tcp, "Later", "real", device_flag=WEB) as user:
+            return user.logins
+
+    assert asyncio.run(log_in()) == 1
+
+
 @pytest.mark.parametrize(("path", "text"), [("chat", "demo-"), ("console", "gateway-1")])
 def test_the_link_works_in_the_tab_that_asks_for_it(cluster, page, path, text):
     page.go(f"{cluster.http}/{path}/")

@@ -9,7 +9,7 @@ import { translate } from "../words.js";
 import * as assistant from "./assistant.js";
 import { fillCallsPanel } from "./calls_panel.js";
 import { Composer, isComposing } from "./composer.js";
-import { Connection } from "./connection.js";
+import { Connection, WRONG_TOKEN } from "./connection.js";
 import { drawConversations } from "./conversation_list.js";
 import {
   applyEvent, Conversations, peopleIn, pushedMessage, storedMessage,
@@ -24,7 +24,7 @@ import { connectSearch } from "./features/search.js";
 import { drawMessages } from "./message_list.js";
 import { Outbox } from "./outbox.js";
 import {
-  ASSISTANT, become, freeName, isDemo, linkedUid, personHere, randomDigits,
+  ASSISTANT, become, demoUid, freeName, isDemo, linkedUid, personHere, randomDigits,
 } from "./person.js";
 import {
   addPeople, changeMessage, conversationsOf, GROUP, historyOf, markRead, PAGE_SIZE, PERSON, sendAs,
@@ -68,6 +68,10 @@ let lastAddress = "";
 let attempts = 0;
 let wrongSetup = "";
 const connection = new Connection(person, nextAddress);
+connection.addEventListener("state", () => {
+  // The uid now belongs to a real user.
+  if (connection.refusal && connection.reason === WRONG_TOKEN && !isDemo(me)) become(demoUid(me));
+});
 const outbox = new Outbox(connection, conversations, outcome);
 const changes = new Changes(me, { load, draw: drawSoon });
 const composer = new Composer(me, { send, edit, typed: tellTyping });

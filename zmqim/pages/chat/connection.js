@@ -12,6 +12,9 @@ const SILENCE_MS_MAX = 10_000;
 const PAUSE_MS = 500;
 const PAUSE_MS_MAX = 4_000;
 
+/** The reason code of a login with a wrong token. */
+export const WRONG_TOKEN = 2;
+
 /** The connection ended before the answer. The request may have been carried out. */
 export class ConnectionLost extends Error {}
 

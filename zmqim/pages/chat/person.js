@@ -6,7 +6,8 @@
 // The cluster may have real users. A login as one of them would replace their token and read their
 // messages. So the uids of this page begin with "demo-".
 
-import { isKnown, register, whoIsOnline } from "./server.js";
+import { isKnown, isRegistered, register, untilServed, whoIsOnline } from "./server.js";
+import { actAs } from "./user_calls.js";
 
 const DEMO = "demo-";
 export const isDemo = (uid) => uid.startsWith(DEMO);
@@ -36,7 +37,9 @@ export async function personHere(as) {
   if (uid !== before) forgetPerson();
   // Each tab is a device of its own. A second session of one device would end the first.
   const person = { uid, token: tokenOf(uid), device: randomDigits() };
-  await register(person);
+  // A real user may have got this uid since the tab chose it. Then the tab's old token just fails.
+  if (isDemo(uid) || !(await isRegistered(uid))) await register(person);
+  await untilServed(() => actAs(person));
   sessionStorage.setItem("person", uid);
   return person;
 }

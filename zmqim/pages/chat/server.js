@@ -4,7 +4,7 @@
 import { call, callOnce, currentKey, isAway } from "../calls.js";
 import { encoded } from "../payloads.js";
 import { say } from "./texts.js";
-import { actAs, servesMe, userCall, WEB } from "./user_calls.js";
+import { servesMe, userCall, WEB } from "./user_calls.js";
 
 export const PERSON = 1;
 export const GROUP = 2;
@@ -32,14 +32,15 @@ const repeatAsUser = (path, body) => untilServed(() => userCall(path, body));
 const seenBy = (uid, { type, id }) => ({ login_uid: uid, channel_id: id, channel_type: type });
 
 /** Let a person log in with this token from now on. Several tabs can use the same token. */
-export async function register({ uid, token }) {
-  await repeat("/user/token", { uid, token, device_flag: WEB, device_level: 0 });
-  await untilServed(() => actAs({ uid, token }));
-}
+export const register = ({ uid, token }) =>
+  repeat("/user/token", { uid, token, device_flag: WEB, device_level: 0 });
+
+/** True if the cluster has a token or a ban of this uid. */
+export const isRegistered = async (uid) => (await repeat("/cluster/user", { uid })).exists === 1;
 
 /** True if the cluster has a token, a ban or a conversation of this uid. */
 export const isKnown = async (uid) =>
-  (await repeat("/cluster/user", { uid })).exists === 1 || (await conversationsOf(uid, repeat)).length > 0;
+  (await isRegistered(uid)) || (await conversationsOf(uid, repeat)).length > 0;
 
 /** The topology does not let this page connect, so waiting does not help. */
 export class WrongSetup extends Error {}

@@ -52,7 +52,7 @@ export const say = textsOf({
 
   // Who is online
   connections: ["Online", "在线"],
-  connected: ["{count} connections.", "共 {count} 个连接。"],
+  connected: ["Connections: {count}.", "共 {count} 个连接。"],
   part: ["User or a part of the name", "用户名或其中一部分"],
   user: ["User", "用户"],
   device: ["Device", "设备"],
