@@ -61,7 +61,12 @@ async def message_sync(
     page, messages = await page_of(partitions, json_cache, data.login_uid, data)
     first = page.first_sequence if page.first_sequence > 1 else 0
     return MessageSyncAnswer(
-        data.start_message_seq, data.end_message_seq, int(page.more), messages, first
+        data.start_message_seq,
+        data.end_message_seq,
+        int(page.more),
+        messages,
+        first,
+        page.is_incomplete,
     )
 
 
@@ -145,6 +150,8 @@ class _BatchReader:
             except Problem as problem:
                 answer.error = problem.msg
                 return answer
+        if page.is_incomplete:
+            answer.error = "the call stopped among very many expired messages: repeat it"
         answer.more = int(page.more)
         answer.messages = messages
         return answer

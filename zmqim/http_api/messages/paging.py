@@ -44,6 +44,8 @@ class ShownPage(NamedTuple):
     last_sequence: int
     streams: list[StreamView]
     first_sequence: int
+    is_incomplete: bool = False
+    """True if the reads ended at READS_MAX with an empty page, which looks like the last page."""
 
     @property
     def size(self) -> int:
@@ -74,7 +76,8 @@ async def read_page(
             break
         page = await partitions.read(key, following, PackedMessages)
         following = builder.take(page)
-    return builder.page(page, channel_id)
+    shown = builder.page(page, channel_id)
+    return shown._replace(is_incomplete=following is not None and not shown.messages)
 
 
 class _PageBuilder:

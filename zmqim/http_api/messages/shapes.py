@@ -188,6 +188,9 @@ class MessageSyncAnswer(Struct, omit_defaults=True):
     first_message_seq: Annotated[
         int, about("The channel's oldest message that still exists. Left out if it is 1.")
     ] = 0
+    incomplete: Annotated[
+        bool, about("True if the call stopped among very many expired messages. Repeat the call.")
+    ] = False
 
 
 class SyncBatchPage(Struct):

@@ -107,6 +107,7 @@ def test_the_next_call_goes_on_where_a_long_search_stopped(rig, how, monkeypatch
     fill(rig, **{how: range(4, 101)})
     pages = [read(rig, limit=5) for _ in range(4)]
     assert [shown(page) for page in pages] == [[], [], [1, 2, 3], [1, 2, 3]]
+    assert [bool(page["more"] or page.get("incomplete")) for page in pages] == [1, 1, 0, 0]
     assert len(sequences(pages[-1])) <= 3 + 5
 
 
