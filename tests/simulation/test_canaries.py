@@ -577,6 +577,10 @@ def miss_an_edit(history: History) -> None:
     history.caught_up.append(CaughtUp("g", "bob", shown, 1, [{1: Intended(b"new", 1)}]))
 
 
+def leave_a_conversation_to_the_next_owner(history: History) -> None:
+    history.owner_views.append(([], ["g0"]))
+
+
 def forget_an_erasure(history: History) -> None:
     history.deletions.append(Deletion(9 * SECOND, sender="cid", answered=10 * SECOND))
     history.erasures_seen.append(ErasureSeen(11 * SECOND, 12 * SECOND, was_erased=False))
@@ -705,6 +709,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-32", store_a_token_twice),
     ("I-33", report_an_erasure_that_nobody_asked_for),
     ("I-33", forget_an_erasure),
+    ("I-50", leave_a_conversation_to_the_next_owner),
     ("I-34", miss_an_edit),
 ]
 

@@ -55,7 +55,7 @@ OPERATIONS = [
     ops.EraseUser("ada"),
     owners.BeginErasure("ada", 5),
     owners.ForgetUser(GROUP, "g", "ada", 5),
-    owners.EndErasure("ada", 5, (5,)),
+    owners.EndErasure("ada", 5, (5,), (5,)),
     changes.EditMessage(GROUP, "g", 1, "ada", b"", b"new", 0, FRESH),
     changes.RecallMessage(GROUP, "g", 1, "ada"),
     changes.React(GROUP, "g", 1, "ada", b"", "+1"),

@@ -36,7 +36,9 @@ from zmqim.backup.verify import check_backup
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import EventType, Reason
 from zmqim.chat.features.messages.body import marker_of
+from zmqim.chat.features.owners.model import BeginErasure, EndErasure, ForgetUser
 from zmqim.chat.operations import (
+    AddMembers,
     AppendEvent,
     DeleteMessages,
     EraseUser,
@@ -175,6 +177,34 @@ def test_the_new_user_of_an_erased_uid_joins_and_leaves_with_the_restore(tmp_pat
     write_backup(tmp_path, saved + old.save(tmp_path, *others))
     conversations = restored(tmp_path).at(route_key).conversations
     assert [conversations.get("bob", GROUP, name).present for name in "gh"] == [False, True]
+
+
+def test_a_reused_uid_gets_only_its_own_conversations_whose_reports_are_lost(
+    tmp_path: Path,
+) -> None:
+    """The user's partition is saved right after the erasure, and the other partitions later."""
+    old, route_key = OldCluster(), route_key_of_user("bob")
+    pairs = [(PERSON, person_channel_id(peer, "bob")) for peer in ("ann", "cid")]
+    channels = [*pairs, (GROUP, "g"), (GROUP, "h")]
+    home = partition_of(route_key, OLD_PARTITIONS)
+    for kind, name in channels:
+        old.do(route_key_of_channel(kind, name), AddMembers(kind, name, ["bob"]))
+        old.do(route_key_of_channel(kind, name), SendMessage(kind, name, "bob", "1", b"old"))
+    old.deliver()
+    for number in range(OLD_PARTITIONS):
+        old.apply(number, BeginErasure("bob", 1))
+    begun_at = tuple(state.applied.index for state in old.states)
+    for channel in channels:
+        old.do(route_key_of_channel(*channel), ForgetUser(*channel, "bob", max(begun_at)))
+    old.do(route_key, EndErasure("bob", 1, begun_at, ()))
+    saved = old.save(tmp_path, home)
+    old.add("bob")
+    old.do(route_key_of_channel(*pairs[0]), SendMessage(*pairs[0], "ann", "2", b"new"))
+    old.deliver()
+    others = [number for number in range(OLD_PARTITIONS) if number != home]
+    write_backup(tmp_path, saved + old.save(tmp_path, *others))
+    conversations = restored(tmp_path, partitions=4).at(route_key).conversations
+    assert [conversations.get("bob", *one).present for one in channels] == [True, False] * 2
 
 
 def cluster_without_first_message() -> OldCluster:

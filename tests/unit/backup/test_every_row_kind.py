@@ -72,7 +72,7 @@ def home_of(states, kind, values):
 def old():
     """A cluster in which ann has sent message 1, and anna message 2. Message 3 is deleted."""
     old = OldCluster()
-    for operation in (BeginErasure("ann", 1), EndErasure("ann", 1, ())):
+    for operation in (BeginErasure("ann", 1), EndErasure("ann", 1, (), ())):
         old.do(route_key_of_user("ann"), operation)
     for uid in ("ann", "anna", "bob", *PEOPLE, *"wxyz"):
         for operation in operations_of(uid):

@@ -180,6 +180,16 @@ def test_an_erasure_waits_until_all_versions_have_left_the_index(rig):
     assert found(rig, "kept") == [2]
 
 
+def test_the_next_owner_of_a_uid_finds_no_message_to_the_erased_user(rig):
+    to_ann = {"from_uid": "bob", "channel_id": "ann", "channel_type": 1}
+    send(rig, "xylophone", from_uid="bob")
+    send(rig, "xylophone", **to_ann)
+    rig.done("/user/erase", uid="ann")
+    send(rig, "xylophone", **to_ann)
+    assert found(rig, "xylophone", uid="ann") == [2]
+    assert found(rig, "xylophone", uid="bob") == [2, 1, 1]
+
+
 def test_too_old_messages_leave_the_answers_and_the_index(rig):
     send(rig, "xylophone")
     assert found(rig, "xylophone") == [1]

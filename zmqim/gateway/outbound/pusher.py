@@ -23,6 +23,7 @@ from zmqim.bus.messages import DirtyChannel, ItemKind
 from zmqim.chat.channels import peer_of, route_key_of_channel, shown_sender
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.owners.model import of_channel
 from zmqim.chat.operations import DELETED_FLAG, SendMessage, decode_send
 from zmqim.chat.queries import MembershipQuery, MessagesQuery
 from zmqim.chat.results import Done, MessageRow, MessagesPage, decode_result
@@ -213,6 +214,8 @@ class Pusher:
         outbound = session.outbound
         if message.origin == session.origin:
             return
+        if session.owner and _is_for_erased_owner(session, message):
+            return
         if self._is_over(now, message.expires_at):
             return
         if outbound.lagging or not outbound.writable:
@@ -228,6 +231,8 @@ class Pusher:
         outbound = session.outbound
         outbound.cursors[message.key] = message.sequence
         if message.origin == session.origin or message.flags & _DELETED:
+            return
+        if session.owner and _is_for_erased_owner(session, message):
             return
         if self._is_over(now, message.expires_at):
             return
@@ -510,6 +515,11 @@ class Pusher:
             self.relieve(now, session)
         else:
             self._pull(now, session)
+
+
+def _is_for_erased_owner(session: Session, message: Message) -> bool:
+    """Return True if the message is older than the last erasure of the session's uid."""
+    return message.hlc < of_channel(session.owned_from, message.channel_type, message.channel_id)
 
 
 def _has_room(outbound: Outbound) -> bool:

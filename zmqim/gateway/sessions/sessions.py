@@ -64,6 +64,7 @@ class Session:
         "origin",
         "out",
         "outbound",
+        "owned_from",
         "owner",
         "packets_in",
         "packets_out",
@@ -101,6 +102,7 @@ class Session:
         """Version of the user's row from which `send_ban` comes."""
         self.owner = 0
         """`UserRow.owner` at the login. An erasure makes the session's messages invalid."""
+        self.owned_from: tuple[int, ...] = ()
         self.user_version = -1
         """Version of the user's row with which the gateway checked the login; -1 before that."""
         self.salt = b""

@@ -15,7 +15,7 @@ from typing import Final
 from zmqim.chat.channels import SYSTEM_UIDS, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.features.conversations.model import ConversationRow
-from zmqim.chat.features.owners.model import BeginErasure, EndErasure, ForgetUser
+from zmqim.chat.features.owners.model import BeginErasure, Begun, EndErasure, ForgetUser
 from zmqim.chat.operations import ChangeList, DeleteMessages, EraseUser, RemoveMembers
 from zmqim.chat.queries import ConversationsQuery, ListQuery, OutboxQuery
 from zmqim.chat.results import ConversationsPage, Done, MembersPage
@@ -44,7 +44,7 @@ class Eraser:
         self._together = together
         self._home = route_key_of_user(uid)
         self._keys = keys_of_partitions(partition_count)
-        self._begun_at = [0] * partition_count
+        self._begun = [Begun(0, 0)] * partition_count
 
     async def erase(self, number: int) -> None:
         """Erase the user, or raise `Problem`. `number` is the log index of the logout."""
@@ -57,13 +57,14 @@ class Eraser:
         await self._empty_list(ListName.ALLOW)
         await self._wait_for_outboxes()
         await self._for_each_conversation(self._forget)
-        end = EndErasure(self._uid, number, tuple(self._begun_at), request_id())
+        begun_at = tuple(one.log_index for one in self._begun)
+        stamps = tuple(one.hlc for one in self._begun)
+        end = EndErasure(self._uid, number, begun_at, stamps, request_id())
         await self._partitions.write(self._home, end)
 
     async def _begin(self, partition: int, number: int) -> None:
         begin = BeginErasure(self._uid, number, request_id())
-        done = await self._partitions.write(self._keys[partition], begin)
-        self._begun_at[partition] = done.log_index
+        self._begun[partition] = await self._partitions.change(self._keys[partition], begin, Begun)
 
     async def _empty_list(self, which: int) -> None:
         uid, after = self._uid, ""
@@ -103,7 +104,7 @@ class Eraser:
         if channel == SYSTEM_UIDS:
             return
         key = route_key_of_channel(*channel)
-        begun_at = self._begun_at[partition_of(key, len(self._keys))]
+        begun_at = self._begun[partition_of(key, len(self._keys))].log_index
         await self._partitions.write(key, ForgetUser(*channel, self._uid, begun_at, request_id()))
         if row.channel_type != _TEMPORARY:
             # The channel counts a change, for open screens and conversation lists.

@@ -163,6 +163,13 @@ def erased_stays_erased(history: History) -> Complaints:
             return
 
 
+def owners_stay_apart(history: History) -> Complaints:
+    """An erased uid has no conversation and no message. Its next owner has exactly the new ones."""
+    for expected, found in history.owner_views:
+        if found != expected:
+            yield f"the reused uid has {found} instead of {expected}"
+
+
 def _words_pushed(history: History, gone: dict[tuple[ChannelKey, int], int]) -> Complaints:
     """Yield a sentence for each word that a session got long after the deletion, or after the
     marker of the message."""

@@ -493,6 +493,8 @@ class History:
     deletions: list[Deletion] = field(default_factory=list)
     caught_up: list[CaughtUp] = field(default_factory=list)
     completed: list[Completed] = field(default_factory=list)
+    owner_views: list[tuple[list[str], list[str]]] = field(default_factory=list)
+    """The conversations and messages that a reused uid must have, and those that it has."""
     erasures_seen: list[ErasureSeen] = field(default_factory=list)
     contents: dict[int, str] = field(default_factory=dict)
     """By message id: a storage that has the content at the end, and plans to remove nothing."""

@@ -21,6 +21,7 @@ from zmqim.sim.checks.deletions import (
     is_excused,
     is_same,
     may_be_too_old,
+    owners_stay_apart,
     seal_leaves_nothing,
 )
 from zmqim.sim.checks.history import (
@@ -419,6 +420,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-31": one_zone_may_fail,
     "I-32": changes_stay,
     "I-33": erased_stays_erased,
+    "I-50": owners_stay_apart,
     "I-34": devices_catch_up,
 }
 

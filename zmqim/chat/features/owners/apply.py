@@ -17,6 +17,7 @@ from zmqim.chat.features.owners.model import (
     OWNER,
     REUSED,
     BeginErasure,
+    Begun,
     EndErasure,
     ForgetUser,
     OwnerRow,
@@ -27,10 +28,11 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.limits import CONVERSATIONS_PAGE_MAX
 
 
-def _begin(state: Tables, operation: BeginErasure) -> None:
+def _begin(state: Tables, operation: BeginErasure) -> Begun:
     uid = operation.uid
     erase_messages(state, uid)
     _set_fence(state, uid, max(operation.number, state.owners.fence(uid), 0))
+    return Begun(state.applied.index, state.applied.hlc)
 
 
 def _lift_fence(state: Tables, operation: EraseUser) -> None:
@@ -71,10 +73,15 @@ def _end(state: Tables, operation: EndErasure) -> Change:
 
 def _latest(owner: OwnerRow, operation: EndErasure) -> OwnerRow:
     """Return the higher of all numbers, because two erasures at once can end in any order."""
-    begun_at = operation.begun_at
-    if len(owner.begun_at) == len(begun_at):
-        begun_at = tuple([max(both) for both in zip(owner.begun_at, begun_at, strict=True)])
-    return OwnerRow(max(owner.number, operation.number), begun_at)
+    return OwnerRow(
+        max(owner.number, operation.number),
+        _higher(owner.begun_at, operation.begun_at),
+        _higher(owner.stamps, operation.stamps),
+    )
+
+
+def _higher(old: tuple[int, ...], new: tuple[int, ...]) -> tuple[int, ...]:
+    return tuple(map(max, old, new)) if len(old) == len(new) else new
 
 
 def _later_reports(state: Tables, uid: str, owner: OwnerRow) -> list[DeriveConversations]:

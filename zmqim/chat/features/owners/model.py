@@ -10,12 +10,14 @@ from typing import Final
 
 import msgspec
 
+from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import Reason
-from zmqim.chat.encoding import Operation
+from zmqim.chat.encoding import Operation, Result
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.schema.checks import check_channel_type, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.ring.partitions import partition_of
 
 FENCE: Final = RowKind(
     b"uf", (Part.USER,), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.OWN_RULE
@@ -44,11 +46,12 @@ class OwnerRow(msgspec.Struct, array_like=True, frozen=True):
 
     number: int = 0
     begun_at: tuple[int, ...] = ()
+    stamps: tuple[int, ...] = ()
 
 
 class BeginErasure(Operation, tag=86, frozen=True):
     """Delete the messages and reactions of `uid` in this partition. From now on, reject the
-    messages of `uid` with an owner number below `number`."""
+    messages of `uid` with an owner number below `number`. Result: `Begun`."""
 
     uid: str
     number: int
@@ -71,14 +74,22 @@ class ForgetUser(Operation, tag=87, frozen=True):
 class EndErasure(Operation, tag=88, frozen=True):
     """Delete the tokens, bans and conversations of `uid`, and give the next owner `number`.
 
-    `begun_at` has the log index of `BeginErasure` for each partition. A change of members after
-    this index belongs to the next owner.
+    `begun_at` and `stamps` have the `Begun` of each partition. Later changes of members and later
+    messages are for the next owner.
     """
 
     uid: str
     number: int
     begun_at: tuple[int, ...]
+    stamps: tuple[int, ...]
     request_id: bytes = b""
+
+
+class Begun(Result, tag=86, frozen=True):
+    """The position of a `BeginErasure` in its log."""
+
+    log_index: int
+    hlc: int
 
 
 def _check_channel(operation: ForgetUser) -> None:
@@ -105,5 +116,14 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[],
-    results=[],
+    results=[Begun],
 )
+
+
+def of_channel(positions: tuple[int, ...], channel_type: int, channel_id: str) -> int:
+    """Return the position of a channel's partition in `begun_at` or `stamps`, or 0 if empty."""
+    if not positions:
+        return 0
+    # After a restore the cluster can have another number of partitions. Its logs then begin above
+    # all earlier positions.
+    return positions[partition_of(route_key_of_channel(channel_type, channel_id), len(positions))]

@@ -8,12 +8,17 @@ import msgspec
 from msgspec.structs import replace
 from zlib_ng.zlib_ng import crc32
 
-from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import DeriveConversations
-from zmqim.chat.features.owners.model import FENCE, FENCE_FILTER, OWNER, REUSED, OwnerRow
+from zmqim.chat.features.owners.model import (
+    FENCE,
+    FENCE_FILTER,
+    OWNER,
+    REUSED,
+    OwnerRow,
+    of_channel,
+)
 from zmqim.chat.machine.rows.declared import DeclaredRows
-from zmqim.ring.partitions import partition_of
 
 NO_FENCE: Final = -1
 _BLOCK_BITS: Final = 1 << 11
@@ -77,12 +82,7 @@ class Owners:
 
 def erased_upto(owner: OwnerRow, channel_type: int, channel_id: str) -> int:
     """Return the log index up to which the changes of a channel concern an earlier owner."""
-    if not owner.begun_at:
-        return 0
-    # After a restore the cluster can have another number of partitions. Its logs then begin above
-    # all earlier indexes.
-    key = route_key_of_channel(channel_type, channel_id)
-    return owner.begun_at[partition_of(key, len(owner.begun_at))]
+    return of_channel(owner.begun_at, channel_type, channel_id)
 
 
 def _place_in_filter(uid: str) -> int:

@@ -60,8 +60,9 @@ def _set_user(state: Tables, operation: SetUser) -> Change:
 def _user(state: Tables, query: UserQuery, hlc: int) -> UserRow:
     uid, flag = query.uid, query.device_flag
     row = state.users.row(uid, flag)
-    if owner := state.owners.owner(uid).number:
-        row = replace(row, owner=owner)
+    owner = state.owners.owner(uid)
+    if owner.number:
+        row = replace(row, owner=owner.number, owned_from=owner.stamps)
     logout_ms = _logout_ms(state, uid, EVERY_FLAG)
     if is_flag(flag):
         logout_ms = max(logout_ms, _logout_ms(state, uid, flag))

@@ -114,6 +114,8 @@ class UserRow(Result, tag=4, frozen=True):
     """Time of the last `LogOut` of the device flag, in milliseconds since 1970."""
     owner: int = 0
     """The number of the uid's last erasure, for `SendMessage.owner`."""
+    owned_from: tuple[int, ...] = ()
+    """The stamp of that erasure in each partition. Earlier pushes are for the erased user."""
 
 
 FEATURE: Final = Feature(

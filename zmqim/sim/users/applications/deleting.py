@@ -10,13 +10,13 @@ from typing import Final
 
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import MessageFlag
-from zmqim.chat.operations import DeleteMessages, EraseUser
+from zmqim.chat.operations import DeleteMessages
 from zmqim.chat.results import Done
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.sim.checks.history import ChannelKey, Deletion, History
 from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.users.applications.backend import Backend
-from zmqim.sim.users.calls import Calls, Steps, writing
+from zmqim.sim.users.applications.uid_reuser import UidReuser, erase
+from zmqim.sim.users.calls import Calls, Steps, handling, partition_calls, writing
 from zmqim.sim.users.channels import GROUP
 from zmqim.sim.world import MS, World
 
@@ -48,8 +48,7 @@ class Deleter:
         self._calls = Calls(world, gateways)
         self._channels = list(channels)
         self._random = world.fork()
-        self._keys = [key for _, key in sorted(keys_of_partitions(partitions).items())]
-        """A route key for each partition."""
+        self._partitions = partitions
         backend.add_members(GROUP, HOME[1], [ERASED, WATCHER])
 
     @property
@@ -60,6 +59,10 @@ class Deleter:
     def live(self) -> None:
         """Delete something from time to time, until `is_quiet` is set."""
         self._calls.run(self._live())
+        # Retention would remove the messages that the reuser expects.
+        if not self._history.keep_us:
+            reuser = UidReuser(self._history, self._calls, self._world.fork(), self._partitions)
+            self._calls.run(reuser.live(lambda: self.is_quiet))
 
     def _live(self) -> Steps:
         while not self.is_quiet:
@@ -102,10 +105,9 @@ class Deleter:
     def _erase(self) -> Steps:
         deletion = Deletion(self._world.now, sender=ERASED)
         self._history.deletions.append(deletion)
-        request_id = self._random.randbytes(16)
-        for key in self._keys:
-            yield from writing(key, lambda: EraseUser(ERASED, request_id))
+        yield from handling(erase(partition_calls(self._random), self._partitions, ERASED))
         deletion.answered = self._world.now
+        self._backend.add_members(GROUP, HOME[1], [ERASED])
 
     def _last(self, channel: ChannelKey) -> int:
         """Return the last sequence of the channel that was acknowledged."""

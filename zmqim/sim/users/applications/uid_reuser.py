@@ -1,0 +1,99 @@
+"""A backend that erases a user with one call, and at once gives the uid to the next user.
+
+Each owner joins a group and talks to PEER. A last message of each owner is on its way during the
+erasure, or arrives long after it. The payload of each message is the number of its owner's turn.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Iterable
+from random import Random
+from typing import Final
+
+from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.users.rows import EVERY_FLAG
+from zmqim.chat.operations import DELETED_FLAG, AddMembers, ClearToken, SendMessage, decode_send
+from zmqim.chat.queries import ConversationsQuery, MessagesQuery, OutboxQuery, UserQuery
+from zmqim.chat.results import ConversationsPage, Done, MessagesPage, UserRow
+from zmqim.http_api.messages.send import commit
+from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.users.eraser import Eraser
+from zmqim.sim.checks.history import History
+from zmqim.sim.users.calls import Calls, Steps, handling, partition_calls, reading, writing
+from zmqim.sim.world import MS
+
+UID: Final = "reused"
+PEER: Final = "peer"
+_PAIR: Final = (int(ChannelType.PERSON), person_channel_id(UID, PEER))
+_GROUP: Final = (int(ChannelType.GROUP), "reusers")
+_HOME: Final = route_key_of_user(UID)
+
+
+async def erase(partitions: PartitionCalls, partition_count: int, uid: str) -> None:
+    """Erase a user as /user/erase does, with one request at a time."""
+    logout = await partitions.write(route_key_of_user(uid), ClearToken(uid, EVERY_FLAG))
+    await Eraser(partitions, partition_count, uid, _one_by_one).erase(logout.log_index)
+
+
+async def _one_by_one(writes: Iterable[Awaitable[object]]) -> None:
+    for write in writes:
+        await write
+
+
+class UidReuser:
+    """The backend. It notes what each owner finds, for check I-50."""
+
+    def __init__(
+        self, history: History, calls: Calls, random: Random, partition_count: int
+    ) -> None:
+        self._history = history
+        self._calls = calls
+        self._random = random
+        self._partition_count = partition_count
+        self._partitions = partition_calls(random)
+        self._turn = 0
+
+    def live(self, is_quiet: Callable[[], bool]) -> Steps:
+        """Give the uid to one owner after the other."""
+        while not is_quiet():
+            self._turn += 1
+            yield from handling(self._use())
+            user = yield from reading(_HOME, UserQuery(UID, 0), UserRow)
+            self._calls.run(self._send_late(self._message(UID, "late", user.owner)))
+            yield from handling(erase(self._partitions, self._partition_count, UID))
+            yield self._random.choice((0, 1_500)) * MS
+            yield from handling(self._expect([]))
+
+    def _message(self, sender: str, name: str, owner: int = 0) -> SendMessage:
+        return SendMessage(*_PAIR, sender, f"{name}-{self._turn}", b"%d" % self._turn, owner=owner)
+
+    def _send_late(self, message: SendMessage) -> Steps:
+        yield self._random.randint(0, self._random.choice((50, 2_000))) * MS
+        yield from writing(route_key_of_channel(*_PAIR), lambda: message)
+
+    async def _use(self) -> None:
+        await self._partitions.write(route_key_of_channel(*_GROUP), AddMembers(*_GROUP, [UID]))
+        for sender in self._random.sample((UID, PEER), 2):
+            await commit(self._partitions, self._message(sender, "hello"))
+        # Without this wait, the reports are still on their way when the erasure begins.
+        if self._random.random() < 0.5:
+            for channel in (_GROUP, _PAIR):
+                await self._partitions.read(route_key_of_channel(*channel), OutboxQuery(0), Done)
+            turn = self._turn
+            texts = [f"{UID} reads {PEER}", f"{UID} reads {UID}", f"{PEER} reads {UID}"]
+            await self._expect([_GROUP[1], _PAIR[1], *(f"{text} {turn}" for text in texts)])
+
+    async def _expect(self, expected: list[str]) -> None:
+        """Note the uid's conversations, the messages that it reads, and those that it has sent."""
+        read = self._partitions.read
+        conversations = await read(_HOME, ConversationsQuery(UID), ConversationsPage)
+        found = [row.channel_id for row in conversations.rows]
+        for reader in (UID, PEER):
+            page = await read(
+                route_key_of_channel(*_PAIR), MessagesQuery(*_PAIR, reader), MessagesPage
+            )
+            for send in [decode_send(row.operation) for row in page.messages]:
+                if UID in (reader, send.from_uid) and not send.flags & DELETED_FLAG:
+                    found.append(f"{reader} reads {send.from_uid} {send.payload.decode()}")
+        self._history.owner_views.append((sorted(expected), sorted(found)))
