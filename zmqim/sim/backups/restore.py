@@ -25,7 +25,7 @@ from zmqim.sim.world import MS
 from zmqim.storage.snapshots.backup_state import BackupLoader, apply_archived
 from zmqim.store.memory import MemoryRowStore
 
-_NOT_COMPARED: Final = b"AKGDVMLZ"
+_NOT_COMPARED: Final = (b"A", b"K", b"G", b"D", b"V", b"M", b"L", b"Z", b"cx")
 """The tags of rows that a backup lacks or changes, or that each replica removes at its own time."""
 _PAGE_ROWS: Final = 1_000
 
@@ -119,7 +119,7 @@ def _content_of(state: ChatState) -> _Content:
     content = _Content({b"A": applied.encode()}, {})
     for full_key, body in state.view.scan(state.keys.prefix, state.keys.stop):
         key = full_key[PREFIX_BYTES:]
-        if key[0] not in _NOT_COMPARED and not _is_of_ended_stream(state, key, body):
+        if not key.startswith(_NOT_COMPARED) and not _is_of_ended_stream(state, key, body):
             content.rows[key] = body
         if key[:1] == b"C":
             head = decode_head_row(body)
