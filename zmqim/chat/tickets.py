@@ -28,10 +28,10 @@ class Ticket(NamedTuple):
 
 NO_TICKET: Final[Ticket] = Ticket(0, 0, 0)
 """Every leader refuses this ticket, and so tells the gateway a valid one."""
-WHOLE_PARTITION: Final = b""
+WHOLE_PARTITION: Final[bytes] = b""
 """The subject of an operation without a route key, such as an erasure."""
-NO_RESULT: Final = b"\xc0"
-TICKETS_UNKNOWN: Final = b"not an operation: Invalid value 125 "
+NO_RESULT: Final[bytes] = b"\xc0"
+TICKETS_UNKNOWN: Final[bytes] = b"not an operation: Invalid value 125 "
 """The beginning of the BAD_REQUEST with which a leader of 0.2 answers a ticket."""
 
 _HEAD: Final = b"\x93\x7d\xc4\x18"

@@ -13,7 +13,8 @@ from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 
 
-def _access(state: Tables, uid: str, channel_type: int, channel_id: str) -> Access:
+def access_of(state: Tables, uid: str, channel_type: int, channel_id: str) -> Access:
+    """Return the place of a user in a channel."""
     channel = state.heads.find(channel_type, channel_id)
     send = SendMessage(channel_type, channel_id, uid, "", b"")
     reason = int(judge(state.heads, channel, send, state.sets))
@@ -30,7 +31,7 @@ def _access(state: Tables, uid: str, channel_type: int, channel_id: str) -> Acce
 
 
 def _page(state: Tables, query: AccessQuery, hlc: int) -> AccessPage:
-    return AccessPage([_access(state, query.uid, kind, name) for kind, name in query.channels])
+    return AccessPage([access_of(state, query.uid, kind, name) for kind, name in query.channels])
 
 
 RULES: Final[Rules] = Rules(operations={}, queries={AccessQuery: _page})

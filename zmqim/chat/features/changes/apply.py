@@ -1,4 +1,4 @@
-"""Rules of edits, recalls, reactions and pins. The caller decides who may change a message."""
+"""Rules of edits, recalls, reactions and pins. The gateway checks who wrote a message, and when."""
 
 from __future__ import annotations
 
@@ -8,7 +8,9 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqim.chat.channels import members_channel
+from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.access.apply import access_of
 from zmqim.chat.features.changes.feed import (
     is_deleted,
     message_at,
@@ -26,6 +28,7 @@ from zmqim.chat.features.changes.model import (
     PINS_MAX,
     REACTIONS_MAX,
     UPDATED_EVENT,
+    Actor,
     Changed,
     ChangesQuery,
     CountChanges,
@@ -53,9 +56,22 @@ def _refused(refusal: Refusal, text: str) -> Changed:
     return Changed(refusal=refusal, text=text)
 
 
-def _find(state: Tables, change: MessageChange) -> tuple[Channel, MessageRow | Changed]:
+def _has_right(state: Tables, change: EditMessage | RecallMessage | React | Pin) -> bool:
+    if change.actor == Actor.BACKEND:
+        return True
+    access = access_of(state, change.uid, change.channel_type, change.channel_id)
+    needs_friend = change.actor == Actor.FRIEND and change.channel_type == ChannelType.PERSON
+    may_send = access.send_reason == Reason.SUCCESS and (access.is_friend or not needs_friend)
+    return access.is_member and (may_send or isinstance(change, RecallMessage))
+
+
+def _find(
+    state: Tables, change: EditMessage | RecallMessage | React | Pin
+) -> tuple[Channel, MessageRow | Changed]:
     """Return the channel, and the message or a refusal. Only a recall finds a marker."""
     channel = state.heads.find(change.channel_type, change.channel_id)
+    if not _has_right(state, change):
+        return channel, _refused(Refusal.NOT_ACCESSIBLE, "the user may no longer write here")
     messages, message_id = state.messages, change.message_id
     sequence = messages.sequence_of_id(channel, message_id, channel.head.last_sequence)
     if sequence is None:

@@ -6,7 +6,7 @@ messages too, and a SEND reads and writes none of these rows.
 
 from __future__ import annotations
 
-from enum import StrEnum
+from enum import IntEnum, StrEnum
 from typing import Final
 
 import msgspec
@@ -135,6 +135,17 @@ class EditRow(Value, frozen=True):
     payload: bytes
 
 
+class Actor(IntEnum):
+    """Values of a change's `actor`: the right that `uid` must have when the change is applied."""
+
+    BACKEND = 0
+    """No right is needed."""
+    USER = 1
+    """A member who may send. For a recall: any member."""
+    FRIEND = 2
+    """As USER, and in a person channel only a friend may send."""
+
+
 class MessageChange(Operation, frozen=True):
     """Base class of the changes of one message by `uid`. Result: `Changed`."""
 
@@ -157,10 +168,13 @@ class EditMessage(MessageChange, tag=90, frozen=True):
     edit_id: str = ""
     digest: int = 0
     expected_epoch: int = ANY_EPOCH
+    actor: int = 0
 
 
 class RecallMessage(MessageChange, tag=91, frozen=True):
     """Delete the message for everybody, so that it no longer counts as unread."""
+
+    actor: int = 0
 
 
 class React(MessageChange, tag=92, frozen=True):
@@ -168,12 +182,14 @@ class React(MessageChange, tag=92, frozen=True):
 
     emoji: str = ""
     on: bool = True
+    actor: int = 0
 
 
 class Pin(MessageChange, tag=93, frozen=True):
     """Pin or unpin the message."""
 
     on: bool = True
+    actor: int = 0
 
 
 class CountChanges(Operation, tag=94, frozen=True):
