@@ -159,6 +159,8 @@ PRESENCE_BATCH_MAX = 1_000
 another message."""
 PRESENCE_DIGEST_MS = 10_000
 """Interval at which each gateway sends the digests of its sessions to the routers."""
+PUSH_REPORT_MS = 500
+"""Interval at which a busy router tells the gateways which log entries it has fanned out."""
 GATEWAY_AWAY_MS_MAX = 300_000
 """Maximum time for which a router keeps the sessions of a gateway without a link, with their dirty
 marks and bans. When reached: the router forgets them."""

@@ -9,7 +9,7 @@ The senders and receivers:
     gateway → router   Submit, Login, Announce, Withdraw, PresenceDigest, PresenceShard,
                        DeliverAck, OnlineQuery, MissingPlan
     router → gateway   Answers, LeaderMoved, LoginAck, Kick, Deliver, Dirty, Plan, PresenceDiffers,
-                       OnlineAnswer, UserChanged
+                       OnlineAnswer, UserChanged, PushReport
     router → storage   Propose, NoticeAcks, Answers (to a Submit of the storage)
     storage → router   Outcomes, NoticeBatches, Submit (outbox: operations for other partitions),
                        Leading (in zmqim.bus.replication)
@@ -378,12 +378,16 @@ class Notices(Body, frozen=True):
     acknowledged. A router that lacks the notice `previous` repeats its last acknowledgement. The
     leader repeats the notices from there after a second without progress. An item with `index` 0 is
     transient (NO_PERSIST): it is never repeated and never acknowledged.
+
+    With `previous` 0, no notice lies between the index `after` and the first of these notices. A
+    leader of 0.2 does not say this.
     """
 
     partition: int
     term: int
     previous: int
     items: list[NoticeItem]
+    after: int = -1
 
 
 class NoticeAck(Body, frozen=True):
@@ -491,10 +495,12 @@ class ShardDigest(Body, frozen=True):
 class PresenceDigest(Body, frozen=True):
     """A gateway's digests of its sessions, one for each partition whose users have sessions there.
 
-    The gateway sends them every PRESENCE_DIGEST_MS.
+    The gateway sends them every PRESENCE_DIGEST_MS. With `wants_reports` the router sends
+    `PushReport`s on this link, and names no `BlindSpell`.
     """
 
     shards: list[ShardDigest]
+    wants_reports: bool = False
 
 
 class BlindSpell(Body, frozen=True):
@@ -510,12 +516,14 @@ class PresenceDiffers(Body, frozen=True):
     """The router may know other sessions of the gateway in these partitions than the gateway has.
 
     The gateway answers with a `PresenceShard` for each of them. `reach` is as in `NoticeAcks`. When
-    the reach changes, the router also sends this message without partitions.
+    the reach changes, the router also sends this message without partitions. `can_report` is false
+    for a router of 0.2, which sends no `PushReport`.
     """
 
     partitions: list[int]
     reach: int = 0
     blind: BlindSpell | None = None
+    can_report: bool = False
 
 
 class PresenceShard(Body, frozen=True):
@@ -557,7 +565,7 @@ class Delivery(Body, frozen=True):
     """A message, or events of a stream, for sessions of one gateway.
 
     The sessions are in `sessions`. If `plan` is not 0, they are on the fan-out list `plan`, at
-    `plan_version` or later. `member_version` is that of the `MessageNotice`.
+    `plan_version` or later. `member_version` is that of the notice.
     """
 
     channel_type: int
@@ -575,7 +583,7 @@ class Delivery(Body, frozen=True):
 class Deliver(Body, frozen=True):
     """Deliveries that a router sends to a gateway in one turn.
 
-    `frame` numbers the Deliver, Dirty and UserChanged messages of a link together, from 1 on.
+    `frame` numbers the Deliver, Dirty, UserChanged and PushReport messages of a link, from 1 on.
     """
 
     frame: int
@@ -621,6 +629,9 @@ class Plan(Body, frozen=True):
     With `reset`, `added` is the whole list. Otherwise `added` and `removed` are the changes since
     version `version` - 1. The router sends the plan before the deliveries that name it, on the same
     link.
+
+    `joined` has a member version for each added session whose user joined while the list existed.
+    A repeated delivery with a lower member version is not for this session.
     """
 
     plan: int
@@ -628,6 +639,7 @@ class Plan(Body, frozen=True):
     reset: bool
     added: list[int]
     removed: list[int]
+    joined: list[tuple[int, int]] = []
 
 
 class MissingPlan(Body, frozen=True):
@@ -656,6 +668,33 @@ class UserChanged(Body, frozen=True):
     kick_flag: int | None
     kick_reason: int
     version: int = 0
+
+
+class Span(Body, frozen=True):
+    """The router has fanned out all notices after the log index `after`, up to `upto`. Their
+    messages have the ids after `after_id`, up to `upto_id`. Both ids are 0 without a message."""
+
+    partition: int
+    after: int
+    upto: int
+    after_id: int
+    upto_id: int
+
+
+class PushReport(Body, frozen=True):
+    """The router's work since its last report on this link. `frame` is numbered as in `Deliver`.
+
+    `spans` has the spans that changed, or is nil while dirty marks wait. The router has `forgotten`
+    some sessions without a `Withdraw`, and has then `learned` of others. `has_losses` is true if it
+    has dropped dirty marks, and `lacks_events` if it has left out events.
+    """
+
+    frame: int
+    spans: list[Span] | None
+    learned: list[int]
+    forgotten: list[int]
+    has_losses: bool
+    lacks_events: bool
 
 
 Message = Body

@@ -4,6 +4,8 @@ A router notices a cut only after some seconds. And after a split the links retu
 router may serve before it reaches a gateway again. Sessions that open in such a *blind spell* miss
 pushes, and nobody keeps these for them. So the router names the spell when the gateway is back. The
 gateway closes these sessions, and their clients read the history.
+
+Only gateways of 0.2 and gateways in other languages need this. Ours ask for push reports instead.
 """
 
 from __future__ import annotations

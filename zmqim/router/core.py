@@ -33,6 +33,7 @@ from zmqim.bus.messages import (
     PresenceDigest,
     PresenceShard,
     Propose,
+    PushReport,
     Role,
     Submit,
     UserChanged,
@@ -223,8 +224,20 @@ class RouterCore:
         if not reach:
             # This router was paused, and has read old notices. Other routers have served them.
             blind = None
+        if digest.wants_reports:
+            blind = None
+            if not self.fanout.reports.has_reader(source):
+                self._pass_on_presence()
+                self.fanout.reports.begin(source, self.presence.sessions_at(source))
         if differing or blind is not None:
-            self._sends.append(Send(source, PresenceDiffers(differing, reach, blind)))
+            self._sends.append(
+                Send(source, PresenceDiffers(differing, reach, blind, can_report=True))
+            )
+
+    def _pass_on_presence(self) -> None:
+        for gateway, session, is_known in self.presence.news:
+            self.fanout.reports.note_session(gateway, session, is_known)
+        self.presence.news.clear()
 
     def _kick(self, displaced: list[Displaced]) -> None:
         for gateway, session, reason in displaced:
@@ -239,7 +252,7 @@ class RouterCore:
         # The router does not repeat other messages, because later messages make up for them.
         if isinstance(message, Propose):
             self.routing.undelivered(to, message)
-        elif isinstance(message, Deliver | Dirty | UserChanged):
+        elif isinstance(message, Deliver | Dirty | UserChanged | PushReport):
             self.fanout.refused(now, to, message)
         elif isinstance(message, NoticeAcks | PresenceDiffers):
             self._reach.tell(to)
@@ -279,6 +292,8 @@ class RouterCore:
         # These messages follow the answers of the turn, so a gateway retries only items without an
         # answer.
         sends += self._tell_moved(moved)
+        self._pass_on_presence()
+        self.fanout.report(now)
         sends += self.fanout.take_sends(self._reach.reported)
         return sends
 
@@ -293,7 +308,7 @@ class RouterCore:
             if role == Role.STORAGE:
                 self._sends.append(Send(name, NoticeAcks([], reach)))
             elif role == Role.GATEWAY:
-                self._sends.append(Send(name, PresenceDiffers([], reach)))
+                self._sends.append(Send(name, PresenceDiffers([], reach, can_report=True)))
 
     def _tell_moved(self, partitions: list[PartitionId]) -> list[Send]:
         if not partitions:

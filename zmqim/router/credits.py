@@ -22,6 +22,8 @@ from zmqim.bus.messages import (
     DirtyChannel,
     Message,
     MissingPlan,
+    PushReport,
+    Span,
     UserChanged,
 )
 from zmqim.chat.codes import MessageFlag
@@ -37,7 +39,7 @@ GATEWAY_CREDIT_BYTES = 8 * MB
 no more messages, and tells the gateway later which messages to read from the log."""
 DIRTY_CHANNELS_MAX = 100_000
 """Maximum number of dirty marks per router and gateway. When reached: all marks of the channel that
-was marked first are dropped and counted."""
+was marked first are dropped, and the gateway reads the gap from the logs."""
 
 DELIVERY_OVERHEAD_BYTES: Final = 64
 """Size that the credit counts for each delivery in addition to the operation."""
@@ -75,7 +77,7 @@ class _InFlight(NamedTuple):
     frame: int
     size: int
     marks: list[TurnMark]
-    message: Deliver | Dirty | UserChanged
+    message: Deliver | Dirty | UserChanged | PushReport
 
 
 class _DirtyRange:
@@ -143,6 +145,9 @@ class GatewayLink:
         repeated."""
         self._dirty: OrderedDict[_DirtyKey, deque[_DirtyRange]] = OrderedDict()
         self._dirty_ranges = 0
+        self._has_losses = False
+        """True if dirty marks were dropped since the last report."""
+        self._lacks_events = False
         self._held_back: dict[tuple[str, int | None], UserNotice] = {}
 
     # Sending -------------------------------------------------------------------------------------
@@ -228,6 +233,20 @@ class GatewayLink:
             marks.append(mark)
         self._send(changed, 0, marks)
 
+    @property
+    def has_dirty_marks(self) -> bool:
+        """True if the gateway has not been told of all messages that were left out."""
+        return bool(self._dirty)
+
+    def report(self, spans: list[Span] | None, learned: list[int], forgotten: list[int]) -> None:
+        """Send a `PushReport`, behind all earlier deliveries."""
+        self._close_frame()
+        report = PushReport(
+            self._frame + 1, spans, learned, forgotten, self._has_losses, self._lacks_events
+        )
+        self._send(report, 0, [])
+        self._has_losses = self._lacks_events = False
+
     def take_ready(self) -> list[Message]:
         """End the turn and return the messages for this gateway, in order."""
         if self._items:
@@ -251,7 +270,7 @@ class GatewayLink:
         self._last_mark = None
 
     def _send(
-        self, message: Deliver | Dirty | UserChanged, size: int, marks: list[TurnMark]
+        self, message: Deliver | Dirty | UserChanged | PushReport, size: int, marks: list[TurnMark]
     ) -> None:
         self._frame = message.frame
         self._in_flight.append(_InFlight(message.frame, size, marks, message))
@@ -321,6 +340,7 @@ class GatewayLink:
         means the same sessions as before."""
         sequence = delivery.sequence
         if sequence == 0:
+            self._lacks_events = self._lacks_events or not delivery.message_id
             return  # The log does not have the message, so these sessions miss it.
         self._counts.dirty_marked += 1
         key = (delivery.channel_type, delivery.channel_id, _is_command(delivery))
@@ -344,7 +364,7 @@ class GatewayLink:
 
     def _add_range(self, key: _DirtyKey, found: _DirtyRange) -> None:
         if self._dirty_ranges >= DIRTY_CHANNELS_MAX:
-            # The clients of this channel find the messages by sync.
+            self._has_losses = True
             _, dropped = self._dirty.popitem(last=False)
             self._dirty_ranges -= len(dropped)
             self._counts.dirty_dropped += len(dropped)
@@ -425,7 +445,9 @@ class GatewayLink:
         message = sent.message
         if isinstance(message, Deliver):
             for item in message.items:
-                sessions = self._lists[item.plan].sessions if item.plan else item.sessions
+                sessions = item.sessions
+                if item.plan:
+                    sessions = self._lists[item.plan].sessions_at(item.member_version)
                 self.leave_out(item, sessions)
         elif isinstance(message, Dirty):
             for channel in message.channels:
@@ -434,7 +456,7 @@ class GatewayLink:
                     channel.first, channel.last, channel.member_version, channel.sessions, None
                 )
                 self._add_range(key, found)
-        else:
+        elif isinstance(message, UserChanged):
             notice = UserNotice(
                 message.uid,
                 message.ban,

@@ -42,6 +42,7 @@ from zmqim.router.credits import GatewayLink, LinkCounts, TurnMark
 from zmqim.router.fanout_lists import LargeChannel, Places, Plans
 from zmqim.router.members import Ask, MemberReads, Members, Snapshot
 from zmqim.router.online_members import OnlineMembers
+from zmqim.router.push_reports import PushReports
 
 _decode_notice: Final = decode_notice
 """A copy, because compiled code looks up an imported name at each use."""
@@ -53,7 +54,19 @@ TRANSIENT: Final = 0
 class NoticeStream:
     """The notices of one partition: queued, sent and acknowledged ones."""
 
-    __slots__ = ("acked", "answer", "last", "marks", "open", "queue", "source", "term")
+    __slots__ = (
+        "acked",
+        "after",
+        "after_id",
+        "answer",
+        "last",
+        "last_id",
+        "marks",
+        "open",
+        "queue",
+        "source",
+        "term",
+    )
 
     def __init__(self) -> None:
         self.source = NodeName("")
@@ -61,6 +74,11 @@ class NoticeStream:
         self.last = 0
         """Index of the newest notice that was received."""
         self.acked = 0
+        self.after = 0
+        """Index after which this router has received every notice."""
+        self.after_id = 0
+        self.last_id = 0
+        """`after_id` and `last_id` enclose the ids of the fanned-out messages after `after`."""
         self.queue: deque[tuple[int, Notice | None]] = deque()
         self.marks: deque[TurnMark] = deque()
         """One mark for each turn with unacknowledged notices. The newest may be `open`."""
@@ -84,6 +102,9 @@ class Fanout:
         """The links with messages for the end of this turn, by their numbers."""
         self._online_members = OnlineMembers(self._links, places)
         self._counts = LinkCounts()
+        self.reports = PushReports(self._links)
+        self._advanced: dict[PartitionId, TurnMark] = {}
+        """The partitions with fanned-out notices in this turn."""
         self._settled: dict[PartitionId, None] = {}
         """Partitions that may have something to acknowledge at the end of the turn."""
         self._retry_at: Milliseconds | None = None
@@ -115,6 +136,11 @@ class Fanout:
             self._answer(partition, stream)
         # The leader repeats notices that are not taken now, except those of NO_PERSIST messages.
         elif len(stream.queue) < limits.NOTICES_UNACKED_MAX:
+            after = batch.after
+            if after < 0 and batch.items:
+                after = batch.items[-1].index  # A leader of 0.2 may have skipped notices.
+            if after > stream.last:
+                stream.after, stream.after_id, stream.last_id = after, 0, 0
             self._take_in(now, partition, stream, batch.items)
         return True
 
@@ -184,7 +210,7 @@ class Fanout:
             channel_type = notice.channel_type
             if channel_type in (_PERSON, _AGENT):
                 one, _, other = notice.channel_id.partition("@")
-                mark = self._mark(partition, stream, index)
+                mark = self._mark(partition, stream, index, notice)
                 uids = (one, other) if one != other else (one,)
                 self._online_members.push(notice, uids, mark)
                 return True
@@ -192,29 +218,35 @@ class Fanout:
             snapshot = self._members.get(channel, notice.member_version)
             if snapshot is None:
                 return False
-            mark = self._mark(partition, stream, index)
+            mark = self._mark(partition, stream, index, notice)
             large = self._large(channel, snapshot)
             if large is None:
                 self._online_members.push(notice, snapshot.uids, mark)
             else:
                 self._online_members.push_by_plan(notice, large, mark)
             return True
-        mark = self._mark(partition, stream, index)
+        mark = self._mark(partition, stream, index, notice)
         if isinstance(notice, MembersNotice):
             self._change_members(notice)
         elif isinstance(notice, UserNotice):
             self._online_members.change_user(notice, mark)
         return True
 
-    def _mark(self, partition: PartitionId, stream: NoticeStream, index: int) -> TurnMark | None:
+    def _mark(
+        self, partition: PartitionId, stream: NoticeStream, index: int, notice: Notice | None
+    ) -> TurnMark | None:
         if index == TRANSIENT:
             return None
         mark = stream.open
         if mark is None:
-            mark = stream.open = TurnMark(partition)
+            mark = stream.open = self._advanced[partition] = TurnMark(partition)
             stream.marks.append(mark)
             self._settled[partition] = None
         mark.index = index
+        if type(notice) is MessageNotice and index > stream.after:
+            stream.last_id = notice.message_id
+            if not stream.after_id:
+                stream.after_id = stream.last_id - 1
         return mark
 
     # Members -------------------------------------------------------------------------------------
@@ -244,7 +276,9 @@ class Fanout:
         if change is None:
             self._end_plan(channel)
         else:
-            self._plans.members_changed(channel, change.added, change.removed, self._places)
+            self._plans.members_changed(
+                channel, change.added, change.removed, notice.version, self._places
+            )
 
     def _read_members(
         self, now: Milliseconds, partition: PartitionId, notice: Notice | None
@@ -295,6 +329,7 @@ class Fanout:
         link = self._links.get(gateway)
         if link is not None:
             link.go_down()
+            self.reports.end(gateway)
             self._plans.link_lost(gateway)
 
     def gateway_gone(self, gateway: NodeName) -> None:
@@ -302,6 +337,7 @@ class Fanout:
         link = self._links.pop(gateway, None)
         if link is not None:
             link.abandon()
+            self.reports.end(gateway)
             self._plans.link_lost(gateway)
 
     def acknowledged(self, gateway: NodeName, frame: int) -> None:
@@ -341,7 +377,19 @@ class Fanout:
         """Return the next time at which `wake` has something to do."""
         times = self._member_reads.dues()
         times += [time for time in (self._retry_at, self._nudge_at) if time is not None]
+        if self.reports.due_at is not None:
+            times.append(Milliseconds(self.reports.due_at))
         return min(times, default=None)
+
+    def report(self, now: Milliseconds) -> None:
+        """Note the spans of this turn, and queue the reports that are due."""
+        for partition, mark in self._advanced.items():
+            stream = self._streams[partition]
+            if mark.index > stream.after:
+                span = (stream.after, mark.index, stream.after_id, stream.last_id)
+                self.reports.note_span(partition, span)
+        self._advanced.clear()
+        self.reports.send(now)
 
     def take_sends(self, reach: int) -> Iterator[Send]:
         """Yield the frames for gateways, then the acknowledgements for leaders."""

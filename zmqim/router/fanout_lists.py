@@ -31,7 +31,8 @@ class PlanList:
     )
 
     def __init__(self, plan: int) -> None:
-        self.sessions: dict[int, None] = {}
+        self.sessions: dict[int, int] = {}
+        """Each session with its user's value in `LargeChannel.joined`, or with 0."""
         self.version = 0
         """The version that the gateway has once all plans sent so far have arrived."""
         self.whole_version = 0
@@ -43,12 +44,13 @@ class PlanList:
         self._added: dict[int, None] = {}
         self._removed: dict[int, None] = {}
 
-    def add(self, session: int) -> None:
+    def add(self, session: int, joined: int = 0) -> None:
         """Add a session of a member."""
         if session not in self.sessions:
-            self.sessions[session] = None
+            self.sessions[session] = joined
             self.revision += 1
-            if self._removed.pop(session, self) is self:
+            # The gateway must hear of a return, because the member version is new.
+            if joined or self._removed.pop(session, self) is self:
                 self._added[session] = None
 
     def remove(self, session: int) -> None:
@@ -58,6 +60,10 @@ class PlanList:
             self.revision += 1
             if self._added.pop(session, self) is self:
                 self._removed[session] = None
+
+    def sessions_at(self, member_version: int) -> list[int]:
+        """Return the sessions without those whose users joined after `member_version`."""
+        return [session for session, joined in self.sessions.items() if joined <= member_version]
 
     def start_anew(self) -> None:
         """Send the whole list next time, because the gateway may not have the list."""
@@ -71,10 +77,10 @@ class PlanList:
         self.version += 1
         if self._reset:
             self.whole_version = self.version
-            plan = Plan(self.plan, self.version, True, sorted(self.sessions), [])
-        else:
-            added, removed = sorted(self._added), sorted(self._removed)
-            plan = Plan(self.plan, self.version, False, added, removed)
+        added = sorted(self.sessions) if self._reset else sorted(self._added)
+        removed = [] if self._reset else sorted(self._removed.keys() - self._added.keys())
+        joined = [(one, self.sessions[one]) for one in added if self.sessions[one]]
+        plan = Plan(self.plan, self.version, self._reset, added, removed, joined)
         self._reset = False
         self._added = {}
         self._removed = {}
@@ -88,11 +94,13 @@ class PlanList:
 class LargeChannel:
     """A channel with fan-out lists: its members and the list of each gateway."""
 
-    __slots__ = ("lists", "members", "number")
+    __slots__ = ("joined", "lists", "members", "number")
 
     def __init__(self, number: int, members: Mapping[str, None]) -> None:
         self.number = number
         self.members = members
+        self.joined: dict[str, int] = {}
+        """The members who joined after the lists were built, each with that member version."""
         self.lists: dict[NodeName, PlanList] = {}
 
     def list_of(self, gateway: NodeName) -> PlanList:
@@ -134,18 +142,25 @@ class Plans:
         return {} if large is None else large.lists
 
     def members_changed(
-        self, channel: Channel, added: Iterable[str], removed: Iterable[str], places: Places
+        self,
+        channel: Channel,
+        added: Iterable[str],
+        removed: Iterable[str],
+        version: int,
+        places: Places,
     ) -> None:
         """Update the lists after members were added or removed."""
         large = self._channels.get(channel)
         if large is None:
             return
         for uid in removed:
+            large.joined.pop(uid, None)
             for gateway, session in places.get(uid, ()):
                 large.list_of(gateway).remove(session)
         for uid in added:
+            large.joined[uid] = version
             for gateway, session in places.get(uid, ()):
-                large.list_of(gateway).add(session)
+                large.list_of(gateway).add(session, version)
 
     # Changes of presence -------------------------------------------------------------------------
 
@@ -153,7 +168,7 @@ class Plans:
         """Add a new session to the lists of the channels that have `uid` as a member."""
         for large in self._channels.values():
             if uid in large.members:
-                large.list_of(gateway).add(session)
+                large.list_of(gateway).add(session, large.joined.get(uid, 0))
 
     def session_removed(self, gateway: NodeName, session: int) -> None:
         """Remove a session that ended."""

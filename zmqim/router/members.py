@@ -2,9 +2,9 @@
 called a *snapshot*.
 
 The router reads the members as of the `member_version` of a message, so that a member who was
-removed just afterwards still gets the message. A later snapshot serves too. A notice that does not
-follow the snapshot's version means that this router missed a change. The snapshot is then dropped
-and read again.
+removed just afterwards still gets the message. A later snapshot could have a member who must not
+get the message (P5). A notice that does not follow the snapshot's version means that this router
+missed a change. The snapshot is then dropped and read again.
 """
 
 from __future__ import annotations
@@ -41,10 +41,13 @@ Ask = Callable[[PartitionId, int, bytes], None]
 class Snapshot:
     """The uids that get the messages of a channel, as of the member version `version`."""
 
-    __slots__ = ("uids", "version")
+    __slots__ = ("first_version", "uids", "version")
 
     def __init__(self, version: int, uids: dict[str, None]) -> None:
         self.version = version
+        self.first_version = version
+        """The lowest version that the snapshot serves. A leader of 0.2 can answer with a later
+        version than the router asked for."""
         self.uids = uids  # A dict has an order, so a repeated simulation gives the same result.
 
 
@@ -65,9 +68,9 @@ class Members:
         return len(self._snapshots)
 
     def get(self, channel: Channel, version: int) -> Snapshot | None:
-        """Return the snapshot if it is of `version` or later."""
+        """Return the snapshot if it serves `version`."""
         found = self._snapshots.get(channel)
-        if found is None or found.version < version:
+        if found is None or not found.first_version <= version <= found.version:
             return None
         self._snapshots.move_to_end(channel)
         return found
@@ -109,7 +112,7 @@ class Members:
             del uids[uid]
         for uid in change.added:
             uids[uid] = None
-        held.version = notice.version
+        held.version = held.first_version = notice.version
         if notice.previous == NOT_TOLD and len(uids) != notice.count:
             self.drop(channel)
             return None
@@ -170,7 +173,9 @@ class MemberRead:
             # A channel's id can name a person, such as the visitor of a visitor channel. This
             # person always gets the messages.
             self._uids.update(dict.fromkeys(named_in(*self.channel)))
-            return Snapshot(max(self._version, self._wanted), self._uids)
+            snapshot = Snapshot(self._wanted, self._uids)
+            snapshot.version = max(self._version, self._wanted)
+            return snapshot
         self.due = Milliseconds(now + self._pause)
         self._pause = min(2 * self._pause, LEADER_RETRY_MS_MAX)
         return None

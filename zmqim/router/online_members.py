@@ -89,5 +89,5 @@ def _delivery_of(
     assert isinstance(notice, EventNotice)
     # A stream event has no sequence, so it gets no dirty mark. The next event shows a client that
     # it missed an event (docs/build/streams.md).
-    kind, name = notice.channel_type, notice.channel_id
-    return Delivery(kind, name, 0, 0, 0, notice.body, sessions, plan, plan_version)
+    kind, name, version = notice.channel_type, notice.channel_id, notice.member_version
+    return Delivery(kind, name, 0, 0, 0, notice.body, sessions, plan, plan_version, version)

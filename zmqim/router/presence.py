@@ -89,6 +89,9 @@ class Presence:
         self._conflicts: dict[Device, Milliseconds] = {}
         self.places: dict[str, tuple[Place, ...]] = {}
         """The places of each uid's sessions. Only `Presence` changes this table."""
+        self.news: list[tuple[NodeName, int, bool]] = []
+        """(gateway, session, True if known) for the sessions that were added, or dropped without a
+        `Withdraw`. The core empties this list."""
 
     # Questions -----------------------------------------------------------------------------------
 
@@ -118,6 +121,10 @@ class Presence:
         """Return the sessions among `entries` that this router does not know."""
         known = self._gateways.get(gateway)
         return [one.session for one in entries if known is None or one.session not in known.entries]
+
+    def sessions_at(self, gateway: NodeName) -> list[int]:
+        """Return the known sessions of a gateway that has reported."""
+        return list(self._gateways[gateway].entries)
 
     def is_settled(self, gateway: NodeName) -> bool:
         """Return True if the gateway has reported all its sessions since its link came up."""
@@ -151,6 +158,7 @@ class Presence:
         self._observer.gateway_removed(name)
         for entry in gateway.entries.values():
             self._drop_place(entry.uid, (name, entry.session))
+            self.news.append((name, entry.session, False))
         gateway.entries.clear()
         gateway.shards.clear()
         gateway.fresh.clear()
@@ -253,6 +261,7 @@ class Presence:
             for session in sorted(shard.sessions - told):
                 if now - known.fresh.get(session, now - FRESH_MS) >= FRESH_MS:
                     self._remove(gateway, session)
+                    self.news.append((gateway, session, False))
         if known.awaited:
             known.awaited.discard(partition)
             known.synced = not known.awaited
@@ -310,6 +319,7 @@ class Presence:
                 return
             self._remove(name, entry.session)
         gateway.entries[entry.session] = entry
+        self.news.append((name, entry.session, True))
         shard = gateway.shards.setdefault(self._partition_of_uid(entry.uid), _Shard())
         shard.sessions.add(entry.session)
         shard.digest ^= entry_hash(entry)

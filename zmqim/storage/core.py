@@ -656,6 +656,8 @@ class StorageCore:
         is_news = replica.raft.commit > replica.raft.applied
         if is_news:
             size = replica.apply_some(bytes_max)
+            applied = replica.state.applied
+            replica.timeline.note(now, applied.index, applied.last_message_id)
             if replica.fault is not None:
                 self._stop_applying(now, wall_ms, replica, replica.fault)
                 return size

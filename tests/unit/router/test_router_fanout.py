@@ -274,7 +274,7 @@ def test_events_wait_for_the_members_like_messages_and_come_in_their_order() -> 
     rig = rig_with_people()
     one = message("group", 1, channel_type=2, member_version=5)
     event = EventNotice(2, "group", 5, b"events")
-    told = Delivery(2, "group", 0, 0, 0, b"events", [2])
+    told = Delivery(2, "group", 0, 0, 0, b"events", [2], member_version=5)
     sends = rig.say(STORAGE_2, notices(PARTITION, 0, (7, event), (8, one)))
     assert queries(sends) == [MembersQuery(2, "group", as_of=5, may_be_short=True)]
     assert page(rig, sends, 5, ["bob"]) == [
@@ -292,7 +292,7 @@ def test_events_of_a_large_channel_use_its_fanout_list() -> None:
     plan, deliver = [send.message for send in page(rig, sends, 5, uids)]
     assert isinstance(plan, Plan)
     assert plan.added == [9]
-    told = Delivery(2, "group", 0, 0, 0, b"events", [], plan.plan, plan.version)
+    told = Delivery(2, "group", 0, 0, 0, b"events", [], plan.plan, plan.version, 5)
     assert deliver == Deliver(1, [told])
 
 

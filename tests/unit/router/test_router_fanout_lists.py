@@ -149,7 +149,7 @@ def test_a_removed_member_leaves_the_list_between_two_messages_of_one_turn() -> 
     change = members("group", 12, ["cid"], ["bob"], previous=VERSION, count=202)
     assert to(rig.commit(chat(2), change, chat(3, 12)), GATEWAY_2) == [
         Deliver(2, [delivery(chat(2), [], plan, 1)]),
-        Plan(plan, 2, False, [3], [2]),
+        Plan(plan, 2, False, [3], [2], [(3, 12)]),
         Deliver(3, [delivery(chat(3, 12), [], plan, 2)]),
     ]
 

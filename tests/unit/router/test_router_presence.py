@@ -219,7 +219,7 @@ def test_digests_repair_a_lost_announce_and_a_lost_withdraw() -> None:
     rig.say(GATEWAY_1, Announce([entry(2, "bob"), entry(4, "dan")]))
     (send,) = rig.say(GATEWAY_1, digest_of(truth))
     differing = sorted({shard_of("ann"), shard_of("cid"), shard_of("dan")})
-    assert send == Send(GATEWAY_1, PresenceDiffers(differing))
+    assert send == Send(GATEWAY_1, PresenceDiffers(differing, can_report=True))
     for partition in differing:
         there = [one for one in truth if shard_of(one.uid) == partition]
         assert rig.say(GATEWAY_1, PresenceShard(partition, there)) == []

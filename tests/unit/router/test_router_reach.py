@@ -25,7 +25,7 @@ from zmqim.router.reach import REACH_REPORT_MS, REACH_RISE_MS
 def reports(reach: int, *gateways: NodeName) -> list[Send]:
     return [
         *(Send(name, NoticeAcks([], reach)) for name in (STORAGE_1, STORAGE_2)),
-        *(Send(name, PresenceDiffers([], reach)) for name in gateways),
+        *(Send(name, PresenceDiffers([], reach, can_report=True)) for name in gateways),
     ]
 
 

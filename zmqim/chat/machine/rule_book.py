@@ -11,6 +11,7 @@ from zmqim.chat.features.commands import apply as commands
 from zmqim.chat.features.conversations import apply as conversations
 from zmqim.chat.features.deletions import apply as deletions
 from zmqim.chat.features.followers import apply as followers
+from zmqim.chat.features.gaps import apply as gaps
 from zmqim.chat.features.listings import apply as listings
 from zmqim.chat.features.members import apply as members
 from zmqim.chat.features.messages import apply as messages
@@ -38,6 +39,7 @@ ALL_RULES: Final[list[Rules]] = [
     streams.RULES,
     changes.RULES,
     followers.RULES,
+    gaps.RULES,
     deletions.RULES,
     owners.RULES,
     sealing.RULES,

@@ -196,7 +196,7 @@ class ChatState(Tables):
         send, first = self._message_of(hlc, payload)
         if send is None or first is None:
             return None
-        version = self.member_version(send)
+        version = self.sets.recent.version_at(self._audience(send), index)
         operation = first.operation
         return _message_notice(
             version, send, operation, first.sequence, first.message_id, first.hlc

@@ -12,6 +12,7 @@ from zmqim.chat.features.commands import model as commands
 from zmqim.chat.features.conversations import model as conversations
 from zmqim.chat.features.deletions import model as deletions
 from zmqim.chat.features.followers import model as followers
+from zmqim.chat.features.gaps import model as gaps
 from zmqim.chat.features.listings import model as listings
 from zmqim.chat.features.members import model as members
 from zmqim.chat.features.messages import model as messages
@@ -39,6 +40,7 @@ FEATURES: Final = (
     streams.FEATURE,
     changes.FEATURE,
     followers.FEATURE,
+    gaps.FEATURE,
     deletions.FEATURE,
     owners.FEATURE,
     sealing.FEATURE,

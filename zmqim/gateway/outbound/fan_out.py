@@ -1,10 +1,10 @@
 """Take the messages, fan-out lists, bans and kicks that routers send for the sessions of this
 gateway.
 
-The frames `Deliver`, `Dirty` and `UserChanged` of one link are numbered from 1. The gateway takes
-them in this order and never skips one, because an acknowledgement also covers all earlier frames.
-If a frame is missing, or names a fan-out list that the gateway does not have, the gateway ignores
-this frame and later ones until the router repeats them (`MissingPlan`).
+The frames of one link, such as `Deliver` and `Dirty`, are numbered from 1. The gateway takes them
+in this order and never skips one, because an acknowledgement also covers all earlier frames. If a
+frame is missing, or names a fan-out list that the gateway does not have, the gateway ignores this
+frame and later ones until the router repeats them (`MissingPlan`).
 """
 
 from __future__ import annotations
@@ -43,11 +43,19 @@ EVERY_FLAG: Final = -1
 class _FanOutList:
     # A dict keeps the order of the sessions.
 
-    __slots__ = ("sessions", "version")
+    __slots__ = ("joined", "last_join", "sessions", "version")
 
     def __init__(self) -> None:
         self.version = 0
         self.sessions: dict[int, None] = {}
+        self.joined: dict[int, int] = {}
+        self.last_join = 0
+
+    def sessions_at(self, member_version: int) -> list[int] | dict[int, None]:
+        """Return the sessions without those whose users joined after `member_version` (P5)."""
+        if member_version >= self.last_join:
+            return self.sessions
+        return [one for one in self.sessions if self.joined.get(one, 0) <= member_version]
 
 
 class _Link:
@@ -103,7 +111,7 @@ class FanOut:
                 missing = MissingPlan(item.plan, item.plan_version, message.frame)
                 self._ask_again(now, source, link, missing)
                 return
-            audiences.append(held.sessions)
+            audiences.append(held.sessions_at(item.member_version))
         link.taken = message.frame
         for item, audience in zip(message.items, audiences, strict=True):
             self._push(now, item, audience)
@@ -164,6 +172,14 @@ class FanOut:
             elif flag is not None and flag in (EVERY_FLAG, session.device_flag):
                 self.end(session, message.kick_reason, "the login was ended")
 
+    def takes_report(self, now: int, source: NodeName, frame: int) -> bool:
+        """Return True if the frame of a `PushReport` is the next one, and count it as taken."""
+        link = self._links.get(source)
+        if link is None or not self._is_next(now, source, link, frame):
+            return False
+        link.taken = frame
+        return True
+
     def _is_next(self, now: int, source: NodeName, link: _Link, frame: int) -> bool:
         """Return True if the gateway should take the frame. Acknowledge an earlier frame again, and
         ask for a missing one."""
@@ -213,8 +229,12 @@ class FanOut:
         held.version = message.version
         for number in message.removed:
             held.sessions.pop(number, None)
+            held.joined.pop(number, None)
         for number in message.added:
             held.sessions[number] = None
+        for number, member_version in message.joined:
+            held.joined[number] = member_version
+            held.last_join = max(held.last_join, member_version)
 
     def kick(self, numbers: list[int], reason: int, text: str) -> None:
         """End sessions that a later login replaced."""

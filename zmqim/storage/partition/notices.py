@@ -5,8 +5,8 @@ arrives for NOTICE_REPEAT_MS, or if another router takes over, all notices in th
 again.
 
 Notices that do not fit into the queue are read from the log later, beginning at `missing_from`. So
-a crash or a long absence of the routers loses no push (promise P4). The exception is a leader that
-got a snapshot in place of these entries (`zmqim.storage.snapshots.open_notices`).
+a crash or a long absence of the routers loses no push (promise P4). A leader that got a snapshot in
+place of these entries skips them, and the gateways find the gap (`zmqim.gateway.gaps`).
 """
 
 from __future__ import annotations
@@ -35,6 +35,8 @@ class NoticeQueue:
         in the log."""
         self.acknowledged = notified
         self.missing_from: int | None = notified + 1 if notified < applied else None
+        self.skipped = 0
+        """The last entry that the log lacked when its notice was due."""
         self._partition = partition
         self._items: deque[NoticeItem] = deque()
         self._bytes = 0
@@ -48,6 +50,11 @@ class NoticeQueue:
     def idle(self) -> bool:
         """True if every notice is acknowledged."""
         return not self._items and self.missing_from is None
+
+    @property
+    def passed(self) -> int:
+        """Index up to which this leader sends no more notices."""
+        return max(self.acknowledged, self.skipped)
 
     @property
     def has_room(self) -> bool:
@@ -130,7 +137,7 @@ class NoticeQueue:
         batches = []
         unsent = list(islice(items, sent, None))
         for chunk in in_frames(unsent, [len(item.body) for item in unsent]):
-            batches.append(Notices(self._partition, term, previous, chunk))
+            batches.append(Notices(self._partition, term, previous, chunk, self.passed))
             previous = chunk[-1].index
         self._sent = len(items)
         return batches

@@ -32,6 +32,7 @@ from zmqim.storage.partition.bundles import Part
 from zmqim.storage.partition.notices import NoticeQueue
 from zmqim.storage.partition.outbox import Outbox
 from zmqim.storage.partition.replica import Machine, Replica
+from zmqim.storage.partition.timeline import Timeline
 from zmqim.store.interface import JournalReader
 
 STAMP_AGE_MS_MAX = 5_000
@@ -82,6 +83,7 @@ class Partition(Replica):
         "record_at",
         "results",
         "state",
+        "timeline",
         "uncommitted",
         "waiting",
     )
@@ -89,6 +91,7 @@ class Partition(Replica):
     def __init__(self, partition: int, raft: RaftCore, state: ChatState, meta: ReplicaMeta) -> None:
         super().__init__(partition, raft, meta)
         self.state = state
+        self.timeline = Timeline()
         self.duties: Duties | None = None
         """The duties of a leader. None while this replica does not lead and serve."""
         self.fault: SegmentDamaged | None = None
@@ -220,6 +223,8 @@ class Partition(Replica):
         notices = self.duties.notices
         while notices.missing_from is not None and notices.has_room:
             first = max(notices.missing_from, self.raft.log.extent.first)
+            if first > notices.missing_from:
+                notices.skipped, notices.missing_from = first - 1, first
             last = min(first + _NOTICES_READ - 1, self.durable)
             if first > last:
                 return

@@ -19,6 +19,7 @@ from msgspec.structs import replace
 from zmqim.bus.messages import ItemKind, NoticeItem, Outcome, OutcomeCode, RoutedItem
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Operation, encode
+from zmqim.chat.features.gaps.model import GapQuery, ProgressQuery
 from zmqim.chat.features.messages.rows import TransientIds
 from zmqim.chat.features.receipts.model import Announced
 from zmqim.chat.features.search.model import SearchQuery
@@ -48,6 +49,7 @@ from zmqim.errors import SegmentDamaged, WireError
 from zmqim.ids import HLC_COUNTER_BITS, NodeName
 from zmqim.limits import MB, READ_DEADLINE_MS
 from zmqim.raft.groups import MultiRaft
+from zmqim.storage.outbound.gaps import answer_gateway
 from zmqim.storage.partition.bundles import Bundle, Part
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.requests.busy_channels import BusyChannels
@@ -159,7 +161,7 @@ class Proposals:
             elif item.kind == _TRANSIENT:
                 self._start_transient(replica, wall_ms, source, item, friends_only)
             else:
-                self._start_read(replica, wall_ms, source, item)
+                self._start_read(replica, now, wall_ms, source, item)
         except WireError as error:
             self.refuse(source, item, OutcomeCode.BAD_REQUEST, str(error))
         except SegmentDamaged as fault:
@@ -191,13 +193,19 @@ class Proposals:
             self.refuse(source, item, OutcomeCode.UNAVAILABLE)
 
     def _start_read(
-        self, replica: Partition, wall_ms: int, source: NodeName, item: RoutedItem
+        self, replica: Partition, now: int, wall_ms: int, source: NodeName, item: RoutedItem
     ) -> None:
         query = decode_query(item.body)
         check_query(query)
         if isinstance(query, FollowQuery):
             page = encode(replica.read_followed(self._journal, query))
             self.answer_with(source, item, _DONE, page)
+        elif isinstance(query, (ProgressQuery, GapQuery)):
+            if replica.duties is None:
+                self.refuse(source, item, OutcomeCode.UNAVAILABLE)
+            else:
+                page = encode(answer_gateway(now, replica, self._journal, query))
+                self.answer_with(source, item, _DONE, page)
         elif isinstance(query, OutboxQuery):
             # Only a confirmed leader knows which row is the last one.
             self._queue_read(replica, source, item, query)

@@ -90,11 +90,11 @@ def test_the_earlier_members_are_right_after_several_changes_of_one_uid() -> Non
 
 
 @pytest.mark.parametrize("leaving", [2, 3, 4])
-def test_the_present_members_are_the_answer_if_a_change_is_forgotten(leaving: int) -> None:
+def test_no_later_member_is_in_the_answer_if_a_change_is_forgotten(leaving: int) -> None:
     partition = Partition(heads_max=3)
     first = changed(partition, AddMembers(GROUP, "g", [f"u{n}" for n in range(leaving)]))
-    last = changed(partition, AddMembers(GROUP, "g", ["ann", "bob"], reset=True))
-    assert members_as_of(partition, first) == (last, ["ann", "bob"])
+    changed(partition, AddMembers(GROUP, "g", ["ann", "bob"], reset=True))
+    assert members_as_of(partition, first) == (first, [])
 
 
 def test_a_restart_forgets_the_changes() -> None:
@@ -103,8 +103,8 @@ def test_a_restart_forgets_the_changes() -> None:
     changed(partition, RemoveMembers(GROUP, "g", ["bob"]))
     partition.turn()
     partition.open()
-    last = changed(partition, AddMembers(GROUP, "g", ["cid"]))
-    assert members_as_of(partition, first) == (last, ["ann", "cid"])
+    changed(partition, AddMembers(GROUP, "g", ["cid"]))
+    assert members_as_of(partition, first) == (first, ["ann"])
 
 
 def test_the_last_change_of_a_member_of_a_community_counts_for_its_topics() -> None:

@@ -259,7 +259,12 @@ def _members(state: Tables, query: MembersQuery, hlc: int) -> MembersPage:
     undone = state.sets.recent.since(channel, query.as_of) if is_past else None
     rows_max = limits.MEMBER_ROWS_MAX if query.may_be_short else 0
     page = state.sets.page(MEMBER_TAG, channel, query.after_uid, limit, undone or (), rows_max)
-    version = head.member_version if undone is None else query.as_of
+    version = query.as_of if is_past else head.member_version
+    if is_past and undone is None:
+        page = page._replace(
+            uids=state.sets.members_since(channel, page.uids, version),
+            read_upto=page.read_upto or (page.uids[-1] if page.more else ""),
+        )
     has_many_former = page.tombstones >= limits.MEMBER_ROWS_MAX
     count = head.member_count
     return MembersPage(version, count, page.uids, page.more, page.read_upto, has_many_former)

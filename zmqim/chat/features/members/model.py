@@ -163,7 +163,7 @@ class MembersQuery(Query, tag=4, frozen=True):
     """Read the members after `after_uid`, in byte order. Answer: `MembersPage`.
 
     If `as_of` is not -1, the page has the members as of this member version. If the leader no
-    longer remembers the changes since then, the page has the present members and version.
+    longer remembers the changes since then, the page lacks the members who have left since.
 
     With `may_be_short` the leader reads a bounded number of rows. So the page can be short or
     empty although more members follow.

@@ -44,13 +44,24 @@ class RecentChanges:
             self._uids -= len(oldest.uids)
             self._forgotten = oldest.version
 
+    def version_at(self, channel: Channel, index: int) -> int:
+        """Return the channel's member version at a log index. If this version is forgotten, return
+        the index, which stands for the same members."""
+        version = channel.head.member_version
+        for change in reversed(self._changes):
+            if version <= index or change.version <= index:
+                break
+            if change.chan16 == channel.chan16:
+                version = change.previous
+        return min(version, index)
+
     def since(self, channel: Channel, version: int) -> set[str] | None:
         """Return the uids that are members now or were members at `version`, but not both. Return
         None if a change since then is forgotten."""
         later = [
             one for one in self._changes if one.chan16 == channel.chan16 and one.version > version
         ]
-        if not later or later[0].previous != version:
+        if not later or later[0].previous > version:
             return None
         uids: set[str] = set()
         for change in later:

@@ -70,6 +70,11 @@ class MemberSets:
         found = self.of_member(channel, uid)
         return found is not None and found.present
 
+    def members_since(self, channel: Channel, uids: list[str], version: int) -> list[str]:
+        """Return the members among `uids` whose rows have not changed after `version`."""
+        rows = [(uid, self.get(MEMBER_TAG, channel, uid)) for uid in uids]
+        return [uid for uid, row in rows if row is not None and row.version <= version]
+
     def holds(self, tag: bytes, channel: Channel, uid: str) -> bool:
         found = self.get(tag, channel, uid)
         return found is not None and found.present

@@ -1,0 +1,139 @@
+"""Tells gateways how far a partition's notices have come, and which messages lie in a gap.
+
+The leader reads a gap from its log. After a snapshot or a long time the log lacks these entries,
+and the leader looks at the last messages of each channel instead. All answers are about committed
+entries, so the leader need not confirm its leadership.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterator
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.channels import members_channel
+from zmqim.chat.codes import MessageFlag
+from zmqim.chat.features.gaps.model import GapPage, GapQuery, MessageRun, Progress, ProgressQuery
+from zmqim.chat.features.members.model import decode_head_row
+from zmqim.chat.features.messages.model import decode_send
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import key_above
+from zmqim.errors import SegmentDamaged
+from zmqim.limits import MB
+from zmqim.raft.entry import OPERATION, decode_entry
+from zmqim.storage.partition.partition import Partition
+from zmqim.store.interface import JournalReader
+
+GAP_PAGE_MAX = 256
+"""Maximum number of log entries or channels that a leader reads for one page of a gap. When
+reached: the gateway asks for the next page."""
+_READ_BYTES: Final = MB
+
+
+def answer_gateway(
+    now: int, replica: Partition, journal: JournalReader, query: ProgressQuery | GapQuery
+) -> Progress | GapPage:
+    """Return the answer of a serving leader."""
+    if isinstance(query, ProgressQuery):
+        return _progress(now, replica, query)
+    if not 0 <= query.after < query.upto <= replica.raft.applied:
+        return GapPage([], query)
+    if query.after_id >= replica.state.applied.last_message_id:
+        return GapPage([], replace(query, after=query.upto))
+    if query.after_channel or query.after + 1 < replica.raft.log.extent.first:
+        page = _from_channels(now, replica, query)
+    else:
+        page = _from_log(now, replica, journal, query)
+    replica.state.heads.trim()
+    return page
+
+
+def _progress(now: int, replica: Partition, query: ProgressQuery) -> Progress:
+    assert replica.duties is not None
+    notices = replica.duties.notices
+    time, index, message_id = replica.timeline.at(now - query.age_ms)
+    quiet_upto = notices.cut_bound(replica.raft.applied)
+    return Progress(notices.passed, quiet_upto, index, message_id, now - time)
+
+
+def _from_log(now: int, replica: Partition, journal: JournalReader, query: GapQuery) -> GapPage:
+    state, index, last_id = replica.state, query.after, query.after_id
+    last = min(index + GAP_PAGE_MAX, query.upto, replica.durable)
+    if last <= index:
+        return GapPage([], query)
+    runs: dict[tuple[int, str, bool, int, int], MessageRun] = {}
+    for body in journal.read(replica.partition, index + 1, last, _READ_BYTES):
+        index += 1
+        entry = decode_entry(body)
+        if entry.kind != OPERATION:
+            continue
+        try:
+            message = state.message_again(entry.hlc, entry.payload)
+        except SegmentDamaged as fault:
+            if not state.sealed.is_known(fault):
+                raise
+            continue
+        if message is None or message.message_id <= last_id:
+            continue
+        last_id, send = message.message_id, decode_send(entry.payload)
+        audience = state.heads.find(*members_channel(send.channel_type, send.channel_id))
+        key = (
+            send.channel_type,
+            send.channel_id,
+            bool(send.flags & MessageFlag.SYNC_ONCE),
+            state.sets.recent.version_at(audience, index),
+            now - replica.timeline.of_message(last_id)[0],
+        )
+        first = runs[key].first if key in runs else message.sequence
+        runs[key] = MessageRun(*key, first, message.sequence)
+    return GapPage(list(runs.values()), replace(query, after=index, after_id=last_id))
+
+
+def _from_channels(now: int, replica: Partition, query: GapQuery) -> GapPage:
+    state = replica.state
+    query = replace(query, upto_id=query.upto_id or state.applied.last_message_id)
+    tag = state.keys.head_tag
+    rows = state.view.scan(tag + query.after_channel + b"\0", key_above(tag), limit=GAP_PAGE_MAX)
+    runs: list[MessageRun] = []
+    for count, (key, body) in enumerate(rows, 1):
+        head = decode_head_row(body)
+        channel = state.heads.find(head.channel_type, head.channel_id, head.command)
+        try:
+            runs.extend(_runs_of(now, replica, channel, query))
+        except SegmentDamaged as fault:
+            if not state.sealed.is_known(fault):
+                raise
+        if max(count, len(runs)) >= GAP_PAGE_MAX:
+            return GapPage(runs, replace(query, after_channel=key[len(tag) :]))
+    return GapPage(runs, GapQuery(query.upto, query.upto, query.upto_id, query.upto_id))
+
+
+def _runs_of(
+    now: int, replica: Partition, channel: Channel, query: GapQuery
+) -> Iterator[MessageRun]:
+    state, head = replica.state, channel.head
+    first = _sequence_after(replica, channel, query.after_id)
+    if first > head.last_sequence:
+        return
+    end = _sequence_after(replica, channel, query.upto_id)
+    audience = state.heads.find(*members_channel(head.channel_type, head.channel_id))
+    version = state.sets.recent.version_at(audience, query.upto)
+    if version > query.after:
+        version = -1  # The rows do not say which messages came before the change.
+    name = (head.channel_type, head.channel_id, head.command)
+    while first < end:
+        time, _, last_id = replica.timeline.of_message(state.messages.id_of(channel, first))
+        last = max(first, min(end, _sequence_after(replica, channel, last_id)) - 1)
+        yield MessageRun(*name, version, now - time, first, last)
+        first = last + 1
+
+
+def _sequence_after(replica: Partition, channel: Channel, message_id: int) -> int:
+    """Return the sequence of the first message with a higher id, or else the next sequence."""
+    messages = replica.state.messages
+    first, last = messages.first_kept(channel), channel.head.last_sequence
+    if first > last or messages.id_of(channel, last) <= message_id:
+        return last + 1
+    return bisect_right(range(last), message_id, first, key=lambda n: messages.id_of(channel, n))
