@@ -76,6 +76,7 @@ def test_a_json_rpc_client_hears_of_readers_and_reactions(cluster):
         api.done("/message/react", **message, emoji="👍", on=True)
         assert next_event("message_updated")["message_id"] == message_id
     api.done("/user/erase", uid=bob)
+    message |= {"login_uid": ann, "channel_id": bob}
     assert api.done("/message/receipts", **message)["readers"] == []
 
 

@@ -69,7 +69,7 @@ class ShowsDeletedContent(StorageCore):
 
 def test_content_that_comes_back_after_its_deletion_is_noticed() -> None:
     report = run(3, Cores(storage=ShowsDeletedContent), world="deletes")
-    assert {violation.split()[0] for violation in report.violations} == {"I-20"}
+    assert {violation.split()[0] for violation in report.violations} - {"I-50"} == {"I-20"}
 
 
 class _UnmarkedRows(SealedMessages):

@@ -171,7 +171,7 @@ class Logins:
             has_level = checks_tokens and session.jwt_logout_ms < 0
             session.device_level = row.device_level if has_level else 0
             session.user_version = row.version
-            session.owner = row.owner
+            session.owner, session.owned_from = row.owner, row.owned_from
             session.phase = Phase.ADMITTING
             self._log_in(now, session, row.login_no)
 
