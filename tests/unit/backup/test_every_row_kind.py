@@ -13,6 +13,7 @@ from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import EventType, ListAction, ListName
 from zmqim.chat.features.changes.model import COUNTER, EPOCH
 from zmqim.chat.features.commands.model import NoteCommands
+from zmqim.chat.features.conversations.model import CONVERSATION, MoveCursor
 from zmqim.chat.features.deletions.model import (
     DELETION,
     USER_INDEX,
@@ -27,6 +28,7 @@ from zmqim.chat.features.members.model import AddMembers, ChangeList
 from zmqim.chat.features.messages.body import stamp_in
 from zmqim.chat.features.messages.model import DUPLICATE, MESSAGE, SendMessage
 from zmqim.chat.features.owners.model import FENCE, FENCE_FILTER, BeginErasure, EndErasure
+from zmqim.chat.features.parking.model import LIST_TYPE, PARKED, ParkLists, SeenList
 from zmqim.chat.features.partition.model import APPLIED, OUTBOX
 from zmqim.chat.features.streams.model import STREAM_NAME, AppendEvent
 from zmqim.chat.features.users.model import SetToken
@@ -86,6 +88,10 @@ def old():
         AddMembers(GROUP, "g", ["late"]),
     ):
         old.do(KEY, operation)
+    old.do(route_key_of_user("ann"), MoveCursor("ann", LIST_TYPE, "list"))
+    old.do(
+        route_key_of_user("ann"), ParkLists("ann", [SeenList("list", 0, 0, 0, False, False, True)])
+    )
     # All other kinds get rows by their declarations, so a new feature needs no change here.
     for kind in [one for one in ROW_KINDS.values() if not rows_of(old.states, one)]:
         for uid in ("ann", "anna"):
@@ -117,6 +123,9 @@ def test_a_restore_treats_each_kind_as_declared(old, new, kind):
         for values, body in before.items():
             expected = None if has_message(kind, values, body, 3) else body
             assert home_of(new.states, kind, values).rows.get(kind, values) == expected
+    elif kind is PARKED:
+        assert not after
+        assert before.items() <= rows_of(new.states, CONVERSATION).items()
     elif kind is OUTBOX:
         assert new.conversation("late").present
     elif kind is DELETION:

@@ -21,6 +21,7 @@ from zmqim.backup.restoring.new_storages import Logged, NewPartition, NewStorage
 from zmqim.backup.rows_file import damaged_file, read_rows
 from zmqim.backup.segment_file import open_segment
 from zmqim.chat.channels import route_key_of_head, route_key_of_user
+from zmqim.chat.features.conversations.model import CONVERSATION
 from zmqim.chat.features.deletions.model import DELETION, RETENTION
 from zmqim.chat.features.deletions.retention import Expiry, Retention, decode_bounds
 from zmqim.chat.features.deletions.rows import Deletions
@@ -29,6 +30,7 @@ from zmqim.chat.features.members.model import HEAD, HeadRow, decode_head_row
 from zmqim.chat.features.messages.body import is_marker, row_of, without_hash
 from zmqim.chat.features.messages.model import MESSAGE
 from zmqim.chat.features.owners.model import OWNER
+from zmqim.chat.features.parking.model import PARKED
 from zmqim.chat.features.partition.model import APPLIED, OUTBOX, VERSION, OutboxRow
 from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import name_of
@@ -169,6 +171,9 @@ class Distribution:
         kind = kind_of_row(key)
         if kind is not None and kind.backup is Backup.COPIED:
             self._copy(source, kind, key, body)
+        elif kind is PARKED:
+            # The list's partition may be from another moment, and not watch the list.
+            self._copy(source, CONVERSATION, CONVERSATION.tag + key[len(PARKED.tag) :], body)
         elif kind is None or kind.backup is not Backup.FOR_REPLAY:
             self._convert(source, key, body)
 

@@ -16,6 +16,7 @@ from zmqim.chat.features.listings import apply as listings
 from zmqim.chat.features.members import apply as members
 from zmqim.chat.features.messages import apply as messages
 from zmqim.chat.features.owners import apply as owners
+from zmqim.chat.features.parking import apply as parking
 from zmqim.chat.features.partition import apply as partition
 from zmqim.chat.features.receipts import apply as receipts
 from zmqim.chat.features.sealing import apply as sealing
@@ -35,6 +36,7 @@ ALL_RULES: Final[list[Rules]] = [
     conversations.RULES,
     receipts.RULES,
     commands.RULES,
+    parking.RULES,
     messages.RULES,
     streams.RULES,
     changes.RULES,

@@ -33,6 +33,7 @@ from zmqim.chat.features.messages.rows import next_message_id
 from zmqim.chat.features.owners.floors import next_owner_reports
 from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.features.owners.rows import NO_FENCE
+from zmqim.chat.features.parking.apply import wake_reports
 from zmqim.chat.features.partition.model import (
     HASHLESS_VERSION,
     Derived,
@@ -65,6 +66,7 @@ _SUCCESS: Final = Reason.SUCCESS
 _RED_DOT: Final = int(MessageFlag.RED_DOT)
 _SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
 _TOPIC: Final = int(ChannelType.COMMUNITY_TOPIC)
+_TEMPORARY: Final = int(ChannelType.TEMPORARY)
 _ASK: Final = int(Stranger.ASK)
 _UNWELCOME: Final = int(Stranger.UNWELCOME)
 _FRIENDS_ONLY: Final = int(Stranger.FRIENDS_ONLY)
@@ -288,6 +290,8 @@ class ChatState(Tables):
         if base.head.floors and (
             derived := next_owner_reports(base.head, head, self.applied.index)
         ):
+            self._put_outbox(derived)
+        if channel_type == _TEMPORARY and (derived := wake_reports(self, base)):
             self._put_outbox(derived)
         if sequence == 1 and (
             derived := first_message_reports(log, self.applied.index, self.partitions)

@@ -29,6 +29,7 @@ from zmqim.chat.features.members.rows import MemberSets, Membership
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, decode_send
 from zmqim.chat.features.messages.rows import MessageRows, size_of_messages
 from zmqim.chat.features.owners.rows import Owners
+from zmqim.chat.features.parking.rows import Parking
 from zmqim.chat.features.partition.model import HASHLESS_VERSION
 from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import SealedMessages
@@ -73,8 +74,9 @@ class Tables:
         self.sets = MemberSets(self.keys, view, heads_max)
         self.users = Users(self.keys, view)
         self.owners = Owners(self.rows)
-        self.conversations = Conversations(self.keys, view, heads_max)
-        self.commands = Commands(self.keys, view, self.conversations)
+        self.conversations = Conversations(self.keys, view, heads_max, self.version)
+        self.parking = Parking(self.rows, self.conversations, heads_max)
+        self.commands = Commands(self.keys, view, self.conversations, self.parking)
         self.senders = Senders(self.keys, view)
         self.sealed = SealedMessages(partition, self.keys, view, segments)
         self.deletions = Deletions(self.keys, view)

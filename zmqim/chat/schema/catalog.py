@@ -17,6 +17,7 @@ from zmqim.chat.features.listings import model as listings
 from zmqim.chat.features.members import model as members
 from zmqim.chat.features.messages import model as messages
 from zmqim.chat.features.owners import model as owners
+from zmqim.chat.features.parking import model as parking
 from zmqim.chat.features.partition import model as partition
 from zmqim.chat.features.receipts import model as receipts
 from zmqim.chat.features.sealing import model as sealing
@@ -36,6 +37,7 @@ FEATURES: Final = (
     conversations.FEATURE,
     receipts.FEATURE,
     commands.FEATURE,
+    parking.FEATURE,
     messages.FEATURE,
     streams.FEATURE,
     changes.FEATURE,

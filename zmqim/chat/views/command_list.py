@@ -2,13 +2,15 @@
 
 The person's partition has the conversations and the commands that were shown before.
 `commands_wanted` turns the conversations into a query to the channels' partitions, which answer
-with the oldest commands that the person has not received. `chosen` combines both.
+with the oldest commands that the person has not received. `NextCommands` keeps the commands
+that fit into one answer, and `chosen` gives them their numbers.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
+from operator import itemgetter
+from typing import Final, NamedTuple
 
 from zmqim.chat.channels import members_channel
 from zmqim.chat.features.commands.model import CommandPlace, CommandsWanted, PendingCommands
@@ -17,6 +19,9 @@ from zmqim.chat.features.messages.model import MessageRow
 
 Found = tuple[CommandsWanted, MessageRow]
 """The part of a `CommandsQuery` for one channel, and a command that it found."""
+_Rank = tuple[int, int, int]
+"""The number, the stamp and the message id of a command."""
+_NO_NUMBER: Final = 1 << 61
 
 
 class Chosen(NamedTuple):
@@ -29,21 +34,76 @@ class Chosen(NamedTuple):
     before any command is shown."""
 
 
-def commands_wanted(uid: str, rows: Sequence[ConversationRow]) -> list[CommandsWanted]:
-    """Return the query for the channels' partitions, without channels that the person has left."""
-    left = {(row.channel_type, row.channel_id) for row in rows if row.version and not row.present}
+class NextCommands:
+    """Keeps the first `limit` commands of all that it gets, as far as they fit into `bytes_max`.
+    Commands that were shown before come first, then the oldest ones."""
+
+    def __init__(self, pending: PendingCommands, limit: int, bytes_max: int) -> None:
+        self._limit = limit
+        self._bytes_max = bytes_max
+        self._kept: list[tuple[_Rank, Found]] = []
+        self._numbers: dict[tuple[int, str], dict[int, int]] = {}
+        """The numbers of the commands that were shown, by channel and sequence."""
+        for one in pending.commands:
+            channel = (one.channel_type, one.channel_id)
+            self._numbers.setdefault(channel, {})[one.sequence] = one.number
+
+    def found(self) -> list[Found]:
+        return [found for _, found in self._kept]
+
+    def add(self, commands: list[Found]) -> None:
+        kept = self._kept + [(self._rank(one[0], one[1]), one) for one in commands]
+        kept.sort(key=itemgetter(0))
+        size = 0
+        for count, (_, found) in enumerate(kept[: self._limit]):
+            size += len(found[1].operation)
+            if count and size > self._bytes_max:
+                self._limit = count  # A later, smaller command must not pass the dropped ones.
+                break
+        self._kept = kept[: self._limit]
+
+    def takes_new(self, stamp: int) -> bool:
+        """Return True if there may be room for a command with this stamp that was never shown."""
+        return self._takes((_NO_NUMBER, stamp, 0))
+
+    def takes_after(self, channel: CommandsWanted, last: MessageRow) -> bool:
+        """Return True if there may be room for a command that follows `last` in its channel."""
+        numbers = self._numbers.get((channel.channel_type, channel.channel_id), {})
+        later = [number for sequence, number in numbers.items() if sequence > last.sequence]
+        return self._takes((min(later, default=_NO_NUMBER), last.hlc, last.message_id))
+
+    def _takes(self, rank: _Rank) -> bool:
+        return len(self._kept) < self._limit or rank < self._kept[-1][0]
+
+    def _rank(self, channel: CommandsWanted, command: MessageRow) -> _Rank:
+        numbers = self._numbers.get((channel.channel_type, channel.channel_id), {})
+        return numbers.get(command.sequence, _NO_NUMBER), command.hlc, command.message_id
+
+
+def left_channels(rows: Sequence[ConversationRow]) -> set[tuple[int, str]]:
+    """Return the channels that the person has left."""
+    return {(row.channel_type, row.channel_id) for row in rows if row.version and not row.present}
+
+
+def commands_wanted(
+    uid: str, rows: Sequence[ConversationRow], left: set[tuple[int, str]] | None = None
+) -> list[CommandsWanted]:
+    """Return the query for the channels' partitions, without channels that the person has left.
+    Pass `left` if the person has further rows."""
+    if left is None:
+        left = left_channels(rows)
     return [
-        CommandsWanted(
-            row.channel_type,
-            row.channel_id,
-            max(row.read_commands, row.joined_commands),
-            row.taken,
-            "" if row.bound else uid,
-        )
+        wanted_of(uid, row)
         for row in rows
         if row.bound
         or (row.present and members_channel(row.channel_type, row.channel_id) not in left)
     ]
+
+
+def wanted_of(uid: str, row: ConversationRow) -> CommandsWanted:
+    """Return the part of a `CommandsQuery` for one channel of `uid`."""
+    above, member = max(row.read_commands, row.joined_commands), "" if row.bound else uid
+    return CommandsWanted(row.channel_type, row.channel_id, above, row.taken, member)
 
 
 def chosen(pending: PendingCommands, found: Sequence[Found], limit: int) -> Chosen:

@@ -10,10 +10,15 @@ from zmqim.chat.features.conversations.model import ConversationRow, HeadView, H
 from zmqim.ids import HLC_COUNTER_BITS
 
 
-def head_wanted(row: ConversationRow, messages: int, streams: int = 0) -> HeadWanted:
-    """Return the part of a `HeadsQuery` for this conversation, with up to `messages` messages."""
+def head_wanted(
+    row: ConversationRow, messages: int, streams: int = 0, since: int = 0
+) -> HeadWanted:
+    """Return the part of a `HeadsQuery` for this conversation, with up to `messages` messages. The
+    reader needs the conversation only if it has changed from the stamp `since` on."""
     kind, name = row.channel_type, row.channel_id
-    return HeadWanted(kind, name, _floor_of(row), row.deleted, messages, -1, streams)
+    if row.hlc >= since:
+        since = 0
+    return HeadWanted(kind, name, _floor_of(row), row.deleted, messages, -1, streams, since)
 
 
 def corrected_for_named_user(uid: str, row: ConversationRow) -> ConversationRow:

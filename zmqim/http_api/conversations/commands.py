@@ -15,6 +15,7 @@ from zmqim import limits
 from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, is_topic, named_in
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.parking.model import LIST_TYPE
 from zmqim.chat.operations import (
     AcknowledgeCommands,
     BindCommands,
@@ -24,14 +25,14 @@ from zmqim.chat.operations import (
 )
 from zmqim.chat.queries import CommandsWanted
 from zmqim.chat.results import MessageRow
-from zmqim.chat.views.command_list import chosen, commands_wanted
+from zmqim.chat.views.command_list import chosen
 from zmqim.gateway.stored_message import StoredMessage, stored_message
-from zmqim.http_api.calls.answer_room import AnswerTooLarge
 from zmqim.http_api.calls.dependencies import GivenDirectory
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
-from zmqim.http_api.conversations.directory import FEWER, Directory
+from zmqim.http_api.conversations.command_search import CommandSearch
+from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.conversations.shapes import (
     CommandChannelRequest,
     CommandsAckRequest,
@@ -126,7 +127,12 @@ async def bind(data: CommandChannelRequest, directory: GivenDirectory) -> Ok:
 )
 async def unbind(data: CommandChannelRequest, directory: GivenDirectory) -> Ok:
     """End a subscription that /message/cmd/bind began."""
-    await _bind(directory, data, _channel(data), False, 0)
+    channel_id = _channel(data)
+    row = await _conversation(directory, data.uid, data.channel_type, channel_id)
+    if row.bound:
+        # A join keeps the waiting commands only if its report still finds the subscription.
+        await _wait_for_reports(directory, data.uid, row)
+    await _bind(directory, data, channel_id, False, 0)
     return Ok()
 
 
@@ -136,12 +142,7 @@ async def _oldest(directory: Directory, uid: str, limit: int) -> list[StoredMess
     count_max = limits.COMMANDS_SHOWN_MAX
     for _ in range(EXPIRED_PAGES_MAX):
         pending = await directory.pending(uid)
-        rows = [one.row for one in (await directory.rows(uid)).rows]
-        try:
-            found = await directory.commands(commands_wanted(uid, rows), count)
-        except AnswerTooLarge:
-            count = count_max = max(1, count // FEWER)
-            continue
+        found = await CommandSearch(directory, uid, pending, count).run()
         page, new = chosen(pending, found, count)
         if not page:
             break
@@ -152,7 +153,11 @@ async def _oldest(directory: Directory, uid: str, limit: int) -> list[StoredMess
             new = new[: max(0, shown[-1][0] - pending.last_number)]
             if new:
                 await directory.write(NoteCommands(uid, pending.last_number, new, request_id()))
-            return [_numbered(stored_message(message, uid), number) for number, message in shown]
+            return [
+                _numbered(stored_message(message, uid), number)
+                async for some in directory.slices.of(shown)
+                for number, message in some
+            ]
         else:
             expired = [_place_of(message) for _, message in page]
             await directory.write(AcknowledgeCommands(uid, 0, request_id(), expired))
@@ -182,26 +187,40 @@ async def _gets_commands(
     if uid in named_in(channel_type, channel_id):
         return True
     wanted = CommandsWanted(channel_type, channel_id, last - 1, uid=uid)
-    if not await directory.commands([wanted], 1):
+    if not (await directory.channels.commands([wanted], 1))[0].messages:
         return False  # The user was removed, or the commands no longer exist.
     row = await _conversation(directory, uid, channel_type, channel_id)
-    lacks_reports = channel_type in TYPES_WITHOUT_CONVERSATION or is_topic(channel_type, channel_id)
-    if not lacks_reports and await directory.is_behind(uid, row):
-        # `uid` has just joined or returned. Only this case waits, because an outbox is stuck while
-        # any partition that it writes to has no leader.
-        await directory.wait_for_outbox(channel_type, channel_id)
+    if await _wait_for_reports(directory, uid, row):
         row = await _conversation(directory, uid, channel_type, channel_id)
     return row.present
+
+
+async def _wait_for_reports(directory: Directory, uid: str, row: ConversationRow) -> bool:
+    """Wait until the user's last join or removal has reached the conversation. Return True if
+    `row` is outdated."""
+    channel = row.channel_type, row.channel_id
+    lacks_reports = row.channel_type in TYPES_WITHOUT_CONVERSATION or is_topic(*channel)
+    if lacks_reports or not await directory.is_behind(uid, row):
+        return False
+    # Only this case waits, because an outbox is stuck while any partition that it writes to has no
+    # leader.
+    await directory.wait_for_outbox(*channel)
+    return True
 
 
 async def _conversation(
     directory: Directory, uid: str, channel_type: int, channel_id: str
 ) -> ConversationRow:
     """Return the row that `uid` has for this channel, or an empty row."""
-    for one in (await directory.rows(uid)).rows:
-        if (one.row.channel_type, one.row.channel_id) == (channel_type, channel_id):
-            return one.row
-    return ConversationRow(channel_type, channel_id)
+    after, limit = b"", limits.CONVERSATIONS_PAGE_MAX
+    while True:
+        page = await directory.page(uid, after, limit, skips_parked=channel_type != LIST_TYPE)
+        for one in page.rows:
+            if (one.row.channel_type, one.row.channel_id) == (channel_type, channel_id):
+                return one.row
+        after = page.next
+        if not after:
+            return ConversationRow(channel_type, channel_id)
 
 
 async def _bind(

@@ -8,9 +8,9 @@ client continues from the lowest promise, so it misses no change
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from functools import lru_cache, partial
-from typing import Final, NamedTuple, TypeVar
+from collections.abc import Sequence
+from functools import lru_cache
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -19,6 +19,7 @@ from zmqim import limits
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import ConversationRow, decode_conversation
+from zmqim.chat.features.parking.model import LIST_TYPE, QueuePage, QueueQuery
 from zmqim.chat.operations import AcknowledgeCommands, BindCommands, MoveCursor, NoteCommands
 from zmqim.chat.queries import (
     CommandsQuery,
@@ -35,7 +36,6 @@ from zmqim.chat.results import (
     CommandsPage,
     Done,
     HeadView,
-    MessageRow,
     PackedConversations,
     PackedHeads,
     PackedMessages,
@@ -45,12 +45,15 @@ from zmqim.chat.results import (
 from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.slices import Slices
+from zmqim.http_api.conversations.parking import UNPARKED_LISTS_MAX, ListParker
 from zmqim.http_api.conversations.positions import ReadPositions
-from zmqim.http_api.partitions.bundles import BundleReader, PageT, RoutedQuery
+from zmqim.http_api.partitions.channel_reader import ChannelReader
 from zmqim.http_api.partitions.requests import PartitionCalls, StorageTooOld
-from zmqim.ring.partitions import partition_of
 
-WantedT = TypeVar("WantedT", HeadWanted, CommandsWanted)
+LISTS_READ_MAX: Final = 1_000_000
+"""Maximum number of a user's temporary channels that a call reads and cannot park. When reached:
+the call is refused."""
 ROW_BYTES_MAX: Final = 256
 """Maximum size of a conversation row whose decoded form is cached. A full cache takes about 10 MB.
 When reached: the row is decoded each time."""
@@ -71,6 +74,11 @@ def stored_row(packed: bytes) -> StoredRow:
     return StoredRow(decode_conversation(packed), packed)
 
 
+def packed_row(row: ConversationRow) -> StoredRow:
+    """Encode a conversation row."""
+    return StoredRow(row, encode(row))
+
+
 class Rows(NamedTuple):
     """Conversation rows of a person, with the promise of the partition. `next` is the place after
     which the next page starts, or b"" at the end."""
@@ -78,6 +86,9 @@ class Rows(NamedTuple):
     rows: list[StoredRow]
     promise: int
     next: bytes = b""
+    can_park: bool = False
+    has_queue: bool = False
+    """True if commands may wait in parked lists."""
 
 
 class Heads(NamedTuple):
@@ -88,54 +99,82 @@ class Heads(NamedTuple):
     promise: int
 
 
-def _place(partition_count: int, channel_type: int, channel_id: str) -> int:
-    return partition_of(route_key_of_channel(channel_type, channel_id), partition_count)
-
-
 class Directory:
     """Reads and changes conversations."""
 
     def __init__(self, partitions: PartitionCalls, partition_count: int) -> None:
         self.positions = ReadPositions(partitions, partition_count)
+        self.slices = Slices()
+        self.channels = ChannelReader(partitions, partition_count, self.slices)
         self._partitions = partitions
-        self._bundle_reader = BundleReader(partitions)
         self._known_row = lru_cache(limits.JSON_CACHE_ROWS_MAX)(stored_row)
-        self._place_of = lru_cache(limits.JSON_CACHE_ROWS_MAX)(partial(_place, partition_count))
 
     async def rows(self, uid: str) -> Rows:
-        """Return all conversation rows of `uid`. Raise `Problem` if there are more than
-        CONVERSATIONS_SHOWN_MAX."""
+        """Return all conversation rows of `uid` except parked lists, and park the lists if there
+        are many. Raise `Problem` if there are more than CONVERSATIONS_SHOWN_MAX conversations."""
         rows: list[StoredRow] = []
-        promise = _NEVER
-        after = b""
+        lists: list[StoredRow] = []
+        unparked: list[StoredRow] = []
+        parker, has_parked = self.parker(uid), False
+        promise, after = _NEVER, b""
         while True:
-            page = await self.page(uid, after, limits.CONVERSATIONS_PAGE_MAX)
-            rows += page.rows
-            promise = min(promise, page.promise)
-            if len(rows) > limits.CONVERSATIONS_SHOWN_MAX:
+            query = ConversationsQuery(uid, after, limits.CONVERSATIONS_PAGE_MAX, skips_parked=True)
+            page = await self._stored_page(query)
+            promise, after = min(promise, page.promise), page.next
+            lists += [one for one in page.rows if one.row.channel_type == LIST_TYPE]
+            others = [one for one in page.rows if one.row.channel_type != LIST_TYPE]
+            rows += await self.allowed(uid, others)
+            is_many = len(lists) > UNPARKED_LISTS_MAX
+            if is_many and page.can_park:
+                parked = await parker.park([one.row for one in lists])
+                lists = [one for one in lists if one.row.channel_id not in parked]
+                has_parked = has_parked or bool(parked)
+            if lists and (is_many or not after):
+                unparked += await self.allowed(uid, lists)
+                lists = []
+            if len(rows) > limits.CONVERSATIONS_SHOWN_MAX or len(unparked) > LISTS_READ_MAX:
                 raise bad_request(
                     f"the user has more than {limits.CONVERSATIONS_SHOWN_MAX} conversations, "
                     "counting those that the user has deleted or left",
                     "read them in pages with /conversation/list",
                 )
-            after = page.next
             if not after:
-                return Rows(rows, promise)
+                return Rows(rows + unparked, promise, has_queue=page.has_queue or has_parked)
 
-    async def page(self, uid: str, after: bytes, limit: int) -> Rows:
+    async def page(self, uid: str, after: bytes, limit: int, *, skips_parked: bool = False) -> Rows:
         """Return up to `limit` conversation rows of `uid`. `after` is `next` of the page before, or
         b"" for the first page."""
-        query = ConversationsQuery(uid, after, limit)
-        page = await self._partitions.read(route_key_of_user(uid), query, PackedConversations)
-        rows = [self._row(uid, bytes(row)) for row in page.rows]
-        return Rows(rows, page.promise, page.next)
+        page = await self._stored_page(ConversationsQuery(uid, after, limit, skips_parked))
+        return page._replace(rows=await self.allowed(uid, page.rows))
 
-    def _row(self, uid: str, packed: bytes) -> StoredRow:
-        found = self._known_row(packed) if len(packed) <= ROW_BYTES_MAX else stored_row(packed)
+    async def allowed(self, uid: str, rows: list[StoredRow]) -> list[StoredRow]:
+        """Return the rows as the caller may see them. A backend sees all rows."""
+        return rows
+
+    async def _stored_page(self, query: ConversationsQuery) -> Rows:
+        uid = query.uid
+        page = await self._partitions.read(route_key_of_user(uid), query, PackedConversations)
+        # The rows of a long list would only push each other out of the cache.
+        cached_size_max = 0 if query.after else ROW_BYTES_MAX
+        rows: list[StoredRow] = []
+        async for some in self.slices.of(page.rows, limits.CONVERSATIONS_PAGE_MAX):
+            rows += [self._row(uid, bytes(row), cached_size_max) for row in some]
+        return Rows(rows, page.promise, page.next, page.can_park, page.has_queue)
+
+    def _row(self, uid: str, packed: bytes, cached_size_max: int) -> StoredRow:
+        found = self._known_row(packed) if len(packed) <= cached_size_max else stored_row(packed)
         row = corrected_for_named_user(uid, found.row)
-        if self._partitions.chat.deleting_marks_read:
+        if row.deleted and self._partitions.chat.deleting_marks_read:
             row = with_deleted_as_read(row)
-        return found if row is found.row else StoredRow(row, encode(row))
+        return found if row is found.row else packed_row(row)
+
+    def parker(self, uid: str) -> ListParker:
+        """Return the object with which one call parks lists of `uid`."""
+        return ListParker(self._partitions, self.channels, uid)
+
+    async def queue(self, query: QueueQuery) -> QueuePage:
+        """Return a page of the parked lists in which commands wait."""
+        return await self._partitions.read(route_key_of_user(query.uid), query, QueuePage)
 
     async def heads(
         self, uid: str, wanted: Sequence[HeadWanted], past_removal: bool = False
@@ -144,13 +183,12 @@ class Directory:
         the messages do not fit into an answer."""
         views: list[bytes | None] = [None] * len(wanted)
         promise = _NEVER
-        pages = await self._read_pages(
+        pages = await self.channels.pages(
             wanted,
             lambda some: HeadsQuery(
                 uid, some, not self._partitions.chat.unread_needs_red_dot, past_removal
             ),
             PackedHeads,
-            lambda page: len(page.heads),
             AnswerRoom(),
         )
         for numbers, page in pages:
@@ -160,48 +198,6 @@ class Directory:
                 views[number] = bytes(view)
             promise = min(promise, page.promise)
         return Heads(views, promise)
-
-    async def _read_pages(
-        self,
-        wanted: Sequence[WantedT],
-        query_of: Callable[[list[WantedT]], HeadsQuery | CommandsQuery],
-        expected: type[PageT],
-        count_of: Callable[[PageT], int],
-        room: AnswerRoom | None,
-    ) -> list[tuple[list[int], PageT | Problem]]:
-        """Query the partitions of all channels in `wanted`.
-
-        Return pairs: positions in `wanted`, and the page about them or the `Problem` of their
-        partition. A page may have fewer items than positions.
-        """
-        found: list[tuple[list[int], PageT | Problem]] = []
-        left = self._positions_by_partition(wanted)
-        while left:
-            queries = []
-            for partition, numbers in left.items():
-                some = [wanted[number] for number in numbers[: limits.HEADS_PER_QUERY_MAX]]
-                key = route_key_of_channel(some[0].channel_type, some[0].channel_id)
-                queries.append(RoutedQuery(partition, key, query_of(some)))
-            pages = await self._bundle_reader.read_each(queries, expected, room)
-            following = {}
-            for (partition, numbers), page in zip(left.items(), pages, strict=True):
-                found.append((numbers, page))
-                if not isinstance(page, Problem) and count_of(page) < len(numbers):
-                    following[partition] = numbers[count_of(page) :]
-            left = following
-        return found
-
-    def _positions_by_partition(
-        self, wanted: Sequence[HeadWanted | CommandsWanted]
-    ) -> dict[int, list[int]]:
-        parts: dict[int, list[int]] = {}
-        for number, one in enumerate(wanted):
-            place = self._place_of(one.channel_type, one.channel_id)
-            if place in parts:
-                parts[place].append(number)
-            else:
-                parts[place] = [number]
-        return parts
 
     async def all_heads(
         self, uid: str, wanted: Sequence[HeadWanted], past_removal: bool = False
@@ -231,26 +227,6 @@ class Directory:
                 if count <= 1:
                     raise
             wanted = [replace(one, messages=max(1, count // FEWER)) for one in wanted]
-
-    async def commands(
-        self, wanted: Sequence[CommandsWanted], limit: int
-    ) -> list[tuple[CommandsWanted, MessageRow]]:
-        """Return the oldest commands that `wanted` asks for, up to `limit` for each channel. Raise
-        `Problem` if a partition does not answer, and `AnswerTooLarge` if `limit` is too high."""
-        found: list[tuple[CommandsWanted, MessageRow]] = []
-        pages = await self._read_pages(
-            wanted,
-            lambda some: CommandsQuery(some, limit),
-            CommandsPage,
-            lambda page: len(page.channels),
-            AnswerRoom() if limit > 1 else None,  # The oldest command must stay within reach.
-        )
-        for numbers, page in pages:
-            if isinstance(page, Problem):
-                raise page
-            for number, channel in zip(numbers, page.channels, strict=False):
-                found += [(wanted[number], message) for message in channel.messages]
-        return found
 
     async def last_command(self, channel_type: int, channel_id: str) -> int:
         """Return the sequence of the last command in a channel, or 0 if there is none."""

@@ -16,7 +16,7 @@ from zmqim import limits
 from zmqim.chat.channels import SYSTEM_UID, fault_of_name, peers_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.conversations.model import EMPTY_HEAD, ConversationRow
 from zmqim.chat.features.receipts.model import AnnounceRead
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.operations import MoveCursor, decode_send
@@ -36,7 +36,7 @@ from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.channels.shapes import ChannelKey
-from zmqim.http_api.conversations.directory import Directory, StoredRow, stored_row
+from zmqim.http_api.conversations.directory import Directory, StoredRow, packed_row, stored_row
 from zmqim.http_api.conversations.known_sequences import known_sequences
 from zmqim.http_api.conversations.shapes import (
     ClearUnreadRequest,
@@ -151,29 +151,35 @@ async def conversation_sync(
     the newest messages. In the next call, pass the highest `version` of the answer. An unchanged
     conversation may come again. The conversation with `____system` is left out."""
     check_uid(data.uid)
-    found, promise, _ = await directory.rows(data.uid)
+    found, promise, *_ = await directory.rows(data.uid)
+    slices, page_size = directory.slices, limits.CONVERSATIONS_PAGE_MAX
     known = {}
     if data.last_msg_seqs:
-        names = {_name_of(data.uid, one.row) for one in found}
+        names = {
+            _name_of(data.uid, one.row)
+            async for some in slices.of(found, page_size)
+            for one in some
+        }
         known = known_sequences(data.last_msg_seqs, names)
     left_out = frozenset(data.exclude_channel_types)
     rows = [
         one
-        for one in found
+        async for some in slices.of(found, page_size)
+        for one in some
         if one.row.present
         and not _is_with_system_account(one.row)
         and (one.row.channel_type not in left_out or _name_of(data.uid, one.row) in known)
     ]
     reader = _ConversationReader(directory, json_cache, data.uid, data.msg_count, known)
+    since = _stamp_of(data.version)
     count, has_messages = max(1, data.msg_count), not data.page
     try:
-        shown, heads_promise = await reader.read(rows, count if has_messages else 0)
+        shown, heads_promise = await reader.read(rows, count if has_messages else 0, since)
     except AnswerTooLarge:  # The conversations that the client lacks may still fit.
         has_messages = False
-        shown, heads_promise = await reader.read(rows, 0)
+        shown, heads_promise = await reader.read(rows, 0, since)
     version = version_of(min(promise, heads_promise))
     if data.version or data.only_unread:
-        since = _stamp_of(data.version)
         shown = [
             one for one in shown if one.changed_at >= since and (one.unread or not data.only_unread)
         ]
@@ -187,7 +193,7 @@ async def conversation_sync(
         shown, _ = await reader.read([stored_row(one.packed_row) for one in shown], count)
     if not data.page:
         shown.sort(key=_ORDER)
-    return [one.answer(version) for one in shown]
+    return [one.answer(version) async for some in slices.of(shown, page_size) for one in some]
 
 
 @post(
@@ -214,7 +220,7 @@ async def sync_by_channels(
     check the membership."""
     uid = data.uid
     check_uid(uid)
-    found, promise, _ = await directory.rows(uid)
+    found, promise, *_ = await directory.rows(uid)
     known = {_channel(one.row): one for one in found}
     channels = [_channel_or_none(uid, one) for one in data.channels]
     rows = [channel and (known.get(channel) or _empty_row(*channel)) for channel in channels]
@@ -255,7 +261,13 @@ async def conversation_channels(data: UidRequest, directory: GivenDirectory) -> 
     """Return the channels of a person's conversations, also the one with `____system`."""
     check_uid(data.uid)
     rows = [one.row for one in (await directory.rows(data.uid)).rows if one.row.present]
-    return [_key(data.uid, row) for row, _ in await _visible_to(directory, data.uid, rows, 0)]
+    heads, _ = await _heads(directory, data.uid, rows, 0)
+    return [
+        _key(data.uid, rows[number])
+        async for numbers in directory.slices.of(range(len(rows)))
+        for number in numbers
+        if is_listed(rows[number], decode_head(heads[number]))
+    ]
 
 
 @post(
@@ -396,7 +408,7 @@ async def conversation_list(
     the next page with `next_cursor`, until `done` is true."""
     check_uid(data.uid)
     start = _Cursor.read(data.cursor, data.completed_coverage)
-    page = await directory.page(data.uid, start.after, data.limit or 100)
+    page = await directory.page(data.uid, start.after, data.limit or 100, skips_parked=True)
     rows = [one.row for one in page.rows]
     views, heads_promise = await directory.heads(data.uid, [head_wanted(row, 1) for row in rows])
     promise = min(start.promise, page.promise, heads_promise)
@@ -470,9 +482,14 @@ async def _heads(
     rows: list[ConversationRow],
     messages: int,
     past_removal: bool = False,
+    since: int = 0,
 ) -> tuple[list[bytes], int]:
     messages = _recents_of_each(messages, len(rows))
-    wanted = [head_wanted(row, messages, WITH_SNAPSHOTS) for row in rows]
+    wanted = [
+        head_wanted(row, messages, WITH_SNAPSHOTS, since)
+        async for some in directory.slices.of(rows, limits.CONVERSATIONS_PAGE_MAX)
+        for row in some
+    ]
     return await directory.all_heads(uid, wanted, past_removal)
 
 
@@ -484,14 +501,6 @@ def _recents_wanted(one: KnownChannel, count: int, *, newest: bool) -> SyncItem:
     first = max(one.last_msg_seq, 1)
     start, end = (0, first - 1) if newest else (first, 0)
     return SyncItem(one.channel_id, one.channel_type, start, end, count, int(not newest))
-
-
-async def _visible_to(
-    directory: Directory, uid: str, rows: list[ConversationRow], messages: int
-) -> list[tuple[ConversationRow, HeadView]]:
-    heads, _ = await _heads(directory, uid, rows, messages)
-    both = zip(rows, map(decode_head, heads), strict=True)
-    return [(row, head) for row, head in both if is_listed(row, head)]
 
 
 async def _mark_read(
@@ -535,19 +544,24 @@ class _ConversationReader:
         self._known = known
 
     async def read(
-        self, rows: list[StoredRow], messages: int
+        self, rows: list[StoredRow], messages: int, since: int = 0
     ) -> tuple[list[ShownConversation], int]:
-        """Return the conversations among `rows` that the person sees, and the lowest promise."""
+        """Return the conversations among `rows` that the person sees, and the lowest promise.
+        Conversations without a change from the stamp `since` on may be missing."""
         uid, count, conversation = self._uid, self._count, self._json_cache.conversation
-        heads, promise = await _heads(self._directory, uid, [one.row for one in rows], messages)
+        directory = self._directory
+        heads, promise = await _heads(
+            directory, uid, [one.row for one in rows], messages, since=since
+        )
+        filled = [number for number, head in enumerate(heads) if head != _NO_HEAD]
         wall_ms = wall_clock_ms()
-        shown = [
-            conversation(uid, one.packed, head, count, self._above(one.row), wall_ms)
-            for one, head in zip(rows, heads, strict=True)
-        ]
-        shown = [one for one in shown if one.is_listed]
-        if self._known and count:
-            shown = [one for one in shown if not self._has_all(one)]
+        shown = []
+        async for numbers in directory.slices.of(filled):
+            for number in numbers:
+                row, head = rows[number], heads[number]
+                one = conversation(uid, row.packed, head, count, self._above(row.row), wall_ms)
+                if one.is_listed and not (self._known and count and self._has_all(one)):
+                    shown.append(one)
         return shown, promise
 
     def _above(self, row: ConversationRow) -> int:
@@ -608,19 +622,17 @@ def _listed(uid: str, row: ConversationRow, head: HeadView) -> ListedConversatio
     )
 
 
-_NO_HEAD: Final = encode(HeadView(0, 0, 0, 0, []))
-"""An empty `HeadView`, for a channel that the person may not read."""
+_NO_HEAD: Final = encode(EMPTY_HEAD)
+"""An empty `HeadView`, for a channel that is unchanged or that the person may not read."""
 
 
 def _empty_row(channel_type: int, channel_id: str) -> StoredRow:
-    row = ConversationRow(channel_type, channel_id)
-    return StoredRow(row, encode(row))
+    return packed_row(ConversationRow(channel_type, channel_id))
 
 
 def _undeleted(row: ConversationRow) -> StoredRow:
     """Return the row with its hidden messages shown."""
-    row = replace(row, deleted=0)
-    return StoredRow(row, encode(row))
+    return packed_row(replace(row, deleted=0))
 
 
 def _is_removed(row: ConversationRow) -> bool:

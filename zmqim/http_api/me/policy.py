@@ -23,13 +23,12 @@ from zmqim.chat.channels import (
     route_key_of_channel,
 )
 from zmqim.chat.codes import ChannelType, Reason
-from zmqim.chat.encoding import encode
 from zmqim.chat.features.access.model import Access, AccessPage, AccessQuery
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesBy, MessagesFound, decode_send
 from zmqim.chat.refusals import sentence_of
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import OTHER, REFUSALS, Problem, bad_request
-from zmqim.http_api.conversations.directory import Directory, Rows, stored_row
+from zmqim.http_api.conversations.directory import Directory, StoredRow, packed_row
 from zmqim.http_api.me.access_tokens import User
 from zmqim.http_api.partitions.requests import PartitionCalls
 from zmqim.http_api.scopes import Right
@@ -172,20 +171,20 @@ class OwnDirectory(Directory):
         self._policy = policy
         self._has_temporary = has_temporary
 
-    async def page(self, uid: str, after: bytes, limit: int) -> Rows:
-        """Return a page of rows, in which a stranger's conversations are not `present`."""
-        page = await super().page(uid, after, limit)
-        if not self._has_temporary:
-            rows = [one for one in page.rows if one.row.channel_type != ChannelType.TEMPORARY]
-            page = page._replace(rows=rows)
+    async def allowed(self, uid: str, rows: list[StoredRow]) -> list[StoredRow]:
+        """Return the rows, in which a stranger's conversations are not `present`."""
+        rows = [
+            one
+            for one in rows
+            if self._has_temporary or one.row.channel_type != ChannelType.TEMPORARY
+        ]
         doubtful = {
             (one.row.channel_type, one.row.channel_id): number
-            for number, one in enumerate(page.rows)
+            for number, one in enumerate(rows)
             if one.row.present and uid not in named_in(one.row.channel_type, one.row.channel_id)
         }
         for channel, access in (await self._policy.access(uid, doubtful)).items():
             if not access.is_member:
                 number = doubtful[channel]
-                hidden = replace(page.rows[number].row, present=False)
-                page.rows[number] = stored_row(encode(hidden))
-        return page
+                rows[number] = packed_row(replace(rows[number].row, present=False))
+        return rows

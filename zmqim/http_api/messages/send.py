@@ -26,6 +26,7 @@ from zmqim.http_api.calls.dependencies import GivenPartitions, GivenStreamSender
 from zmqim.http_api.calls.problems import Problem, bad_request, refused, stopped
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.channels.temporary import TEMPORARY, make_list, uids_of
+from zmqim.http_api.conversations.parking import wait_for_waking
 from zmqim.http_api.document.example import PAYLOAD, Example
 from zmqim.http_api.messages.shapes import MessageHeader, SendAnswer, SendData, SendRequest
 from zmqim.http_api.partitions.requests import (
@@ -142,6 +143,8 @@ async def commit(partitions: PartitionCalls, operation: SendMessage) -> Sent | R
         raise refused(result.reason, result.text, _END_ERASURE if result == SENDER_ERASED else None)
     assert isinstance(result, Sent)
     partitions.port.count("backend_sends")
+    if operation.channel_type == TEMPORARY and not transient:
+        await wait_for_waking(partitions, key)
     return result
 
 

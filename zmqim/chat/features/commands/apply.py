@@ -17,6 +17,7 @@ from zmqim.chat.features.commands.model import (
 )
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.features.messages.rows import size_of_messages
+from zmqim.chat.features.parking.apply import can_watch
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import Rules
@@ -55,7 +56,11 @@ def _commands(state: Tables, query: CommandsQuery, hlc: int) -> CommandsPage:
         room -= size_of_messages(messages)
         if room < 0 and found:
             break
-        found.append(CommandsOf(last, messages))
+        if query.for_parking:
+            oldest = messages[0].hlc if messages else 0
+            found.append(CommandsOf(last, [], oldest, can_watch(state, wanted.channel_id)))
+        else:
+            found.append(CommandsOf(last, messages))
     return CommandsPage(found)
 
 

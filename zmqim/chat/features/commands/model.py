@@ -99,6 +99,8 @@ class CommandsQuery(Query, tag=22, frozen=True):
 
     channels: list[CommandsWanted]
     limit: int = 200
+    for_parking: bool = False
+    """True if the answer has `oldest` and `can_watch` in place of the commands."""
 
 
 class PendingQuery(Query, tag=23, frozen=True):
@@ -113,6 +115,9 @@ class CommandsOf(Value, frozen=True):
 
     last_sequence: int
     messages: list[MessageRow]
+    oldest: int = 0
+    """Stamp of the first command, or 0."""
+    can_watch: bool = False
 
 
 class CommandsPage(Result, tag=22, frozen=True):

@@ -19,6 +19,8 @@ from zmqim.chat.features.commands.model import (
     PendingRow,
 )
 from zmqim.chat.features.conversations.rows import Conversations
+from zmqim.chat.features.parking.model import LIST_TYPE
+from zmqim.chat.features.parking.rows import Parking
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.limits import COMMANDS_SHOWN_MAX
@@ -33,10 +35,13 @@ _decode: Final = msgspec.msgpack.Decoder(PendingRow).decode
 class Commands:
     """The shown commands of all people in one partition."""
 
-    def __init__(self, keys: Keys, view: RowView, conversations: Conversations) -> None:
+    def __init__(
+        self, keys: Keys, view: RowView, conversations: Conversations, parking: Parking
+    ) -> None:
         self._keys = keys
         self._view = view
         self._conversations = conversations
+        self._parking = parking
 
     def pending(self, uid: str) -> PendingRow:
         body = self._view.get(self._keys.pending(uid))
@@ -75,6 +80,8 @@ class Commands:
                 left.append(shown)
         for (channel_type, channel_id), sequences in taken.items():
             self._conversations.take_commands(uid, channel_type, channel_id, sequences)
+            if channel_type == LIST_TYPE:
+                self._parking.dequeue_if_read(uid, channel_id)
         if len(left) < len(row.commands):
             self._put(uid, PendingRow(row.last_number, left))
 

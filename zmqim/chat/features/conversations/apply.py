@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from zmqim.chat.channels import peers_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.conversations.model import (
+    EMPTY_HEAD,
     ConversationsQuery,
     DeriveConversations,
     HeadsPage,
@@ -22,6 +23,7 @@ from zmqim.chat.features.conversations.unread import floor_leaving, unread_behin
 from zmqim.chat.features.messages.rows import announces_stream, size_of_messages
 from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.features.streams.views import last_event_hlc, size_of, with_streams
+from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
@@ -40,14 +42,22 @@ def _move(state: Tables, operation: MoveCursor) -> None:
 
 def _conversations(state: Tables, query: ConversationsQuery, hlc: int) -> PackedConversations:
     limit = max(1, min(query.limit, CONVERSATIONS_PAGE_MAX))
-    rows, following = state.conversations.page(query.uid, query.after, limit)
-    return PackedConversations(rows, following, state.applied.hlc, state.changes.epoch)
+    promise, epoch = state.applied.hlc, state.changes.epoch
+    if not query.skips_parked or state.version.number < LATER_RULES_VERSION:
+        rows, following = state.conversations.page(query.uid, query.after, limit)
+        return PackedConversations(rows, following, promise, epoch)
+    rows, following = state.conversations.unparked_page(query.uid, query.after, limit)
+    has_queue = state.parking.first_stamp(query.uid) > 0
+    return PackedConversations(rows, following, promise, epoch, can_park=True, has_queue=has_queue)
 
 
 def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
     heads: list[HeadView] = []
     room = PULL_BYTES_MAX
     for wanted in query.channels:
+        if wanted.since and _is_unchanged(state, wanted):
+            heads.append(EMPTY_HEAD)
+            continue
         view, size = _head(state, query, wanted, hlc)
         room -= size
         if room < 0 and heads:
@@ -56,10 +66,25 @@ def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
     return HeadsPage(heads, state.applied.hlc)
 
 
+def _is_unchanged(state: Tables, wanted: HeadWanted) -> bool:
+    """Return True if all stamps in the channel's `HeadView` are surely below `wanted.since`."""
+    channel, since = state.heads.find(wanted.channel_type, wanted.channel_id), wanted.since
+    newest = state.messages.newest(channel)
+    if newest is None or newest.hlc >= since or newest.announces_stream:
+        return False
+    if state.changes.counter(channel.chan16).hlc >= since:
+        return False
+    last = newest.sequence
+    if last == 1 or wanted.messages <= 1:
+        return True
+    start, stop = state.keys.streams(channel.chan16, max(last - wanted.messages + 1, 1), last)
+    return not state.view.scan(start, stop, limit=1)
+
+
 def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tuple[HeadView, int]:
     """Return the channel as the person sees it, and the size of its messages and streams."""
     if wanted.channel_type == _AGENT and query.uid not in ("", *peers_of(wanted.channel_id)):
-        return HeadView(0, 0, 0, 0, []), 0  # Version 0.2 let a third user activate this channel.
+        return EMPTY_HEAD, 0  # Version 0.2 let a third user activate this channel.
     channel = state.heads.find(wanted.channel_type, wanted.channel_id)
     last = channel.head.last_sequence
     sent = state.senders.last(channel, query.uid)

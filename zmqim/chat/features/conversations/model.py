@@ -97,6 +97,8 @@ class ConversationsQuery(Query, tag=20, frozen=True):
     uid: str
     after: bytes = b""
     limit: int = 1_000
+    skips_parked: bool = False
+    """True if the reader needs no parked lists (`zmqim.chat.features.parking.model`)."""
 
 
 class HeadWanted(Value, frozen=True):
@@ -108,6 +110,8 @@ class HeadWanted(Value, frozen=True):
     - `leaving`: if it is not -1, the answer says up to which sequence the person must read so that
       `leaving` messages stay unread.
     - `streams`: as in `MessagesQuery`.
+    - `since`: if it is not 0, the answer can be an empty `HeadView` for a channel without a change
+      from this stamp on.
     """
 
     channel_type: int
@@ -117,6 +121,7 @@ class HeadWanted(Value, frozen=True):
     messages: int = 0
     leaving: int = -1
     streams: int = 0
+    since: int = 0
 
 
 class HeadsQuery(Query, tag=21, frozen=True):
@@ -141,6 +146,9 @@ class ConversationsPage(Result, tag=20, frozen=True):
     next: bytes
     promise: int
     epoch: int = 0
+    can_park: bool = False
+    has_queue: bool = False
+    """True if commands wait in parked lists. Only a query that `skips_parked` sets both flags."""
 
 
 class PackedConversations(Result, tag=20, frozen=True):
@@ -150,6 +158,8 @@ class PackedConversations(Result, tag=20, frozen=True):
     next: bytes
     promise: int
     epoch: int = 0
+    can_park: bool = False
+    has_queue: bool = False
 
 
 class HeadView(Value, frozen=True):
@@ -177,6 +187,7 @@ class HeadView(Value, frozen=True):
     """True if the newest message was edited or recalled."""
 
 
+EMPTY_HEAD: Final[HeadView] = HeadView(0, 0, 0, 0, [])
 decode_head: Final = msgspec.msgpack.Decoder(HeadView).decode
 
 

@@ -4,6 +4,9 @@ read each of them.
 The rows are in the person's partition, one for each channel. The person's requests move the
 positions (`MoveCursor`). The outbox of the channel's partition reports when the person joined or
 left (`membership_reports`). So a message does not write a row for each of its receivers.
+
+The row of a parked list has the tag of `PARKED` in its key. Each change brings such a row back,
+except an acknowledgement of commands.
 """
 
 from __future__ import annotations
@@ -18,14 +21,18 @@ from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, named_in, route_key_
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.commands.model import BindCommands
 from zmqim.chat.features.conversations.model import (
+    CONVERSATION,
     ConversationRow,
     DeriveConversations,
     MoveCursor,
     decode_conversation,
 )
+from zmqim.chat.features.parking.model import LIST_TYPE, PARKED
 from zmqim.chat.features.partition.model import Derived
+from zmqim.chat.features.partition.rows import LogVersion
+from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.heads import Channel, Heads
-from zmqim.chat.machine.rows.keys import Keys, channel_digest, probes
+from zmqim.chat.machine.rows.keys import PREFIX_BYTES, Keys, channel_digest, probes
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX
 from zmqim.replicated.view import RowView
 from zmqim.ring.partitions import partition_of
@@ -38,24 +45,45 @@ channel. When reached: the lowest run is forgotten, and its commands are shown o
 class Conversations:
     """The conversations of all people in one partition."""
 
-    def __init__(self, keys: Keys, view: RowView, cached_max: int) -> None:
-        """Cache at most `cached_max` rows. When reached: the cache is emptied."""
+    def __init__(
+        self, keys: Keys, view: RowView, cached_max: int, version: LogVersion | None = None
+    ) -> None:
+        """Cache at most `cached_max` rows. When reached: the cache is emptied.
+
+        Without a `version` the newest rules apply.
+        """
+        self._version = version
         self._keys = keys
         self._view = view
         self._cached_max = cached_max
         self._cached: dict[str, list[Raw]] = {}
-        """All rows of a person, by uid, until one of these rows changes."""
+        """All unparked rows of a person, by uid, until one of these rows changes."""
         self._cached_rows = 0
 
     def get(self, uid: str, channel_type: int, channel_id: str) -> ConversationRow:
         """Return the row that `uid` has for this channel, or an empty row."""
         return self._find(uid, channel_type, channel_id)[1]
 
+    def stored(self, uid: str, channel_type: int, channel_id: str) -> ConversationRow | None:
+        """Return the row that `uid` has for this channel, or None."""
+        return self._look_up(uid, channel_type, channel_id)[1]
+
     def put(self, uid: str, row: ConversationRow) -> None:
         """Store a whole row, as an import does."""
         self._put(uid, self._find(uid, row.channel_type, row.channel_id)[0], row)
 
     def page(self, uid: str, after: bytes, limit: int) -> tuple[list[Raw], bytes]:
+        """Return a page as `unparked_page` does, but with the parked lists."""
+        start, stop = self._keys.conversations(uid, after)
+        parked = self._view.scan(_parked_key(start), _parked_key(stop), limit=limit + 1)
+        if not parked:
+            return self.unparked_page(uid, after, limit)
+        both = parked + self._view.scan(start, stop, limit=limit + 1)
+        rows = sorted([(self._keys.place_of_conversation(key), body) for key, body in both])
+        following = rows[limit - 1][0] if len(rows) > limit else b""
+        return [Raw(body) for _, body in rows[:limit]], following
+
+    def unparked_page(self, uid: str, after: bytes, limit: int) -> tuple[list[Raw], bytes]:
         """Return up to `limit` encoded `ConversationRow`s of `uid` after the chan16
         `after`, and the last chan16.
 
@@ -87,7 +115,8 @@ class Conversations:
             if operation.version > row.version:
                 present = operation.present
                 joined = operation.sequence if present else row.joined
-                commands = operation.commands if present else row.joined_commands
+                keeps_commands = not present or (row.bound and self._has_later_rules())
+                commands = row.joined_commands if keeps_commands else operation.commands
                 self._put(
                     uid,
                     key,
@@ -134,13 +163,18 @@ class Conversations:
         and 6 are stored as the range (5, 6). When command 4 is received, the position moves to 6.
         """
         key, row = self._find(uid, channel_type, channel_id)
-        read = max(row.read_commands, row.joined_commands)
+        read = row.read_commands
+        # A visitor also gets the commands from before a join.
+        if not (self._has_later_rules() and uid in named_in(channel_type, channel_id)):
+            read = max(read, row.joined_commands)
         taken = _merged(row.taken, sequences, read)
         if taken and taken[0][0] == read + 1:
             read = taken.pop(0)[1]
         taken = taken[-TAKEN_RUNS_MAX:]
         if read > row.read_commands or taken != row.taken:
-            self._put(uid, key, replace(row, read_commands=read, taken=taken))
+            if not _is_parked(key):
+                self.uncache(uid)
+            self._view.put(key, encode(replace(row, read_commands=read, taken=taken)))
 
     def bind(self, operation: BindCommands) -> None:
         key, row = self._find(operation.uid, operation.channel_type, operation.channel_id)
@@ -148,27 +182,64 @@ class Conversations:
             read = max(row.read_commands, operation.sequence)
             self._put(operation.uid, key, replace(row, bound=operation.bound, read_commands=read))
 
+    def park(self, uid: str, channel_id: str) -> None:
+        """Set the row of a list aside."""
+        key, row = self._find(uid, LIST_TYPE, channel_id)
+        if not _is_parked(key):
+            self.uncache(uid)
+            self._view.delete(key)
+            self._view.put(_parked_key(key), encode(row))
+
+    def unpark(self, hlc: int, uid: str, channel_id: str) -> None:
+        """Bring the row of a list back. The row counts as changed, because the client's `version`
+        may have passed a message of the list."""
+        key, row = self._find(uid, LIST_TYPE, channel_id)
+        self._put(uid, key, replace(row, hlc=hlc))
+
     def uncache(self, uid: str) -> None:
         cached = self._cached.pop(uid, None)
         if cached is not None:
             self._cached_rows -= len(cached) + 1
 
+    def _has_later_rules(self) -> bool:
+        return self._version is None or self._version.number >= LATER_RULES_VERSION
+
     def _put(self, uid: str, key: bytes, row: ConversationRow) -> None:
         self.uncache(uid)
+        if _is_parked(key):
+            self._view.delete(key)
+            key = self._keys.conversation(uid, self._keys.place_of_conversation(key))
         self._view.put(key, encode(row))
 
     def _find(self, uid: str, channel_type: int, channel_id: str) -> tuple[bytes, ConversationRow]:
         """Return the key and the row that the person has for the
         channel. A missing row is empty."""
+        key, row = self._look_up(uid, channel_type, channel_id)
+        return key, ConversationRow(channel_type, channel_id) if row is None else row
+
+    def _look_up(
+        self, uid: str, channel_type: int, channel_id: str
+    ) -> tuple[bytes, ConversationRow | None]:
         for chan16 in probes(channel_digest(channel_type, channel_id, False)):
-            key = self._keys.conversation(uid, chan16)
+            key = usual_key = self._keys.conversation(uid, chan16)
             body = self._view.get(key)
             if body is None:
-                return key, ConversationRow(channel_type, channel_id)
+                key = _parked_key(key)
+                body = self._view.get(key)
+            if body is None:
+                return usual_key, None
             row = decode_conversation(body)
             if (row.channel_type, row.channel_id) == (channel_type, channel_id):
                 return key, row
         raise AssertionError("probes have no end")
+
+
+def _parked_key(key: bytes) -> bytes:
+    return key[:PREFIX_BYTES] + PARKED.tag + key[PREFIX_BYTES + len(CONVERSATION.tag) :]
+
+
+def _is_parked(key: bytes) -> bool:
+    return key.startswith(PARKED.tag, PREFIX_BYTES)
 
 
 def _merged(
@@ -228,16 +299,6 @@ def _derived(
     `at` has the last sequences of the channel and of its commands.
     """
     head = channel.head
-    places: dict[int, list[str]] = {}
-    for uid in uids:
-        place = partition_of(route_key_of_user(uid), partitions)
-        places.setdefault(place, []).append(uid)
-    size = MEMBERS_PER_ENTRY_MAX
-    portions = [
-        together[first : first + size]
-        for _, together in sorted(places.items())
-        for first in range(0, len(together), size)
-    ]
     return [
         Derived(
             route_key_of_user(part[0]),
@@ -245,5 +306,19 @@ def _derived(
                 DeriveConversations(head.channel_type, head.channel_id, part, present, index, *at)
             ),
         )
-        for part in portions
+        for part in portions_by_partition(uids, partitions)
+    ]
+
+
+def portions_by_partition(uids: Iterable[str], partitions: int) -> list[list[str]]:
+    """Split `uids` into lists that each fit into one log entry of the users' partition."""
+    places: dict[int, list[str]] = {}
+    for uid in uids:
+        place = partition_of(route_key_of_user(uid), partitions)
+        places.setdefault(place, []).append(uid)
+    size = MEMBERS_PER_ENTRY_MAX
+    return [
+        together[first : first + size]
+        for _, together in sorted(places.items())
+        for first in range(0, len(together), size)
     ]

@@ -1,0 +1,75 @@
+"""The reads of a sync follow its answer, and not the past."""
+
+from __future__ import annotations
+
+import asyncio
+from functools import partial
+
+import pytest
+from helpers.cores.sync_rig import SyncRig
+
+from zmqim.chat.features.deletions.model import DropHashes
+from zmqim.chat.features.parking.model import LIST_TYPE
+from zmqim.chat.operations import SendMessage
+from zmqim.http_api.calls.slices import SLICE_ITEMS_MAX, Slices
+
+GROUP = 2
+
+
+def test_ten_times_as_many_lists_cost_ten_times_as_much_to_read_and_then_nothing():
+    reading, later = [], []
+    for count in (60, 600):
+        with SyncRig() as rig:
+            rig.apply(DropHashes())
+            rig.fill(count)
+            reading.append(rig.reads_of(partial(rig.take_all, 20)))
+            paths = ("/message/sync", "/conversation/sync", "/conversation/list")
+            later.append([rig.reads_of(partial(rig.done, path, uid="ada")) for path in paths])
+    assert reading[1] <= 12 * reading[0]
+    assert later[0] == later[1]
+
+
+@pytest.mark.parametrize("channel_type", [GROUP, LIST_TYPE])
+def test_a_page_reads_few_of_the_commands_behind_it(channel_type):
+    reads = []
+    for depth in (4, 40):
+        with SyncRig() as rig:
+            rig.apply(DropHashes())
+            rig.fill(20, channel_type)
+            rig.take_all()
+            names = [str(number) for number in range(20 * depth)]
+            for name in names:
+                rig.command(f"list{int(name) % 20}", name, channel_type)
+            reads.append(rig.reads_of(partial(rig.done, "/message/sync", uid="ada", limit=40)))
+            assert rig.take_all(150) == names
+    assert reads[1] <= 1.5 * reads[0]
+
+
+def test_a_sync_without_changes_reads_a_third_of_the_full_list():
+    with SyncRig() as rig:
+        for number in range(200):
+            rig.apply(
+                SendMessage(1, f"ada@u{number % 10}", "ada", str(number), b"hi", backend=True)
+            )
+        sync = partial(rig.done, "/conversation/sync", uid="ada", msg_count=20)
+        version = max(row["version"] for row in sync()) + 1
+        assert sync(version=version) == []
+        assert 3 * rig.reads_of(partial(sync, version=version)) <= rig.reads_of(sync)
+
+
+def test_other_work_runs_between_any_two_slices_of_long_calls():
+    order = []
+
+    async def long_call(slices):
+        async for some in slices.of(range(2 * SLICE_ITEMS_MAX)):
+            order[-1] += len(some)
+
+    async def other_work():
+        slices = Slices()
+        calls = asyncio.gather(*[long_call(slices) for _ in range(8)])
+        while not calls.done():
+            order.append(0)
+            await asyncio.sleep(0)
+
+    asyncio.run(other_work())
+    assert [count for count in order if count] == [SLICE_ITEMS_MAX] * 16

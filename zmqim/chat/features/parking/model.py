@@ -1,0 +1,174 @@
+"""Rows, operations and queries of parking.
+
+Each list of receivers is a temporary channel, so a user can collect any number of *lists*. A
+gateway that meets many lists parks them in two steps:
+
+1. `WatchLists`: the list's partition promises to report the list's next message.
+2. `ParkLists`: the user's partition sets the conversation row aside. If commands still wait, the
+   list gets a place in the user's *queue*, by the stamp of the oldest waiting command.
+
+The report, `WakeList`, brings the row back. A restore brings all rows back.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.schema.checks import check_count, check_ids, no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.errors import WireError
+from zmqim.limits import MEMBERS_PER_ENTRY_MAX
+
+LIST_TYPE: Final = int(ChannelType.TEMPORARY)
+LISTS_AT_ONCE_MAX: Final = 250
+"""Maximum number of lists per operation, and per page of a user's queue. When reached: the gateway
+sends another request."""
+
+PARKED: Final = RowKind(
+    b"kp",
+    (Part.USER, Part.CHANNEL),
+    Backup.CONVERTED,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+)
+"""A `ConversationRow` that is set aside."""
+LIST_STATE: Final = RowKind(
+    b"km", (Part.USER, Part.TEXT), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.DELETED
+)
+QUEUED: Final = RowKind(
+    b"kq",
+    (Part.USER, Part.NUMBER, Part.TEXT),
+    Backup.FOR_REPLAY,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+)
+"""A place in a user's queue: `ListState.oldest`, and the id of the list."""
+WATCHER: Final = RowKind(
+    b"kw", (Part.CHANNEL, Part.USER), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""A user whose partition must learn of the list's next message."""
+
+
+class ListState(msgspec.Struct, array_like=True, frozen=True):
+    """Row `km`: the facts that a user's partition knows about a list.
+
+    The list has at least `count` commands. No waiting command has a stamp below
+    `oldest`, which is 0 if the list is not in the queue.
+    """
+
+    count: int = 0
+    oldest: int = 0
+    is_conversation: bool = False
+    """True if the list has an ordinary message."""
+
+
+class SeenList(Value, frozen=True):
+    """A list as a gateway has read it for a user.
+
+    The list had `count` commands. `oldest` is the stamp of the oldest waiting command, or 0. The
+    next three fields are those of the user's `ConversationRow` that decide which commands wait.
+    """
+
+    channel_id: str
+    count: int
+    oldest: int
+    version: int
+    present: bool
+    bound: bool
+    is_watched: bool = False
+
+
+class WatchLists(Operation, tag=45, frozen=True):
+    """Promise `uid` a `WakeList` for each list that is still as seen. Result: `AcceptedLists`."""
+
+    uid: str
+    lists: list[SeenList]
+
+
+class ParkLists(Operation, tag=46, frozen=True):
+    """Give the lists their places in the queue, and park the watched lists. Skip a list that is no
+    longer as seen. Result: `AcceptedLists`, with the parked lists."""
+
+    uid: str
+    lists: list[SeenList]
+
+
+class WakeList(Operation, tag=47, frozen=True):
+    """Tell users of one partition that a list has a new message. The last fields are as in
+    `ListState`."""
+
+    channel_id: str
+    uids: list[str]
+    count: int
+    is_conversation: bool
+
+
+class QueueQuery(Query, tag=28, frozen=True):
+    """Read a page of the queue of `uid`, after this stamp and id. Answer: `QueuePage`."""
+
+    uid: str
+    limit: int
+    after_stamp: int = 0
+    after_id: str = ""
+
+
+class QueuedList(Value, frozen=True):
+    """A list in which no waiting command has a stamp below `oldest`."""
+
+    oldest: int
+    row: ConversationRow
+
+
+class QueuePage(Result, tag=28, frozen=True):
+    """Lists, ascending by stamp. `following` is the stamp of the next list, or 0 at the end."""
+
+    lists: list[QueuedList]
+    following: int
+
+
+class AcceptedLists(Result, tag=29, frozen=True):
+    """The ids of the lists that an operation has watched or parked."""
+
+    channel_ids: list[str]
+
+
+def _check_lists(operation: WatchLists | ParkLists) -> None:
+    check_count(operation.lists, LISTS_AT_ONCE_MAX, "lists in one operation")
+    for seen in operation.lists:
+        check_ids(seen)
+        if seen.oldest < 0:
+            raise WireError(f"oldest is {seen.oldest}: use a stamp, or 0")
+
+
+def _check_wake(operation: WakeList) -> None:
+    check_count(operation.uids, MEMBERS_PER_ENTRY_MAX, "uids in one operation")
+
+
+FEATURE: Final = Feature(
+    rows=[PARKED, LIST_STATE, QUEUED, WATCHER],
+    operations=[
+        OperationKind(
+            WatchLists,
+            Sender.GATEWAY,
+            Route.ANY,
+            Content.NONE,
+            _check_lists,
+            log_version=3,
+            may_be_late=True,
+        ),
+        OperationKind(
+            ParkLists, Sender.GATEWAY, Route.USER, Content.NONE, _check_lists, log_version=3
+        ),
+        OperationKind(
+            WakeList, Sender.PARTITION, Route.ANY, Content.NONE, _check_wake, log_version=3
+        ),
+    ],
+    queries=[QueryKind(QueueQuery, no_check)],
+    results=[QueuePage, AcceptedLists],
+)

@@ -1,0 +1,126 @@
+"""Parked lists and queues, in the partition of their user.
+
+A `WakeList` can overtake the `ParkLists` that it belongs to. Example: a gateway sees 4 commands,
+and the list is watched. Command 5 wakes the list, which stores the count 5. Then the `ParkLists`
+with the count 4 arrives, and changes nothing.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.conversations.rows import Conversations
+from zmqim.chat.features.parking.model import (
+    LIST_STATE,
+    LIST_TYPE,
+    LISTS_AT_ONCE_MAX,
+    QUEUED,
+    ListState,
+    QueuedList,
+    QueuePage,
+    QueueQuery,
+    SeenList,
+    WakeList,
+)
+from zmqim.chat.machine.rows.declared import DeclaredRows
+
+_decode: Final = msgspec.msgpack.Decoder(ListState).decode
+
+
+class Parking:
+    """The lists of all users in one partition."""
+
+    def __init__(self, rows: DeclaredRows, conversations: Conversations, cached_max: int) -> None:
+        """Cache the starts of at most `cached_max` queues. When reached: the cache is emptied."""
+        self._rows = rows
+        self._conversations = conversations
+        self._cached_max = cached_max
+        self._starts: dict[str, int] = {}
+        """By uid: a stamp below which the queue has no list, or 0 for an empty queue. A scan from
+        an earlier key would make LevelDB step over all deleted rows."""
+
+    def park(self, hlc: int, uid: str, seen: SeenList) -> bool:
+        """Apply one list of a `ParkLists`. Return True if the list is parked now."""
+        row = self._conversations.stored(uid, LIST_TYPE, seen.channel_id)
+        known = self._state(uid, seen.channel_id)
+        if row is None or known.count > seen.count or (known.is_conversation and seen.is_watched):
+            return False
+        if (row.version, row.present, row.bound) != (seen.version, seen.present, seen.bound):
+            return False
+        # A list never moves forward in the queue, where a reader of pages would miss it.
+        is_waiting = seen.oldest > 0 and _position(row) < seen.count
+        oldest = max(seen.oldest, known.oldest) if is_waiting else 0
+        self._put(uid, seen.channel_id, known, replace(known, count=seen.count, oldest=oldest))
+        if seen.is_watched:
+            self._conversations.park(uid, seen.channel_id)
+        else:
+            self._conversations.unpark(hlc, uid, seen.channel_id)
+        return seen.is_watched
+
+    def wake(self, hlc: int, uid: str, report: WakeList) -> None:
+        """Bring a list back among the conversations, unless the report has no news.
+
+        The list stays in the queue too, because a sync may have read the conversations already.
+        """
+        channel_id = report.channel_id
+        known = self._state(uid, channel_id)
+        is_conversation = known.is_conversation or report.is_conversation
+        new = ListState(max(known.count, report.count), known.oldest, is_conversation)
+        if new != known and self._conversations.stored(uid, LIST_TYPE, channel_id) is not None:
+            self._put(uid, channel_id, known, new)
+            self._conversations.unpark(hlc, uid, channel_id)
+
+    def dequeue_if_read(self, uid: str, channel_id: str) -> None:
+        """Remove a list from the queue if the user has acknowledged all its commands."""
+        known = self._state(uid, channel_id)
+        if not known.oldest:
+            return
+        if _position(self._conversations.get(uid, LIST_TYPE, channel_id)) >= known.count:
+            self._put(uid, channel_id, known, replace(known, oldest=0))
+
+    def first_stamp(self, uid: str) -> int:
+        """Return the lowest stamp in the user's queue, or 0 if the queue is empty."""
+        start = self._starts.get(uid, 1)
+        if start:
+            places = self._places(uid, 1, start, "")
+            if len(self._starts) >= self._cached_max:
+                self._starts.clear()
+            start = self._starts[uid] = places[0][0] if places else 0
+        return start
+
+    def page(self, query: QueueQuery) -> QueuePage:
+        uid, limit = query.uid, max(1, min(query.limit, LISTS_AT_ONCE_MAX))
+        stamp = query.after_stamp if query.after_stamp > 0 else self.first_stamp(uid)
+        places = self._places(uid, limit + 1, stamp, query.after_id) if stamp else []
+        lists = [
+            QueuedList(oldest, self._conversations.get(uid, LIST_TYPE, channel_id))
+            for oldest, channel_id in places[:limit]
+        ]
+        return QueuePage(lists, places[limit][0] if len(places) > limit else 0)
+
+    def _places(self, uid: str, limit: int, stamp: int, after_id: str) -> list[tuple[int, str]]:
+        rows = self._rows.scan(QUEUED, (uid,), limit, (stamp, after_id))
+        return [(values[1], values[2]) for values, _ in rows]
+
+    def _state(self, uid: str, channel_id: str) -> ListState:
+        body = self._rows.get(LIST_STATE, (uid, channel_id))
+        return ListState() if body is None else _decode(body)
+
+    def _put(self, uid: str, channel_id: str, old: ListState, new: ListState) -> None:
+        self._rows.put(LIST_STATE, (uid, channel_id), encode(new))
+        if old.oldest == new.oldest:
+            return
+        if old.oldest:
+            self._rows.delete_one(QUEUED, (uid, old.oldest, channel_id))
+        if new.oldest:
+            self._rows.put(QUEUED, (uid, new.oldest, channel_id), b"")
+            self._starts.pop(uid, None)
+
+
+def _position(row: ConversationRow) -> int:
+    return max(row.read_commands, row.joined_commands)

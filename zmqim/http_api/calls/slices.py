@@ -1,0 +1,37 @@
+"""Long work of calls, in slices. Between two slices the gateway serves its sockets."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Sequence
+from typing import Final, TypeVar
+
+ItemT = TypeVar("ItemT")
+
+SLICE_ITEMS_MAX: Final = 250
+"""Maximum number of conversations or messages that a call converts without a pause, which takes a
+few milliseconds. When reached: other work goes first."""
+_PAUSE_TURNS: Final = 3
+"""Turns of the event loop between two slices. A short call needs about as many from its socket to
+the bus."""
+
+
+class Slices:
+    """Lets long calls take turns, so eight of them delay other work no more than one does."""
+
+    def __init__(self) -> None:
+        self._turn = asyncio.Lock()
+
+    async def of(
+        self, items: Sequence[ItemT], size: int = SLICE_ITEMS_MAX
+    ) -> AsyncIterator[Sequence[ItemT]]:
+        """Yield `items` in slices, each after a pause. A short sequence comes at once."""
+        for first in range(0, len(items), size):
+            if len(items) > SLICE_ITEMS_MAX:
+                await self._pause()
+            yield items[first : first + size]
+
+    async def _pause(self) -> None:
+        async with self._turn:
+            for _ in range(_PAUSE_TURNS):
+                await asyncio.sleep(0)

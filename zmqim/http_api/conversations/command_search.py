@@ -1,0 +1,122 @@
+"""Finds the next commands of a person, and reads few other commands on the way.
+
+The search reads a few commands of each channel, and goes on only in the channels whose commands may
+still be among the next ones. It reads parked lists in the order of the person's queue.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.parking.model import LIST_TYPE, QueueQuery
+from zmqim.chat.queries import CommandsWanted
+from zmqim.chat.results import CommandsOf, PendingCommands
+from zmqim.chat.views.command_list import Found, NextCommands, commands_wanted, left_channels
+from zmqim.http_api.calls import answer_room
+from zmqim.http_api.calls.answer_room import AnswerTooLarge
+from zmqim.http_api.conversations.directory import FEWER, Directory, packed_row
+from zmqim.http_api.conversations.parking import UNPARKED_LISTS_MAX
+from zmqim.limits import CONVERSATIONS_PAGE_MAX
+
+_GROWTH: Final = 2
+"""Factor by which each further read of a channel or of the queue takes more."""
+
+
+class CommandSearch:
+    """One search for at most `limit` commands."""
+
+    def __init__(
+        self, directory: Directory, uid: str, pending: PendingCommands, limit: int
+    ) -> None:
+        self._directory = directory
+        self._uid = uid
+        self._limit = limit
+        self._next = NextCommands(pending, limit, answer_room.ANSWER_BYTES_MAX)
+        self._shown = {one.channel_id for one in pending.commands if one.channel_type == LIST_TYPE}
+        """The lists with commands that have numbers. An acknowledgement of a later number covers
+        these commands, so the search must not stop before these lists."""
+        self._oldest: dict[str, int] = {}
+        """By the id of each list that was read: the stamp of its oldest waiting command, or 0."""
+
+    async def run(self) -> list[Found]:
+        """Return the commands. Raise `Problem` if a partition does not answer."""
+        found = await self._directory.rows(self._uid)
+        rows = [one.row for one in found.rows]
+        left = left_channels(rows)
+        wanted: list[CommandsWanted] = []
+        async for some in self._directory.slices.of(rows, CONVERSATIONS_PAGE_MAX):
+            wanted += commands_wanted(self._uid, some, left)
+        await self._read(wanted)
+        # The queue comes last, because another call can park a list at any time.
+        if found.has_queue:
+            await self._read_queue()
+        return self._next.found()
+
+    async def _read_queue(self) -> None:
+        directory, uid = self._directory, self._uid
+        parker = directory.parker(uid)
+        query = QueueQuery(uid, self._limit)
+        misplaced: list[ConversationRow] = []
+        while True:
+            page = await directory.queue(query)
+            new = [one.row for one in page.lists if one.row.channel_id not in self._oldest]
+            rows = await directory.allowed(uid, [packed_row(row) for row in new])
+            await self._read(commands_wanted(uid, [one.row for one in rows]))
+            misplaced += [
+                one.row for one in page.lists if self._oldest.get(one.row.channel_id) != one.oldest
+            ]
+            if len(misplaced) > UNPARKED_LISTS_MAX:
+                await parker.park(misplaced, are_queued=True)
+                misplaced = []
+            has_shown = self._shown <= self._oldest.keys()
+            if not page.following or (has_shown and not self._next.takes_new(page.following)):
+                return
+            last = page.lists[-1]
+            query = QueueQuery(uid, _GROWTH * len(page.lists), last.oldest, last.row.channel_id)
+
+    async def _read(self, wanted: Sequence[CommandsWanted]) -> None:
+        """Read these channels, until no further command of them can be among the next ones."""
+        count = 0
+        while wanted:
+            count = min(self._limit, max(count * _GROWTH, self._limit // len(wanted), 1))
+            ends: list[Found] = []
+            async for some in self._directory.slices.of(wanted, CONVERSATIONS_PAGE_MAX):
+                ends += await self._read_some(some, count)
+            wanted = [
+                replace(channel, above=last.sequence)
+                for channel, last in ends
+                if self._next.takes_after(channel, last)
+            ]
+
+    async def _read_some(self, wanted: Sequence[CommandsWanted], count: int) -> list[Found]:
+        """Read up to `count` commands of each channel. Return the last command that was read of
+        each channel that has further commands."""
+        ends: list[Found] = []
+        size = len(wanted)
+        while wanted:
+            try:
+                answers = await self._directory.channels.commands(wanted[:size], count)
+            except AnswerTooLarge:
+                size, count = max(1, size // FEWER), max(1, count // FEWER)
+                continue
+            ends += self._take(wanted[:size], answers)
+            wanted = wanted[size:]
+        return ends
+
+    def _take(self, wanted: Sequence[CommandsWanted], answers: list[CommandsOf]) -> list[Found]:
+        found: list[Found] = []
+        ends: list[Found] = []
+        for channel, answer in zip(wanted, answers, strict=True):
+            messages = answer.messages
+            if channel.channel_type == LIST_TYPE:
+                self._oldest.setdefault(channel.channel_id, messages[0].hlc if messages else 0)
+            if messages:
+                found += [(channel, message) for message in messages]
+                if messages[-1].sequence < answer.last_sequence:
+                    ends.append((channel, messages[-1]))
+        self._next.add(found)
+        return ends
