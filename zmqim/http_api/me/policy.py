@@ -14,6 +14,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
+import msgspec
 from msgspec.structs import replace
 
 from zmqim.chat.channels import (
@@ -24,13 +25,18 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.features.access.model import Access, AccessPage, AccessQuery
-from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesBy, MessagesFound, decode_send
-from zmqim.chat.refusals import sentence_of
+from zmqim.chat.features.messages.model import (
+    DELETED_FLAG,
+    MessageRow,
+    MessagesBy,
+    MessagesFound,
+    decode_send,
+)
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.calls.problems import OTHER, REFUSALS, Problem, bad_request
+from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.conversations.directory import Directory, StoredRow, packed_row
 from zmqim.http_api.me.access_tokens import User
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.me.user_calls import UserCalls, forbidden
 from zmqim.http_api.scopes import Right
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import HEADS_PER_QUERY_MAX
@@ -97,7 +103,7 @@ class Policy:
     def __init__(self, port: GatewayPort) -> None:
         self._topology = port.context.topology
         strict = dataclasses.replace(self._topology.chat, removed_members_read_all=False)
-        self.partitions = PartitionCalls(port, strict)
+        self.partitions = UserCalls(port, strict)
 
     async def check(self, user: User, right: Right, fields: Fields, wall_ms: int) -> None:
         """Raise `Problem` unless the user has this right in each channel of the request."""
@@ -112,7 +118,7 @@ class Policy:
             if right in (Right.WRITE, Right.EDIT):
                 self._check_sending(user, channel, access)
             if right in (Right.EDIT, Right.RECALL):
-                await self._check_author(user, right, channel, int(fields["message_id"]), wall_ms)
+                await self._check_author(user, right, channel, fields, wall_ms)
 
     async def access(self, uid: str, channels: Iterable[ChannelName]) -> dict[ChannelName, Access]:
         """Return the user's place in each channel."""
@@ -141,13 +147,12 @@ class Policy:
         if reason == Reason.SUCCESS and needs_friend and not access.is_friend:
             reason = Reason.NOT_IN_WHITELIST
         if reason != Reason.SUCCESS:
-            code, _ = REFUSALS.get(reason, (OTHER, ""))
-            raise Problem(403, code, sentence_of(reason), reason=reason)
+            raise forbidden(reason)
 
     async def _check_author(
-        self, user: User, right: Right, channel: ChannelName, message_id: int, wall_ms: int
+        self, user: User, right: Right, channel: ChannelName, fields: Fields, wall_ms: int
     ) -> None:
-        query = MessagesBy(*channel, user.uid, message_ids=[message_id])
+        query = MessagesBy(*channel, user.uid, message_ids=[int(fields["message_id"])])
         found = await self.partitions.read(route_key_of_channel(*channel), query, MessagesFound)
         if not found.messages:
             raise Problem(404, "message_not_found", "the channel has no such message")
@@ -158,9 +163,14 @@ class Policy:
         settings = self._topology.me
         seconds = settings.edit_seconds if right is Right.EDIT else settings.recall_seconds
         age_ms = max(0, wall_ms - (message.hlc >> HLC_COUNTER_BITS))
-        # The repeat of a recall succeeds at any time.
-        if age_ms >= seconds * 1_000 and not send.flags & DELETED_FLAG:
+        # A repeat succeeds at any time. An edit of an earlier version is a repeat or a conflict.
+        is_past = right is Right.EDIT and int(fields["expected_version"]) < _version_of(message)
+        if age_ms >= seconds * 1_000 and not (is_past or send.flags & DELETED_FLAG):
             raise Problem(403, "too_late", f"users can {right} a message for {seconds} seconds")
+
+
+def _version_of(message: MessageRow) -> int:
+    return int(msgspec.msgpack.decode(message.extras).get("version", 0)) if message.extras else 0
 
 
 class OwnDirectory(Directory):

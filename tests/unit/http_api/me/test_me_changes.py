@@ -3,6 +3,9 @@
 import pytest
 from helpers.clients.me_rig import MeRig, outcome
 
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.codes import ListAction, ListName
+from zmqim.chat.operations import ChangeList, RemoveMembers, SetUser
 from zmqim.http_api.me import dispatcher
 
 GROUP = {"channel_id": "g", "channel_type": 2}
@@ -63,6 +66,50 @@ def test_a_member_who_may_not_send_can_only_recall(path, fields, code):
     rig, body = with_message()
     rig.done(path, **GROUP, **fields)
     assert outcomes(rig, "ann", body) == [(403, code)] * 3 + [200]
+
+
+def test_an_edit_can_be_repeated_after_its_time(monkeypatch):
+    rig, body = with_message("me.edit_seconds = 100")
+    ann = rig.log_in("ann")
+    first = rig.call(ann, "/message/update", **body).json()
+    now = dispatcher.wall_clock_ms()
+    monkeypatch.setattr(dispatcher, "wall_clock_ms", lambda: now + 200_000)
+    assert rig.call(ann, "/message/update", **body).json() == first
+    others = [body | {"request_id": "f", "expected_version": version} for version in "01"]
+    found = [outcome(rig.call(ann, "/message/update", **one)) for one in others]
+    assert found == [(409, "version_conflict"), TOO_LATE]
+
+
+@pytest.mark.parametrize("call", ["react", "pin", "update", "recall"])
+@pytest.mark.parametrize(
+    "overtaking",
+    [RemoveMembers(2, "g", ["ann"]), ChangeList(2, "g", ListName.DENY, ListAction.ADD, ["ann"])],
+)
+def test_a_right_that_ends_while_a_change_is_under_way_stops_the_change(call, overtaking):
+    rig, body = with_message()
+    ann, ask = rig.log_in("ann"), rig.port.ask
+
+    def ask_late(kind, *more):
+        if kind == ItemKind.WRITE:
+            rig.port.partition.apply(overtaking)
+        return ask(kind, *more)
+
+    rig.port.ask = ask_late
+    keeps_right = call == "recall" and isinstance(overtaking, ChangeList)
+    expected = 200 if keeps_right else (403, "channel_not_accessible")
+    assert outcome(rig.call(ann, f"/message/{call}", **body)) == expected
+
+
+def test_a_ban_while_the_application_judges_an_edit_stops_the_edit():
+    rig, body = with_message()
+    ann, judge = rig.log_in("ann"), rig.port.before_send
+
+    def ban_and_judge(draft):
+        rig.port.partition.apply(SetUser("ann", True, False))
+        return judge(draft)
+
+    rig.port.before_send = ban_and_judge
+    assert outcome(rig.call(ann, "/message/update", **body)) == (403, "banned")
 
 
 def test_friends_only_holds_for_changes():
