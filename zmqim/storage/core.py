@@ -395,7 +395,7 @@ class StorageCore:
         next event."""
         if self._incoming or self._inbox or self._touched or self.multi_raft.touched:
             return 0
-        if self._birth.next_wake() == 0:
+        if self._birth.next_wake() == 0 or self.proposals.long_reads.waiting:
             return 0
         wake = min(
             self.registry.next_wake(),
@@ -564,10 +564,10 @@ class StorageCore:
 
     def _admit_all(self, now: int, stamp: int) -> None:
         incoming, self._incoming = self._incoming, []
-        if not incoming:
-            return
         proposals = self.proposals
-        proposals.begin_turn()
+        proposals.continue_reads(stamp)
+        if incoming:
+            proposals.begin_turn()
         for source, items in incoming:
             for item in items:
                 proposals.admit(now, stamp, source, item)

@@ -64,7 +64,7 @@ class _AnsweringAtOnce(Proposals):
         bundle = Bundle(source, item, len(query.parts))
         for number, part in enumerate(query.parts):
             replica = self._partitions[part.partition]
-            bundle.put(number, self._read_at_once(replica, wall_ms, part.query))
+            bundle.put(number, self._read(replica, wall_ms, part.query))
         self._put_bundle(bundle)
 
 

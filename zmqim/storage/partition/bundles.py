@@ -16,9 +16,12 @@ from zmqim.limits import PULL_BYTES_MAX
 class Bundle:
     """One request that reads several partitions, with the answers so far."""
 
-    __slots__ = ("_answers", "_left", "_room", "is_full", "item", "source")
+    __slots__ = ("_answers", "_left", "_room", "channel_count", "is_full", "item", "source")
 
-    def __init__(self, source: NodeName, item: RoutedItem, count: int) -> None:
+    def __init__(
+        self, source: NodeName, item: RoutedItem, count: int, channel_count: int = 0
+    ) -> None:
+        self.channel_count = channel_count
         self.source = source
         self.item = item
         self._answers = [b""] * count

@@ -33,6 +33,7 @@ from zmqim.chat.operations import (
     decode_send,
 )
 from zmqim.chat.queries import (
+    CommandsQuery,
     ConversationsQuery,
     FollowQuery,
     HeadsQuery,
@@ -56,6 +57,7 @@ from zmqim.storage.requests.busy_channels import BusyChannels
 from zmqim.storage.requests.fence import Fence
 from zmqim.storage.requests.items import check_change, check_message, check_query
 from zmqim.storage.requests.login_numbers import LoginNumbers
+from zmqim.storage.requests.long_reads import LongReads
 from zmqim.storage.requests.repeats import NO_ORIGIN, Repeats
 from zmqim.storage.requests.route_keys import check_route
 from zmqim.storage.requests.rule_gate import RuleGate
@@ -104,6 +106,7 @@ class Proposals:
         """Confirmed reads that the shell passes to the indexer, if the storage `has_index`."""
         self.damages: list[SegmentDamaged] = []
         self.repeats = Repeats()
+        self.long_reads = LongReads()
         self.fence = Fence()
         self.rule_gate = rule_gate
         self.counters = {"refused": 0, "reads": 0, "repeats": 0}
@@ -135,6 +138,18 @@ class Proposals:
         self._blocked.clear()
         self._without_room = self._multi_raft.led_without_room()
         self._uncommitted = sum([g.uncommitted for g in self._partitions.values() if g.uncommitted])
+
+    def continue_reads(self, wall_ms: int) -> None:
+        """Do this turn's slice of the long reads that wait."""
+        for replica, source, item, asked in self.long_reads.begin_turn():
+            is_held = self._partitions.get(replica.partition) is replica
+            if is_held and replica.raft.accepts and not replica.is_stuck:
+                self._finish_read(replica, wall_ms, source, item, asked)
+                self._tidy_after_read(replica)
+            elif isinstance(asked, Part):
+                self._put_part(asked, b"")
+            else:
+                self.refuse(source, item, OutcomeCode.UNAVAILABLE)
 
     def take_touched(self) -> dict[int, Partition]:
         touched, self.touched = self.touched, {}
@@ -214,23 +229,30 @@ class Proposals:
         elif isinstance(query, Together):
             self._start_bundle(wall_ms, source, item, query)
         elif self._is_current(replica):
-            self._answer_read(source, item, self._read_at_once(replica, wall_ms, query))
+            self._serve_read(replica, wall_ms, source, item, query)
+            self._tidy_after_read(replica)
         else:
             self._queue_read(replica, source, item, query)
 
     def _start_bundle(
         self, wall_ms: int, source: NodeName, item: RoutedItem, query: Together
     ) -> None:
-        bundle = Bundle(source, item, len(query.parts))
+        channel_count = sum([len(part.query.channels) for part in query.parts])
+        bundle = Bundle(source, item, len(query.parts), channel_count)
+        self._put_bundle(bundle)  # A bundle without parts is over already.
         for number, part in enumerate(query.parts):
-            replica = self._partitions.get(part.partition)
+            replica, asked = self._partitions.get(part.partition), Part(bundle, number, part.query)
             if replica is None or not replica.raft.accepts or replica.is_stuck or bundle.is_full:
-                bundle.put(number, b"")
+                self._put_part(asked, b"")
             elif self._is_current(replica):
-                bundle.put(number, self._read_at_once(replica, wall_ms, part.query))
+                self._serve_read(replica, wall_ms, source, item, asked)
+                self._tidy_after_read(replica)
             else:
-                self._queue_read(replica, source, item, Part(bundle, number, part.query))
-        self._put_bundle(bundle)
+                self._queue_read(replica, source, item, asked)
+
+    def _put_part(self, part: Part, page: bytes) -> None:
+        part.bundle.put(part.number, page)
+        self._put_bundle(part.bundle)
 
     def _put_bundle(self, bundle: Bundle) -> None:
         if bundle.is_over:
@@ -255,6 +277,35 @@ class Proposals:
             return False
         return len(raft.config.voters) == 1 and raft.config.voters[0].replica == raft.replica
 
+    def _serve_read(
+        self,
+        replica: Partition,
+        wall_ms: int,
+        source: NodeName,
+        item: RoutedItem,
+        asked: Query | Part,
+    ) -> None:
+        """Answer a confirmed read now, or in a later turn if the read is long."""
+        is_deferred = isinstance(
+            asked, (HeadsQuery, CommandsQuery, Part)
+        ) and self.long_reads.defer((replica, source, item, asked))
+        if not is_deferred:
+            self._finish_read(replica, wall_ms, source, item, asked)
+
+    def _finish_read(
+        self,
+        replica: Partition,
+        wall_ms: int,
+        source: NodeName,
+        item: RoutedItem,
+        asked: Query | Part,
+    ) -> None:
+        if isinstance(asked, Part):
+            page = b"" if asked.bundle.is_full else self._read(replica, wall_ms, asked.query)
+            self._put_part(asked, page)
+        else:
+            self._answer_read(source, item, self._read(replica, wall_ms, asked))
+
     def _answer_read(self, source: NodeName, item: RoutedItem, result: bytes) -> None:
         if result:
             self.answer_with(source, item, _DONE, result)
@@ -277,12 +328,10 @@ class Proposals:
             self.transient.setdefault(replica.partition, []).append(NoticeItem(0, result.notice))
         return encode(result)
 
-    def _read_at_once(self, replica: Partition, wall_ms: int, query: Query) -> bytes:
-        result = self._read(replica, wall_ms, query)
+    def _tidy_after_read(self, replica: Partition) -> None:
         replica.state.heads.trim()
         if replica.is_clock_late:
             self.touched[replica.partition] = replica
-        return result
 
     def _propose(
         self,
@@ -410,11 +459,6 @@ class Proposals:
                 self.durations.add(now - since)
             elif isinstance(asked, SendMessage):
                 result = self._check_transient(replica, wall_ms, asked, item.body)
-            elif isinstance(asked, Part):
-                page = b"" if asked.bundle.is_full else self._read(replica, wall_ms, asked.query)
-                asked.bundle.put(asked.number, page)
-                self._put_bundle(asked.bundle)
-                continue
             elif isinstance(asked, SearchQuery) and self.has_index:
                 self.searches.append((source, item, asked))
                 continue
@@ -424,7 +468,7 @@ class Proposals:
                 replica.duties.outbox_asked.append((upto, now + READ_DEADLINE_MS, source, item))
                 continue
             else:
-                self._answer_read(source, item, self._read(replica, wall_ms, asked))
+                self._serve_read(replica, wall_ms, source, item, asked)
                 continue
             self.answer_with(source, item, _DONE, result)
 
@@ -453,8 +497,7 @@ class Proposals:
             if asked is None or isinstance(asked, bytes):
                 self.answer_with(source, item, OutcomeCode.UNKNOWN, b"")
             elif isinstance(asked, Part):
-                asked.bundle.put(asked.number, b"")
-                self._put_bundle(asked.bundle)
+                self._put_part(asked, b"")
             else:
                 self._refuse_not_leader(source, item, replica)
 

@@ -4,9 +4,17 @@ from __future__ import annotations
 
 import pytest
 from helpers.cores.storage_trio import ONE, THREE, TWO, Trio
-from helpers.cores.storage_world import ROUTER, StorageWorld, key_of, message, result_of, ring
+from helpers.cores.storage_world import (
+    ROUTER,
+    StorageWorld,
+    key_of,
+    message,
+    outcomes_in,
+    result_of,
+    ring,
+)
 
-from zmqim.bus.messages import ItemKind, Outcome, OutcomeCode
+from zmqim.bus.messages import ItemKind, Outcome, OutcomeCode, Propose
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.operations import AddMembers
@@ -21,6 +29,7 @@ from zmqim.chat.queries import (
 from zmqim.chat.results import Answers, CommandsPage, HeadsPage, Sent, decode_result
 from zmqim.limits import HEADS_PER_QUERY_MAX, PULL_BYTES_MAX, QUORUM_SILENCE_MS
 from zmqim.storage.partition.bundles import Bundle
+from zmqim.storage.requests.long_reads import TURN_CHANNELS_MAX
 
 GROUP = int(ChannelType.GROUP)
 
@@ -144,3 +153,28 @@ def test_a_leader_that_was_paused_answers_no_part_from_old_rows() -> None:
     trio.heal()
     trio[ONE].is_stopped = False
     assert lasts(trio.answered(item)) == [None, None]
+
+
+def long_read() -> Together:
+    wanted = [HeadWanted(GROUP, "g", 0)] * TURN_CHANNELS_MAX
+    return Together([PartQuery(0, HeadsQuery("ann", wanted))])
+
+
+def test_a_send_and_a_short_read_pass_the_long_reads_before_them() -> None:
+    world = StorageWorld(ring(1))
+    world.add("g", "ann")
+    send = message("ann", "g", "1")
+    reads = [world.item(b"\0x", ItemKind.READ, encode(long_read())) for _ in range(8)]
+    short = world.item(b"\0x", ItemKind.READ, encode(Together([part(0)])))
+    write = world.item(key_of(send), ItemKind.WRITE, encode(send))
+    world.receive(Propose([*reads, short, write]))
+    for items in [[reads[0], short, write], *([one] for one in reads[1:])]:
+        assert world.core.next_wake() == 0
+        assert [one.request for one in outcomes_in(world.turn())] == [one.request for one in items]
+
+
+def test_long_reads_that_one_round_confirms_are_all_answered() -> None:
+    trio = Trio(1)
+    trio.write(AddMembers(GROUP, "g", ["ann"]), 0)
+    items = [trio.ask(ONE, long_read()) for _ in range(4)]
+    assert [lasts(trio.answered(item)) for item in items] == [[0]] * 4
