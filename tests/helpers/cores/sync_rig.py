@@ -60,6 +60,7 @@ class SyncRig(HttpRig):
         """Read and acknowledge all commands of ada, and return their names."""
         names = []
         while page := self.done("/message/sync", uid="ada", limit=limit):
+            self.port.partition.turn()  # Only stored rows count as reads.
             names += [one["client_msg_no"] for one in page]
             self.done("/message/syncack", uid="ada", last_message_seq=page[-1]["message_seq"])
             self.port.partition.turn()

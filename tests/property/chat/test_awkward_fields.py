@@ -22,6 +22,7 @@ from zmqim.chat.codes import EventType, ListAction, ListName
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes import model as changes
 from zmqim.chat.features.owners import model as owners
+from zmqim.chat.features.parking import model as parking
 from zmqim.chat.features.send_bans.model import SetSendBan
 from zmqim.chat.features.users.model import LogOut
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery
@@ -67,6 +68,9 @@ OPERATIONS = [
     ops.NoteCommands("ada", 0, [PLACE]),
     ops.AcknowledgeCommands("ada", 1, pushed=[PLACE]),
     ops.BindCommands("ada", GROUP, "g", True),
+    parking.WatchLists("ada", [parking.SeenList("list", 1, 1, 0, False)]),
+    parking.ParkLists("ada", [parking.SeenList("list", 1, 1, 0, False, True)]),
+    parking.WakeList("list", ["ada"]),
     ops.Follow("hook"),
     ops.FollowerMoved("hook", 1),
     ops.Unfollow("hook"),

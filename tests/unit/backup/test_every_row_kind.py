@@ -12,8 +12,8 @@ from xxhash import xxh3_128_digest
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import EventType, ListAction, ListName
 from zmqim.chat.features.changes.model import COUNTER, EPOCH
-from zmqim.chat.features.commands.model import NoteCommands
-from zmqim.chat.features.conversations.model import CONVERSATION, MoveCursor
+from zmqim.chat.features.commands.model import BindCommands, NoteCommands
+from zmqim.chat.features.conversations.model import CONVERSATION
 from zmqim.chat.features.deletions.model import (
     DELETION,
     USER_INDEX,
@@ -88,10 +88,8 @@ def old():
         AddMembers(GROUP, "g", ["late"]),
     ):
         old.do(KEY, operation)
-    old.do(route_key_of_user("ann"), MoveCursor("ann", LIST_TYPE, "list"))
-    old.do(
-        route_key_of_user("ann"), ParkLists("ann", [SeenList("list", 0, 0, 0, False, False, True)])
-    )
+    old.do(route_key_of_user("ann"), BindCommands("ann", LIST_TYPE, "list", True))
+    old.do(route_key_of_user("ann"), ParkLists("ann", [SeenList("list", 0, 0, 0, True, True)]))
     # All other kinds get rows by their declarations, so a new feature needs no change here.
     for kind in [one for one in ROW_KINDS.values() if not rows_of(old.states, one)]:
         for uid in ("ann", "anna"):

@@ -111,9 +111,7 @@ class ListParker:
 
 def _seen(row: ConversationRow, answer: CommandsOf) -> SeenList:
     oldest = answer.oldest if row.present or row.bound else 0
-    return SeenList(
-        row.channel_id, answer.last_sequence, oldest, row.version, row.present, row.bound
-    )
+    return SeenList(row.channel_id, answer.last_sequence, oldest, row.hlc, row.bound)
 
 
 def _portions(lists: list[SeenList]) -> list[list[SeenList]]:

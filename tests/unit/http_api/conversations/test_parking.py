@@ -14,6 +14,7 @@ from zmqim.chat.features.parking.model import (
     LIST_TYPE,
     PARKED,
     QUEUED,
+    WATCHER,
     ParkLists,
     WakeList,
     WatchLists,
@@ -115,6 +116,7 @@ def test_an_erasure_finds_the_parked_lists(rig):
     rig.done("/conversation/sync", uid="ada")
     rig.done("/user/erase", uid="ada")
     assert [count_of(rig, kind) for kind in (PARKED, QUEUED, LIST_STATE)] == [0, 0, 0]
+    assert not rig.port.partition.state.rows.scan(WATCHER, (), None)
     assert not rig.port.partition.state.membership("ada", LIST_TYPE, "list0")
 
 

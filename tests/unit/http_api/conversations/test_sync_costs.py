@@ -18,7 +18,7 @@ GROUP = 2
 
 def test_ten_times_as_many_lists_cost_ten_times_as_much_to_read_and_then_nothing():
     reading, later = [], []
-    for count in (60, 600):
+    for count in (100, 1_000):
         with SyncRig() as rig:
             rig.apply(DropHashes())
             rig.fill(count)

@@ -23,6 +23,7 @@ from zmqim.chat.features.owners.model import (
     OwnerRow,
 )
 from zmqim.chat.features.owners.rows import NO_FENCE, erased_upto
+from zmqim.chat.features.parking.model import WATCHER
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.limits import CONVERSATIONS_PAGE_MAX
@@ -56,6 +57,7 @@ def _forget(state: Tables, operation: ForgetUser) -> Change | None:
     member = state.sets.of_member(channel, uid)
     if member is None or (member.present and member.version > operation.begun_at):
         return None
+    state.rows.delete_one(WATCHER, (channel.chan16, uid))
     return Change(forget_member(state, channel, uid))
 
 

@@ -45,10 +45,8 @@ def wake_reports(state: Tables, channel: Channel) -> list[Derived]:
     uids: list[str] = [key[1] for key, _ in state.rows.scan(WATCHER, (channel.chan16,), None)]
     for uid in uids:
         state.rows.delete_one(WATCHER, (channel.chan16, uid))
-    channel_id = channel.head.channel_id
-    count, has_message = _last_command(state, channel_id), channel.head.last_sequence > 0
     return [
-        Derived(route_key_of_user(part[0]), encode(WakeList(channel_id, part, count, has_message)))
+        Derived(route_key_of_user(part[0]), encode(WakeList(channel.head.channel_id, part)))
         for part in portions_by_partition(uids, state.partitions)
     ]
 
@@ -79,7 +77,7 @@ def _park(state: Tables, operation: ParkLists) -> AcceptedLists:
 
 def _wake(state: Tables, operation: WakeList) -> None:
     for uid in operation.uids:
-        state.parking.wake(state.applied.hlc, uid, operation)
+        state.parking.wake(state.applied.hlc, uid, operation.channel_id)
 
 
 def _queue(state: Tables, query: QueueQuery, hlc: int) -> QueuePage:

@@ -50,36 +50,37 @@ QUEUED: Final = RowKind(
 )
 """A place in a user's queue: `ListState.oldest`, and the id of the list."""
 WATCHER: Final = RowKind(
-    b"kw", (Part.CHANNEL, Part.USER), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"kw",
+    (Part.CHANNEL, Part.USER),
+    Backup.FOR_REPLAY,
+    with_message=Fate.KEPT,
+    with_user=Fate.OWN_RULE,
 )
 """A user whose partition must learn of the list's next message."""
 
 
 class ListState(msgspec.Struct, array_like=True, frozen=True):
-    """Row `km`: the facts that a user's partition knows about a list.
+    """Row `km`: the place of a list in a user's queue.
 
-    The list has at least `count` commands. No waiting command has a stamp below
-    `oldest`, which is 0 if the list is not in the queue.
+    The list had `count` commands. No waiting command has a stamp below `oldest`. Only a list in the
+    queue has this row.
     """
 
     count: int = 0
     oldest: int = 0
-    is_conversation: bool = False
-    """True if the list has an ordinary message."""
 
 
 class SeenList(Value, frozen=True):
     """A list as a gateway has read it for a user.
 
-    The list had `count` commands. `oldest` is the stamp of the oldest waiting command, or 0. The
-    next three fields are those of the user's `ConversationRow` that decide which commands wait.
+    The list had `count` commands. `oldest` is the stamp of the oldest waiting command, or 0.
+    `hlc` and `bound` are from the user's `ConversationRow`, which the gateway has read first.
     """
 
     channel_id: str
     count: int
     oldest: int
-    version: int
-    present: bool
+    hlc: int
     bound: bool
     is_watched: bool = False
 
@@ -100,13 +101,10 @@ class ParkLists(Operation, tag=46, frozen=True):
 
 
 class WakeList(Operation, tag=47, frozen=True):
-    """Tell users of one partition that a list has a new message. The last fields are as in
-    `ListState`."""
+    """Tell users of one partition that a list has a new message."""
 
     channel_id: str
     uids: list[str]
-    count: int
-    is_conversation: bool
 
 
 class QueueQuery(Query, tag=28, frozen=True):

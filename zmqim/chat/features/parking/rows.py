@@ -1,8 +1,8 @@
 """Parked lists and queues, in the partition of their user.
 
 A `WakeList` can overtake the `ParkLists` that it belongs to. Example: a gateway sees 4 commands,
-and the list is watched. Command 5 wakes the list, which stores the count 5. Then the `ParkLists`
-with the count 4 arrives, and changes nothing.
+and the list is watched. Command 5 wakes the list, which gives the conversation row a new stamp.
+Then the `ParkLists` arrives with the old stamp, and changes nothing.
 """
 
 from __future__ import annotations
@@ -10,7 +10,6 @@ from __future__ import annotations
 from typing import Final
 
 import msgspec
-from msgspec.structs import replace
 
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import ConversationRow
@@ -25,7 +24,6 @@ from zmqim.chat.features.parking.model import (
     QueuePage,
     QueueQuery,
     SeenList,
-    WakeList,
 )
 from zmqim.chat.machine.rows.declared import DeclaredRows
 
@@ -47,32 +45,29 @@ class Parking:
     def park(self, hlc: int, uid: str, seen: SeenList) -> bool:
         """Apply one list of a `ParkLists`. Return True if the list is parked now."""
         row = self._conversations.stored(uid, LIST_TYPE, seen.channel_id)
-        known = self._state(uid, seen.channel_id)
-        if row is None or known.count > seen.count or (known.is_conversation and seen.is_watched):
+        if row is None or (row.hlc, row.bound) != (seen.hlc, seen.bound):
             return False
-        if (row.version, row.present, row.bound) != (seen.version, seen.present, seen.bound):
-            return False
-        # A list never moves forward in the queue, where a reader of pages would miss it.
-        is_waiting = seen.oldest > 0 and _position(row) < seen.count
-        oldest = max(seen.oldest, known.oldest) if is_waiting else 0
-        self._put(uid, seen.channel_id, known, replace(known, count=seen.count, oldest=oldest))
+        old = self._dequeue(uid, seen.channel_id)
+        if seen.oldest and _position(row) < seen.count:
+            # A list never moves forward in the queue, where a reader of pages would miss it.
+            oldest = max(seen.oldest, old.oldest)
+            self._rows.put(
+                LIST_STATE, (uid, seen.channel_id), encode(ListState(seen.count, oldest))
+            )
+            self._rows.put(QUEUED, (uid, oldest, seen.channel_id), b"")
+            self._starts.pop(uid, None)
         if seen.is_watched:
             self._conversations.park(uid, seen.channel_id)
         else:
             self._conversations.unpark(hlc, uid, seen.channel_id)
         return seen.is_watched
 
-    def wake(self, hlc: int, uid: str, report: WakeList) -> None:
-        """Bring a list back among the conversations, unless the report has no news.
+    def wake(self, hlc: int, uid: str, channel_id: str) -> None:
+        """Bring a list back among the conversations.
 
         The list stays in the queue too, because a sync may have read the conversations already.
         """
-        channel_id = report.channel_id
-        known = self._state(uid, channel_id)
-        is_conversation = known.is_conversation or report.is_conversation
-        new = ListState(max(known.count, report.count), known.oldest, is_conversation)
-        if new != known and self._conversations.stored(uid, LIST_TYPE, channel_id) is not None:
-            self._put(uid, channel_id, known, new)
+        if self._conversations.stored(uid, LIST_TYPE, channel_id) is not None:
             self._conversations.unpark(hlc, uid, channel_id)
 
     def dequeue_if_read(self, uid: str, channel_id: str) -> None:
@@ -81,7 +76,7 @@ class Parking:
         if not known.oldest:
             return
         if _position(self._conversations.get(uid, LIST_TYPE, channel_id)) >= known.count:
-            self._put(uid, channel_id, known, replace(known, oldest=0))
+            self._dequeue(uid, channel_id)
 
     def first_stamp(self, uid: str) -> int:
         """Return the lowest stamp in the user's queue, or 0 if the queue is empty."""
@@ -111,15 +106,13 @@ class Parking:
         body = self._rows.get(LIST_STATE, (uid, channel_id))
         return ListState() if body is None else _decode(body)
 
-    def _put(self, uid: str, channel_id: str, old: ListState, new: ListState) -> None:
-        self._rows.put(LIST_STATE, (uid, channel_id), encode(new))
-        if old.oldest == new.oldest:
-            return
+    def _dequeue(self, uid: str, channel_id: str) -> ListState:
+        """Remove a list from the queue, and return its former place."""
+        old = self._state(uid, channel_id)
         if old.oldest:
+            self._rows.delete_one(LIST_STATE, (uid, channel_id))
             self._rows.delete_one(QUEUED, (uid, old.oldest, channel_id))
-        if new.oldest:
-            self._rows.put(QUEUED, (uid, new.oldest, channel_id), b"")
-            self._starts.pop(uid, None)
+        return old
 
 
 def _position(row: ConversationRow) -> int:
