@@ -24,7 +24,7 @@ from zmqim.chat.features.changes import model as changes
 from zmqim.chat.features.owners import model as owners
 from zmqim.chat.features.parking import model as parking
 from zmqim.chat.features.send_bans.model import SetSendBan
-from zmqim.chat.features.users.model import LogOut
+from zmqim.chat.features.users.model import LogOut, NoteJwt
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery
 from zmqim.chat.results import ConversationsPage, MessagesPage, Sent
 from zmqim.chat.schema import catalog
@@ -46,6 +46,7 @@ OPERATIONS = [
     ops.SetToken("ada", 0, 1, b"salt", b"hash"),
     ops.ClearToken("ada", 0),
     LogOut("ada", 0),
+    NoteJwt("ada", 1),
     ops.SetUser("ada", False, False),
     ops.UpsertChannel(GROUP, "g"),
     SetSendBan(GROUP, "g", True),

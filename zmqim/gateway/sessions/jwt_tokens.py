@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import jwt
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import load_pem_public_key
 
 from zmqim.chat.channels import SYSTEM_UID
+from zmqim.chat.results import UserRow
 from zmqim.errors import UsageError
 from zmqim.gateway.webhooks.secret import secret_of
 from zmqim.system.paths import absolute_path
@@ -17,6 +18,13 @@ from zmqim.topology.user_settings import JwtSettings
 
 CLOCK_AHEAD_MS_MAX: Final = 60_000
 """Maximum time by which `iat` and `nbf` may lie in the future. When reached: the login fails."""
+
+
+class Validity(NamedTuple):
+    """The `iat` and `exp` of a valid JWT, in milliseconds since 1970."""
+
+    issued_ms: int
+    expiry_ms: int
 
 
 class JwtChecker:
@@ -30,24 +38,25 @@ class JwtChecker:
             keys["the secret"] = secret_of(settings)
         self._keys = [(key, _algorithms_for(key, name, settings)) for name, key in keys.items()]
 
-    def valid_until(
-        self, token: str, uid: str, device_flag: int, logout_ms: int, wall_ms: int
-    ) -> int:
-        """Return the JWT's expiry in milliseconds since 1970. Return 0 unless it is a valid JWT of
-        `uid` for this device flag, and was issued after `logout_ms`."""
+    def validity(self, token: str, row: UserRow, device_flag: int, wall_ms: int) -> Validity | None:
+        """Return None unless the token is a valid JWT of the row's user for this device flag, and
+        was issued after the last logout."""
         claims = self._claims(token)
-        if claims.get("sub") != uid or uid == SYSTEM_UID:
-            return 0
+        if claims.get("sub") != row.uid or row.uid == SYSTEM_UID:
+            return None
         if claims.get("device_flag", device_flag) != device_flag:
-            return 0
+            return None
+        # A JWT without this claim could avoid its logout with another device flag.
+        logout_ms = row.logout_ms if "device_flag" in claims else row.any_logout_ms
         try:
             issued = int(float(claims["iat"]) * 1_000)
             start = int(float(claims.get("nbf", 0)) * 1_000)
             expiry = int(float(claims["exp"]) * 1_000)
         except (TypeError, ValueError, OverflowError):
-            return 0
+            return None
         has_begun = max(issued, start) <= wall_ms + CLOCK_AHEAD_MS_MAX
-        return expiry if has_begun and issued > logout_ms and expiry > wall_ms else 0
+        is_valid = has_begun and issued > logout_ms and expiry > wall_ms
+        return Validity(issued, expiry) if is_valid else None
 
     def _claims(self, token: str) -> dict[str, Any]:
         """Return the claims, or none if the signature, the issuer or the audience is wrong."""

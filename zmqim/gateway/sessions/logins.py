@@ -20,9 +20,11 @@ import msgspec
 
 from zmqim import limits
 from zmqim.bus.effects import Send
-from zmqim.bus.messages import Login, LoginAck, PresenceEntry
+from zmqim.bus.messages import ItemKind, Login, LoginAck, PresenceEntry
 from zmqim.chat.channels import is_valid_uid, route_key_of_user
 from zmqim.chat.codes import Reason
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.users.model import NoteJwt
 from zmqim.chat.results import UserRow
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.plugin import CloseReason
@@ -168,10 +170,11 @@ class Logins:
             take_send_ban(session, row)
             session.salt = row.salt
             # The level belongs to the token. Without a check no device is a master, as in WuKongIM.
-            has_level = checks_tokens and session.jwt_logout_ms < 0
+            has_level = checks_tokens and not session.has_jwt
             session.device_level = row.device_level if has_level else 0
             session.user_version = row.version
             session.owner, session.owned_from = row.owner, row.owned_from
+            session.endings = row.endings
             session.phase = Phase.ADMITTING
             self._log_in(now, session, row.login_no)
 
@@ -180,11 +183,25 @@ class Logins:
         if token_is_right(token, row.salt, row.token_hash):
             return True
         wall_ms = now + self.wall_offset_ms
-        if self.jwt is None or not self.jwt.valid_until(
-            token, session.uid, session.device_flag, row.logout_ms, wall_ms
-        ):
+        if self.jwt is None:
             return False
-        session.jwt_logout_ms = row.logout_ms
+        validity = self.jwt.validity(token, row, session.device_flag, wall_ms)
+        if validity is None:
+            return False
+        session.has_jwt = True
+        if validity.issued_ms > wall_ms:
+            # The login does not wait for this write, so that it also works on a full disk.
+            key, body = route_key_of_user(row.uid), encode(NoteJwt(row.uid, validity.issued_ms))
+            self._requests.ask(
+                now,
+                ItemKind.WRITE,
+                key,
+                body,
+                limits.SEND_DEADLINE_MS,
+                _ignore_answer,
+                None,
+                retries_busy=True,
+            )
         return True
 
     def _log_in(self, now: int, session: Session, login_no: int) -> None:
@@ -267,6 +284,10 @@ class Logins:
         """Return this turn's `Login` messages."""
         sends, self._sends = self._sends, []
         return sends
+
+
+def _ignore_answer(now: int, _: None, code: int, result: bytes) -> None:
+    """Do nothing, because no session depends on the request."""
 
 
 def _is_outdated(row: UserRow, session: Session) -> bool:

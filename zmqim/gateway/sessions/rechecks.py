@@ -2,7 +2,8 @@
 
 Routers tell a gateway of bans and logouts, but only for the sessions that they know. A router does
 not know a session before its login, or after the link to the gateway was down. So the gateway reads
-the row once more after each login, and for all sessions when a router's link comes up.
+the row once more after each login, for all sessions when a router's link comes up, and after a gap
+in the pushes of the user's partition.
 """
 
 from __future__ import annotations
@@ -52,10 +53,9 @@ def take_send_ban(session: Session, row: UserRow) -> None:
 
 
 def _lost_its_token(session: Session, row: UserRow) -> bool:
-    if session.jwt_logout_ms >= 0:
-        has_new_master = row.device_level == MASTER and row.salt != session.salt
-        return has_new_master or row.logout_ms > session.jwt_logout_ms
-    return not row.salt or (row.device_level == MASTER and row.salt != session.salt)
+    """Return True if the token shows a logout. The log version of 0.2 counts no endings."""
+    has_new_master = row.device_level == MASTER and row.salt != session.salt
+    return has_new_master or not (row.salt or session.has_jwt)
 
 
 class Rechecks:
@@ -85,6 +85,11 @@ class Rechecks:
         # The router first needs time for the announcements. It reports all changes after them.
         self._go_on_at(now + limits.REQUEST_RETRY_MS)
 
+    def check_soon(self, now: int, numbers: list[int]) -> None:
+        """Read the rows of these sessions, a few at a time."""
+        self._waiting.update(dict.fromkeys(numbers))
+        self._go_on_at(now)
+
     def _go_on_at(self, due: int) -> None:
         if self._waiting and not self._is_due:
             self._is_due = True
@@ -110,7 +115,9 @@ class Rechecks:
             self._go_on_at(now + limits.REQUEST_RETRY_MS)
         elif row.ban:
             self._sessions.dismiss(session, Reason.BANNED, "the user is banned")
-        elif self.checks_tokens and _lost_its_token(session, row):
+        elif row.endings > session.endings or (
+            self.checks_tokens and _lost_its_token(session, row)
+        ):
             self._sessions.dismiss(session, Reason.KICKED, "the login was ended")
         else:
             take_send_ban(session, row)

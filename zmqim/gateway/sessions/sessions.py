@@ -56,9 +56,10 @@ class Session:
         "device_flag",
         "device_id",
         "device_level",
+        "endings",
+        "has_jwt",
         "ignores_close",
         "inbound",
-        "jwt_logout_ms",
         "number",
         "opened_at",
         "origin",
@@ -107,8 +108,9 @@ class Session:
         """Version of the user's row with which the gateway checked the login; -1 before that."""
         self.salt = b""
         """Salt of the token with which the client logged in. Each new token has another salt."""
-        self.jwt_logout_ms = -1
-        """For a login with a JWT, `logout_ms` of the user's row at that time. Otherwise -1."""
+        self.has_jwt = False
+        self.endings = 0
+        """`UserRow.endings` at the login."""
         self.takes_events = False
         """False if the client's protocol version has no EVENT."""
         self.wants_changes = False

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import hmac
+from contextlib import suppress
 from functools import cached_property
 from typing import Annotated, Final, NamedTuple
 
@@ -16,7 +17,7 @@ import msgspec
 
 from zmqim.chat.channels import SYSTEM_UID, is_valid_uid, route_key_of_user
 from zmqim.chat.codes import Reason
-from zmqim.chat.features.users.model import UserQuery, UserRow
+from zmqim.chat.features.users.model import NoteJwt, UserQuery, UserRow
 from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.sessions.jwt_tokens import JwtChecker
 from zmqim.gateway.sessions.tokens import token_is_right
@@ -54,7 +55,7 @@ class Claims(msgspec.Struct, frozen=True):
     expiry_ms: int
     by_jwt: bool
     login_hash: str
-    """Changes with a logout, and with a new login token."""
+    """Changes with a logout, a ban, an erasure and a new login token."""
 
 
 class User(NamedTuple):
@@ -90,21 +91,25 @@ class AccessTokens:
         row = await self._row(data.uid, data.device_flag)
         by_jwt = not token_is_right(data.token, row.salt, row.token_hash)
         if by_jwt:
-            until = (
-                self._jwt.valid_until(
-                    data.token, data.uid, data.device_flag, row.logout_ms, wall_ms
-                )
-                if self._jwt
-                else 0
-            )
-            if not until:
-                raise _login_failed()
-            expiry = min(expiry, until)
+            expiry = min(expiry, await self._accept_jwt(data, row, wall_ms))
         _check_ban(row)
         claims = Claims(data.uid, data.device_flag, expiry, by_jwt, self._login_hash(row, by_jwt))
         token = jwt.encode(msgspec.structs.asdict(claims), self._key, algorithm=_ALGORITHM)
         seconds = (expiry - wall_ms) // 1_000
         return LoginAnswer(token, seconds, data.uid, settings.edit_seconds, settings.recall_seconds)
+
+    async def _accept_jwt(self, data: LoginRequest, row: UserRow, wall_ms: int) -> int:
+        """Return the expiry of the login's JWT. Raise `Problem` if the JWT is not valid."""
+        if self._jwt is None:
+            raise _login_failed()
+        validity = self._jwt.validity(data.token, row, data.device_flag, wall_ms)
+        if validity is None:
+            raise _login_failed()
+        if validity.issued_ms > wall_ms:
+            with suppress(Problem):  # A login also works on a full disk.
+                note = NoteJwt(data.uid, validity.issued_ms)
+                await self._partitions.write(route_key_of_user(data.uid), note)
+        return validity.expiry_ms
 
     def claims_of(self, authorization: bytes, wall_ms: int) -> Claims:
         """Return the content of the header's access token. Raise `Problem` if it is not valid."""
@@ -122,10 +127,10 @@ class AccessTokens:
     async def user_of(self, claims: Claims) -> User:
         """Return the user. Raise `Problem` after a ban or a logout."""
         row = await self._row(claims.uid, claims.device_flag)
+        _check_ban(row)
         lacks_issuer = claims.by_jwt and self._jwt is None
         if lacks_issuer or claims.login_hash != self._login_hash(row, claims.by_jwt):
             raise _no_access("belongs to a login that has ended")
-        _check_ban(row)
         return User(claims.uid, claims.device_flag, row.send_ban)
 
     async def _row(self, uid: str, device_flag: int) -> UserRow:
@@ -133,7 +138,7 @@ class AccessTokens:
         return await self._partitions.read(route_key_of_user(uid), query, UserRow)
 
     def _login_hash(self, row: UserRow, by_jwt: bool) -> str:
-        state = b"logout %d" % row.logout_ms if by_jwt else b"token " + row.salt + row.token_hash
+        state = b"%d " % row.endings + (b"jwt" if by_jwt else b"token " + row.salt + row.token_hash)
         return hmac.digest(self._key, state, "sha256")[:12].hex()
 
 

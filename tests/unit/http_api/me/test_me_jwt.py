@@ -7,9 +7,10 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from helpers.clients.me_rig import MeRig, outcome
-from helpers.cores.gateway_rig import Rig, connect_packet, to_client
+from helpers.cores.gateway_rig import Rig, connect_packet, operation_in, to_client
 
 from zmqim.chat.codes import Reason
+from zmqim.chat.features.users.model import NoteJwt
 from zmqim.chat.results import UserRow
 from zmqim.errors import TopologyError, UsageError
 from zmqim.gateway.sessions.jwt_tokens import JwtChecker
@@ -56,8 +57,40 @@ def test_a_logout_ends_earlier_jwts_and_their_access_tokens(path):
     rig.done(path, uid="ann")
     assert outcome(rig.call(access)) == (401, "no_access_token")
     assert outcome(rig.try_login("ann", signed())) == FAILED
-    assert outcome(rig.try_login("ann", signed(), 1)) == (FAILED if "erase" in path else 200)
+    assert outcome(rig.try_login("ann", signed(), 1)) == FAILED
+    assert outcome(rig.try_login("ann", signed(device_flag=1), 1)) == (
+        FAILED if "erase" in path else 200
+    )
     assert outcome(rig.try_login("ann", signed(iat=time.time() + 30))) == 200
+
+
+def test_a_logout_ends_a_used_jwt_of_an_issuer_with_a_fast_clock():
+    rig, issued = MeRig(SETTINGS), int(time.time()) + 55
+    assert outcome(rig.try_login("ann", signed(iat=issued))) == 200
+    rig.done("/user/device_quit", uid="ann")
+    assert outcome(rig.try_login("ann", signed(iat=issued))) == FAILED
+
+
+def test_connect_notes_a_jwt_from_the_future():
+    rig = Rig()
+    rig.up()
+    rig.core.accept_jwts(JwtChecker(MeRig(SETTINGS).port.context.topology.jwt))
+    rig.core.set_wall_offset(-rig.now)
+    rig.accept(1)
+    rig.packets(1, connect_packet("ann", signed(iat=30)))
+    rig.turn()
+    rig.answer(rig.asked[-1], UserRow("ann", False))
+    rig.turn()
+    assert operation_in(rig.asked[-1]) == NoteJwt("ann", 30_000)
+
+
+def test_an_access_token_does_not_return_with_the_end_of_a_ban():
+    rig = MeRig(SETTINGS)
+    rig.done("/user/device_quit", uid="bob")  # This raises the log version.
+    access = rig.try_login("ann", signed()).json()["access_token"]
+    for ban in (1, 0):
+        rig.done("/channel/info", channel_id="ann", channel_type=1, ban=ban)
+    assert outcome(rig.call(access)) == (401, "no_access_token")
 
 
 def test_each_of_several_public_keys_counts(tmp_path):
@@ -94,8 +127,8 @@ def test_a_short_secret_is_refused(monkeypatch):
     ("first", "second", "reasons"),
     [
         ({}, {}, [Reason.SUCCESS]),
-        ({}, {"logout_ms": 2_000}, [Reason.SUCCESS, Reason.KICKED]),
-        ({"logout_ms": 2_000}, None, [Reason.AUTH_FAILED]),
+        ({}, {"endings": 1}, [Reason.SUCCESS, Reason.KICKED]),
+        ({"any_logout_ms": 2_000}, None, [Reason.AUTH_FAILED]),
         ({"ban": True}, None, [Reason.BANNED]),
     ],
 )

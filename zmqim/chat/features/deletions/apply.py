@@ -15,6 +15,7 @@ from zmqim.chat.features.deletions.model import (
     ErasureQuery,
     Expire,
 )
+from zmqim.chat.features.users.endings import count_ending
 from zmqim.chat.features.users.model import ClearToken
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.machine.rules import Change, Rules
@@ -34,6 +35,7 @@ def erase_messages(state: Tables, uid: str) -> None:
 def erase_rows(state: Tables, uid: str) -> UserNotice:
     """Delete the rows of a user of this partition. Return the notice that ends the sessions."""
     notice = state.users.clear_token(state.applied.index, ClearToken(uid, EVERY_FLAG))
+    count_ending(state, notice)
     state.users.forget(uid)
     state.conversations.uncache(uid)
     state.rows.delete_of_user(uid)

@@ -8,10 +8,14 @@ from msgspec.structs import replace
 
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.partition.model import Rejected
+from zmqim.chat.features.users.endings import count_ending, endings_of
 from zmqim.chat.features.users.model import (
+    ANY_LOGOUT,
     LOGOUT,
+    NEWEST_JWT,
     ClearToken,
     LogOut,
+    NoteJwt,
     SetToken,
     SetUser,
     UserQuery,
@@ -31,30 +35,42 @@ def _set_token(state: Tables, operation: SetToken) -> Change | Rejected:
         return Rejected(Reason.BANNED, "the user is banned")
     if not is_flag(operation.device_flag):
         return _BAD_FLAG
-    return Change(state.users.set_token(state.applied.index, operation))
+    notice = state.users.set_token(state.applied.index, operation)
+    count_ending(state, notice)
+    return Change(notice)
 
 
 def _clear_token(state: Tables, operation: ClearToken) -> Change | Rejected:
     if operation.device_flag != EVERY_FLAG and not is_flag(operation.device_flag):
         return _BAD_FLAG
-    return Change(state.users.clear_token(state.applied.index, operation))
+    notice = state.users.clear_token(state.applied.index, operation)
+    count_ending(state, notice)
+    return Change(notice)
 
 
 def _log_out(state: Tables, operation: LogOut) -> Change | Rejected:
     uid, flag = operation.uid, operation.device_flag
     outcome = _clear_token(state, ClearToken(uid, flag))
     if not isinstance(outcome, Rejected):
-        ms = state.applied.hlc >> HLC_COUNTER_BITS
-        state.rows.put(LOGOUT, (uid, flag + 1), ms.to_bytes(8, "big"))
+        ms = max(state.applied.hlc >> HLC_COUNTER_BITS, _time(state, uid, NEWEST_JWT))
+        for number in (flag + 1, ANY_LOGOUT):
+            state.rows.put(LOGOUT, (uid, number), ms.to_bytes(8, "big"))
     return outcome
 
 
-def _logout_ms(state: Tables, uid: str, flag: int) -> int:
-    return int.from_bytes(state.rows.get(LOGOUT, (uid, flag + 1)) or b"", "big")
+def _note_jwt(state: Tables, operation: NoteJwt) -> None:
+    if operation.issued_ms > _time(state, operation.uid, NEWEST_JWT):
+        state.rows.put(LOGOUT, (operation.uid, NEWEST_JWT), operation.issued_ms.to_bytes(8, "big"))
+
+
+def _time(state: Tables, uid: str, number: int) -> int:
+    return int.from_bytes(state.rows.get(LOGOUT, (uid, number)) or b"", "big")
 
 
 def _set_user(state: Tables, operation: SetUser) -> Change:
-    return Change(state.users.set_bans(state.applied.index, operation))
+    notice = state.users.set_bans(state.applied.index, operation)
+    count_ending(state, notice)
+    return Change(notice)
 
 
 def _user(state: Tables, query: UserQuery, hlc: int) -> UserRow:
@@ -63,10 +79,11 @@ def _user(state: Tables, query: UserQuery, hlc: int) -> UserRow:
     owner = state.owners.owner(uid)
     if owner.number:
         row = replace(row, owner=owner.number, owned_from=owner.stamps)
-    logout_ms = _logout_ms(state, uid, EVERY_FLAG)
-    if is_flag(flag):
-        logout_ms = max(logout_ms, _logout_ms(state, uid, flag))
-    return replace(row, logout_ms=logout_ms) if logout_ms else row
+    if any_logout_ms := _time(state, uid, ANY_LOGOUT):
+        flags = [EVERY_FLAG, flag] if is_flag(flag) else [EVERY_FLAG]
+        logout_ms = max([_time(state, uid, one + 1) for one in flags])
+        row = replace(row, logout_ms=logout_ms, any_logout_ms=any_logout_ms)
+    return replace(row, endings=endings_of(state, uid, flag))
 
 
 RULES: Final[Rules] = Rules(
@@ -74,6 +91,7 @@ RULES: Final[Rules] = Rules(
         SetToken: _set_token,
         ClearToken: _clear_token,
         LogOut: _log_out,
+        NoteJwt: _note_jwt,
         SetUser: _set_user,
     },
     queries={UserQuery: _user},

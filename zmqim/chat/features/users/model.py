@@ -24,6 +24,14 @@ LOGOUT: Final = RowKind(
 )
 """The time of the last logout. The key ends with the device flag plus 1, or with 0 for every flag.
 The row outlasts an erasure, because the user's JWTs would be valid again without it."""
+ANY_LOGOUT: Final = 2**40
+NEWEST_JWT: Final = ANY_LOGOUT + 1
+"""Two more ends of such keys: for the last logout of any flag, and for the time of `NoteJwt`."""
+ENDINGS: Final = RowKind(
+    b"le", (Part.USER, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.OWN_RULE
+)
+"""The number of changes that have ended sessions. The key ends as for LOGOUT. An erasure is such
+a change, and leaves only the row for every flag."""
 
 
 class User(msgspec.Struct, array_like=True, frozen=True):
@@ -73,6 +81,14 @@ class LogOut(Operation, tag=14, frozen=True):
     request_id: bytes = b""
 
 
+class NoteJwt(Operation, tag=15, frozen=True):
+    """Note a login with a JWT whose `iat` lies in the future. The next `LogOut` then ends this JWT
+    too, although the clock of its issuer is fast."""
+
+    uid: str
+    issued_ms: int
+
+
 class SetUser(Operation, tag=12, frozen=True):
     """Set a person's bans.
 
@@ -116,16 +132,30 @@ class UserRow(Result, tag=4, frozen=True):
     """The number of the uid's last erasure, for `SendMessage.owner`."""
     owned_from: tuple[int, ...] = ()
     """The stamp of that erasure in each partition. Earlier pushes are for the erased user."""
+    endings: int = 0
+    """Number of changes that have ended the sessions of the device flag. It only grows."""
+    any_logout_ms: int = 0
+    """As `logout_ms`, for the last `LogOut` of any device flag."""
 
 
 FEATURE: Final = Feature(
-    rows=[USER, TOKEN, LOGOUT],
+    rows=[USER, TOKEN, LOGOUT, ENDINGS],
     operations=[
         OperationKind(SetToken, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=0),
         OperationKind(
             ClearToken, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=0
         ),
         OperationKind(LogOut, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=3),
+        OperationKind(
+            NoteJwt,
+            Sender.GATEWAY,
+            Route.USER,
+            Content.NONE,
+            no_check,
+            log_version=3,
+            has_fallback=True,
+            may_be_late=True,
+        ),
         OperationKind(SetUser, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=0),
     ],
     queries=[QueryKind(UserQuery, no_check)],

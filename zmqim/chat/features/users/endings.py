@@ -1,0 +1,35 @@
+"""Counts the changes that end a user's sessions: logouts, bans, erasures and new master tokens.
+
+A later token, or the end of a ban, hides such a change in the user's other rows. But the count only
+grows. So a session or an access token is over once the count differs from the count at its login.
+"""
+
+from __future__ import annotations
+
+from zmqim.chat.features.users.model import ENDINGS
+from zmqim.chat.features.users.rows import EVERY_FLAG, is_flag
+from zmqim.chat.later_rules import LATER_RULES_VERSION
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.notices import UserNotice
+
+
+def count_ending(state: Tables, notice: UserNotice | None) -> None:
+    """Count the change of a notice, if the notice ends sessions."""
+    if notice is None or notice.kick_flag is None or state.version.number < LATER_RULES_VERSION:
+        return
+    count = _count(state, notice.uid, notice.kick_flag) + 1
+    if notice.kick_flag == EVERY_FLAG:
+        # One row takes the place of all, so that an erasure leaves no trace of the devices.
+        rows = state.rows.scan(ENDINGS, (notice.uid,), None)
+        count = sum([int.from_bytes(body, "big") for _, body in rows]) + 1
+        state.rows.delete(ENDINGS, (notice.uid,))
+    state.rows.put(ENDINGS, (notice.uid, notice.kick_flag + 1), count.to_bytes(8, "big"))
+
+
+def endings_of(state: Tables, uid: str, flag: int) -> int:
+    """Return the number of changes that have ended the sessions of a device flag."""
+    return _count(state, uid, EVERY_FLAG) + (_count(state, uid, flag) if is_flag(flag) else 0)
+
+
+def _count(state: Tables, uid: str, flag: int) -> int:
+    return int.from_bytes(state.rows.get(ENDINGS, (uid, flag + 1)) or b"", "big")
