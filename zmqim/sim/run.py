@@ -62,6 +62,7 @@ from zmqim.sim.users.audience import Audience
 from zmqim.sim.users.channels import Channels, make_channels
 from zmqim.sim.users.people.clients import Client
 from zmqim.sim.users.people.connections import seen_in
+from zmqim.sim.users.people.list_receiver import ListReceiver
 from zmqim.sim.users.people.phone_changers import PhoneChanger
 from zmqim.sim.users.people.subscriber import UIDS, Subscriber
 from zmqim.sim.world import MS, SECOND, World
@@ -225,7 +226,7 @@ class Simulation:
         self.sealing: SealingOperator | None = None
         self.webhook: Webhook | None = None
         self.list_keeper: ListKeeper | None = None
-        self.subscribers: list[Subscriber] = []
+        self.subscribers: list[Subscriber | ListReceiver] = []
         self.backups: BackupOperator | None = None
         if self.plan.backups:
             self.backups = BackupOperator(self.cluster, self.history, self.storages)
@@ -510,6 +511,9 @@ class Simulation:
             self.list_keeper.live()
         for uid in UIDS if self.plan.binds else ():
             self.subscribers.append(Subscriber(self.cluster, self.history, self.gateways, uid))
+            self.subscribers[-1].live()
+        if self.plan.binds:
+            self.subscribers.append(ListReceiver(self.cluster, self.history, self.gateways))
             self.subscribers[-1].live()
         if self.backups is not None:
             self.backups.live()

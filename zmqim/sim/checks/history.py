@@ -331,6 +331,17 @@ class Taken:
 SubscriberCall = Literal["bind", "unbind", "join", "leave", "send", "sync", "syncack"]
 
 
+class ReceiverCall(NamedTuple):
+    """An answered call about the commands to the lists of one person."""
+
+    what: Literal["send", "sync", "syncack"]
+    began: int
+    ended: int
+    commands: frozenset[str]
+    is_full: bool = False
+    """True if a sync has as many commands as its limit allows."""
+
+
 class SubscriberStep(NamedTuple):
     """A call for a person who binds to commands. Each call begins after the answer to the call
     before for this person. `commands` has the client_msg_no of each command that was sent, shown or
@@ -489,6 +500,7 @@ class History:
     viewed: list[Viewed] = field(default_factory=list)
     shown: list[Shown] = field(default_factory=list)
     taken: list[Taken] = field(default_factory=list)
+    receiver_calls: list[ReceiverCall] = field(default_factory=list)
     subscriber_steps: list[SubscriberStep] = field(default_factory=list)
     deletions: list[Deletion] = field(default_factory=list)
     caught_up: list[CaughtUp] = field(default_factory=list)

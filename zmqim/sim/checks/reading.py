@@ -16,6 +16,7 @@ from zmqim.sim.checks.history import (
     ChannelKey,
     Command,
     History,
+    ReceiverCall,
     Seen,
     Sending,
     SessionKey,
@@ -187,33 +188,43 @@ def commands_are_shown_until_taken(history: History) -> Complaints:
     steps = history.subscriber_steps
     for group in dict.fromkeys(step.group for step in steps):
         yield from _subscriber_faults([step for step in steps if step.group == group])
+    yield from _receiver_faults(history.receiver_calls)
+
+
+def _receiver_faults(calls: list[ReceiverCall]) -> Complaints:
+    """Judge calls that overlap: a sync with room has each command that was sent before, unless a
+    device has begun to acknowledge it. No sync has a command that was acknowledged before."""
+    sends = [call for call in calls if call.what == "send"]
+    acks = [call for call in calls if call.what == "syncack"]
+    for sync in [call for call in calls if call.what == "sync"]:
+        sent = {name for one in sends if one.ended < sync.began for name in one.commands}
+        taken = {name for one in acks if one.ended < sync.began for name in one.commands}
+        maybe_taken = {name for one in acks if one.began < sync.ended for name in one.commands}
+        if not sync.is_full and (lacking := sent - maybe_taken - sync.commands):
+            yield f"the sync of lists at {sync.began} lacks {sorted(lacking)}"
+        if repeated := sync.commands & taken:
+            yield f"the sync of lists at {sync.began} repeats {sorted(repeated)}"
 
 
 def _subscriber_faults(steps: list[SubscriberStep]) -> Complaints:
     """Judge the steps in one group: a person is shown exactly the unacknowledged commands since the
-    person last began to be a member or bound. Commands from before a join may be missing."""
+    person last began to be a member or bound."""
     is_member = is_bound = False
     owed: set[str] = set()
-    allowed: set[str] = set()
     for step in steps:
-        if step.what == "join" and not is_member:
-            owed.clear()
         if step.what in ("join", "leave"):
             is_member = step.what == "join"
         elif step.what in ("bind", "unbind"):
             is_bound = step.what == "bind"
         elif step.what == "send":
             owed |= step.commands
-            allowed |= step.commands
         elif step.what == "syncack":
             owed -= step.commands
-            allowed -= step.commands
-        elif not owed <= step.commands <= allowed:
-            lacking, wrong = sorted(owed - step.commands), sorted(step.commands - allowed)
+        elif step.commands != owed:
+            lacking, wrong = sorted(owed - step.commands), sorted(step.commands - owed)
             yield f"sync of {step.group} at {step.ended} lacks {lacking}, and wrongly has {wrong}"
         if not (is_member or is_bound):
             owed.clear()
-            allowed.clear()
 
 
 def _shown_too_long(
