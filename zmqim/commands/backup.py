@@ -103,7 +103,7 @@ from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.first_start import print_first_start
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_FAILED, EXIT_OK, DamagedData, UsageError
-from zmqim.formats.words import listed
+from zmqim.formats.words import amount, listed
 from zmqim.limits import CLOCK_JUMP_MS
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder
@@ -327,7 +327,8 @@ def _verify(arguments: Mapping[str, Any]) -> int:
         print(_sentence_of_gaps(found))
     _print_others(found)
     print(
-        f"Backup {found.main.name}: {checked.messages:,} messages in {checked.channels:,} channels,"
+        f"Backup {found.main.name}: {amount(checked.messages, 'message')} in"
+        f" {amount(checked.channels, 'channel')},"
         f" {'whole' if is_whole else 'NOT whole'}."
     )
     if log.count or log.damaged:
@@ -384,8 +385,8 @@ def _restore(arguments: Mapping[str, Any]) -> int:
         print(json.dumps(facts))
         return EXIT_OK
     print(
-        f"{restored.messages:,} messages in {restored.channels:,} channels are restored as of"
-        f" {moment}."
+        f"{amount(restored.messages, 'message')} in {amount(restored.channels, 'channel')}"
+        f" {'is' if restored.messages == 1 else 'are'} restored as of {moment}."
     )
     if replay is None:  # The archived log brings all partitions to the same moment.
         _print_others(found)

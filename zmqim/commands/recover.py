@@ -43,6 +43,7 @@ from zmqim.commands.output.progress import ProgressLine, after_interruption
 from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts.first_start import print_first_start
 from zmqim.errors import EXIT_OK, UsageError
+from zmqim.formats.words import amount
 from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import ranges
 from zmqim.store.stopped.entries import permission_errors
@@ -231,7 +232,10 @@ def _facts(
 
 def _tell(recovered: Recovered, topology: Topology, data: DataFolder, given: str | None) -> None:
     content = recovered.content
-    print(f"The new cluster has {content.messages:,} messages in {content.channels:,} channels.")
+    print(
+        f"The new cluster has {amount(content.messages, 'message')} in"
+        f" {amount(content.channels, 'channel')}."
+    )
     for lost in recovered.lost:
         print(sentence_of_lost(lost))
     print_first_start(topology, given or "TOPOLOGY", data.path)

@@ -1,4 +1,4 @@
-"""Puts names together for the sentences that operators read."""
+"""Puts names and numbers together for the sentences that operators read."""
 
 from __future__ import annotations
 
@@ -8,3 +8,8 @@ from collections.abc import Sequence
 def listed(words: Sequence[str]) -> str:
     """Return ``a, b and c``."""
     return f"{', '.join(words[:-1])} and {words[-1]}" if len(words) > 1 else words[0]
+
+
+def amount(count: int, noun: str) -> str:
+    """Return ``1 message`` or ``2,000 messages``."""
+    return f"{count:,} {noun}{'' if count == 1 else 's'}"

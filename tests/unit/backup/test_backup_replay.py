@@ -233,7 +233,7 @@ def test_a_restore_needs_a_name_if_two_backups_may_be_the_newest(
         assert doubt in capsys.readouterr().err
     assert remove_backups(folder, [], 1).in_doubt == ["right"]
     assert main([*words, "--name", "right"]) == 0
-    assert "2 messages in 1 channels" in capsys.readouterr().out
+    assert "2 messages in 1 channel " in capsys.readouterr().out
 
 
 def test_latest_warns_and_takes_the_log_that_continues_a_backup_from_the_future(
