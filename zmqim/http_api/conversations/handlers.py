@@ -568,7 +568,7 @@ class _ConversationReader:
         return self._known.get(_name_of(self._uid, row), 0) if self._known else 0
 
     def _has_all(self, one: ShownConversation) -> bool:
-        if one.is_last_updated:
+        if one.has_changes:
             return False
         return one.last_sequence <= self._above(stored_row(one.packed_row).row)
 
@@ -584,7 +584,8 @@ def _changes_since(
             unresolved.append(_key(uid, row))
             continue
         head = decode_head(view)
-        if changed_at(row, head) < since:
+        # A removal that has not reached the row has no stamp, so each list reports it.
+        if changed_at(row, head) < since and not (row.present and head.is_removed):
             continue
         if is_listed(row, head):
             listed.append(_listed(uid, row, head))

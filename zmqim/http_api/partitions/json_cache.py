@@ -87,7 +87,7 @@ class ShownConversation(Struct, frozen=True, gc=False):
     json: Raw
     until_ms: int
     last_sequence: int
-    is_last_updated: bool
+    has_changes: bool
 
     def answer(self, version: int) -> ConversationAnswer:
         """Return the JSON of the conversation. If its version is above `version`, write `version`
@@ -119,7 +119,7 @@ def shown_conversation(
         Raw(json),
         until_ms,
         head.last_sequence,
-        head.is_last_updated,
+        head.change > 0,
     )
 
 

@@ -124,7 +124,7 @@ def test_a_removed_member_does_not_see_the_topics_of_the_community() -> None:
     wanted = HeadWanted(ChannelType.COMMUNITY_TOPIC, "c@t", 0, messages=1)
     assert len(head(partition, "b", wanted).messages) == 1
     partition.apply(RemoveMembers(ChannelType.COMMUNITY, "c", ["b"]))
-    assert head(partition, "b", wanted) == HeadView(0, 0, 0, 0, [])
+    assert head(partition, "b", wanted) == HeadView(0, 0, 0, 0, [], is_removed=True)
     assert len(head(partition, "a", wanted).messages) == 1
     partition.apply(AddMembers(ChannelType.COMMUNITY, "c", ["b"]))
     assert len(head(partition, "b", wanted).messages) == 1

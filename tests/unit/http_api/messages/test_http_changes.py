@@ -73,8 +73,10 @@ def test_each_read_shows_an_edit(group, is_sealed):
         group.partition.seal(1 << 20)
     (before,) = group.conversations()
     assert "change_seq" not in before
-    group.edit(1, "new")
     assert group.conversations(last_msg_seqs="g:2:3") == []
+    group.edit(1, "new")
+    (changed,) = group.conversations(last_msg_seqs="g:2:3")
+    assert (changed["change_seq"], changed["recents"]) == (1, [])
     assert group.edit(3, "new")["version"] == "1"
     (after,) = group.conversations(last_msg_seqs="g:2:3")
     (listed,) = group.rig.done("/conversation/list", uid="bob")["conversations"]

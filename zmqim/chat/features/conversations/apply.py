@@ -97,7 +97,7 @@ def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tup
         read_to = floor_leaving(state.messages, changes, channel, leaving, visible, counts_all)
     if visible < last:
         # The person was removed, but the person's own row may still list the channel.
-        return HeadView(0, 0, 0, sent, [], read_to), 0
+        return HeadView(0, 0, 0, sent, [], read_to, is_removed=True), 0
     hidden = state.floor(uid, channel)
     floor = max(wanted.floor, sent, hidden)
     unread = unread_behind(state.messages, changes, channel, floor, counts_all)

@@ -185,6 +185,8 @@ class HeadView(Value, frozen=True):
     change_hlc: int = 0
     is_last_updated: bool = False
     """True if the newest message was edited or recalled."""
+    is_removed: bool = False
+    """True if the view is empty because the person was removed from the channel."""
 
 
 EMPTY_HEAD: Final[HeadView] = HeadView(0, 0, 0, 0, [])
