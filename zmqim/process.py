@@ -92,7 +92,7 @@ class ProcessContext:
     data: Path
     """The data folder that all processes of this host share."""
     folder: Path
-    """This process's own folder, ``<data>/<name>``."""
+    """This process's own folder, ``<data>/<name>``. Workers share the folder of their gateway."""
     ready: Callable[[], None]
     """Function that tells the supervisor that this process serves. Further calls have no effect."""
     stopping: Stopping

@@ -49,6 +49,7 @@ from zmqim.commands.output.json_output import print_json
 from zmqim.commands.output.tables import console_of, stdout_console
 from zmqim.errors import EXIT_FAILED, EXIT_OK, NotRunning, UsageError
 from zmqim.node.cluster import Running, running_cluster
+from zmqim.topology import Gateway
 
 
 def run(arguments: dict[str, Any]) -> int:
@@ -67,6 +68,7 @@ def run(arguments: dict[str, Any]) -> int:
         raise NotRunning(
             "`zmqim bench` needs a gateway on this host, with the listeners wkproto:// and http://."
         )
+    processes = cluster.topology().processes(cluster.host)
     console = console_of(sys.stderr)
     report = asyncio.run(
         measure(
@@ -78,7 +80,7 @@ def run(arguments: dict[str, Any]) -> int:
             workers,
             lambda: journal_syncs(cluster),
             lambda text: console.print(text, style="dim"),
-            [gateway["name"] for gateway in cluster.gateways],
+            [one.name for one in processes if isinstance(one, Gateway)],
         )
     )
     report = {"compiled": is_compiled(cluster), **report}

@@ -13,7 +13,7 @@ Options:
 
 NAME is the process's name in the topology, as `zmqim status` shows it. It may have failed for good.
 A running process first finishes its work, as with `zmqim down`. If it has not ended after 10 s, it
-is killed.
+is killed. The workers of a gateway restart one after the other, so its ports keep answering.
 
 With --all, the next process restarts only when the one before serves and all partitions are fully
 replicated. So with three replicas or more, clients continue. The exit code is 1 if a process fails
@@ -28,6 +28,7 @@ from typing import Any
 
 from zmqim.errors import EXIT_OK, DeadlinePassed, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
+from zmqim.ids import gateway_of
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.supervising.supervision import STOP_ORDER, Condition
 from zmqim.node.supervising.supervisor import RENEW, restart_question
@@ -52,14 +53,17 @@ def run(arguments: Mapping[str, Any]) -> int:
         _restart_all(running, seconds)
         return EXIT_OK
     name, known = arguments["NAME"], _processes(running)
-    if name not in known:
+    names = [one for one in known if name in (one, gateway_of(one))]
+    if not names:
         raise UsageError(
             f"No process {name!r} runs on this host{did_you_mean(name, known)}.",
             hint=f"These run: {', '.join(sorted(known))}.",
         )
-    if not _restart(running, name, seconds):
-        raise ZmqimError(f"{name} does not start again, because `zmqim apply` has removed it.")
-    print(f"{name} serves again.")
+    # Workers that do not serve go first, because the others hold the ports meanwhile.
+    for one in sorted(names, key=lambda one: known[one]["condition"] == Condition.READY):
+        if not _restart(running, one, seconds):
+            raise ZmqimError(f"{one} does not start again, because `zmqim apply` has removed it.")
+        print(f"{one} serves again.", flush=True)
     return EXIT_OK
 
 

@@ -29,6 +29,7 @@ import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from itertools import groupby
 from typing import Any, Final
 
 from rich.console import Group
@@ -39,6 +40,7 @@ from rich.text import Text
 from zmqim.commands.output.json_output import print_json
 from zmqim.commands.output.tables import stdout_console
 from zmqim.errors import EXIT_OK, UsageError, ZmqimError
+from zmqim.ids import gateway_of
 from zmqim.limits import MB
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.control import ask
@@ -48,6 +50,8 @@ from zmqim.storage.requests.busy_channels import BUSIEST
 
 PAUSE_S: Final = 2.0
 PROBLEMS_SHOWN: Final = 3
+_SUMMED: Final = ("messages_per_second", "pushes_per_second", "sessions", "queue", "memory_bytes")
+_OF_SLOWEST: Final = ("latency_p99_ms", "loop_lag_ms")
 _STATES: Final = {"alive": "green", "starting": "yellow", "suspect": "yellow"}
 
 
@@ -202,7 +206,7 @@ def shown(found: Mapping[str, Any], width: int, height: int | None = None) -> Gr
         line.truncate(max(width, 1), overflow="ellipsis")
     room = 1_000 if height is None else height - len(lines)
     parts: list[Text | Table] = list(lines)
-    rows = found["processes"]
+    rows = _with_gateways(found["processes"])
     if room >= 4:
         # A process that is not alive comes first, because the others may have no room.
         rows = sorted(rows, key=lambda row: row["state"] == "alive")[: room - 2]
@@ -211,6 +215,20 @@ def shown(found: Mapping[str, Any], width: int, height: int | None = None) -> Gr
     if room >= 4 and found["channels"]:
         parts += [Text(), _channels(found["channels"][: room - 2], width)]
     return Group(*parts)
+
+
+def _with_gateways(rows: Sequence[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
+    """Return the rows, with a row for the whole gateway before its workers."""
+    found: list[Mapping[str, Any]] = []
+    for name, group in groupby(rows, lambda row: gateway_of(row["name"])):
+        workers = list(group)
+        if name != workers[0]["name"]:
+            best = max(workers, key=lambda row: row["state"] == "alive")
+            sums = {key: sum(row[key] for row in workers) for key in _SUMMED}
+            worst = {key: max(row[key] for row in workers) for key in _OF_SLOWEST}
+            found.append({**best, **sums, **worst, "name": name})
+        found += workers
+    return found
 
 
 def _verdict(found: Mapping[str, Any]) -> Text:

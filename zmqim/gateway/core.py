@@ -73,7 +73,7 @@ from zmqim.gateway.sessions.rechecks import Rechecks
 from zmqim.gateway.sessions.sessions import OPEN, Phase, Session, Sessions
 from zmqim.gateway.trail import Trail
 from zmqim.gateway.wheel import Wheel
-from zmqim.ids import Milliseconds, NodeName, NodeUuid
+from zmqim.ids import Milliseconds, NodeName, NodeUuid, gateway_of
 from zmqim.ring.document import RingDocument, ring_of
 from zmqim.telemetry.durations import Durations
 from zmqim.topology.values import Limits, Topology
@@ -451,7 +451,7 @@ class GatewayCore:
 
     def view_changed(self, now: Milliseconds, view: View) -> None:
         """Take the gossip's new view of which processes are alive."""
-        if any(name != self.name for name in view.gateways):
+        if any(gateway_of(name) != gateway_of(self.name) for name in view.gateways):
             self._contact.has_other_gateways = True
         for name in self._routers.view_changed(view):
             self._sender.router_down(now, name)

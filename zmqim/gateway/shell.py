@@ -37,6 +37,7 @@ from zmqim.gateway.effects import (
     SetReading,
     ToClient,
 )
+from zmqim.gateway.listeners.bounded_socket import SHARED
 from zmqim.gateway.plugin import (
     ALLOWED,
     Answer,
@@ -59,13 +60,14 @@ from zmqim.gateway.sessions.jwt_tokens import JwtChecker
 from zmqim.gateway.turned_away import NOTES, PROBLEMS, TurnedAway
 from zmqim.gateway.webhooks.before_send import hook_of
 from zmqim.gateway.webhooks.calls.datasource import follow_datasource
+from zmqim.gateway.workers.ports import SharedPorts
 from zmqim.ids import Milliseconds, WallMilliseconds
 from zmqim.process import ProcessContext
 from zmqim.ring.document import ring_of
 from zmqim.system.process_limits import file_shares, files_warning, raise_soft_limits, too_few_files
 from zmqim.telemetry.durations import percentile_ms
 from zmqim.telemetry.memory import resident_bytes
-from zmqim.topology.values import Gateway
+from zmqim.topology.values import WORKERS_MAX, Gateway
 from zmqim.version import build_text
 from zmqim.wkproto.packets import FromClient
 
@@ -180,7 +182,11 @@ class Shell:
         self._hook_tasks: set[asyncio.Task[None]] = set()
         self._connections: dict[int, Connection] = {}
         self._held: list[Callable[[], int]] = []
-        self._last_session = 0
+        self._shared_ports = SharedPorts(self)
+        worker = context.me.worker if isinstance(context.me, Gateway) else 0
+        self._last_session = worker
+        self._session_step = WORKERS_MAX + 1 if worker else 1
+        """Keeps the numbers of the workers apart: worker 2 has the sessions 102, 202, 302."""
         self._last_token = 0
         self._asked: dict[int, asyncio.Future[Any]] = {}
         self._turn_is_due = False
@@ -230,17 +236,30 @@ class Shell:
         if url := context.topology.datasource:
             take = self._core.datasource_answered
             self._call_application(follow_datasource(url, take, self, context.logger))
-        for described in me.listeners:
+        await self._start_listeners(me)
+
+    async def _start_listeners(self, me: Gateway) -> None:
+        # Imports take long, so they come before a worker takes its first connection.
+        kinds = {one.scheme: make_listener(one.scheme) for one in me.listeners}
+        # The webhooks of a worker must not wait with the ports, nor miss the first sessions.
+        first = [one for one in me.listeners if one.connects or not me.worker]
+        shared = [one for one in me.listeners if one not in first]
+        for described in first + shared:
             settings = {"advertise": described.advertise, **dict(described.settings)}
-            kind = make_listener(described.scheme)
+            if described in shared:
+                settings[SHARED] = "yes"
+            kind = kinds[described.scheme]
             listener = kind(described.url, port_for(kind, self), settings)
-            await listener.start()
+            if described in first:
+                await listener.start()
+            elif not await self._shared_ports.start(listener, described, self._over):
+                return
             advertised = described.advertise
             if not advertised or advertised == described.url:
                 advertised = f"{described.scheme}://{listener.bound}"
             self._listeners.append((described.scheme, listener, advertised))
             what = "connecting" if described.connects else "listening"
-            context.logger.info(what, scheme=described.scheme, address=listener.bound)
+            self.context.logger.info(what, scheme=described.scheme, address=listener.bound)
         self._is_open = True
 
     async def until_stopped(self) -> None:
@@ -253,6 +272,7 @@ class Shell:
         """Wait up to DRAIN_SHARE_MS for the work in flight. Then end the sessions without a
         DISCONNECT, so that their SDKs reconnect."""
         deadline = _now() + DRAIN_SHARE_MS
+        await self._shared_ports.leave()
         for _, listener, _ in self._listeners:
             self._plugins.run(listener.stop_accepting)
         self._core.drain(_now())
@@ -349,7 +369,7 @@ class Shell:
         """Show the newest topology to the listeners, for example to /route. A gateway that has left
         the topology keeps the last one until it ends."""
         topology = self._endpoint.topology
-        if any(gateway.name == self.name for gateway in topology.gateways):
+        if any(process.name == self.name for process in topology.processes()):
             self.context = replace(self.context, topology=topology)
 
     def _wake_at(self, now: int, wake: int) -> None:
@@ -519,7 +539,7 @@ class Shell:
         if self._core.room <= 0:
             self._core.counters.count("connections_turned_away")
             return None
-        self._last_session += 1
+        self._last_session += self._session_step
         number = self._last_session
         self._connections[number] = connection
         self._core.session_opened(_now(), number, peer_address)

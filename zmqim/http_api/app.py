@@ -17,6 +17,8 @@ from zmqim.http_api.routes import ROUTES
 from zmqim.http_api.wire.exchange import (
     Application,
 )
+from zmqim.http_api.workers.siblings import Siblings
+from zmqim.http_api.workers.whole_gateway import WholeGateway
 
 
 def make_app(
@@ -29,6 +31,7 @@ def make_app(
     serves_backends: bool = True,
     wukongim_key: bytes | None = b"",
     load_history: LoadHistory | None = None,
+    siblings: Siblings | None = None,
 ) -> Application:
     """Return the application for one HTTP listener of a gateway.
 
@@ -39,16 +42,19 @@ def make_app(
     """
     partitions = PartitionCalls(port, port.context.topology.chat)
     directory = Directory(partitions, port.context.topology.partitions)
+    siblings = siblings or Siblings(port)
+    json_cache = JsonCache()
+    json_cache.gaps.share_with(siblings)
     dependencies = {
         "partitions": partitions,
         "directory": directory,
-        "json_cache": JsonCache(),
-        "stream_senders": StreamSenders(),
-        "load_history": load_history or LoadHistory(),
+        "json_cache": json_cache,
+        "stream_senders": StreamSenders(siblings),
+        "gateway": WholeGateway(port, siblings, load_history or LoadHistory()),
         "port": port,
     }
     if not serves_backends:
-        return WithUserCalls(None, port, ROUTES, dependencies)
+        return WithUserCalls(None, port, ROUTES, dependencies, siblings)
     calls = Dispatcher(
         port,
         ROUTES,
@@ -59,5 +65,5 @@ def make_app(
     )
     app: Application = WithSealedCalls(WithContentEpoch(calls, partitions), port)
     if serves_users:
-        app = WithUserCalls(app, port, ROUTES, dependencies)
+        app = WithUserCalls(app, port, ROUTES, dependencies, siblings)
     return WithPages(app) if has_pages else app

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import select
 from collections.abc import Mapping
+from contextlib import suppress
 from functools import partial
 from typing import Any, Final
 from urllib.parse import urlsplit
@@ -11,7 +13,7 @@ from urllib.parse import urlsplit
 import aiofastnet
 
 from zmqim.errors import PortInUse
-from zmqim.gateway.listeners.bounded_socket import BoundedSocket, bound_sockets
+from zmqim.gateway.listeners.bounded_socket import SHARED, BoundedSocket, bound_sockets
 from zmqim.gateway.listeners.entrance import Entrance, Server
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
@@ -21,6 +23,7 @@ from zmqim.http_api.calls.cors import WithCors
 from zmqim.http_api.cluster.load_history import LoadHistory
 from zmqim.http_api.page_files import page_files
 from zmqim.http_api.wire.connection import HTTP_PAUSE_MS_MAX, Connections, HttpConnection
+from zmqim.http_api.workers.siblings import Siblings
 from zmqim.system.process_limits import file_shares
 from zmqim.topology.http_settings import origins_of, wukongim_key_of
 
@@ -30,6 +33,8 @@ DRAIN_SECONDS: Final = 5
 LAST_SECONDS: Final = CLOSE_SECONDS_MAX - 0.5
 """Maximum time for open calls in `close`, which must end before the gateway goes on without this
 listener. When reached: they answer 503."""
+LEAVE_SECONDS: Final = 0.5
+"""Time for the last requests on the connections of a worker that stops."""
 ABORT_SECONDS: Final = 0.2
 """Maximum time for clients to read these last answers. When reached: the connections are closed."""
 
@@ -53,12 +58,14 @@ class HttpListener:
         self._load_history = LoadHistory()
         self._recorder: asyncio.Task[None] | None = None
         self._entrance: Entrance | None = None
+        self._siblings = Siblings(port, urlsplit(url).port or 0)
         app = make_app(
             port,
             bench_is_on=bool(settings.get("bench")),
             needs_key=settings.get("key") != "no",
             has_pages=settings.get("pages") != "no",
             load_history=self._load_history,
+            siblings=self._siblings,
             serves_users="me" in settings,
             serves_backends="me_only" not in settings,
             wukongim_key=_wukongim_key(settings),
@@ -78,8 +85,11 @@ class HttpListener:
         page_files()  # Read the pages before the operator can install another build.
         self._entrance = Entrance(self._url, self._port, self._settings, self._serve_on)
         parts = urlsplit(self._url)
+        host, is_shared = parts.hostname or "127.0.0.1", SHARED in self._settings
+        if is_shared:
+            await self._siblings.open()
         try:
-            bound = await bound_sockets(parts.hostname or "127.0.0.1", parts.port or 0, BACKLOG)
+            bound = await bound_sockets(host, parts.port or 0, BACKLOG, is_shared)
         except OSError as error:
             raise PortInUse(
                 f"{self._url} cannot be bound: {error.strerror}",
@@ -97,6 +107,21 @@ class HttpListener:
         return await aiofastnet.create_server(
             asyncio.get_running_loop(), connection, sock=listening, backlog=BACKLOG, **tls
         )
+
+    async def leave_port(self) -> None:
+        """Send new clients to the other workers, and serve the clients that have just come."""
+        assert self._entrance is not None
+        # The kernel resets the connections that wait in a closing socket. So let none wait.
+        waiting = select.poll()
+        for listening in self._entrance.sockets:
+            waiting.register(listening, select.POLLIN)
+        with suppress(TimeoutError):
+            async with asyncio.timeout(LEAVE_SECONDS):
+                while self._connections.places.newcomers or waiting.poll(0):
+                    await asyncio.sleep(0.001)
+        self._entrance.close()
+        self._connections.keeps_alive = False
+        await asyncio.sleep(LEAVE_SECONDS)
 
     def stop_accepting(self) -> None:
         """Accept no new connections. Open requests continue."""
@@ -116,6 +141,7 @@ class HttpListener:
         await self._wait_for_answers(ABORT_SECONDS)
         for connection in list(self._connections.open):
             connection.abort()
+        self._siblings.close()
         await asyncio.sleep(0)  # The transports close their sockets.
 
     async def _wait_for_answers(self, seconds: float) -> None:

@@ -34,7 +34,7 @@ from docopt import docopt
 from zmqim.bus.effects import Peer
 from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_OK, DamagedData, ZmqimError
-from zmqim.ids import Incarnation, NodeUuid
+from zmqim.ids import Incarnation, NodeUuid, gateway_of
 from zmqim.node.bus_keys import QUESTION, BusKeys
 from zmqim.node.cluster import ask_all, running_cluster
 from zmqim.node.control import Answer, ControlServer
@@ -102,7 +102,7 @@ def _run(
 ) -> None:
     gc.set_threshold(*GC_THRESHOLDS)
     run = _shell_of(me.role)
-    folder = data.path / me.name
+    folder = data.path / gateway_of(me.name)
     folder.mkdir(mode=0o700, exist_ok=True)
     identity = _identity(topology, me, folder)
     metrics = Metrics()

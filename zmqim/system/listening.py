@@ -23,17 +23,35 @@ _NOT_HERE: Final = (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
 """The errors for ::1 on a machine without IPv6."""
 
 
-def listening_sockets(host: str, port: int, backlog: int) -> list[socket.socket]:
+def listening_sockets(
+    host: str, port: int, backlog: int, is_shared: bool = False
+) -> list[socket.socket]:
     """Return a listening socket for each address of `host`. This may wait for the DNS.
 
     Raise OSError if this machine has none of the addresses, or if another program uses the port.
+    With `is_shared`, other processes of this user may listen on the port in the same way.
     """
+    with ExitStack() as opened:
+        sockets = [opened.enter_context(one) for one in _bound_sockets(host, port, is_shared)]
+        for one in sockets:
+            one.listen(backlog)  # Several sockets can be bound to a port. One can listen.
+        opened.pop_all()
+    return sockets
+
+
+def check_free(host: str, port: int) -> None:
+    """Raise OSError if anybody listens at this address, even on a shared port."""
+    for probe in _bound_sockets(host, port, is_shared=False):
+        probe.close()
+
+
+def _bound_sockets(host: str, port: int, is_shared: bool) -> list[socket.socket]:
     sockets: list[socket.socket] = []
     missing: OSError | None = None
     with ExitStack() as opened:
         for family, address in _addresses_of(host, port):
             try:
-                sockets.append(opened.enter_context(_listening(family, address, backlog)))
+                sockets.append(opened.enter_context(_bound(family, address, is_shared)))
             except OSError as error:
                 if error.errno not in _NOT_HERE:
                     raise
@@ -70,14 +88,15 @@ def _resolved(host: str) -> tuple[str, ...]:
     return answer.addresses
 
 
-def _listening(family: int, address: tuple[Any, ...], backlog: int) -> socket.socket:
+def _bound(family: int, address: tuple[Any, ...], is_shared: bool) -> socket.socket:
     listening = socket.socket(family, socket.SOCK_STREAM)
     try:
         listening.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        if is_shared:
+            listening.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
         if family == socket.AF_INET6:
             listening.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
         listening.bind(address)
-        listening.listen(backlog)  # Several sockets can be bound to a port. One can listen.
     except OSError:
         listening.close()
         raise

@@ -11,6 +11,7 @@ from typing import Any, Final
 from rich.cells import cell_len
 
 from zmqim.formats.words import listed
+from zmqim.ids import gateway_of
 from zmqim.node.status.partitions import META
 from zmqim.node.status.summary import reservation
 
@@ -54,13 +55,21 @@ def _verdict(found: Mapping[str, Any]) -> str:
 def _processes(rows: Sequence[Mapping[str, Any]]) -> str:
     others = [f"{row['name']} ({row['state']})" for row in rows if row["state"] != "alive"]
     if not others:
-        roles = sorted(Counter(row["role"] for row in rows).items())
-        kinds = listed([_counted(count, role) for role, count in roles])
-        return f"All {len(rows):,} processes are alive: {kinds}."
+        return f"All {len(rows):,} processes are alive: {_kinds(rows)}."
     alive = len(rows) - len(others)
     if len(others) > NAMES_MAX:
         others[NAMES_MAX:] = [_counted(len(others) - NAMES_MAX, "other")]
     return f"{alive:,} of {len(rows):,} processes {_are(alive)} alive, but not {listed(others)}."
+
+
+def _kinds(rows: Sequence[Mapping[str, Any]]) -> str:
+    """Return, for example, ``1 gateway with 4 workers, 1 router and 3 storages``."""
+    roles = Counter({gateway_of(row["name"]): row["role"] for row in rows}.values())
+    kinds = {role: _counted(count, role) for role, count in sorted(roles.items())}
+    gateways = sum(row["role"] == "gateway" for row in rows)
+    if gateways > roles["gateway"]:
+        kinds["gateway"] += f" with {gateways:,} workers"
+    return listed(list(kinds.values()))
 
 
 def _partitions(groups: Sequence[Mapping[str, Any]]) -> list[str]:

@@ -17,14 +17,18 @@ from typing import Any, Final
 
 from zmqim.system.listening import listening_sockets
 
+SHARED: Final = "shared"
+"""The setting that a listener gets if it runs in a worker, and so shares its port."""
 STALLED_SECONDS: Final = 1.0
 """Time after which a connection without a complete handshake counts as idle."""
 _OUT_OF_RESOURCES: Final = (errno.EMFILE, errno.ENFILE, errno.ENOBUFS, errno.ENOMEM)
 
 
-async def bound_sockets(host: str, port: int, backlog: int) -> list[socket.socket]:
+async def bound_sockets(
+    host: str, port: int, backlog: int, is_shared: bool = False
+) -> list[socket.socket]:
     """Return the result of `listening_sockets`. The event loop does not wait for the DNS."""
-    return await asyncio.to_thread(listening_sockets, host, port, backlog)
+    return await asyncio.to_thread(listening_sockets, host, port, backlog, is_shared)
 
 
 class Places:

@@ -14,7 +14,7 @@ from typing import Final, Generic, Protocol, TypeVar
 from urllib.parse import urlsplit
 
 from zmqim.errors import PortInUse
-from zmqim.gateway.listeners.bounded_socket import Places, bound_sockets
+from zmqim.gateway.listeners.bounded_socket import SHARED, Places, bound_sockets
 from zmqim.gateway.listeners.client_address import TrustedProxies
 from zmqim.gateway.listeners.client_protocols import CLOSE_GRACE_SECONDS, Sharing
 from zmqim.gateway.listeners.entrance import Entrance, Serve, Server, needs_entrance
@@ -95,6 +95,7 @@ class ServerListener(Generic[ConnectionT]):
         self._url = url
         self._settings = settings
         self._has_entrance = needs_entrance(settings)
+        self._is_shared = SHARED in settings
         self._host = parts.hostname or "127.0.0.1"
         self._port_number = parts.port or 0
         self._port = port
@@ -113,7 +114,7 @@ class ServerListener(Generic[ConnectionT]):
         connections = self._connections
         entrance = Entrance(self._url, self._port, self._settings, serve)
         places = Places(self._has_room, partial(self._port.count, "connections_turned_away"))
-        bound = await bound_sockets(self._host, self._port_number, BACKLOG)
+        bound = await bound_sockets(self._host, self._port_number, BACKLOG, self._is_shared)
         self._port.hold_room(lambda: places.taken - len(connections))
         await entrance.open(bound, places)
         return [entrance]

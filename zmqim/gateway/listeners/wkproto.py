@@ -30,7 +30,7 @@ class WkprotoListener(ServerListener["_Connection"]):
         if self._has_entrance:
             return await self._serve_bounded(self._serve_on)
         loop = asyncio.get_running_loop()
-        bound = await bound_sockets(self._host, self._port_number, BACKLOG)
+        bound = await bound_sockets(self._host, self._port_number, BACKLOG, self._is_shared)
         return [
             await loop.create_server(self._connection, sock=one, backlog=BACKLOG) for one in bound
         ]

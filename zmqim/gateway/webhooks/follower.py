@@ -33,7 +33,7 @@ from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.events import gap_body, offline_body, stored_body
 from zmqim.gateway.webhooks.recipients import Unanswered, offline_of
-from zmqim.ids import NodeName, PartitionId
+from zmqim.ids import NodeName, PartitionId, gateway_of
 from zmqim.limits import (
     FOLLOWED_MESSAGES_MAX,
     READ_DEADLINE_MS,
@@ -133,8 +133,8 @@ class WebhookFollower:
 
     def is_mine(self, partition: int) -> bool:
         """Return True if the partition belongs to this gateway now."""
-        live = self._port.view().gateways
-        me = NodeName(self._port.name)
+        live = set(map(gateway_of, self._port.view().gateways))
+        me = gateway_of(self._port.name)
         able = [name for name in self._sharing if name in live or name == me]
         return owner_of(PartitionId(partition), able) == me
 

@@ -70,6 +70,15 @@ class DeadLetters:
         self._number = 0
         self._recount()
 
+    def take_over(self) -> None:
+        """Become the only process that adds letters. Remove the letters that a killed process did
+        not finish, because they have messages too."""
+        with suppress(OSError):  # The disk may be read-only.
+            for name in os.listdir(self.folder):
+                if name.endswith(_SUFFIX + TEMPORARY_SUFFIX):
+                    (self.folder / name).unlink()
+        self._recount()
+
     def keep(self, letter: Letter) -> bool:
         """Write a letter and sync it. Return False if there are too many letters already."""
         content = msgspec.json.encode(letter)
@@ -191,13 +200,5 @@ def all_letters(data: Path) -> Iterator[tuple[str, DeadLetters]]:
 
 
 def letters_of(folder: Path, webhook: str) -> DeadLetters:
-    """Open the dead letters of one webhook for the gateway with the data folder `folder`.
-
-    Remove the letters that a killed gateway did not finish, because they have messages too.
-    """
-    letters = DeadLetters(folder / FOLDER / webhook)
-    with suppress(OSError):  # The disk may be read-only.
-        for name in os.listdir(letters.folder):
-            if name.endswith(_SUFFIX + TEMPORARY_SUFFIX):
-                (letters.folder / name).unlink()
-    return letters
+    """Return the dead letters of one webhook for the gateway with the data folder `folder`."""
+    return DeadLetters(folder / FOLDER / webhook)

@@ -5,20 +5,25 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Mapping
 from functools import partial
+from typing import Final
 
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.webhooks.calls.http_post import Poster
 from zmqim.gateway.webhooks.calls.posters import AnyPoster, new_poster
 from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.follower import WebhookFollower
-from zmqim.gateway.webhooks.letters import letters_of
+from zmqim.gateway.webhooks.letters import DeadLetters, letters_of
 from zmqim.gateway.webhooks.redaction import deleted_in, keep_redacted
 from zmqim.gateway.webhooks.secret import SecretWatch
 from zmqim.gateway.webhooks.statuses import Statuses
 from zmqim.gateway.webhooks.transients import Transients
-from zmqim.ids import NodeName
+from zmqim.gateway.workers.locks import WorkerLock
+from zmqim.ids import NodeName, gateway_of
 from zmqim.topology.values import Topology
 from zmqim.topology.webhook_settings import MESSAGE_OFFLINE, USER_ONLINE, settings_of
+
+TAKE_OVER_SECONDS: Final = 0.2
+"""Interval at which a worker looks whether the worker that posts stored messages has ended."""
 
 
 class WebhookListener:
@@ -31,6 +36,8 @@ class WebhookListener:
         self._settings = settings_of(settings)
         self._poster: AnyPoster | None = None
         self._follower: WebhookFollower | None = None
+        self._lock: WorkerLock | None = None
+        self._is_stopping = False
         self._statuses: Statuses | None = None
         self._tasks: list[asyncio.Task[None]] = []
         self._last: list[asyncio.Task[None]] = []
@@ -52,29 +59,49 @@ class WebhookListener:
         delivery = Delivery(
             name, address, poster.post, letters, self._port, context.logger, find_deleted
         )
-        self._tasks.append(asyncio.create_task(keep_redacted(find_deleted, letters)))
-        self._tasks.append(asyncio.create_task(delivery.watch_letters()))
         if isinstance(poster, Poster):
             secret = SecretWatch(settings, poster, self._port, context.logger)
-            self._tasks.append(asyncio.create_task(secret.run()))
+            self._watch(asyncio.create_task(secret.run()))
         if settings.follows_logs:
             sharing = sharing_of(context.topology, name)
             partitions = context.topology.partitions
             self._follower = WebhookFollower(self._port, settings, sharing, delivery, partitions)
-            self._tasks += self._follower.tasks()
         if MESSAGE_OFFLINE in settings.events:
             transients = Transients(delivery, self._port)
             self._port.watch_transients(transients.add)
-            self._tasks.append(asyncio.create_task(transients.run()))
+            self._watch(asyncio.create_task(transients.run()))
         if USER_ONLINE in settings.events:
             statuses = self._statuses = Statuses(delivery, self._port)
             self._port.watch_sessions(statuses.add)
-            self._tasks.append(asyncio.create_task(statuses.run()))
-        for task in self._tasks:
-            task.add_done_callback(_ended)
+            self._watch(asyncio.create_task(statuses.run()))
+        if gateway_of(self._port.name) == self._port.name:
+            self._take_over(delivery, letters)
+        else:
+            self._watch(asyncio.create_task(self._wait_for_turn(delivery, letters)))
+
+    async def _wait_for_turn(self, delivery: Delivery, letters: DeadLetters) -> None:
+        """Take over as soon as no other worker of this gateway posts the stored messages. A worker
+        keeps this job until it ends, so the start of another worker repeats no event."""
+        self._lock = WorkerLock(self._port.context, f"webhook-{self._settings.name}")
+        while self._is_stopping or not self._lock.take():
+            await asyncio.sleep(TAKE_OVER_SECONDS)
+        self._take_over(delivery, letters)
+
+    def _take_over(self, delivery: Delivery, letters: DeadLetters) -> None:
+        """Begin to post the stored messages, and to look after their dead letters."""
+        letters.take_over()
+        self._watch(asyncio.create_task(keep_redacted(partial(deleted_in, self._port), letters)))
+        self._watch(asyncio.create_task(delivery.watch_letters()))
+        for task in self._follower.tasks() if self._follower is not None else ():
+            self._watch(task)
+
+    def _watch(self, task: asyncio.Task[None]) -> None:
+        self._tasks.append(task)
+        task.add_done_callback(_ended)
 
     def stop_accepting(self) -> None:
         """Read no more events, and begin to store how far the webhook has come."""
+        self._is_stopping = True
         if self._follower is not None:
             self._last = self._follower.stop()
 
@@ -88,6 +115,8 @@ class WebhookListener:
         await asyncio.gather(*self._tasks, *self._last, return_exceptions=True)
         if self._follower is not None:
             await self._follower.close()
+        if self._lock is not None:
+            self._lock.close()
         if self._poster is not None:
             await self._poster.close()
 

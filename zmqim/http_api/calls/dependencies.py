@@ -6,12 +6,12 @@ from __future__ import annotations
 from typing import Annotated, Final
 
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.cluster.load_history import LoadHistory
 from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.messages.streams.senders import StreamSenders
 from zmqim.http_api.partitions.json_cache import JsonCache
 from zmqim.http_api.partitions.requests import PartitionCalls
 from zmqim.http_api.wire.exchange import Origin
+from zmqim.http_api.workers.whole_gateway import WholeGateway
 
 ORIGIN: Final = "origin"
 """Name of a parameter of the type `GivenOrigin`."""
@@ -29,9 +29,9 @@ GivenJsonCache = Annotated[JsonCache, Given]
 """Keeps the JSON of messages and conversations."""
 GivenStreamSenders = Annotated[StreamSenders, Given]
 """Knows the senders of messages with a stream."""
-GivenLoadHistory = Annotated[LoadHistory, Given]
-"""Has the load of the last hour."""
+GivenGateway = Annotated[WholeGateway, Given]
+"""Has the sessions and figures of all workers of the gateway."""
 GivenPort = Annotated[GatewayPort, Given]
-"""The gateway."""
+"""This process: the gateway, or one of its workers."""
 GivenOrigin = Annotated[Origin, Given]
 """The connection on which the request came."""

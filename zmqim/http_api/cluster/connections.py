@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import msgspec
 
-from zmqim.gateway.plugin import GatewayPort, SessionsPage
-from zmqim.http_api.calls.dependencies import GivenPort
+from zmqim.http_api.calls.dependencies import GivenGateway, GivenPort
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.gateways import ask_others
 from zmqim.http_api.cluster.shapes import ClusterConnections, ConnectionsRequest, GatewayConnection
 from zmqim.http_api.document.example import Example
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.workers.whole_gateway import SessionsQuery, WholeGateway
 
 
 @post(
@@ -42,10 +42,12 @@ from zmqim.http_api.scopes import Scope
         "The connections, newest first.",
     ),
 )
-async def cluster_connections(data: ConnectionsRequest, port: GivenPort) -> ClusterConnections:
+async def cluster_connections(
+    data: ConnectionsRequest, port: GivenPort, gateway: GivenGateway
+) -> ClusterConnections:
     """Return the client connections of all gateways, newest first. `silent` names the gateways that
     did not answer."""
-    here = _connections_here(port, data)
+    here = await _connections_here(gateway, data)
     if data.only_here:
         return here
     body = {"uid": data.uid, "limit": data.limit, "only_here": 1, "whole_uid": data.whole_uid}
@@ -53,14 +55,16 @@ async def cluster_connections(data: ConnectionsRequest, port: GivenPort) -> Clus
     found = [here]
     found += (msgspec.convert(answer, ClusterConnections) for answer in others.answers.values())
     rows = sorted((row for part in found for row in part.connections), key=_age)
-    return ClusterConnections(rows[: data.limit], sum(part.total for part in found), others.silent)
+    silent = others.silent + [name for part in found for name in part.silent]
+    return ClusterConnections(rows[: data.limit], sum(part.total for part in found), silent)
 
 
-def _connections_here(port: GatewayPort, data: ConnectionsRequest) -> ClusterConnections:
-    page = _page(port, data)
+async def _connections_here(gateway: WholeGateway, data: ConnectionsRequest) -> ClusterConnections:
+    query = SessionsQuery(data.uid, "age_ms", False, 0, data.limit, bool(data.whole_uid))
+    page, silent = await gateway.sessions(query)
     rows = [
         GatewayConnection(
-            port.name,
+            gateway.name,
             row.session,
             row.uid,
             row.device_flag,
@@ -75,17 +79,7 @@ def _connections_here(port: GatewayPort, data: ConnectionsRequest) -> ClusterCon
         )
         for row in page.rows
     ]
-    return ClusterConnections(rows, page.total, [])
-
-
-def _page(port: GatewayPort, data: ConnectionsRequest) -> SessionsPage:
-    page = port.sessions(data.uid, "age_ms", False, 0, data.limit)
-    if not data.whole_uid:
-        return page
-    if page.total > data.limit:
-        page = port.sessions(data.uid, "age_ms", False, 0, page.total)
-    rows = [row for row in page.rows if row.uid == data.uid]
-    return SessionsPage(rows[: data.limit], len(rows))
+    return ClusterConnections(rows, page.total, silent)
 
 
 def _age(row: GatewayConnection) -> int:

@@ -29,6 +29,7 @@ from zmqim.http_api.cluster.shapes import (
 )
 from zmqim.http_api.document.example import Example
 from zmqim.http_api.scopes import Scope
+from zmqim.ids import gateway_of
 from zmqim.limits import GATEWAY_ANSWER_MS, WEBHOOK_TIMEOUT_MS_MAX
 
 DEAD_LETTERS_SHOWN_MAX = 100
@@ -102,7 +103,7 @@ async def dead_letters(data: LettersRequest, port: GivenPort) -> DeadLettersAnsw
 async def replay_dead_letter(data: LetterRequest, port: GivenPort) -> LetterAnswer:
     """Post the event of a dead letter once more. If the application accepts the event, the dead
     letter is dropped."""
-    if data.gateway != port.name:
+    if data.gateway != gateway_of(port.name):
         gateway, body = _known(port, data.gateway), _body_of(data)
         answer = await ask_one(port, gateway, _REPLAY, body, ms=_REPLAY_MS)
         return msgspec.convert(answer, LetterAnswer)
@@ -123,7 +124,7 @@ async def replay_dead_letter(data: LetterRequest, port: GivenPort) -> LetterAnsw
 )
 async def drop_dead_letter(data: LetterRequest, port: GivenPort) -> LetterAnswer:
     """Delete a dead letter. Its event never reaches the application."""
-    if data.gateway != port.name:
+    if data.gateway != gateway_of(port.name):
         answer = await ask_one(port, _known(port, data.gateway), _DROP, _body_of(data))
         return msgspec.convert(answer, LetterAnswer)
     try:
@@ -139,7 +140,7 @@ def _letters_here(port: GatewayPort) -> tuple[list[DeadLetter], int]:
     places = [
         (name, letters)
         for gateway, letters in all_letters(port.context.data)
-        if gateway == port.name
+        if gateway == gateway_of(port.name)
         for name in letters.names()
     ]
     places.sort(key=_name, reverse=True)  # The names begin with the time.
@@ -154,7 +155,13 @@ def _read(port: GatewayPort, places: list[tuple[str, DeadLetters]]) -> Iterator[
             continue  # `zmqim webhooks` has just dropped it, or names the damage.
         size = len(letter.content)
         yield DeadLetter(
-            port.name, letters.folder.name, name, letter.event, letter.why, letter.at, size
+            gateway_of(port.name),
+            letters.folder.name,
+            name,
+            letter.event,
+            letter.why,
+            letter.at,
+            size,
         )
 
 
@@ -168,7 +175,9 @@ def _time(letter: DeadLetter) -> int:
 
 def _folder_of(port: GatewayPort, data: LetterRequest) -> DeadLetters:
     """Return the folder with the dead letter. Raise `Problem` if there is none."""
-    here = [one for gateway, one in all_letters(port.context.data) if gateway == port.name]
+    here = [
+        one for gateway, one in all_letters(port.context.data) if gateway == gateway_of(port.name)
+    ]
     letters = next((one for one in here if one.folder.name == data.webhook), None)
     if letters is None or data.name not in letters.names():
         raise Problem(

@@ -16,6 +16,7 @@ import msgspec
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.cluster.sealed import SEALED_PATH, Seal, SealedCall, keys_for_calls
+from zmqim.ids import gateway_of
 from zmqim.limits import GATEWAY_ANSWER_MS, MB
 from zmqim.system.http_resolver import new_connector
 from zmqim.topology.values import is_any_address, is_loopback
@@ -75,7 +76,8 @@ def _new_session(ms: int) -> aiohttp.ClientSession:
 
 async def ask_others(port: GatewayPort, path: str, body: Mapping[str, Any]) -> Answered:
     """POST `body` to `path` at every other gateway of the topology."""
-    names = [one.name for one in port.context.topology.gateways if one.name != port.name]
+    me = gateway_of(port.name)
+    names = [one.name for one in port.context.topology.gateways if one.name != me]
     async with _new_session(GATEWAY_ANSWER_MS) as session:
         found = await asyncio.gather(*(_ask(session, port, name, path, body) for name in names))
     answers = dict(zip(names, found, strict=True))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from time import time_ns
 
 from zmqim.bus.effects import ProcessSeen
-from zmqim.http_api.calls.dependencies import GivenLoadHistory, GivenPort
+from zmqim.http_api.calls.dependencies import GivenGateway, GivenPort
 from zmqim.http_api.calls.route import get
 from zmqim.http_api.cluster.load_history import LoadPoint
 from zmqim.http_api.cluster.shapes import ClusterMetrics, ProcessMetrics
@@ -77,10 +77,10 @@ async def cluster_metrics(port: GivenPort) -> ClusterMetrics:
         "The points, oldest first.",
     ),
 )
-async def metrics_history(load_history: GivenLoadHistory) -> list[LoadPoint]:
+async def metrics_history(gateway: GivenGateway) -> list[LoadPoint]:
     """Read the load of the last hour. This gateway adds a point every 5 seconds, and forgets all
     points when it stops."""
-    return list(load_history.points)
+    return await gateway.load_history()
 
 
 def _metrics_of(one: ProcessSeen) -> ProcessMetrics:

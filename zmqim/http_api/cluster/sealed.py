@@ -32,6 +32,7 @@ from zmqim.http_api.wire.exchange import (
     Request,
     Response,
 )
+from zmqim.ids import gateway_of
 
 SEALED_PATH: Final = "/cluster/sealed"
 _NONCE_BYTES: Final = 12
@@ -116,7 +117,7 @@ class WithSealedCalls:
             for key in keys_for_calls(self._port) if text else ():
                 seal = Seal(key)
                 call = seal.open_call(text)
-                if call is not None and call.gateway == self._port.name:
+                if call is not None and call.gateway == gateway_of(self._port.name):
                     answer = seal.close_answer(await self._answer_to(call, request.origin))
                     return Response(200, [(b"content-type", b"application/octet-stream")], answer)
         return await self._app(request)

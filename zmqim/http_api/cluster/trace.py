@@ -22,7 +22,7 @@ from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import MessageRow, MessagesFound
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import GatewayPort, MessageTrace, TracedMessage, TracedSend
-from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.dependencies import GivenGateway, GivenPartitions, GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.gateways import ask_others
@@ -39,6 +39,8 @@ from zmqim.http_api.messages.expiry import has_expired
 from zmqim.http_api.messages.look_up import next_query
 from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.workers.siblings import check_answered
+from zmqim.http_api.workers.whole_gateway import WholeGateway
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import LOOK_UP_MS_MAX
 from zmqim.ring.partitions import partition_of
@@ -62,9 +64,11 @@ _EXAMPLE_NOON: Final = 1767225600000
         "The sessions of this gateway that sent or got the message.",
     ),
 )
-async def trace_here(data: TraceHereRequest, port: GivenPort) -> MessageTrace:
+async def trace_here(data: TraceHereRequest, gateway: GivenGateway) -> MessageTrace:
     """Return what this gateway knows about a message. /cluster/message asks all gateways."""
-    return port.trace(TracedMessage(**msgspec.structs.asdict(data)))
+    trace, silent = await gateway.trace(TracedMessage(**msgspec.structs.asdict(data)))
+    check_answered(silent)
+    return trace
 
 
 @post(
@@ -118,7 +122,7 @@ async def trace_here(data: TraceHereRequest, port: GivenPort) -> MessageTrace:
     ),
 )
 async def trace_message(
-    data: TraceRequest, port: GivenPort, partitions: GivenPartitions
+    data: TraceRequest, port: GivenPort, gateway: GivenGateway, partitions: GivenPartitions
 ) -> TraceAnswer:
     """Return the way of one message: who sent it, which storages have it, and which connections got
     it. Name the message by message_id or client_msg_no, and name its channel. Without the channel,
@@ -130,7 +134,7 @@ async def trace_message(
         wanted.channel_type = data.channel_type
         wanted.channel_id = channel_read_by(data.channel_type, data.channel_id, data.login_uid)
     else:
-        traces, _ = await _ask_all(port, wanted)
+        traces, _ = await _ask_all(port, gateway, wanted)
         for sent in (sent for trace in traces.values() for sent in trace.sends):
             wanted.channel_type, wanted.channel_id = sent.channel_type, sent.channel_id
     row = await _stored(partitions, wanted) if wanted.channel_id else None
@@ -139,14 +143,14 @@ async def trace_message(
         wanted.message_id, wanted.sequence = row.message_id, row.sequence
         wanted.age_ms = max(0, time_ns() // 1_000_000 - stored_ms)
         wanted.origin = decode_send(row.operation).origin
-    traces, silent = await _ask_all(port, wanted)
+    traces, silent = await _ask_all(port, gateway, wanted)
     if not wanted.message_id:
         # A command is in no history. Only its SEND has the id by which gateways find the pushes.
         sends = (sent for trace in traces.values() for sent in trace.sends)
         ids = [sent.message_id for sent in sends if _is_in_channel(sent, wanted)]
         wanted.message_id = max(ids, default=0)
         if wanted.message_id:
-            traces, silent = await _ask_all(port, wanted)
+            traces, silent = await _ask_all(port, gateway, wanted)
     found = _answer(wanted, row, traces, silent)
     if wanted.channel_id:
         await _add_storages(port, wanted, found)
@@ -156,12 +160,13 @@ async def trace_message(
 
 
 async def _ask_all(
-    port: GatewayPort, wanted: TracedMessage
+    port: GatewayPort, gateway: WholeGateway, wanted: TracedMessage
 ) -> tuple[dict[str, MessageTrace], list[str]]:
     """Return the trace of each gateway, and the gateways that did not answer."""
     others = await ask_others(port, HERE, msgspec.structs.asdict(wanted))
     traces = {name: msgspec.convert(one, MessageTrace) for name, one in others.answers.items()}
-    return {port.name: port.trace(wanted), **traces}, others.silent
+    here, silent = await gateway.trace(wanted)
+    return {gateway.name: here, **traces}, silent + others.silent
 
 
 async def _stored(partitions: PartitionCalls, wanted: TracedMessage) -> MessageRow | None:

@@ -40,6 +40,7 @@ from zmqim.http_api.wire.exchange import (
     header,
     refusal,
 )
+from zmqim.http_api.workers.siblings import Siblings
 from zmqim.limits import KB
 
 PREFIX: Final = "/me"
@@ -72,6 +73,7 @@ class WithUserCalls:
         port: GatewayPort,
         routes: Sequence[Route],
         dependencies: Mapping[str, object],
+        siblings: Siblings,
     ) -> None:
         topology = port.context.topology
         self._app = app
@@ -93,6 +95,8 @@ class WithUserCalls:
         calls, failures = topology.me.calls_per_second, topology.me.failed_logins_per_minute
         self._rate = RateLimit("calls of this user", calls, calls * BURST_SECONDS)
         self._failures = RateLimit("failed logins from this address", failures / 60, failures)
+        self._rate.share_with(siblings)
+        self._failures.share_with(siblings)
         self._open: Counter[str] = Counter()
 
     async def __call__(self, request: Request) -> Response:

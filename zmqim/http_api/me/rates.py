@@ -5,9 +5,11 @@ from __future__ import annotations
 import math
 from collections import OrderedDict
 from ipaddress import ip_network
+from time import monotonic
 from typing import Final
 
 from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.workers.siblings import Siblings
 
 NAMES_MAX: Final = 50_000
 """Maximum number of users or addresses per limit. When reached: the limit forgets the name that it
@@ -32,6 +34,12 @@ class RateLimit:
         self._burst = burst
         self._buckets: OrderedDict[str, tuple[float, float]] = OrderedDict()
         """The tokens of each name, and the time of this count."""
+        self._siblings: Siblings | None = None
+
+    def share_with(self, siblings: Siblings) -> None:
+        """Let each charge count in all workers of the gateway."""
+        self._siblings = siblings
+        siblings.serve(self._what, tuple[str, int], lambda news: self._charge(monotonic(), *news))
 
     def take(self, now: float, name: str) -> None:
         """Take one token. Raise `TooManyRequests` if there is none."""
@@ -42,6 +50,11 @@ class RateLimit:
 
     def charge(self, now: float, name: str, count: int) -> None:
         """Take tokens even if that leaves a debt. A negative count gives tokens back."""
+        self._charge(now, name, count)
+        if count and self._siblings is not None:
+            self._siblings.tell(self._what, (name, count))
+
+    def _charge(self, now: float, name: str, count: int) -> None:
         self._buckets[name] = (self._tokens(now, name) - count, now)
         self._buckets.move_to_end(name)
         if len(self._buckets) > NAMES_MAX:

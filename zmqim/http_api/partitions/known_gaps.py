@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
+from zmqim.http_api.workers.siblings import Siblings
+
 GAPS_MAX: Final = 1_000
 """Maximum number of gaps that a gateway remembers. When reached: it forgets the least used gap."""
 GAP_AGE_MS_MAX: Final = 3_600_000
@@ -30,9 +32,21 @@ class KnownGaps:
 
     def __init__(self) -> None:
         self._gaps: list[Gap] = []
+        self._siblings: Siblings | None = None
+
+    def share_with(self, siblings: Siblings) -> None:
+        """Exchange new gaps with the other workers, where a reader's next call may arrive."""
+        self._siblings = siblings
+        siblings.serve("gap", Gap, self._join)
 
     def join(self, gap: Gap) -> Gap:
         """Remember a new gap. Return it joined with all gaps that it touches."""
+        joined = self._join(gap)
+        if self._siblings is not None:
+            self._siblings.tell("gap", joined)
+        return joined
+
+    def _join(self, gap: Gap) -> Gap:
         history, first, last, found_ms = gap
         others = []
         for known in self._gaps:

@@ -14,7 +14,7 @@ from typing import Final
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import Reason
-from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.dependencies import GivenGateway, GivenPartitions, GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.channels.handlers import upsert_of
@@ -128,10 +128,10 @@ async def capacity_target(port: GivenPort) -> BenchTarget:
         "The counters of this gateway.",
     ),
 )
-async def snapshot(port: GivenPort) -> BenchSnapshot:
+async def snapshot(gateway: GivenGateway) -> BenchSnapshot:
     """Return the counters of this gateway since its start, and current numbers such as open
     sessions. The names are those of /metrics without `zmqim_gateway_` and `_total`."""
-    return BenchSnapshot(dict(port.counters()))
+    return BenchSnapshot((await gateway.figures()).counters)
 
 
 @post(

@@ -6,13 +6,12 @@ refused.
 
 from __future__ import annotations
 
-import resource
 from datetime import UTC, datetime, timedelta
 from typing import Final
 
 import zmqim
 from zmqim.gateway.plugin import GatewayPort, SessionRow
-from zmqim.http_api.calls.dependencies import GivenPort
+from zmqim.http_api.calls.dependencies import GivenGateway, GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
@@ -32,8 +31,10 @@ from zmqim.http_api.server.connection_shapes import (
     VarzAnswer,
 )
 from zmqim.http_api.server.handlers import addresses_here
+from zmqim.http_api.workers.siblings import check_answered
+from zmqim.http_api.workers.whole_gateway import SessionsQuery, WholeGateway
+from zmqim.ids import gateway_of
 from zmqim.limits import CONNECTIONS_PAGE_MAX
-from zmqim.telemetry.memory import resident_bytes
 
 DESCENDING: Final = "Desc"
 SORTS: Final = {
@@ -102,6 +103,7 @@ _EXAMPLE_CONNECTION: Final = {
 )
 async def connections(
     port: GivenPort,
+    gateway: GivenGateway,
     sort: ConnectionSort = "id",
     offset: PageOffset = 0,
     limit: PageLimit = CONNECTIONS_USUAL,
@@ -112,7 +114,9 @@ async def connections(
     check_here(port, node_id)
     order = SORTS[sort.removesuffix(DESCENDING)]
     offset, limit = max(0, offset), rows_wanted(limit)
-    page = port.sessions(uid, order, sort.endswith(DESCENDING), offset, limit)
+    query = SessionsQuery(uid, order, sort.endswith(DESCENDING), offset, limit)
+    page, silent = await gateway.sessions(query)
+    check_answered(silent)
     now = datetime.now(UTC)
     rows = [_answer_of(port, now, row) for row in page.rows]
     return ConnectionsAnswer(rows, now, page.total, offset, limit)
@@ -161,11 +165,11 @@ def _answer_of(port: GatewayPort, now: datetime, row: SessionRow) -> ConnectionA
         "The client is told, and the connection is closed.",
     ),
 )
-async def kick_connection(data: ConnRequest, port: GivenPort) -> Ok:
+async def kick_connection(data: ConnRequest, port: GivenPort, gateway: GivenGateway) -> Ok:
     """End a session: send the client a DISCONNECT with reason 12, and close the connection. The
     client's SDK does not connect again by itself. If the connection is already closed, the call
     succeeds too."""
-    return _dismiss(port, data, kick=True)
+    return await _dismiss(port, gateway, data, kick=True)
 
 
 @post(
@@ -177,20 +181,20 @@ async def kick_connection(data: ConnRequest, port: GivenPort) -> Ok:
     is_local=True,
     example=Example({"uid": "demo-alice", "conn_id": 7}, DONE, "The connection is closed."),
 )
-async def remove_connection(data: ConnRequest, port: GivenPort) -> Ok:
+async def remove_connection(data: ConnRequest, port: GivenPort, gateway: GivenGateway) -> Ok:
     """Close a connection without telling the client. The client's SDK connects again. If the
     connection is already closed, the call succeeds too."""
-    return _dismiss(port, data, kick=False)
+    return await _dismiss(port, gateway, data, kick=False)
 
 
-def _dismiss(port: GatewayPort, data: ConnRequest, kick: bool) -> Ok:
+async def _dismiss(port: GatewayPort, gateway: WholeGateway, data: ConnRequest, kick: bool) -> Ok:
     check_here(port, data.node_id)
     if not data.conn_id:
         raise bad_request(
             "conn_id is missing",
             "/connz lists the connections of a gateway; /user/device_quit ends a login everywhere",
         )
-    port.dismiss_session(data.conn_id, data.uid, kick)
+    await gateway.dismiss_session(data.conn_id, data.uid, kick)
     return Ok()
 
 
@@ -228,30 +232,30 @@ def _dismiss(port: GatewayPort, data: ConnRequest, kick: bool) -> Ok:
 )
 async def varz(
     port: GivenPort,
+    gateway: GivenGateway,
     show: ShowConnections = "",
     conn_limit: PageLimit = CONNECTIONS_USUAL,
     node_id: NodeId = 0,
 ) -> VarzAnswer:
     """Return the state of this gateway, and its counters since its start."""
     check_here(port, node_id)
-    counters = port.counters()
-    totals = port.session_totals()
+    counters, totals, uptime_ms, memory_bytes, processor_percent = await gateway.figures()
     now = datetime.now(UTC)
     conns = None
     if show == "conn":
-        page = port.sessions("", SORTS["inMsg"], True, 0, rows_wanted(conn_limit))
+        query = SessionsQuery("", SORTS["inMsg"], True, 0, rows_wanted(conn_limit))
+        page, silent = await gateway.sessions(query)
+        check_answered(silent)
         conns = [_answer_of(port, now, row) for row in page.rows]
     here = addresses_here(port)
-    used = resource.getrusage(resource.RUSAGE_SELF)
-    spent = used.ru_utime + used.ru_stime
     return VarzAnswer(
         str(_number_of(port)),
-        port.name,
+        gateway.name,
         zmqim.__version__,
         totals.sessions,
-        duration_text(port.uptime_ms),
-        resident_bytes(),
-        round(100_000 * spent / max(port.uptime_ms, 1), 1),
+        duration_text(uptime_ms),
+        memory_bytes,
+        round(processor_percent, 1),
         counters["sends"],
         counters["pushed"],
         totals.send_bytes,
@@ -261,7 +265,7 @@ async def varz(
         here.tcp_addr,
         here.ws_addr,
         here.wss_addr,
-        api_address(port, port.name),
+        api_address(port, gateway.name),
         conns,
     )
 
@@ -297,11 +301,11 @@ def check_here(port: GatewayPort, node_id: int) -> None:
             f"there is no gateway with node_id {node_id}",
             hint=f"the topology has {len(gateways)}, counted from 1",
         )
-    name = gateways[node_id - 1].name
+    name, me = gateways[node_id - 1].name, gateway_of(port.name)
     raise Problem(
         400,
         "other_gateway",
-        f"node_id {node_id} is {name}; this is {port.name}, which has only its own connections",
+        f"node_id {node_id} is {name}; this is {me}, which has only its own connections",
         hint=f"ask {api_address(port, name) or name}",
     )
 

@@ -10,7 +10,7 @@ from msgspec import Meta
 
 from zmqim.gateway.listeners.client_address import plain_host
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.calls.dependencies import GivenOrigin, GivenPort
+from zmqim.http_api.calls.dependencies import GivenGateway, GivenOrigin, GivenPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import Reply, get, post
 from zmqim.http_api.calls.shapes import Ok, Text
@@ -18,6 +18,7 @@ from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.server.shapes import HealthAnswer, Intranet, RouteAnswer, RouteGroup
 from zmqim.http_api.wire.exchange import Origin
+from zmqim.ids import gateway_of
 from zmqim.limits import HTTP_LIST_MAX
 from zmqim.topology.values import Gateway, Listener, host_in, is_any_address, is_loopback
 
@@ -147,9 +148,9 @@ async def readyz(port: GivenPort) -> Ok:
         "All metrics of the gateway.",
     ),
 )
-async def metrics(port: GivenPort) -> Reply[bytes]:
+async def metrics(gateway: GivenGateway) -> Reply[bytes]:
     """Return the metrics of the gateway as Prometheus text."""
-    return Reply(port.context.metrics.exposition(), media_type=METRICS_TYPE)
+    return Reply(await gateway.metrics(), media_type=METRICS_TYPE)
 
 
 def addresses_here(port: GatewayPort) -> RouteAnswer:
@@ -163,7 +164,7 @@ def gateway_for(port: GatewayPort, uid: str) -> Gateway:
     """Return the live gateway for `uid`, chosen by rendezvous hashing. This gateway always counts
     as live."""
     me = port.context.me.name
-    live = set(port.view().gateways) | {me}
+    live = {gateway_of(name) for name in (me, *port.view().gateways)}
     gateways = [gateway for gateway in port.context.topology.gateways if gateway.name in live]
 
     def rank(gateway: Gateway) -> int:

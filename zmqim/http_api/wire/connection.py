@@ -72,6 +72,8 @@ class Connections:
         """The connections without a call. The first has been idle for the longest time."""
         self.calls: set[asyncio.Task[None]] = set()
         """A call can outlive its connection."""
+        self.keeps_alive = True
+        """False if each response is the last one of its connection."""
         self.is_stopping = False
 
     def _make_room(self) -> bool:
@@ -87,6 +89,7 @@ class Connections:
     def stop(self) -> None:
         """Close the idle connections now, and the others after their responses."""
         self.is_stopping = True
+        self.keeps_alive = False
         for connection in list(self.idle):
             connection.close()
 
@@ -223,7 +226,7 @@ class HttpConnection(asyncio.Protocol):
         body.drop()
         # A client that got no invitation may send its body or not.
         lacks_end = not body.is_complete and bool(body.invite or self._reader.fault)
-        is_last = request.is_last or lacks_end or self._connections.is_stopping
+        is_last = request.is_last or lacks_end or not self._connections.keeps_alive
         self._write(response, is_last=is_last, with_body=request.method != "HEAD")
 
     def _write(self, response: Response, *, is_last: bool, with_body: bool = True) -> None:

@@ -349,7 +349,9 @@ def test_a_gateway_removes_the_unfinished_letter_of_its_earlier_life(tmp_path: P
     unfinished.write_text("half")
     list(all_letters(tmp_path))
     assert unfinished.exists(), "a command cannot know whether the gateway still writes"
-    assert letters_of(tmp_path / "gateway-1", "im").count() == 1
+    after = letters_of(tmp_path / "gateway-1", "im")
+    after.take_over()
+    assert after.count() == 1
     assert not unfinished.exists()
 
 

@@ -13,6 +13,7 @@ from zmqim.gateway.webhooks.delivery import Post
 from zmqim.gateway.webhooks.letters import TAKEN_BY_ANOTHER, DeadLetters, letter_of
 from zmqim.gateway.webhooks.recipients import Unanswered
 from zmqim.gateway.webhooks.redaction import UNCHECKED, FindDeleted, deleted_in, redacted
+from zmqim.ids import gateway_of
 from zmqim.limits import WEBHOOK_TIMEOUT_MS_MAX
 from zmqim.topology.values import Topology
 from zmqim.topology.webhook_settings import settings_of
@@ -34,7 +35,7 @@ def poster_of(topology: Topology, gateway: str, webhook: str) -> AnyPoster:
 
 async def replay(port: GatewayPort, letters: DeadLetters, name: str) -> str:
     """Call `post_letter` for a caller who waits no longer than the longest timeout of a webhook."""
-    poster = poster_of(port.context.topology, port.name, letters.folder.name)
+    poster = poster_of(port.context.topology, gateway_of(port.name), letters.folder.name)
     try:
         async with asyncio.timeout(WEBHOOK_TIMEOUT_MS_MAX / 1_000):
             return await post_letter(poster.post, letters, name, partial(deleted_in, port))

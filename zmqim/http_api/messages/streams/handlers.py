@@ -135,7 +135,7 @@ async def _sender_of_message(
     data: EventRequest, partitions: PartitionCalls, stream_senders: StreamSenders
 ) -> str:
     name = (data.channel_type, data.channel_id, data.client_msg_no)
-    sender = stream_senders.find(*name)
+    sender = await stream_senders.find(*name) if data.client_msg_no else ""
     # The id of a person or agent channel contains the sender, so the gateway cannot find its
     # partition.
     if sender or data.channel_type in _NAMED_BY_SENDER or not data.client_msg_no:

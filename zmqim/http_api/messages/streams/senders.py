@@ -1,10 +1,12 @@
 """The senders of messages with a stream.
 
 A backend may leave out `from_uid` in /message/event, as in WuKongIM. So a gateway remembers the
-senders of messages that it sent or read.
+senders of messages that it sent or read. Its workers tell each other these senders.
 """
 
 from __future__ import annotations
+
+from zmqim.http_api.workers.siblings import Siblings
 
 STREAM_SENDERS_MAX = 10_000
 """Maximum number of streams whose sender a gateway remembers, for events without `from_uid`. When
@@ -17,16 +19,31 @@ _Name = tuple[int, str, str]
 class StreamSenders:
     """The senders of the newest messages with a stream."""
 
-    def __init__(self) -> None:
+    def __init__(self, siblings: Siblings) -> None:
         self._senders: dict[_Name, str] = {}
+        self._siblings = siblings
+        siblings.serve("new sender", tuple[_Name, str], lambda news: self._keep(*news))
+        siblings.serve("sender", tuple[int, str, str], lambda name: self._senders.get(name, ""))
 
     def note(self, channel_type: int, channel_id: str, client_msg_no: str, sender: str) -> None:
         """Remember the sender of a message."""
+        name = channel_type, channel_id, client_msg_no
+        self._keep(name, sender)
+        self._siblings.tell("new sender", (name, sender))
+
+    async def find(self, channel_type: int, channel_id: str, client_msg_no: str) -> str:
+        """Return the sender of a message, or "" if the sender is unknown."""
+        name = channel_type, channel_id, client_msg_no
+        if name in self._senders:
+            return self._senders[name]
+        # The news may still be on its way, or this worker has started since.
+        senders, _ = await self._siblings.ask("sender", name, str)
+        if sender := max(senders.values()):
+            self._keep(name, sender)
+        return sender
+
+    def _keep(self, name: _Name, sender: str) -> None:
         senders = self._senders
         if len(senders) >= STREAM_SENDERS_MAX:
             del senders[next(iter(senders))]
-        senders[channel_type, channel_id, client_msg_no] = sender
-
-    def find(self, channel_type: int, channel_id: str, client_msg_no: str) -> str:
-        """Return the sender of a message, or "" if the sender is unknown."""
-        return self._senders.get((channel_type, channel_id, client_msg_no), "")
+        senders[name] = sender

@@ -1,0 +1,1 @@
+"""The ports and the locks that the workers of one gateway share."""

@@ -1,0 +1,115 @@
+"""Opens and closes the ports of a worker.
+
+Each worker listens with SO_REUSEPORT, so the kernel spreads new connections over the workers. The
+kernel would also let another cluster of the same user join in. So each listening worker holds a
+shared lock for the port. A worker that finds no holder is the first, and needs a free port.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+import time
+from collections.abc import AsyncIterator
+from contextlib import ExitStack, asynccontextmanager
+from typing import Final, Protocol, runtime_checkable
+
+from zmqim.errors import PortInUse
+from zmqim.gateway.plugin import GatewayPort, Listener
+from zmqim.gateway.workers.locks import WorkerLock
+from zmqim.system.listening import check_free
+from zmqim.topology import values
+
+LOOK_SECONDS: Final = 0.05
+UNREADY_SECONDS_MAX: Final = 10
+"""Maximum time for which a port stays closed because no worker is ready. When reached: one worker
+listens all the same, and serves the console and the partitions that have a leader."""
+TURN_SECONDS_MAX: Final = 30
+"""Maximum wait for another process that opens the same port. When reached: the port is in use."""
+
+
+@runtime_checkable
+class LeavesPort(Protocol):
+    """A listener whose clients do not connect again by themselves."""
+
+    async def leave_port(self) -> None:
+        """Send new clients to the other workers, and serve the clients that have just come."""
+
+
+class SharedPorts:
+    """The ports on which this worker listens."""
+
+    def __init__(self, gateway: GatewayPort) -> None:
+        self._gateway = gateway
+        self._patience_ends = time.monotonic() + UNREADY_SECONDS_MAX
+        self._listeners: list[Listener] = []
+        self._locks = ExitStack()
+
+    async def start(
+        self, listener: Listener, described: values.Listener, over: asyncio.Future[None]
+    ) -> bool:
+        """Start a listener once the worker is ready. Return False if `over` is done before. Raise
+        `PortInUse` if anybody but a worker of this gateway has the port."""
+        while not over.done():
+            is_due = self._gateway.ready or time.monotonic() >= self._patience_ends
+            if is_due and await self._try_start(listener, described):
+                return True
+            await asyncio.sleep(LOOK_SECONDS)
+        return False
+
+    async def _try_start(self, listener: Listener, described: values.Listener) -> bool:
+        async with _turn_at(described):
+            with ExitStack() as held:
+                lock = WorkerLock(self._gateway.context, str(described.port))
+                held.callback(lock.close)
+                if lock.take():
+                    await _check_free(described)
+                elif not self._gateway.ready:
+                    return False
+                await listener.start()
+                lock.share()
+                self._locks.push(held.pop_all())
+        self._listeners.append(listener)
+        return True
+
+    async def leave(self) -> None:
+        """Leave all ports to the other workers."""
+        leaving = []
+        for listener in self._listeners:
+            if isinstance(listener, LeavesPort):
+                leaving.append(listener.leave_port())
+            else:
+                listener.stop_accepting()
+        await asyncio.gather(*leaving)
+        self._locks.close()
+
+
+@asynccontextmanager
+async def _turn_at(described: values.Listener) -> AsyncIterator[None]:
+    """Wait until no worker of any cluster is opening this port. The name of an abstract unix socket
+    serves as the lock, because it belongs to the same network namespace as the port."""
+    deadline = time.monotonic() + TURN_SECONDS_MAX
+    with socket.socket(socket.AF_UNIX) as turn:
+        while True:
+            try:
+                turn.bind(f"\0zmqim-port-{described.port}")
+                break
+            except OSError as error:
+                if time.monotonic() > deadline:
+                    raise _in_use(described, error) from error
+            await asyncio.sleep(LOOK_SECONDS)
+        yield
+
+
+async def _check_free(described: values.Listener) -> None:
+    try:
+        await asyncio.to_thread(check_free, described.host, described.port)
+    except OSError as error:
+        raise _in_use(described, error) from error
+
+
+def _in_use(described: values.Listener, error: OSError) -> PortInUse:
+    return PortInUse(
+        f"{described.url} cannot be bound: {error.strerror}.",
+        hint="Stop the program that uses the port, or change the listener's URL in the topology.",
+    )

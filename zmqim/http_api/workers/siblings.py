@@ -1,0 +1,175 @@
+"""Calls between *siblings*: the same HTTP listener in the workers of one gateway.
+
+Each sibling listens on a unix socket in ``<data>/run``, which only the cluster's user may enter. A
+connection carries one call in MessagePack. A gateway without workers has no siblings and no socket.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from collections.abc import Callable
+from contextlib import ExitStack, closing, suppress
+from typing import Any, Final, Generic, NamedTuple, TypeVar
+
+import msgspec
+from msgspec.msgpack import decode, encode
+
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.calls.problems import Problem
+from zmqim.ids import gateway_of
+from zmqim.store.folder.files import disk_errors
+
+SIBLING_ANSWER_MS_MAX: Final = 2_000
+"""Maximum wait for another worker of the same gateway. When reached: that worker is silent."""
+NEWS_PAUSE_MS: Final = 100
+"""Pause between two batches of news for one worker."""
+NEWS_MAX: Final = 10_000
+"""Maximum number of news items that wait for one worker. When reached: it misses further items."""
+BACKLOG: Final = 4_096
+_NEWS: Final = "news"
+
+Q = TypeVar("Q")
+A = TypeVar("A")
+_Call = tuple[str, msgspec.Raw]
+"""A topic, and a question or a news item."""
+
+
+class Answers(NamedTuple, Generic[A]):
+    """The answers by worker. A worker that does not run has no clients, and is left out."""
+
+    by_worker: dict[str, A]
+    silent: list[str]
+    """The workers that run, but did not answer."""
+
+    def of_all(self) -> list[A]:
+        """Return the answers. Raise `Problem` if a worker is silent."""
+        check_answered(self.silent)
+        return list(self.by_worker.values())
+
+
+def check_answered(silent: list[str]) -> None:
+    """Raise `Problem` if there is a silent worker."""
+    if silent:
+        hint = "try again, or look at `zmqim status`"
+        raise Problem(503, "unavailable", f"the worker {silent[0]} does not answer", hint=hint)
+
+
+class Siblings:
+    """One listener's end of the calls."""
+
+    def __init__(self, port: GatewayPort, port_number: int = 0) -> None:
+        self._port = port
+        self._port_number = port_number
+        self._topics: dict[str, tuple[Any, Callable[[Any], Any]]] = {}
+        self._news: dict[str, list[_Call]] = {}
+        """The waiting items of each worker for which a task of `_senders` runs."""
+        self._senders: set[asyncio.Task[None]] = set()
+        self._opened = ExitStack()
+        self._folder: int | None = None
+        """A descriptor of the sockets' folder, because a socket's path has at most 107 bytes."""
+        self.serve(_NEWS, list[_Call], self._take_news)
+
+    async def open(self) -> None:
+        """Begin to answer the siblings."""
+        folder = self._port.context.data / "run"
+        with disk_errors(folder):
+            self._folder = os.open(folder, os.O_PATH)
+            self._opened.callback(os.close, self._folder)
+            path = self._path_of(self._port.name)
+            server = await asyncio.start_unix_server(self._answer, path, backlog=BACKLOG)
+            self._opened.callback(server.close)
+
+    def close(self) -> None:
+        """Stop answering and sending."""
+        for sender in self._senders:
+            sender.cancel()
+        self._opened.close()
+        self._folder = None
+
+    def serve(self, topic: str, kind: type[Q], handler: Callable[[Q], object]) -> None:
+        """Let `handler` answer the questions, or take the news, of a topic."""
+        self._topics[topic] = kind, handler
+
+    async def ask(self, topic: str, question: object, kind: type[A]) -> Answers[A]:
+        """Return the answers of all workers, this one included, in the order of their numbers."""
+        own = self._topics[topic][1]
+        if self._folder is None:
+            return Answers({self._port.name: own(question)}, [])
+        found: dict[str, A] = {}
+        silent = []
+
+        async def ask_one(name: str) -> None:
+            try:
+                if name == self._port.name:
+                    found[name] = own(question)
+                else:
+                    found[name] = decode(await self._call(name, topic, question), type=kind)
+            except (FileNotFoundError, ConnectionError):
+                return  # The worker has ended.
+            except (OSError, msgspec.DecodeError):
+                silent.append(name)
+
+        names = self._names()
+        await asyncio.gather(*map(ask_one, names))
+        return Answers({name: found[name] for name in names if name in found}, silent)
+
+    def tell(self, topic: str, item: object) -> None:
+        """Send a news item to the other workers soon. A worker that is away misses the item."""
+        if self._folder is None:
+            return
+        call = topic, msgspec.Raw(encode(item))
+        for name in self._names():
+            if name == self._port.name:
+                continue
+            if name not in self._news:
+                self._news[name] = []
+                sender = asyncio.create_task(self._send_news(name))
+                self._senders.add(sender)
+                sender.add_done_callback(self._senders.discard)
+            if len(self._news[name]) < NEWS_MAX:
+                self._news[name].append(call)
+
+    def _names(self) -> list[str]:
+        me = self._port.name
+        return list(dict.fromkeys([*self._port.context.topology.workers_of(gateway_of(me)), me]))
+
+    async def _send_news(self, name: str) -> None:
+        while batch := self._news.pop(name):
+            self._news[name] = []
+            with suppress(OSError):
+                await self._call(name, _NEWS, batch)
+            await asyncio.sleep(NEWS_PAUSE_MS / 1_000)
+
+    async def _call(self, name: str, topic: str, question: object) -> bytes:
+        async with asyncio.timeout(SIBLING_ANSWER_MS_MAX / 1_000):
+            reader, writer = await asyncio.open_unix_connection(self._path_of(name))
+            try:
+                if writer.is_closing():
+                    raise ConnectionResetError
+                writer.write(encode((topic, question)))
+                writer.write_eof()
+                return await reader.read()
+            finally:
+                writer.transport.abort()
+
+    async def _answer(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        # The caller may have ended, or may run a version with other topics.
+        with closing(writer), suppress(OSError, msgspec.DecodeError):
+            async with asyncio.timeout(SIBLING_ANSWER_MS_MAX / 1_000):
+                call = decode(await reader.read(), type=_Call)
+            if not writer.is_closing():
+                writer.write(encode(self._result_of(*call)))
+
+    def _result_of(self, topic: str, question: msgspec.Raw) -> object:
+        if topic not in self._topics:
+            return None
+        kind, handler = self._topics[topic]
+        return handler(decode(question, type=kind))
+
+    def _take_news(self, batch: list[_Call]) -> None:
+        for call in batch:
+            self._result_of(*call)
+
+    def _path_of(self, name: str) -> str:
+        return f"/proc/self/fd/{self._folder}/{name}.{self._port_number}.calls"
