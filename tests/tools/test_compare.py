@@ -81,6 +81,26 @@ def test_the_skeleton_gets_half_of_its_own_rate_and_no_groups(
     assert rates == {"skeleton": 9_000, "skeleton, half rate": 4_500}
 
 
+def test_one_run_shows_the_fresh_and_the_lasting_cost(capsys: pytest.CaptureFixture[str]) -> None:
+    arguments = docopt(compare.__doc__, ["--lasting=420"])
+
+    def reports_of(name: str, later: int) -> dict[str, compare.Rounds]:
+        rates = {(3, 10): 3_000, (420, 60): later}
+        server = compare.Server(
+            name, 1, lambda *_: lambda plan: report(rates[plan.warmup, plan.seconds], node_1=0.3)
+        )
+        found = measured(server, full_load_of(arguments), arguments)
+        return {title: {0: one} for title, one in found}
+
+    reports = reports_of("quickstart", 2_000) | reports_of("other", 500)
+    results = {name: result_of([rounds[0]]) for name, rounds in reports.items()}
+    show(results, ratios_of(reports, {"quickstart": 1, "other": 1}))
+    text = capsys.readouterr().out
+    assert "search off" in text
+    assert "quickstart: the lasting cost of a message is 1.50× the fresh cost" in text
+    assert re.search("quickstart against other, lasting +4.00×", text)
+
+
 def test_a_report_that_would_mislead_is_refused() -> None:
     whole = report(1_000.0, router_1=0.1, load_1=0.1)
     assert checked(whole) == whole

@@ -15,6 +15,8 @@ Options:
                      online, and 1,000 messages per second.
   --single           Spread the full load over 400 connections with 1 message in flight each. Each
                      message then travels without others of its channel, as in most chats.
+  --lasting S        Keep each server under full load for S further seconds, for example 420. Then
+                     measure it again, six times as long.
   --only WORD        Measure only the servers whose name contains WORD, for example `three`.
   --rounds N         Number of times that every server is measured [default: 5].
   --seconds S        Measured time of each load [default: 10].
@@ -27,7 +29,7 @@ All servers get the same load from the same client: 100 connections with 4 messa
 server processes for one acknowledged message. In the last table, higher figures are better for
 zmqim. Each ratio there compares two medians. If both servers finished at least two rounds,
 brackets show the lowest and the highest ratio of a single round. If this range includes 1, the
-rounds disagree about the winner.
+rounds disagree about the winner. Search is off, because WuKongIM has none.
 
 `make compare COMPARE="--wukongim PATH"` compiles zmqim first. The exit code is 1 if a server could
 not be measured in a round, 2 if an option is wrong, and 130 after Ctrl-C, which prints the results
@@ -55,6 +57,7 @@ from tools.bench.parts.command_line import (
     ROOT,
     arguments_of,
     full_load_of,
+    lasting_load,
     say,
     text_of,
     treat_signals_as_ctrl_c,
@@ -66,6 +69,8 @@ from zmqim.bench.plan import Plan, Shape
 from zmqim.errors import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_OK, EXIT_USAGE, ZmqimError
 from zmqim.version import version_text
 
+LASTING = ", lasting"
+"""End of the name of a measurement after `--lasting`."""
 Rounds = dict[int, dict[str, Any]]
 """The reports of one server, by the number of their round. A failed round has no report."""
 
@@ -113,7 +118,8 @@ def main() -> int:
     results = {name: result_of(list(found.values())) for name, found in reports.items()}
     ratios = ratios_of(reports, {server.name: server.replicas for server in servers})
     if arguments["--json"]:
-        print(json.dumps({"zmqim": version_text(), "results": results, "ratios": ratios}))
+        setting = {"zmqim": version_text(), "search": False}
+        print(json.dumps({**setting, "results": results, "ratios": ratios}))
     else:
         show(results, ratios)
     return code
@@ -179,6 +185,9 @@ def measured(
                 group_size=10,
             )
             yield f"{server.name}, groups", run(groups)
+        if arguments["--lasting"]:
+            lasting = lasting_load(full, float(arguments["--lasting"]))
+            yield server.name + LASTING, run(replace(lasting, run=secrets.token_hex(3)))
 
 
 def result_of(reports: list[dict[str, Any]]) -> dict[str, Any]:
@@ -199,12 +208,17 @@ def result_of(reports: list[dict[str, Any]]) -> dict[str, Any]:
 
 def ratios_of(reports: dict[str, Rounds], replicas: dict[str, int]) -> list[dict[str, Any]]:
     """Compare zmqim with each other server that has as many replicas."""
-    return [
-        {"server": server, "against": other, **compared(reports[server], reports[other])}
+    pairs = [
+        (server + age, other + age)
+        for age in ("", LASTING)
         for server in ("quickstart", "three-storages")
         for other in replicas
-        if server != other and {server, other} <= reports.keys()
-        if replicas[server] == replicas[other]
+        if server != other and replicas.get(server) == replicas[other]
+    ]
+    return [
+        {"server": server, "against": other, **compared(reports[server], reports[other])}
+        for server, other in pairs
+        if {server, other} <= reports.keys()
     ]
 
 
@@ -228,22 +242,27 @@ def advantage_of(ours: list[dict[str, Any]], theirs: list[dict[str, Any]]) -> di
 
 def show(results: dict[str, dict[str, Any]], ratios: list[dict[str, Any]]) -> None:
     """Print the results and the ratios as tables."""
-    print(f"\nzmqim {version_text()}; medians; µs: processor time of the servers for a message\n")
-    print(f"{'':32}{'acked/s':>9}{'delivered/s':>13}{'p50 ms':>9}{'p99 ms':>9}{'µs':>7}")
+    print(f"\nzmqim {version_text()}, search off")
+    print("medians; µs: processor time of the servers for a message\n")
+    print(f"{'':40}{'acked/s':>9}{'delivered/s':>13}{'p50 ms':>9}{'p99 ms':>9}{'µs':>7}")
     for name, found in results.items():
         parts = ", ".join(
             f"{kind} {used:.0f}" for kind, used in found["processor_us_by_process"].items()
         )
         print(
-            f"{name:32}{found['acknowledged_per_s']:9,.0f}{found['delivered_per_s']:13,.0f}"
+            f"{name:40}{found['acknowledged_per_s']:9,.0f}{found['delivered_per_s']:13,.0f}"
             f"{found['p50_ms']:9.1f}{found['p99_ms']:9.1f}{found['processor_us']:7.0f}  {parts}"
         )
+    for name, fresh in results.items():
+        if name + LASTING in results:
+            growth = results[name + LASTING]["processor_us"] / fresh["processor_us"]
+            print(f"{name}: the lasting cost of a message is {growth:.2f}× the fresh cost")
     if ratios:
         title = "zmqim against other servers (higher is better)"
-        print(f"\n{title:54}{'messages/s':23}processor time")
+        print(f"\n{title:64}{'messages/s':23}processor time")
     for ratio in ratios:
-        pair = f"{ratio['server']} against {ratio['against']}"
-        print(f"{pair:54}{cell_of(ratio, 'acknowledged'):23}{cell_of(ratio, 'processor')}")
+        pair = f"{ratio['server'].removesuffix(LASTING)} against {ratio['against']}"
+        print(f"{pair:64}{cell_of(ratio, 'acknowledged'):23}{cell_of(ratio, 'processor')}")
 
 
 def cell_of(ratio: dict[str, Any], figure: str) -> str:

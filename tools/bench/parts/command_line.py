@@ -8,11 +8,15 @@ from pathlib import Path
 from typing import Any
 
 from docopt import DocoptExit, docopt
+from msgspec.structs import replace
 
 from zmqim.bench.plan import Plan, Shape
 from zmqim.errors import EXIT_USAGE
 
 ROOT = Path(__file__).parents[3]
+LASTING_FACTOR = 6
+"""A lasting load is measured this many times as long as a fresh load, because compactions and
+sealing come in waves."""
 
 
 def arguments_of(usage: str, files: dict[str, str]) -> dict[str, Any]:
@@ -24,9 +28,9 @@ def arguments_of(usage: str, files: dict[str, str]) -> dict[str, Any]:
         say(f"An argument is missing or unknown. `--help` lists the arguments.\n{error.usage}")
         sys.exit(EXIT_USAGE)
     problem = ""
-    for option, least in (("--rounds", 1), ("--seconds", 1), ("--warmup", 0)):
-        text = arguments[option]
-        if not text.isdigit() or int(text) < least:
+    for option, least in (("--rounds", 1), ("--seconds", 1), ("--warmup", 0), ("--lasting", 1)):
+        text = arguments.get(option)
+        if text is not None and (not text.isdigit() or int(text) < least):
             problem = f"{option} must be a whole number from {least} on, not {text!r}."
     for option, file in files.items():
         path = arguments[option]
@@ -41,9 +45,18 @@ def arguments_of(usage: str, files: dict[str, str]) -> dict[str, Any]:
 
 
 def full_load_of(arguments: dict[str, Any]) -> Plan:
+    """Return the full load with the times that the arguments give."""
+    return full_load(float(arguments["--seconds"]), float(arguments["--warmup"]))
+
+
+def full_load(seconds: float, warmup: float) -> Plan:
     """Return the plan in which 100 connections send as fast as they can."""
-    seconds, warmup = float(arguments["--seconds"]), float(arguments["--warmup"])
     return Plan(Shape.PERSON, 100, 4, 100, seconds, warmup)
+
+
+def lasting_load(fresh: Plan, seconds: float) -> Plan:
+    """Return the plan that measures the load `fresh` after it has run for `seconds`."""
+    return replace(fresh, warmup=seconds, seconds=LASTING_FACTOR * fresh.seconds)
 
 
 def treat_signals_as_ctrl_c() -> None:
