@@ -73,8 +73,11 @@ class RowView:
             return self._scan_stored(start, stop, reverse, limit)
         changes = self.changes
         changed = {key: changes[key] for key in keys[first:behind]}
-        wanted = None if limit is None else limit + len(changed)
-        merged: dict[bytes, bytes | None] = dict(self._scan_stored(start, stop, reverse, wanted))
+        deleted = len([key for key, body in changed.items() if body is None])
+        stored = self._scan_stored(start, stop, reverse, None if limit is None else limit + deleted)
+        if limit and not reverse and len(stored) >= limit and stored[limit - 1][0] < keys[first]:
+            return stored[:limit]  # All changes lie behind this page.
+        merged: dict[bytes, bytes | None] = dict(stored)
         merged.update(changed)
         rows = [
             (key, body) for key, body in sorted(merged.items(), reverse=reverse) if body is not None

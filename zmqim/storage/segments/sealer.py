@@ -1,10 +1,11 @@
 """Seals the partitions of a storage: logs what the planner decides, writes and merges segments,
 and deletes their rows.
 
-`zmqim.chat.features.sealing.rows` describes the steps. Each turn does at most one short step, so
-that messages do not wait long. Sealing, merging and searching take turns, because sealing never
-ends on a busy storage. A crash between two steps does no harm: the rows are deleted only when the
-file is durable, and the next start continues from the rows `G`.
+`zmqim.chat.features.sealing.rows` describes the steps. The steps are short, so that messages do
+not wait long. New log entries pay for further steps, so sealing keeps up with the load. Sealing,
+merging and searching take turns, because sealing never ends on a busy storage. A crash between two
+steps does no harm: the rows are deleted only when the file is durable, and the next start continues
+from the rows `G`.
 """
 
 from __future__ import annotations
@@ -31,9 +32,9 @@ from zmqim.storage.sizes import Sizes
 from zmqim.store.interface import RowStore
 
 SEAL_ROWS_MAX = 256
-"""Maximum number of rows that one turn reads for a segment. This takes 2 ms."""
+"""Maximum number of rows that one step reads for a segment. This takes 2 ms."""
 SEAL_PAUSE_MS = 20
-"""Pause between two turns that work on segments."""
+"""Pause between two steps, unless new log entries or waiting messages shorten it."""
 
 CLEANED_ROWS_MAX: Final = 1_024
 """Maximum number of rows that one step deletes. This takes 1 to 2 ms."""
@@ -42,14 +43,16 @@ MERGED_RECORDS_MAX: Final = 2 * SEAL_ROWS_MAX
 with smaller steps the merges would fall behind."""
 PART_BYTES: Final = 512 * KB
 """Minimum size of a write, because each write is synced."""
-BUSY_ENTRIES: Final = 2
-"""Rate of new log entries, in entries per millisecond, above which the storage counts as busy."""
-BUSY_PAUSE_MS: Final = 60
-"""Pause between two steps while the storage is busy."""
+ENTRIES_PER_STEP: Final = 64
+"""Number of new log entries after which the next step is due. Sealing a message, deleting its rows
+and merging it twice take one step for about 80 messages."""
+SEAL_STEPS_MAX: Final = 16
+"""Maximum number of steps on segments in a turn with many new log entries. When reached: the other
+entries pay for no steps."""
 WAITING_SEGMENTS: Final = 6
 """Number of segments that the waiting messages of all partitions together may fill before the
-pauses get shorter. So sealing yields to a short burst of messages. More waiting messages would cost
-more than sealing them, because LevelDB writes their rows again in each compaction."""
+pauses get shorter. More waiting messages would cost more than sealing them, because LevelDB writes
+their rows again in each compaction."""
 LATE_PAUSE_MS: Final = 2
 """Shortest pause between two steps, when many messages wait for a segment."""
 LOOK_PAUSE_US: Final = 500
@@ -97,7 +100,8 @@ class Sealer:
         self._step_at = now
         self._backlog = 0.0
         """Number of segments that the waiting messages of all partitions would fill."""
-        self._last_step = (now, 0)
+        self._paid_entries = 0
+        """Number of log entries of this process that have paid for steps."""
         self._builder: SegmentBuilder | None = None
         self._merger: MergeBuilder | None = None
         self._sealed_last = self._merged_last = -1
@@ -188,7 +192,8 @@ class Sealer:
         sealed = replica.state.sealed
         if sealed.can_begin and not sealed.sealing.high and sealed.next_unclean() is None:
             return 0.0
-        return replica.state.applied.unsealed / self._segment_bytes
+        # A follower can lack many segments that its leader has finished.
+        return len(sealed.missing) + replica.state.applied.unsealed / self._segment_bytes
 
     def _propose_finished(self, replica: Partition, wall_ms: int) -> bool:
         """Log the digest of the segment that the leader has written."""
@@ -249,21 +254,27 @@ class Sealer:
     # ---- every replica ---------------------------------------------------------------------------
 
     def work(self, now: int, copied: Collection[int], entries: int) -> list[Effect]:
-        """Do the next step, if it is time, and return the changes of files.
+        """Do the steps that are due, and return the changes of files.
 
-        `copied` has the partitions whose files are being copied to or from this storage.
+        `copied` has the partitions whose files are being copied to or from this storage. `entries`
+        counts the log entries of this process.
         """
         self._take_built()
-        if now < self._step_at or not self._is_working:
+        steps = (entries - self._paid_entries) // ENTRIES_PER_STEP
+        self._paid_entries += steps * ENTRIES_PER_STEP
+        if not self._is_working or (not steps and now < self._step_at):
             return []
-        self._step_at = now + self._pause(now, entries)
+        self._step_at = now + self._pause()
+        effects: list[Effect] = []
         try:
-            return self._step(copied)
+            for _ in range(min(max(steps, 1), SEAL_STEPS_MAX)):
+                if self._is_working:
+                    effects += self._step(copied)
         except SegmentDamaged as fault:
             # The step is repeated once the segment is mended. Otherwise the auditor excludes it.
             self.damages.append(fault)
             self._cleaning = None
-            return []
+        return effects
 
     def _step(self, copied: Collection[int]) -> list[Effect]:
         """Do one step. Raise `SegmentDamaged` if the step needs damaged data."""
@@ -358,12 +369,10 @@ class Sealer:
             )
         return effects
 
-    def _pause(self, now: int, entries: int) -> int:
-        """Return the pause after a step. `entries` counts the log entries of this process."""
-        (before, known), self._last_step = self._last_step, (now, entries)
-        is_busy = entries - known > BUSY_ENTRIES * (now - before)
-        longest = BUSY_PAUSE_MS if is_busy else SEAL_PAUSE_MS
-        return max(LATE_PAUSE_MS, int(longest / max(self._backlog / WAITING_SEGMENTS, 1) ** 2))
+    def _pause(self) -> int:
+        """Return the pause after a step."""
+        urgency = max(self._backlog / WAITING_SEGMENTS, 1) ** 2
+        return max(LATE_PAUSE_MS, int(SEAL_PAUSE_MS / urgency))
 
     def _take_built(self) -> None:
         """Use the written segments that the log confirms."""

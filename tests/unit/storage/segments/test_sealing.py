@@ -405,6 +405,7 @@ def test_a_storage_without_rows_gets_the_segments_that_it_lacks_as_files() -> No
     trio[ONE].core.receive(trio.now, ROUTER, ack_of(0, 1, trio.group(ONE).raft.last))
     trio.run(3_000)
     write(trio, 60, 70)
+    trio.run(1_000)  # A segment that these messages begin is finished.
     assert trio.group(THREE).raft.log.first > 1
     member = trio[THREE]
     lose_rows(trio, THREE)
@@ -574,6 +575,7 @@ def test_a_leader_with_a_damaged_segment_lets_a_whole_replica_feed_the_others() 
     trio[ONE].core.receive(trio.now, ROUTER, ack_of(0, 1, trio.group(ONE).raft.last))
     trio.run(3_000)
     write(trio, 60, 70)
+    trio.run(1_000)  # A segment that these messages begin is finished.
     whole = dict(trio[TWO].segments.files)
     damage_block(trio, ONE)
     trio.crash(ONE)

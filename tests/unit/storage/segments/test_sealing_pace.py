@@ -16,7 +16,7 @@ SEGMENT_MESSAGES = 200
 SIZES = Sizes(rows_wait_ms=0, segment_bytes=SEGMENT_MESSAGES * 125, seal_look_ms=100)
 BATCH_MESSAGES = 64
 BATCH_MS = 20
-"""Time between two batches of messages. A storage counts as busy at this rate."""
+"""Time between two batches of messages."""
 ROWS_MAX = 45 * SEGMENT_MESSAGES
 """Less than half of the messages of six seconds."""
 
@@ -54,6 +54,18 @@ def test_rows_do_not_pile_up(partitions: int) -> None:
     keep_busy(trio, 6_000)
     for name in NAMES:
         assert 0 < message_rows(trio, name) < ROWS_MAX
+
+
+def test_sealing_keeps_up_with_long_turns_of_many_messages() -> None:
+    trio = Trio(sizes=SIZES._replace(segment_bytes=20 * SIZES.segment_bytes))
+    trio.add("g", "ann")
+    for turn in range(40):
+        for number in range(400):
+            trio.put(ONE, message("ann", "g", f"{turn}-{number}", b"x" * 70))
+        trio.now += 40
+        trio.step()
+    assert trio.group(ONE).raft.applied > 15_000
+    assert message_rows(trio, ONE) < ROWS_MAX
 
 
 @pytest.mark.plain_source
