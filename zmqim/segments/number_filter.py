@@ -39,6 +39,18 @@ def add_hash(number_filter: bytearray, number_hash: int) -> None:
         probe = _next_probe(probe)
 
 
+def has_hash(number_filter: bytearray, number_hash: int) -> bool:
+    """Return True if the hash may have been added to a filter that is still being filled."""
+    size: i64 = len(number_filter)
+    probe: i64 = number_hash
+    for _ in range(3):
+        place = probe * size >> _PLACE_SHIFT
+        if not number_filter[place >> 3] >> (place & 7) & 1:
+            return False
+        probe = _next_probe(probe)
+    return True
+
+
 def filters_with(filters: list[bytes], number_hash: int) -> list[int]:
     """Return the places of the filters to which the hash may have been added, the last one first.
 

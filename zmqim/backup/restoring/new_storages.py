@@ -69,6 +69,7 @@ class NewPartition:
         cached_max = HEADS_CACHED_MAX // partitions
         self.number = number
         self.stores = stores
+        self._partitions = partitions
         self.keys = Keys(number, FIRST_INSTALL)
         self.view = RowView(stores[0].rows)
         self.heads = Heads(self.keys, self.view, cached_max)
@@ -81,7 +82,9 @@ class NewPartition:
         """Return the number of messages that retention has not removed. Markers count too."""
         keys, view = self.keys, self.view
         sealed = SealedMessages(self.number, keys, view, NO_SEGMENTS)
-        messages = MessageRows(keys, view, sealed, Deletions(keys, view), Retention(keys, view))
+        messages = MessageRows(
+            keys, view, sealed, Deletions(keys, view), Retention(keys, view), self._partitions
+        )
         count = 0
         start, stop = keys.head_tag, keys.head_tag + b"\xff" * (CHAN_BYTES + 1)
         while rows := view.scan(start, stop, limit=_PAGE_ROWS):

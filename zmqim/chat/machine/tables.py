@@ -81,7 +81,9 @@ class Tables:
         self.sealed = SealedMessages(partition, self.keys, view, segments)
         self.deletions = Deletions(self.keys, view)
         self.retention = Retention(self.keys, view)
-        self.messages = MessageRows(self.keys, view, self.sealed, self.deletions, self.retention)
+        self.messages = MessageRows(
+            self.keys, view, self.sealed, self.deletions, self.retention, partitions
+        )
         self.changes = Changes(self.rows, heads_max)
         self.followers = Followers(self.keys, view)
         self.streams = Streams(self.keys, view, self.heads, self.sets, self.messages)

@@ -18,6 +18,7 @@ from zmqim.chat.features.messages.body import (
     send_in,
     stamp_in,
 )
+from zmqim.chat.features.messages.duplicates import DuplicateRows
 from zmqim.chat.features.messages.model import (
     HIGHEST_ID,
     LOW_ID,
@@ -93,10 +94,12 @@ class MessageRows:
         sealed: SealedMessages,
         deletions: Deletions,
         retention: Retention,
+        partitions: int,
     ) -> None:
         self._keys = keys
         self._view = view
         self._declared = DeclaredRows(keys, view)
+        self._duplicates = DuplicateRows(keys, view, partitions)
         self._sealed = sealed
         self._deletions = deletions
         self._retention = retention
@@ -104,7 +107,7 @@ class MessageRows:
     def first_key(self, channel: Channel, sender: str, client_msg_no: str) -> bytes:
         """Return the key of the row `D` for a message with this sender and client_msg_no."""
         # The names are not hashed. Many clients count their client_msg_nos up, so these keys lie
-        # side by side, and the look-up for each new message is several times cheaper.
+        # side by side, and LevelDB finds their places several times faster.
         name = sender.encode()
         return channel.first_prefix + len(name).to_bytes(4, "big") + name + client_msg_no.encode()
 
@@ -157,7 +160,7 @@ class MessageRows:
 
     def first_sequence(self, key: bytes) -> int | None:
         """Return the sequence of the message that was stored under this `first_key`, or None."""
-        body = self._view.get(key)
+        body = self._duplicates.get(key)
         if body is None:
             return self._sealed.sequence_of(key[PREFIX_BYTES + 1 :])
         return int.from_bytes(body, "big")
@@ -168,11 +171,10 @@ class MessageRows:
         """Store the newest message of `channel`. The channel's head must
         already count the message."""
         head = channel.head
-        view = self._view
         sequence = head.last_sequence.to_bytes(8, "big")
         body = pack_numbers(message_id, hlc, head.red_count) + operation
-        view.put(channel.message_prefix + sequence, body)
-        view.put(first_key, sequence)
+        self._view.put(channel.message_prefix + sequence, body)
+        self._duplicates.put(first_key, sequence)
 
     def get(self, channel: Channel, sequence: int) -> MessageRow:
         """Return the message with this sequence, or its marker. The message must exist."""
