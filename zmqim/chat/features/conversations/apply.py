@@ -83,7 +83,7 @@ def _is_unchanged(state: Tables, wanted: HeadWanted) -> bool:
 
 def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tuple[HeadView, int]:
     """Return the channel as the person sees it, and the size of its messages and streams."""
-    if wanted.channel_type == _AGENT and query.uid not in ("", *peers_of(wanted.channel_id)):
+    if wanted.channel_type == _AGENT and query.uid and query.uid not in peers_of(wanted.channel_id):
         return EMPTY_HEAD, 0  # Version 0.2 let a third user activate this channel.
     channel = state.heads.find(wanted.channel_type, wanted.channel_id)
     last = channel.head.last_sequence
