@@ -5,6 +5,7 @@ Usage:
   zmqim --help | --version
 
 Commands:
+  init      write a topology for this machine, or for a list of hosts
   up        start a cluster, or this host's part of it, and keep it running
   join      add this machine to a running cluster as a new host
   apply     change a running cluster so that it fits a changed topology file
@@ -64,6 +65,7 @@ from zmqim.limits import BACKGROUND_NICENESS
 from zmqim.version import version_text
 
 COMMANDS = (
+    "init",
     "up",
     "join",
     "apply",

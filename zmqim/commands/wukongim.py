@@ -2,9 +2,9 @@
 
 Usage:
   zmqim wukongim up [--config FILE] [--data DIR] [--no-import] [--ignore NAME]...
-                    [--cors ORIGIN]... [--bus-port PORT]
+                    [--cors ORIGIN]... [--bus-port PORT] [--cores N] [--memory SIZE]
   zmqim wukongim topology [--config FILE]... [--data DIR] [--ignore NAME]...
-                    [--cors ORIGIN]... [--bus-port PORT]
+                    [--cors ORIGIN]... [--bus-port PORT] [--cores N] [--memory SIZE]
   zmqim wukongim import FOLDER... --topology FILE --data DIR [--ignore NAME]... [--force] [--json]
   zmqim wukongim import FOLDER... --topology FILE --dry-run [--notes FILE] [--data DIR]
                     [--ignore NAME]... [--force] [--json]
@@ -15,7 +15,9 @@ Options:
   --no-import      Start without WuKongIM's data.
   --ignore NAME    Go on despite this setting, plug-in or finding. Users may get more access.
   --cors ORIGIN    Let the pages of this origin call the HTTP API: https://chat.example.com
-  --bus-port PORT  The first port of zmqim's bus, which takes six for each node. Without it: 5600.
+  --bus-port PORT  The first port of zmqim's bus, which takes two a process. Without it: 5600.
+  --cores N        Choose the processes for N cores, not for those of this machine or container.
+  --memory SIZE    The same for the memory, such as 16G.
   --topology FILE  The new cluster. It may have any shape.
   --dry-run        Report what the import would bring, change and leave out, and its disk space.
   --notes FILE     A new file for each record that would be changed or left out.
@@ -24,7 +26,8 @@ Options:
   -h --help        Show this.
 
 `up` replaces a single node. It reads the file and the WK_* variables at each start, and says what
-it took and what it ignored. The first start imports WuKongIM's data, and never changes it.
+it took and what it ignored. The first start imports WuKongIM's data, and never changes it. The
+first start also chooses the number of processes, which later starts keep.
 
 `topology` prints the same settings as a topology file for `zmqim up`. For a cluster, name the file
 of each node. docs/start/move-from-wukongim.md has all steps.
@@ -46,6 +49,7 @@ from typing import Any, TextIO
 from zmqim.commands import up
 from zmqim.commands.output.escaping import escaped_lines
 from zmqim.commands.parts.encodings import check_paths
+from zmqim.commands.parts.machine_options import machine_of
 from zmqim.commands.parts.wukongim_import import run_import
 from zmqim.commands.parts.wukongim_old_data import (
     CLUSTER_HINT,
@@ -53,15 +57,22 @@ from zmqim.commands.parts.wukongim_old_data import (
     import_once,
     skip_import,
 )
+from zmqim.commands.parts.wukongim_shape import kept_shape
 from zmqim.errors import EXIT_OK, TopologyError, UsageError
 from zmqim.node import handover
 from zmqim.node.folders import DataFolder, write_error, write_whole
+from zmqim.sizing.shape import Shape, shape_for
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, load, read
 from zmqim.topology.parser import BUS_PORT_DEFAULT
 from zmqim.wukongim.settings.node import Node, take_node
 from zmqim.wukongim.settings.review import review
 from zmqim.wukongim.settings.source import Settings, default_file
-from zmqim.wukongim.settings.topology_text import TOKEN_VARIABLE, hosts_of, topology_text
+from zmqim.wukongim.settings.topology_text import (
+    TOKEN_VARIABLE,
+    hosts_of,
+    replicas_of,
+    topology_text,
+)
 
 
 def run(arguments: Mapping[str, Any]) -> int:
@@ -92,7 +103,7 @@ def _prepare(arguments: Mapping[str, Any]) -> Path:
         )
     if not arguments["--cors"]:
         print("Web pages may call the HTTP API only if you name their origin with --cors.")
-    topology = _translate([node], arguments)
+    topology = _translate([node], arguments, sys.stdout)
     data = DataFolder(topology.data_folder)
     data.check_access()
     if data.locked():
@@ -130,7 +141,7 @@ def _check_no_own_topology(wanted: Topology, data: DataFolder) -> None:
 
 def _print_topology(arguments: Mapping[str, Any]) -> int:
     nodes = [_read_node(file, arguments, sys.stderr) for file in _files(arguments)]
-    print(_translate(nodes, arguments).text, end="")
+    print(_translate(nodes, arguments, sys.stderr).text, end="")
     for number in sorted(hosts_of(nodes).keys() - {node.number for node in nodes}):
         print(
             f"Warning: the node {number} got the settings of the node {nodes[0].number}. Check "
@@ -156,7 +167,7 @@ def _read_node(file: Path | None, arguments: Mapping[str, Any], report: TextIO) 
     return node
 
 
-def _translate(nodes: Sequence[Node], arguments: Mapping[str, Any]) -> Topology:
+def _translate(nodes: Sequence[Node], arguments: Mapping[str, Any], report: TextIO) -> Topology:
     port = arguments["--bus-port"] or str(BUS_PORT_DEFAULT)
     if not port.isdecimal() or len(port) > 5:
         raise UsageError(f"--bus-port needs a port between 1 and 65534, not {port!r}.")
@@ -164,5 +175,24 @@ def _translate(nodes: Sequence[Node], arguments: Mapping[str, Any]) -> Topology:
     if arguments["--data"] or not hosts_of(nodes):
         data = DataFolder(arguments["--data"] or nodes[0].root / DATA_FOLDER_DEFAULT).path
         check_paths(data)
-    text = topology_text(nodes, data=data, origins=arguments["--cors"], bus_port=int(port))
+    shape = _shape(nodes, arguments, data, report)
+    text = topology_text(nodes, shape, data=data, origins=arguments["--cors"], bus_port=int(port))
     return read(text, "the topology from WuKongIM's settings", key_needed=False)
+
+
+def _shape(
+    nodes: Sequence[Node], arguments: Mapping[str, Any], data: Path | None, report: TextIO
+) -> Shape:
+    machine = machine_of(arguments)
+    if data is not None and not hosts_of(nodes):
+        folder = DataFolder(data)
+        folder.check_access()
+        if kept := kept_shape(folder, machine):
+            print(f"As at its first start, zmqim runs {kept}.", file=report)
+            return kept
+    elif not arguments["--cores"]:  # This machine may be none of the nodes.
+        print("Each node gets one process of each kind. For more, add --cores.", file=report)
+        return Shape()
+    shape = shape_for(machine, replicas_of(nodes))
+    print(f"On {machine}, zmqim runs {shape}.", file=report)
+    return shape

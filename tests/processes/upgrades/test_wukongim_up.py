@@ -17,9 +17,10 @@ ACCEPTED, WRONG_TOKEN, NO_FRIEND = 1, 2, 13
 
 
 @contextmanager
-def serving(root, bus_port, **variables):
+def serving(root, bus_port, cores, **variables):
     """Run the command, and yield its output until it served."""
     words = ["wukongim", "up", "--config", "wk.yaml", "--bus-port", str(bus_port)]
+    words += ["--cores", str(cores), "--memory", "16G"]
     output = root / "output"
     with output.open("w") as file:
         process = subprocess.Popen(
@@ -47,15 +48,16 @@ def test_users_go_on_and_changed_settings_count_at_the_next_start(tmp_path):
     node.members("team", 2, "ada")
     node.message("team", 2, 1)
     node.write(tmp_path)
-    port = free_port()
+    port = free_port(20)
     settings = (
         f"rootDir: .\naddr: tcp://127.0.0.1:{port}\nwsAddr: ws://127.0.0.1:{port + 1}\n"
         f"httpAddr: 127.0.0.1:{port + 2}\nmanager.addr: 127.0.0.1:{port + 3}\n"
     )
     tcp, api = ("127.0.0.1", port), Api(f"127.0.0.1:{port + 2}", headers={})
     (tmp_path / "wk.yaml").write_text(settings)
-    with serving(tmp_path, port + 4) as output, RawClient(tcp) as ada, RawClient(tcp) as eve:
+    with serving(tmp_path, port + 4, 4) as output, RawClient(tcp) as ada, RawClient(tcp) as eve:
         assert "Imported" in output
+        assert "two workers, one router and two storages" in output
         assert eve.connect("ada", "a guess").reason == WRONG_TOKEN
         assert ada.connect("ada", "old token").reason == ACCEPTED
         assert ada.send("team", b"hello", 2).message_seq == 2
@@ -65,8 +67,9 @@ def test_users_go_on_and_changed_settings_count_at_the_next_start(tmp_path):
         assert Api(f"127.0.0.1:{port + 3}").post("/user/token", uid="bob", token="t")[0] == 401
 
     (tmp_path / "wk.yaml").write_text(f"{settings}managerToken: short\nwhitelistOffOfPerson: false")
-    with serving(tmp_path, port + 4, WK_EXTERNAL_IP="im.example", WK_TOKENAUTHON="0") as output:
+    with serving(tmp_path, port + 4, 1, WK_EXTERNAL_IP="im.example", WK_TOKENAUTHON="0") as output:
         assert "Imported" not in output
+        assert "As at its first start, zmqim runs a gateway with two workers" in output
         restart = zmqim("restart", "--all", cwd=tmp_path)
         assert restart.returncode == 0, restart.stderr
         assert api.post("/user/token", uid="bob", token="t")[0] == 401

@@ -23,7 +23,7 @@ class Command:
         with self._monkeypatch.context() as patch:
             for name, value in variables.items():
                 patch.setenv(name, value)
-            code = cli.main(["wukongim", "topology", *words])
+            code = cli.main(["wukongim", "topology", "--cores", "2", *words])
         self.text, self.report = self._capsys.readouterr()
         return code
 

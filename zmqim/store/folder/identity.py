@@ -281,7 +281,7 @@ def _read_node(path: Path, cluster_id: bytes) -> tuple[bytes, int]:
             f" one has inode {path.stat().st_ino}.",
             hint="Start the storage on the original folder or on an empty one. A copy cannot run,"
             " because it may lack messages that the original has acknowledged. If the cluster has"
-            " only this storage, and the original is gone, `zmqim backup adopt` takes the copy.",
+            " only this host, and the original is gone, `zmqim backup adopt` takes the copy.",
         )
     return node.uuid, node.incarnation
 

@@ -1,5 +1,5 @@
-"""Write the topology file for the nodes of WuKongIM. Each node becomes a host with a gateway, a
-router and a storage."""
+"""Write the topology file for the nodes of WuKongIM. Each node becomes a host with a gateway,
+routers and storages."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from dataclasses import fields, replace
 from pathlib import Path
 
 from zmqim.errors import UsageError
+from zmqim.sizing.shape import Shape
 from zmqim.topology.values import is_any_address, is_loopback
 from zmqim.wukongim.settings.addresses import Address, own_address
 from zmqim.wukongim.settings.node import Node, Rules
@@ -24,8 +25,13 @@ def hosts_of(nodes: Sequence[Node]) -> dict[int, str]:
     return hosts if len(hosts) > 1 else {}
 
 
+def replicas_of(nodes: Sequence[Node]) -> int:
+    """Return the number of replicas that the settings ask for, and that the nodes allow."""
+    return min(nodes[0].replicas, len(hosts_of(nodes)) or 1)
+
+
 def topology_text(
-    nodes: Sequence[Node], *, data: Path | None, origins: Sequence[str], bus_port: int
+    nodes: Sequence[Node], shape: Shape, *, data: Path | None, origins: Sequence[str], bus_port: int
 ) -> str:
     """Return the topology file. `origins` are the web pages that may call the HTTP API. Raise
     UsageError if the nodes do not form one cluster."""
@@ -35,7 +41,7 @@ def topology_text(
         _table(
             "# `zmqim wukongim` made this topology from WuKongIM's settings.",
             cluster="wukongim",
-            replicas=min(first.replicas, len(hosts) or 1),
+            replicas=replicas_of(nodes),
             bus_port=bus_port,
             check_tokens=first.rules.check_tokens,
         ),
@@ -53,12 +59,12 @@ def topology_text(
     if first.rules.datasource:
         parts.append(_table("[datasource]", url=first.rules.datasource))
     if not hosts:
-        parts += _processes(first, 1, own_address(), origins)
+        parts += _processes(first, shape, 1, own_address(), origins)
     given = {node.number: node for node in nodes}
     for number, address in hosts.items():
         node = given.get(number) or _assumed(first, number, hosts)
         parts.append(_table("[[host]]", name=f"node-{number}", address=address))
-        parts += _processes(node, number, address, origins, host=f"node-{number}")
+        parts += _processes(node, shape, number, address, origins, host=f"node-{number}")
     return "\n".join(parts)
 
 
@@ -98,15 +104,30 @@ def _assumed(model: Node, number: int, hosts: dict[int, str]) -> Node:
 
 
 def _processes(
-    node: Node, number: int, address: str, origins: Sequence[str], **place: str
+    node: Node, shape: Shape, number: int, address: str, origins: Sequence[str], **place: str
 ) -> list[str]:
-    gateway = _table("[[gateway]]", name=f"gateway-{number}", **place, route=_route(node, address))
+    gateway = _table(
+        "[[gateway]]",
+        name=f"gateway-{number}",
+        **place,
+        workers=shape.workers,
+        route=_route(node, address),
+    )
     listeners = "".join(f"  {_value(one)},\n" for one in _listeners(node, origins))
     return [
         f"{gateway}listeners = [\n{listeners}]\n",
-        _table("[[router]]", name=f"router-{number}", **place),
-        _table("[[storage]]", name=f"storage-{number}", **place),
+        *_tables("router", number, shape.routers, place),
+        *_tables("storage", number, shape.storages, place),
     ]
+
+
+def _tables(kind: str, node_number: int, count: int, place: dict[str, str]) -> Iterator[str]:
+    """Yield the tables of a node's processes. A single node has `storage-1` and `storage-2`. Node
+    1001 of a cluster has `storage-1001` and `storage-1001-2`."""
+    for number in range(1, count + 1):
+        suffix = f"-{number}" if number > 1 else ""
+        name = f"{kind}-{node_number}{suffix}" if place else f"{kind}-{number}"
+        yield _table(f"[[{kind}]]", name=name, **place)
 
 
 def _route(node: Node, address: str) -> dict[str, str]:

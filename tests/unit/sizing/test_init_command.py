@@ -1,0 +1,73 @@
+"""`zmqim init` writes a topology without faults or warnings, and replaces no file."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from zmqim import cli
+from zmqim.topology import load, read
+
+
+@pytest.fixture(autouse=True)
+def in_an_empty_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("hosts", "cores", "replicas", "processes"),
+    [
+        ([], "2", 1, (1, 1, 1)),
+        ([], "8", 1, (3, 1, 3)),
+        ([], "256", 1, (8, 3, 8)),
+        (["--hosts", "10.0.0.1, IM2.example,"], "4", 1, (4, 2, 4)),
+        (["--hosts", "fd00::1 [fd00::2]", "--hosts", "im3"], "8", 3, (6, 3, 12)),
+    ],
+)
+def test_the_topology_fits_the_machines(capsys, hosts, cores, replicas, processes):
+    assert cli.main(["init", *hosts, "--cores", cores, "--memory", "64 GiB", "--json"]) == 0
+    facts = json.loads(capsys.readouterr().out)
+    topology = load(facts["file"], key_needed=False)
+    assert topology.replicas == facts["replicas"] == replicas
+    workers = sum(len(gateway.workers) or 1 for gateway in topology.gateways)
+    assert (workers, len(topology.routers), len(topology.storages)) == processes
+    assert cli.main(["check", "topology.toml"]) == 0
+    assert "Note" not in capsys.readouterr().out
+
+
+def test_each_storage_of_a_large_cluster_can_lead_a_partition(capsys):
+    hosts = ",".join(f"im{number}" for number in range(10))
+    assert cli.main(["init", "-", "--hosts", hosts, "--cores", "16", "--memory", "32g"]) == 0
+    topology = read(capsys.readouterr().out, "printed", key_needed=False)
+    assert (len(topology.storages), topology.partitions) == (90, 128)
+
+
+def test_only_force_replaces_a_file(capsys):
+    Path("topology.toml").write_text("mine")
+    assert (cli.main(["init"]), Path("topology.toml").read_text()) == (2, "mine")
+    assert cli.main(["init", "--force"]) == 0
+    assert "zmqim up topology.toml" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    ("words", "cause"),
+    [
+        (["--cores", "0"], "whole number"),
+        (["--memory", "16"], "with its unit"),
+        (["--hosts", ""], "no host"),
+        (["--hosts", "a,b,A"], "twice"),
+        (["--hosts", "a,localhost"], "cannot reach"),
+        (["--hosts", "a:5600"], "not the address"),
+        (["--hosts", "10.0.0.256"], "not the address"),
+        (["--hosts", 'a"b'], "not the address"),
+        (["--hosts", "a", "b"], "with commas"),
+        (["10.0.0.1,10.0.0.2"], "looks like a host"),
+        (["--hosts", ",".join(f"im{number}" for number in range(400))], "fewer hosts"),
+        (["missing/topology.toml"], "no folder"),
+        (["."], "is a folder"),
+    ],
+)
+def test_a_refusal_names_its_cause_and_writes_nothing(capsys, words, cause):
+    assert cli.main(["init", *words]) == 2
+    assert cause in capsys.readouterr().err
+    assert not list(Path().iterdir())

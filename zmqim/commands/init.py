@@ -1,0 +1,137 @@
+"""Write a commented topology for the cores of this machine, or for a list of hosts.
+
+Usage:
+  zmqim init [FILE] [--hosts LIST]... [--cores N] [--memory SIZE] [--force] [--json]
+
+Options:
+  --hosts LIST   The addresses or names of the machines: 10.0.0.1,10.0.0.2,10.0.0.3
+  --cores N      The cores of each machine. Without it: those of this machine or container.
+  --memory SIZE  The memory of each machine, such as 16G. Without it: as for --cores.
+  --force        Replace FILE. A cluster that has data cannot start with the new file.
+  --json         For programs: {"file", "hosts", "cores", "memory_bytes", "replicas",
+                 "partitions", "workers", "routers", "storages"}. The last three are per host.
+  -h --help      Show this.
+
+FILE is topology.toml by default, and - prints the topology. Three hosts or more get three
+replicas. Without --hosts, only this machine reaches the cluster. See docs/operate/sizing.md.
+"""
+
+from __future__ import annotations
+
+import re
+import secrets
+from collections.abc import Mapping, Sequence
+from ipaddress import ip_address
+from pathlib import Path
+from shlex import quote
+from typing import Any
+
+from zmqim.commands.output.json_output import print_json
+from zmqim.commands.parts.machine_options import machine_of
+from zmqim.errors import EXIT_OK, UsageError
+from zmqim.limits import MB, PROCESSES_MAX
+from zmqim.node.folders import write_error
+from zmqim.ring.guarantee import guarantee
+from zmqim.sizing.topology_text import Plan, topology_text
+from zmqim.topology import Topology, read
+from zmqim.topology.values import is_any_address, is_loopback
+
+_HOST_NAME = re.compile(r"(?![\d.]+$)\w[\w-]*(\.[\w-]+)*\.?", re.ASCII)
+_SEPARATORS = re.compile(r"[\s,;\N{FULLWIDTH COMMA}]+")
+
+
+def run(arguments: Mapping[str, Any]) -> int:
+    """Write the topology, and say how to start the cluster."""
+    file = arguments["FILE"] or "topology.toml"
+    if file == "-" and arguments["--json"]:
+        raise UsageError("--json needs a FILE, because - prints the topology itself.")
+    if _ip_address_in(_SEPARATORS.split(file)[0]) or (arguments["--hosts"] and _is_host(file)):
+        raise UsageError(
+            f"{file!r} looks like a host, and not like a topology file.",
+            hint="Join the hosts with commas, as in --hosts a,b,c. Let FILE end with .toml.",
+        )
+    plan = Plan(machine_of(arguments), _addresses(arguments["--hosts"]))
+    if (count := sum(plan.shape) * len(plan.addresses)) > PROCESSES_MAX:
+        raise UsageError(
+            f"These hosts would get {count:,} processes, and a cluster can have {PROCESSES_MAX:,}.",
+            hint="Name fewer hosts, or fewer --cores.",
+        )
+    topology = read(topology_text(plan, secrets.token_hex(8)), file, key_needed=False)
+    if file == "-":
+        print(topology.text, end="")
+        return EXIT_OK
+    _write(Path(file), topology.text, may_replace=arguments["--force"])
+    if arguments["--json"]:
+        facts = {"file": file, "hosts": plan.addresses, **plan.machine._asdict()}
+        facts |= {"replicas": plan.replicas, "partitions": plan.partitions}
+        print_json(facts | plan.shape._asdict())
+    else:
+        _print_summary(plan, topology, quote(file))
+    return EXIT_OK
+
+
+def _addresses(lists: Sequence[str]) -> list[str]:
+    words = [word for one in lists for word in _SEPARATORS.split(one) if word]
+    if lists and not words:
+        raise UsageError("--hosts names no host.", hint="Example: --hosts 10.0.0.1,10.0.0.2")
+    found: list[str] = []
+    for word in words:
+        address = _ip_address_in(word) or (word.lower() if _HOST_NAME.fullmatch(word) else "")
+        if not address or is_any_address(address):
+            raise UsageError(
+                f"{word!r} is not the address of a machine.",
+                hint="Give an IP address or a host name, without a scheme, a user or a port.",
+            )
+        if len(words) > 1 and is_loopback(address):
+            raise UsageError(f"The other hosts cannot reach {word!r}. Give its network address.")
+        if address in found:
+            raise UsageError(f"--hosts names {word!r} twice. Name each machine once.")
+        found.append(address)
+    return found
+
+
+def _ip_address_in(word: str) -> str:
+    """Return the usual spelling of an IP address, or an empty string for another word."""
+    try:
+        return str(ip_address(word.strip("[]")))
+    except ValueError:
+        return ""
+
+
+def _is_host(word: str) -> bool:
+    return bool(_HOST_NAME.fullmatch(word)) and not word.lower().endswith(".toml")
+
+
+def _write(path: Path, text: str, *, may_replace: bool) -> None:
+    if path.is_dir():
+        raise UsageError(f"{str(path)!r} is a folder. Name a file, such as topology.toml.")
+    try:
+        with path.open("w" if may_replace else "x", encoding="utf-8") as file:
+            file.write(text)
+    except FileExistsError:
+        raise UsageError(
+            f"{str(path)!r} exists already.",
+            hint="Name another file. If no cluster has run with this file, add --force.",
+        ) from None
+    except (FileNotFoundError, NotADirectoryError):
+        raise UsageError(f"There is no folder {str(path.parent)!r}.") from None
+    except OSError as error:
+        raise write_error(path, error) from None
+
+
+def _print_summary(plan: Plan, topology: Topology, file: str) -> None:
+    has_several_hosts = len(plan.addresses) > 1
+    print(f"Wrote {file} for {plan.machine}.")
+    print(f"{'Each host' if has_several_hosts else 'The machine'} gets {plan.shape}.")
+    print(f"{topology.partitions} partitions; {guarantee(topology)}.")
+    if plan.shape.memory_bytes > plan.machine.memory_bytes:
+        print(f"Warning: under load these processes need {plan.shape.memory_bytes // MB} MB.")
+    if not plan.addresses:
+        print(f"Start the cluster with `zmqim up {file}`.")
+        return
+    print(f"Start the cluster on host-1 ({plan.addresses[0]}):")
+    print(f"  zmqim keys bus new\n  zmqim keys new\n  zmqim up {file} --host host-1")
+    if has_several_hosts:
+        print("Then run `zmqim join --make-token host-2` there, and `zmqim join TOKEN` on host-2.")
+    if len(plan.addresses) > 2:
+        print("The other hosts join in the same way.")

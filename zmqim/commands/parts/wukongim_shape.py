@@ -1,0 +1,26 @@
+"""Decides how many processes `zmqim wukongim up` runs. The first start decides for all later
+starts, because the data stays in the storages that have got it."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from zmqim.commands.parts.wukongim_old_data import TOPOLOGY_FILE
+from zmqim.errors import TopologyError, UsageError
+from zmqim.node.folders import DataFolder
+from zmqim.sizing.machine import Machine
+from zmqim.sizing.shape import Shape, shape_for
+from zmqim.topology import load
+
+
+def kept_shape(data: DataFolder, machine: Machine) -> Shape | None:
+    """Return the processes of the first start, or None if the folder has no data yet."""
+    storages = 0 if data.restoring.exists() else len(list(data.path.glob("storage-*")))
+    if not storages:
+        return None
+    with suppress(UsageError, TopologyError):
+        last = load(data.path / TOPOLOGY_FILE, key_needed=False)
+        workers = len(last.gateways[0].workers) or 1
+        return Shape(workers, len(last.routers), len(last.storages))
+    # An import or a restore has written the storages, but no topology.
+    return shape_for(machine, 1)._replace(storages=storages)
