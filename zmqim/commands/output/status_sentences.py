@@ -10,7 +10,7 @@ from typing import Any, Final
 
 from rich.cells import cell_len
 
-from zmqim.formats.words import listed
+from zmqim.formats.words import amount, listed
 from zmqim.ids import gateway_of
 from zmqim.node.status.partitions import META
 from zmqim.node.status.summary import reservation
@@ -48,7 +48,7 @@ def _fitting(lines: Sequence[str], screen: os.terminal_size) -> int:
 
 def _verdict(found: Mapping[str, Any]) -> str:
     if found["problems"]:
-        return f"{found['cluster']} has {_counted(len(found['problems']), 'problem')}."
+        return f"{found['cluster']} has {amount(len(found['problems']), 'problem')}."
     return f"Nothing is wrong with {found['cluster']}{reservation(found)}."
 
 
@@ -58,14 +58,14 @@ def _processes(rows: Sequence[Mapping[str, Any]]) -> str:
         return f"All {len(rows):,} processes are alive: {_kinds(rows)}."
     alive = len(rows) - len(others)
     if len(others) > NAMES_MAX:
-        others[NAMES_MAX:] = [_counted(len(others) - NAMES_MAX, "other")]
+        others[NAMES_MAX:] = [amount(len(others) - NAMES_MAX, "other")]
     return f"{alive:,} of {len(rows):,} processes {_are(alive)} alive, but not {listed(others)}."
 
 
 def _kinds(rows: Sequence[Mapping[str, Any]]) -> str:
     """Return, for example, ``1 gateway with 4 workers, 1 router and 3 storages``."""
     roles = Counter({gateway_of(row["name"]): row["role"] for row in rows}.values())
-    kinds = {role: _counted(count, role) for role, count in sorted(roles.items())}
+    kinds = {role: amount(count, role) for role, count in sorted(roles.items())}
     gateways = sum(row["role"] == "gateway" for row in rows)
     if gateways > roles["gateway"]:
         kinds["gateway"] += f" with {gateways:,} workers"
@@ -79,23 +79,19 @@ def _partitions(groups: Sequence[Mapping[str, Any]]) -> list[str]:
     whole = sum(one["fully_replicated"] for one in known)
     lines = []
     if serving == whole == len(partitions) > 1:
-        replicas = _counted(min(one["replicas_wanted"] for one in known), "replica")
+        replicas = amount(min(one["replicas_wanted"] for one in known), "replica")
         lines.append(
             f"All {whole:,} partitions serve and are fully replicated, with {replicas} each."
         )
     elif known:
         serve = "serves" if serving == 1 else "serve"
         lines.append(
-            f"Of {_counted(len(partitions), 'partition')}, {serving:,} {serve}"
+            f"Of {amount(len(partitions), 'partition')}, {serving:,} {serve}"
             f" and {whole:,} {_are(whole)} fully replicated."
         )
     if unknown := len(partitions) - len(known):
-        lines.append(f"This host knows too little about {_counted(unknown, 'partition')}.")
+        lines.append(f"This host knows too little about {amount(unknown, 'partition')}.")
     return lines
-
-
-def _counted(count: int, noun: str) -> str:
-    return f"{count:,} {noun}{'' if count == 1 else 's'}"
 
 
 def _are(count: int) -> str:
