@@ -43,6 +43,7 @@ GROUPS = {
         "gateway/sessions",
         "gateway/inbound",
         "gateway/outbound",
+        "gateway/gaps",
         "gateway/requests",
         "gateway/listeners/client_protocols.py",
         "wkproto",

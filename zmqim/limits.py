@@ -167,10 +167,7 @@ marks and bans. When reached: the router forgets them."""
 CUT_OFF_MS = 15_000
 """Maximum time from the loss of a router until a leader answers a gateway again. When reached: the
 gateway closes its sessions, so that their clients connect to another gateway. The only gateway of a
-cluster waits for LEADERS_SILENT_MS_MAX."""
-LEADERS_SILENT_MS_MAX = GATEWAY_AWAY_MS_MAX - 30_000
-"""Maximum time without an answer of any leader, for a gateway that has lost a router. When reached:
-the gateway closes its sessions, because the routers may forget what the sessions have missed."""
+cluster keeps them."""
 LARGE_CHANNEL_UP_COUNT = 200
 """Maximum number of members of a channel without fan-out lists."""
 LARGE_CHANNEL_DOWN_COUNT = 150
@@ -517,7 +514,7 @@ assert SEND_DEADLINE_MS < SEND_BATCH_MS_MAX
 # The last message of a batch may still wait for [before_send] and for its partition.
 assert SEND_BATCH_MS_MAX + 2 * HOOK_TIMEOUT_MS_MAX + SEND_DEADLINE_MS < CLIENT_BATCH_MS_MAX
 # A gateway that is cut off closes its sessions before the routers forget them.
-assert CUT_OFF_MS < LEADERS_SILENT_MS_MAX < GATEWAY_AWAY_MS_MAX
+assert CUT_OFF_MS < GATEWAY_AWAY_MS_MAX
 # The gateway does not close a client that pings.
 assert CLIENT_PING_MS + CLIENT_PONG_MS_MAX < IDLE_MS_MAX
 assert UNACKED_PUSHES_MAX < LAGGING_MESSAGES_MAX < LAGGING_BURST_MAX

@@ -85,7 +85,7 @@ def valid() -> History:
     history.absences.append(Absence("bob", (2, "left", False), 0, 9 * SECOND))
     history.absences.append(Absence("bob", GROUP, 9 * SECOND, 10 * SECOND))
     history.members[GROUP] = ["ada", "bob"]
-    history.may_miss_pushes = False
+    history.may_delay_pushes = False
     add_readers(history)
     return history
 
@@ -237,7 +237,6 @@ def push_to_who_was_removed(history: History) -> None:
 
 
 def push_the_time_between_to_a_returned_member(history: History) -> None:
-    history.is_calm = True
     history.absences[1] = Absence("bob", GROUP, 2 * SECOND - 5, 2 * SECOND + 15)
 
 
@@ -807,15 +806,6 @@ def test_only_an_old_message_may_be_missing_from_a_count(
     assert {complaint.split()[0] for complaint in check(history)} == (
         set() if is_right else {"I-15"}
     )
-
-
-def test_only_a_deletion_at_that_time_excuses_a_push_of_the_time_between() -> None:
-    history = valid()
-    push_the_time_between_to_a_returned_member(history)
-    history.deletions.append(Deletion(SECOND, sender="eve", answered=SECOND + 10))
-    assert {complaint.split()[0] for complaint in check(history)} == {"I-11"}
-    history.deletions.append(Deletion(2 * SECOND + 5, sender="eve", answered=3 * SECOND))
-    assert check(history) == []
 
 
 def test_an_unanswered_attempt_may_have_happened_or_not() -> None:

@@ -5,9 +5,7 @@ stopped the gateway, if the clients' process itself was late, or if the gateway 
 late. Such sessions are marked as `deaf`, and the check that pushes are repeated in time leaves them
 out.
 
-Another check is switched off (`may_miss_pushes`): that every message is pushed. A killed router or
-a network cut can lose the information that a message is new. The client still finds the message in
-the history.
+The history names no permanent members, so only the simulator checks that every message is pushed.
 """
 
 from __future__ import annotations

@@ -7,6 +7,7 @@ These parts do most of the work:
     Approvals    asks the application before a SEND is proposed
     Sender       takes SENDs to their partitions
     FanOut       takes messages from the routers, and Pusher pushes them to sessions
+    Positions    finds missed pushes with the routers' Reports, and GapReader reads them
     CommandAcks  stores which commands a person acknowledged
     Presence     tells the routers which sessions are open
     Rechecks     ends sessions whose ban or logout no router has reported
@@ -37,6 +38,7 @@ from zmqim.bus.messages import (
     OnlineAnswer,
     Plan,
     PresenceDiffers,
+    PushReport,
     Role,
     Submit,
     UserChanged,
@@ -45,6 +47,10 @@ from zmqim.bus.messages import (
 from zmqim.chat.codes import Reason
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.effects import Effect
+from zmqim.gateway.gaps.deleted_pushes import DeletedPushes
+from zmqim.gateway.gaps.positions import Positions
+from zmqim.gateway.gaps.reader import GapReader
+from zmqim.gateway.gaps.reports import Reports
 from zmqim.gateway.inbound.approvals import Approvals
 from zmqim.gateway.inbound.sender import Sender
 from zmqim.gateway.outbound.command_acks import CommandAcks
@@ -153,12 +159,21 @@ class GatewayCore:
         self._fan_out = FanOut(self._sessions, self._pusher, self._wheel, self.counters)
         self._presence = Presence(self._routers, self._wheel)
         self._rechecks = Rechecks(self._sessions, self._requests, self._wheel)
+        self._gap_reader = GapReader(
+            self._sessions, self._requests, self._pusher, ring.partitions, self._gap_read
+        )
+        self._deleted_pushes = DeletedPushes(
+            self._sessions, self._gap_reader, self._routers, self._pusher, self._wheel
+        )
+        self._positions = Positions(self._sessions, self._gap_reader, self._wheel, ring.partitions)
+        self._reports = Reports(self._sessions, self._positions, self._wheel)
         self._logins = Logins(
             self._sessions,
             self._requests,
             self._routers,
             self._presence,
             self._rechecks,
+            self._reports,
             self._wheel,
             numbers,
             self.counters,
@@ -193,7 +208,8 @@ class GatewayCore:
     def in_flight(self) -> int:
         """Amount of work that a drain waits for, such as unanswered SENDs."""
         sends = len(self._sender) + len(self._approvals)
-        return sends + self._questions.waiting + len(self._command_acks)
+        requests = self._questions.waiting - self._gap_reader.open_queries
+        return sends + requests + len(self._command_acks)
 
     def gauges(self) -> Mapping[str, int]:
         """Return current sizes by name."""
@@ -422,6 +438,7 @@ class GatewayCore:
         if peer.role == Role.ROUTER:
             self._routers.up(peer.name)
             self._fan_out.router_up(peer.name)
+            self._reports.forget(peer.name)
             self._presence.router_up(peer.name)
             self._rechecks.check_all(now)
 
@@ -430,6 +447,7 @@ class GatewayCore:
         was_router = name in self._routers.linked
         self._routers.down(name)
         self._fan_out.router_down(name)
+        self._reports.forget(name)
         self._presence.router_down(name)
         self._sender.router_down(now, name)
         self._requests.router_down(now, name)
@@ -442,8 +460,14 @@ class GatewayCore:
             if session.phase is OPEN:
                 self._sessions.end(session, CloseReason.UNAVAILABLE)
 
+    def _gap_read(self, now: int, partition: int) -> None:
+        """Look for the bans, logouts and deletions that a gap may have hidden."""
+        self.counters.count("push_gaps_read")
+        self._rechecks.check_soon(now, self._presence.sessions_in(partition))
+        self._deleted_pushes.check_soon(now)
+
     def _end_unknown(self, now: Milliseconds, spell: BlindSpell) -> None:
-        """End the sessions that opened while a router served without hearing of them."""
+        """End the sessions that opened while a router of 0.2 served without hearing of them."""
         for number in spell.sessions:
             session = self._sessions.by_number.get(number)
             if session is not None and spell.ended <= now - session.admitted_at <= spell.began:
@@ -477,6 +501,11 @@ class GatewayCore:
                 self._fan_out.dirty(now, source, message)
             case UserChanged():
                 self._fan_out.user_changed(now, source, message)
+            case PushReport():
+                if self._fan_out.takes_report(now, source, message.frame):
+                    self._reports.take(now, source, message)
+                    if message.lacks_events:
+                        self._deleted_pushes.check_soon(now)
             case LeaderMoved():
                 partitions = frozenset(message.partitions)
                 self._sender.leader_moved(now, source, partitions)
@@ -488,6 +517,8 @@ class GatewayCore:
             case PresenceDiffers():
                 self._routers.note_reach(source, message.reach)
                 self._presence.differs(source, message.partitions)
+                if not message.can_report and source in self._routers.linked:
+                    self._positions.old_routers.add(source)
                 if message.blind is not None:
                     self._end_unknown(now, message.blind)
             case OnlineAnswer():

@@ -453,9 +453,8 @@ class Simulation:
                 deletes=self.plan.deletes,
                 deletes_streams=self.plan.deletes_streams,
             )
-        self.history.may_miss_pushes = self.plan.may_miss_pushes
+        self.history.may_delay_pushes = self.plan.may_delay_pushes
         self.history.may_have_gaps = self.plan.may_have_gaps
-        self.history.is_calm = self.plan.is_calm
         self.history.has_duplicates = self.plan.weather.duplicate > 0
         self.history.keep_us = max([ms for _, ms in self.plan.sizes.keep_ms], default=0) * MS
         self._sample()
@@ -579,6 +578,7 @@ class Simulation:
         )
         if not self._wait(ANSWERS_US_MAX, lambda: not self._unanswered()):
             self.history.missing += [f"{what} gets its answer" for what in self._unanswered()]
+        self._must("the gateways have read their gaps", ANSWERS_US_MAX, self._has_no_gaps())
         # A gateway may have just closed a session that another router had displaced.
         self._must(
             "everyone is connected, and presence agrees with the truth",
@@ -727,6 +727,18 @@ class Simulation:
             and not any(storage.is_leaving for storage in newest.storages)
             and is_whole(self.storages)
         )
+
+    def _has_no_gaps(self) -> Callable[[], bool]:
+        """Return the condition that all gateways have passed the notices that are done by now."""
+        passed = [
+            (gateway.core._positions._positions[number], replica.duties.notices.passed)
+            for storage in self.storages
+            if storage.is_alive
+            for number, replica in storage.core.partitions.items()
+            if replica.duties is not None
+            for gateway in self.gateways
+        ]
+        return lambda: all(position.index >= index for position, index in passed)
 
     def _stale_sessions(self) -> list[str]:
         return [person.uid for person in self.phone_changers if person.has_stale_session]

@@ -75,6 +75,7 @@ HELP: Final = {
     "gateway_events_dropped": "Events that were not pushed, because the client was too "
     "slow or does not know events.",
     "gateway_events_pushed": "Events that were pushed.",
+    "gateway_push_gaps_read": "Parts of a log in which the gateway looked for missed pushes.",
     "gateway_frames_asked_again": "Frames that the gateway asked a router to repeat.",
     "gateway_handshakes_failed": "TLS handshakes that clients did not finish.",
     "gateway_hook_allowed": "Messages that the application of [before_send] allowed.",

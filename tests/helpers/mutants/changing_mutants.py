@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import replace
-from functools import partial
 from random import Random
 
 import msgspec
@@ -24,7 +23,6 @@ from zmqim.meta.steps import Observed, Wait, Wish, _surplus_wish, next_wish
 from zmqim.raft import catch_up, log, progress
 from zmqim.raft.catch_up import CatchUp
 from zmqim.raft.leader import Lead
-from zmqim.sim.checks.promises import ANNOUNCED_WITHIN
 from zmqim.sim.cluster import operator
 from zmqim.sim.cluster.faults import CALM, Plan, draw
 from zmqim.sim.cluster.nodes import Cores, StorageNode
@@ -33,7 +31,6 @@ from zmqim.sim.run import LOOK_US, Simulation, text_of
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
 from zmqim.storage.partition.partition import Partition
-from zmqim.storage.snapshots import open_notices
 from zmqim.topology import read_learned
 from zmqim.topology.values import Topology
 
@@ -42,8 +39,6 @@ Change = Callable[[Topology], Topology]
 SEED = 1
 """Seed of the scripted runs. A schedule causes its case on purpose, so other seeds work too."""
 BUSY_SECONDS = 7
-ROUTER_DOWN_SECONDS = 11
-"""Enough for a snapshot and a hand-over, and less than the time for which a gateway retries."""
 ONE_ENTRY_IN_A_ROUND = (Patch(progress, "CATCH_UP_BYTES", 1), Patch(catch_up, "CATCH_UP_BYTES", 1))
 WINDOW_ENTRIES = 32
 SMALL_SEND_WINDOW = (
@@ -203,44 +198,6 @@ def a_replica_joins_while_messages_never_pause() -> str:
     return wrong or ("" if is_complete else "a replica catches up only after the load")
 
 
-class _FirstNoticeIsLost(_FromRest):
-    """The only router dies while the notice of the first message is on its way. Then the leader of
-    its partition loses its rows, and gets a snapshot before the router is back.
-
-    Only the first message of a channel shows the loss. After a later message, a gateway would see
-    the gap in the sequences, and would read the missed message from the log.
-    """
-
-    def _do_harm(self) -> None:
-        for client in self.clients:
-            client.connect()
-        self.world.run_until(self.world.now + 2 * ANNOUNCED_WITHIN)
-        for node in self.storages:
-            node.must_cut_logs = True  # With its whole log, a replica would need no snapshot.
-        self._kill_the_router_at_the_first_message()
-        super()._do_harm()
-
-    def _kill_the_router_at_the_first_message(self) -> None:
-        for node, replica, _ in _leaders(self):
-            if replica.state.applied.last_message_id:
-                self.routers[0].kill()  # The end of the faults starts the router again.
-                self.world.after(SECOND, partial(_lose_rows, node, replica.partition))
-                return
-        self.world.after(CALM.delay_us[0], self._kill_the_router_at_the_first_message)
-
-
-def _lose_rows(node: StorageNode, partition: int) -> None:
-    node.kill()
-    node.disk.lose_rows([partition])
-    node.boot()
-
-
-def a_home_leader_gets_a_snapshot_while_no_router_has_the_notices() -> str:
-    plan = replace(_plan(3, 3, seconds=ROUTER_DOWN_SECONDS), routers=1, manners=Manners())
-    report = _FirstNoticeIsLost(SEED, Cores(), plan).run()
-    return next(iter(report.violations), "" if report.installs else "no replica got a snapshot")
-
-
 def removes_first(
     observed: Observed,
     wanted: Mapping[str, bytes],
@@ -287,14 +244,6 @@ def keeps_streaming(lead: Lead, now: int, commit: int, linked: Collection[int]) 
 
 
 MUTANTS: tuple[Mutant, ...] = (
-    Mutant(
-        "the receiver of a snapshot leads without the open notices",
-        "I-9",
-        Directed(
-            a_home_leader_gets_a_snapshot_while_no_router_has_the_notices,
-            (Patch(open_notices, "OPEN_NOTICES_MS_MAX", 0),),
-        ),
-    ),
     Mutant(
         "a replica that the log has overtaken gets no snapshot",
         "I-17 all changes are made",

@@ -4,8 +4,7 @@ The gateway is *in doubt* from the loss of a router until a leader answers again
 has failed, or this gateway is cut off. In doubt, the gateway does not know who is online elsewhere.
 
 If the doubt lasts, the gateway closes its sessions, so that their clients connect to another
-gateway. It also closes them before the routers forget what the sessions have missed. The clients
-then read the history.
+gateway. The only gateway of a cluster keeps its sessions.
 """
 
 from __future__ import annotations
@@ -58,9 +57,7 @@ class Contact:
         if not self.is_in_doubt:
             self._lost_at = None
             return
-        should_move = self.has_other_gateways and now - self._doubt_since >= limits.CUT_OFF_MS
-        # The gateway reads the system uids regularly, so an idle gateway gets answers too.
-        if should_move or now - self._requests.served_since >= limits.LEADERS_SILENT_MS_MAX:
+        if self.has_other_gateways and now - self._doubt_since >= limits.CUT_OFF_MS:
             self._on_cut_off()
         self.probes += 1
         key, body = next(self._keys), encode(Probe())

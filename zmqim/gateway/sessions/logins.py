@@ -3,6 +3,7 @@
 The gateway compares the token with the user's row. The row comes with the number of the login. Then
 the gateway asks a router to admit the session: the *owner* of the user's *shard*, which is all
 sessions of the users in one partition. The owner ends older sessions that a new session replaces.
+The session opens when the other routers know it too.
 
 The SDKs never reconnect after a CONNACK with a refusal. So if a later try may succeed, for example
 because a leader is missing, the gateway closes the connection without a CONNACK
@@ -27,6 +28,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.users.model import NoteJwt
 from zmqim.chat.results import UserRow
 from zmqim.gateway.counters import Counters
+from zmqim.gateway.gaps.reports import Reports
 from zmqim.gateway.plugin import CloseReason
 from zmqim.gateway.requests.requests import DONE, Numbers, Requests, user_row
 from zmqim.gateway.requests.routers import Routers
@@ -74,6 +76,7 @@ class Logins:
         routers: Routers,
         presence: Presence,
         rechecks: Rechecks,
+        reports: Reports,
         wheel: Wheel,
         numbers: Numbers,
         counters: Counters,
@@ -85,6 +88,7 @@ class Logins:
         self._routers = routers
         self._presence = presence
         self._rechecks = rechecks
+        self._reports = reports
         self._wheel = wheel
         self._numbers = numbers
         self._counters = counters
@@ -216,6 +220,7 @@ class Logins:
         partition = self._routers.partition_of(route_key_of_user(session.uid))
         login = _PendingLogin(self._numbers.take(), session, entry, partition)
         self._logins[login.request] = login
+        self._reports.expect(session)
         self._by_session[session.number] = login.request
         self._send_login(now, login)
 
@@ -247,15 +252,17 @@ class Logins:
                 self._retry_later(now, login, limits.NOT_LEADER_RETRY_MS)
 
     def admitted(self, now: int, source: NodeName, message: LoginAck) -> None:
-        """Open a session that the owner of its shard has admitted, and send the CONNACK."""
+        """Announce a session that the owner of its shard has admitted."""
         login = self._logins.pop(message.request, None)
         if login is None:
             return
-        session = login.session
-        packet = session.connect
-        assert packet is not None, "a session that waits for its login keeps its CONNECT"
         entry = msgspec.structs.replace(login.entry, login_no=message.login_no)
         self._presence.admitted(entry, login.partition, source)
+        self._reports.when_confirmed(now, login.session, self._open)
+
+    def _open(self, now: int, session: Session) -> None:
+        packet = session.connect
+        assert packet is not None, "a session that waits for its login keeps its CONNECT"
         self._sessions.tell(session, self._connack(now, packet, Reason.SUCCESS))
         self._sessions.opened(session)
         self._counters.count("connects")

@@ -76,6 +76,11 @@ class Presence:
         if not shard.entries:
             del self._shards[partition]
 
+    def sessions_in(self, partition: int) -> list[int]:
+        """Return the sessions of the users in a partition."""
+        shard = self._shards.get(partition)
+        return [] if shard is None else list(shard.entries)
+
     def router_up(self, name: NodeName) -> None:
         """Send all sessions to a router that came up."""
         entries = [entry for shard in self._shards.values() for entry in shard.entries.values()]
@@ -112,7 +117,8 @@ class Presence:
             [
                 ShardDigest(partition, len(shard.entries), shard.digest)
                 for partition, shard in self._shards.items()
-            ]
+            ],
+            wants_reports=True,
         )
 
     def _digest_due(self, now: int, _: None) -> None:

@@ -81,7 +81,7 @@ def deleted_is_gone(history: History) -> Complaints:
             since = gone.get((seen.channel, seen.sequence))
             if since is not None and seen.payload != MARKER and pull.began > since:
                 yield f"{seen} was deleted, and a later pull has its content"
-    if history.may_miss_pushes:
+    if history.may_delay_pushes:
         return
     for push in history.pushes:
         seen = push.seen
@@ -182,7 +182,7 @@ def _words_pushed(history: History, gone: dict[tuple[ChannelKey, int], int]) -> 
     for heard in history.heard:
         if not heard.word or heard.event_id not in places:
             continue
-        is_prompt = not history.may_miss_pushes and heard.session not in history.deaf
+        is_prompt = not history.may_delay_pushes and heard.session not in history.deaf
         if heard.at >= markers.get((heard.session, heard.message_id), heard.at + 1):
             yield f"{heard} was pushed after the marker of its message"
         elif is_prompt and heard.at > gone.get(places[heard.event_id], heard.at) + PUSHED_WITHIN:

@@ -476,10 +476,8 @@ class History:
     """Sessions whose client did not read for a while, or whose gateway was paused."""
     members: dict[ChannelKey, list[str]] = field(default_factory=dict)
     """The permanent members of each channel. A command channel has the members of its channel."""
-    may_miss_pushes: bool = True
-    """True if an open session may miss a message. Then the checks do not demand each push."""
-    is_calm: bool = False
-    """True if the run has no faults, loses no frames, and moves no replicas."""
+    may_delay_pushes: bool = True
+    """True if a push can be on its way for long, so that it arrives after its deletion."""
     has_duplicates: bool = False
     """True if the network delivers some frames twice."""
     missing: list[str] = field(default_factory=list)

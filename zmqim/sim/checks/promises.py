@@ -49,8 +49,6 @@ OVERTAKEN_WAIT = 1_000 * MS
 """The extra pause of a push after the RECVACK of a later push."""
 REDELIVERY_SLACK = 2 * SECOND
 """Maximum delay of a repetition beyond its pause, because the gateway was stopped or slow."""
-ANNOUNCED_WITHIN = 500 * MS
-"""Maximum time from the CONNACK of a session until all routers know the session."""
 
 Complaints = Iterator[str]
 
@@ -232,15 +230,9 @@ def order_of_sending_is_kept(history: History) -> Complaints:
 def pushes_are_complete(history: History) -> Complaints:
     """P4: a session gets the messages of a channel in the order of their sequences.
 
-    A session that stays open to the end gets all messages that others sent after all routers knew
-    the session. This part is skipped if the run may miss pushes.
-
-    The check does not excuse P4's exception for the receiver of a snapshot. A rare seed meets it: a
-    router is down, and the leadership changes soon after the snapshot.
+    A session that stays open to the end gets all messages that others sent after its CONNACK.
     """
     yield from _disorder(history)
-    if history.may_miss_pushes:
-        return
     began: dict[object, int] = {}
     senders: dict[object, set[SessionKey]] = defaultdict(set)
     for sending in history.sendings:
@@ -256,7 +248,7 @@ def pushes_are_complete(history: History) -> Complaints:
             if (
                 session.uid in history.members.get(seen.channel, ())
                 and session.key not in senders[identity]
-                and began.get(identity, 0) > session.opened + ANNOUNCED_WITHIN
+                and began.get(identity, 0) > session.opened
                 and (session.key, seen) not in pushed
             ):
                 yield f"{session} was online and did not get {seen}"
@@ -308,9 +300,7 @@ def pushed_until_received(history: History) -> Complaints:
 def removed_hear_nothing(history: History) -> Complaints:
     """P5: a removed member gets no message that was sent after the removal.
 
-    A member who has returned does not get the messages of the time between either. This part is
-    skipped in a run with faults, and for a message that was on its way during a deletion: a leader
-    that reads notices from its log again sends old messages to the present members.
+    A member who has returned does not get the messages of the time between either.
     """
     sendings = {
         _identity(sending.channel, sending.uid, sending.client_msg_no, sending.payload): sending
@@ -330,17 +320,8 @@ def removed_hear_nothing(history: History) -> Complaints:
             # After its retention a retried message is stored again, under another sequence.
             is_same_message = answer is not None and answer.sequence == seen.sequence
             is_from_then = answer is not None and is_same_message and answer.at < absence.until
-            if push.at < absence.until or (
-                is_from_then
-                and history.is_calm
-                and not _has_deletion_between(history, sending.attempts[0].began, push.at)
-            ):
+            if push.at < absence.until or is_from_then:
                 yield f"{absence} got {seen}"
-
-
-def _has_deletion_between(history: History, since: int, until: int) -> bool:
-    """Return True if a request to delete messages was open at some time in this period."""
-    return any(one.began <= until and since <= (one.answered or until) for one in history.deletions)
 
 
 def bounds_are_kept(history: History) -> Complaints:

@@ -143,19 +143,14 @@ class Plan:
         return self.replace_after * MINUTE_MS * MS
 
     @property
-    def may_miss_pushes(self) -> bool:
-        """True if an open session may miss a message: frames get lost, a split meets another fault,
+    def may_delay_pushes(self) -> bool:
+        """True if a push can be long on its way: frames get lost, a split meets another fault,
         or both sides of a split have leaders."""
         weather = self.weather
         if weather.drop or weather.reorder or weather.duplicate or self.replace_after:
             return True
         is_harmless = self.one_split and self.replicas > 1
         return not is_harmless and not {*SPLITS, "cut_zone"}.isdisjoint(self.faults)
-
-    @property
-    def is_calm(self) -> bool:
-        """True if the run has no faults, loses no frames, and moves no replicas."""
-        return not self.faults and not self.may_miss_pushes and not self.moves_replicas
 
     @property
     def has_only_zone_faults(self) -> bool:

@@ -1,9 +1,10 @@
 """Keeps the receiver of a snapshot from leading until routers have the notices that it lacks.
 
 A leader makes notices from log entries, and a snapshot has no log entries. If its receiver led at
-once, online members would miss the messages whose notices no router has acknowledged yet. So for
-some time the leader neither promotes the receiver nor hands over to it. The snapshot itself does
-not wait, and a voter still counts for commits and may win an election.
+once, no router would get the notices that are still open. Our gateways would have to search all
+channels for these messages, and other gateways would miss them. So for some time the leader neither
+promotes the receiver nor hands over to it. The snapshot itself does not wait, and a voter still
+counts for commits and may win an election.
 """
 
 from __future__ import annotations

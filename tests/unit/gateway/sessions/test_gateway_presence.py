@@ -50,7 +50,9 @@ def digest_of(*entries: PresenceEntry) -> PresenceDigest:
     digest = 0
     for one in entries:
         digest ^= entry_hash(one)
-    return PresenceDigest([ShardDigest(0, len(entries), digest)] if entries else [])
+    return PresenceDigest(
+        [ShardDigest(0, len(entries), digest)] if entries else [], wants_reports=True
+    )
 
 
 @pytest.mark.promise("P12")

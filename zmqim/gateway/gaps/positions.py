@@ -1,0 +1,217 @@
+"""The gateway's *position* in each partition: the log index up to which it has missed no push.
+
+The spans that routers report move a position. A span that begins after the position shows a *gap*.
+Example: the position is 40, a router dies, and the next router reports the entries after 45. The
+gateway then reads the entries 41 to 45.
+
+No later span may follow a missed push. So the gateway asks the leader if a position stands still.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from typing import Final
+
+from zmqim import limits
+from zmqim.bus.messages import Span
+from zmqim.chat.encoding import Result
+from zmqim.chat.features.gaps.model import GapQuery, Progress, ProgressQuery
+from zmqim.chat.features.partition.model import Rejected
+from zmqim.gateway.gaps.reader import GapReader
+from zmqim.gateway.plugin import CloseReason
+from zmqim.gateway.sessions.sessions import OPEN, Sessions
+from zmqim.gateway.wheel import Wheel
+from zmqim.ids import NodeName
+
+POSITION_STILL_MS = 5_000
+"""Time without news of a partition's pushes after which a gateway asks the leader."""
+PROGRESS_QUERIES_MAX = 32
+"""Maximum number of these questions per gateway and PUSH_REPORT_MS. When reached: the other
+partitions wait. So 2,048 idle partitions take 32 s."""
+GAP_READS_MAX = 4
+"""Maximum number of gaps that a gateway reads at a time. When reached: the other gaps wait."""
+SPANS_AHEAD_MAX = 32
+"""Maximum number of spans behind a gap, per partition and gateway. When reached: the first span
+becomes a part of the gap."""
+_GAP_WAIT_MS: Final = limits.PUSH_REPORT_MS + 100
+"""Time in which the report of another router may still fill a gap."""
+_UNKNOWN: Final = -1
+
+
+class _Position:
+    __slots__ = (
+        "ahead",
+        "ask_at",
+        "index",
+        "is_busy",
+        "is_watched",
+        "message_id",
+        "partition",
+        "rest",
+    )
+
+    def __init__(self, partition: int) -> None:
+        self.partition = partition
+        self.index = _UNKNOWN
+        self.message_id = 0
+        """The last message up to `index`."""
+        self.ahead: list[tuple[Span, int]] = []
+        """The spans after a gap in order, each with the time from which the gateway reads it."""
+        self.rest: GapQuery | None = None
+        """The rest of a gap whose read was interrupted."""
+        self.ask_at = 0
+        self.is_busy = False
+        self.is_watched = True
+        """False if a process of 0.2 has served the partition, so that the position begins anew."""
+
+    def move(self, index: int, message_id: int) -> None:
+        """Move forward, and then over the spans that follow without a gap."""
+        self.index, self.message_id = max(self.index, index), max(self.message_id, message_id)
+        if self.ahead and self.ahead[0][0].after <= self.index:
+            span, _ = self.ahead.pop(0)
+            self.move(span.upto, span.upto_id)
+
+    def gap(self, now: int) -> GapQuery | None:
+        """Return the query for the first gap, if no report can fill it any more."""
+        if self.rest is not None and self.rest.after == self.index:
+            return self.rest
+        if self.index == _UNKNOWN or all(now < due for _, due in self.ahead):
+            return None
+        span, _ = self.ahead[0]
+        for later, due in self.ahead[1:]:
+            # Gaps that only an empty span divides need a single read.
+            if span.after == span.upto and due <= now:
+                span = later
+        return GapQuery(self.index, span.after, self.message_id, span.after_id)
+
+
+class Positions:
+    """The positions in all partitions."""
+
+    def __init__(
+        self, sessions: Sessions, reader: GapReader, wheel: Wheel, partitions: int
+    ) -> None:
+        self.old_routers: set[NodeName] = set()
+        """The linked routers that send no reports. Beside them the gateway looks for no gaps."""
+        self._sessions = sessions
+        self._reader = reader
+        self._wheel = wheel
+        self._positions = {number: _Position(number) for number in range(partitions)}
+        self._round = deque(self._positions.values())
+        """The positions in the order in which the gateway asks their leaders."""
+        self._readable: dict[int, _Position] = {}
+        """The positions with a gap, in the order in which the gateway reads a page of each."""
+        self._reads = 0
+        self._has_started = False
+
+    def start(self, now: int) -> None:
+        """Begin to look for gaps, because a router sends reports."""
+        if not self._has_started:
+            self._has_started = True
+            for position in self._positions.values():
+                self._ask(now, position)
+            self._look(now, None)
+
+    def cover(self, now: int, span: Span) -> None:
+        """Note that no session has missed a push of this span."""
+        position = self._positions.get(span.partition)
+        if position is None or span.upto <= position.index:
+            return
+        if span.after <= position.index:
+            position.move(span.upto, span.upto_id)
+            position.ask_at = now + POSITION_STILL_MS
+            return
+        ahead, due = position.ahead, now + _GAP_WAIT_MS
+        if ahead and ahead[-1][0].after <= span.after <= ahead[-1][0].upto:
+            last, due = ahead.pop()
+            upto, upto_id = max(last.upto, span.upto), max(last.upto_id, span.upto_id)
+            span = Span(span.partition, last.after, upto, last.after_id or span.after_id, upto_id)
+        ahead.append((span, due))
+        ahead.sort(key=lambda one: one[0].after)
+        if len(ahead) > SPANS_AHEAD_MAX:
+            _, due = ahead.pop(0)
+            ahead[0] = (ahead[0][0], due)
+
+    def _look(self, now: int, _: None) -> None:
+        self._wheel.add(now + limits.PUSH_REPORT_MS, self._look, None)
+        if self.old_routers:
+            for position in self._positions.values():
+                position.index, position.is_watched = _UNKNOWN, False
+            return
+        for _step in range(min(PROGRESS_QUERIES_MAX, len(self._round))):
+            position = self._round[0]
+            self._round.rotate(-1)
+            if position.ask_at <= now and not position.is_busy:
+                self._ask(now, position)
+        self._readable.update({n: one for n, one in self._positions.items() if one.ahead})
+        self._read_gaps(now)
+
+    def _ask(self, now: int, position: _Position) -> None:
+        age_ms = 0
+        if position.index == _UNKNOWN:
+            age_ms = self._age_needed(now, position)
+        # The leader's answer must reach back far enough also if it comes late.
+        query = ProgressQuery(age_ms and age_ms + limits.READ_DEADLINE_MS)
+        position.is_busy = True
+        self._reader.ask(
+            now,
+            position.partition,
+            query,
+            lambda then, result: self._answered(then, position, query, result),
+        )
+
+    def _age_needed(self, now: int, position: _Position) -> int:
+        """Return the age that a first position must have, so that it lies before all sessions."""
+        oldest = next(iter(self._sessions.by_number.values()), None)
+        return now - oldest.opened_at if oldest is not None and position.is_watched else 0
+
+    def _answered(
+        self, now: int, position: _Position, query: ProgressQuery, result: Result | None
+    ) -> None:
+        position.is_busy = False
+        if isinstance(result, Progress):
+            if position.index == _UNKNOWN and not self._begin(now, position, query, result):
+                return
+            self.cover(now, Span(position.partition, result.passed, result.quiet_upto, 0, 0))
+            # A gap that only the leader shows can go on, so the gateway asks again soon.
+            position.ask_at = now + (_GAP_WAIT_MS if position.ahead else POSITION_STILL_MS)
+        elif isinstance(result, Rejected):
+            position.index, position.is_watched = _UNKNOWN, False
+            position.ask_at = now + POSITION_STILL_MS
+
+    def _begin(self, now: int, position: _Position, query: ProgressQuery, start: Progress) -> bool:
+        """Take the first position. Return False if the gateway must ask for an earlier one."""
+        if start.message_id and start.age_ms < self._age_needed(now, position):
+            if start.age_ms >= query.age_ms:
+                return False
+            for session in list(self._sessions.by_number.values()):
+                if session.phase is OPEN and session.admitted_at < now - start.age_ms:
+                    self._sessions.end(session, CloseReason.UNAVAILABLE)
+        position.move(start.index, start.message_id)
+        return True
+
+    def _read_gaps(self, now: int) -> None:
+        while self._readable and self._reads < GAP_READS_MAX:
+            position = self._readable.pop(next(iter(self._readable)))
+            query = None if position.is_busy else position.gap(now)
+            if query is not None:
+                self._read(now, position, query)
+
+    def _read(self, now: int, position: _Position, query: GapQuery) -> None:
+        position.is_busy = True
+        self._reads += 1
+        self._reader.read(
+            now,
+            position.partition,
+            query,
+            lambda then, rest: self._page_read(then, position, query, rest),
+        )
+
+    def _page_read(self, now: int, position: _Position, query: GapQuery, rest: GapQuery) -> None:
+        position.is_busy = False
+        self._reads -= 1
+        if rest != query and position.index != _UNKNOWN:
+            position.rest = rest if rest.after < rest.upto else None
+            position.move(rest.after, rest.after_id)
+            self._readable[position.partition] = position
+            self._read_gaps(now)

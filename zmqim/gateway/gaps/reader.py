@@ -1,0 +1,152 @@
+"""Reads a gap page by page, and gives its messages to the sessions that should have got them.
+
+These are the sessions that were open at the commit, and whose users were members then. The `Pusher`
+drops the messages that a session already has. It closes a session whose pushes would lose their
+order, so that the client reads the history.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim import limits
+from zmqim.bus.messages import DirtyChannel, ItemKind
+from zmqim.chat.channels import members_channel, named_in
+from zmqim.chat.codes import ChannelType, Reason
+from zmqim.chat.encoding import Query, Result, encode
+from zmqim.chat.features.gaps.model import GapPage, GapQuery, MessageRun
+from zmqim.chat.queries import MembersQuery
+from zmqim.chat.results import MembersPage, Rejected, decode_result
+from zmqim.errors import WireError
+from zmqim.gateway.outbound.pusher import Pusher
+from zmqim.gateway.plugin import CloseReason
+from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.gateway.requests.requests import BAD_REQUEST, DONE, Requests
+from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
+
+_ROUNDING_MS: Final = 2
+"""Error of an age, because two clocks count whole milliseconds."""
+
+OnResult = Callable[[int, Result | None], None]
+OnRest = Callable[[int, GapQuery], None]
+_Audience = tuple[int, str, int]
+"""Type and id of the channel that has the members, and their version."""
+
+
+class _PageRead:
+    """One page, until the members of all its channels are known."""
+
+    def __init__(self, partition: int, query: GapQuery, then: OnRest) -> None:
+        self.partition = partition
+        self.query = query
+        self.then = then
+        self.page = GapPage([], query)
+        self.arrived_at = 0
+        self.sessions: dict[_Audience, list[Session]] = {}
+        self.open_queries = 1
+
+
+class GapReader:
+    """Sends the queries about gaps. `on_gap` gets `now` and the partition of each finished gap."""
+
+    def __init__(
+        self,
+        sessions: Sessions,
+        requests: Requests,
+        pusher: Pusher,
+        partitions: int,
+        on_gap: Callable[[int, int], None],
+    ) -> None:
+        self.open_queries = 0
+        self._sessions = sessions
+        self._requests = requests
+        self._pusher = pusher
+        self._keys = keys_of_partitions(partitions)
+        self._on_gap = on_gap
+
+    def ask(self, now: int, partition: int, query: Query, then: OnResult) -> None:
+        """Send a query. `then` gets None after a failure, and `Rejected` from a leader of 0.2."""
+        self.open_queries += 1
+        key, deadline_ms = self._keys[partition], limits.READ_DEADLINE_MS
+        self._requests.ask(
+            now, ItemKind.READ, key, encode(query), deadline_ms, self._answered, then
+        )
+
+    def _answered(self, now: int, then: OnResult, code: int, body: bytes) -> None:
+        self.open_queries -= 1
+        result: Result | None = Rejected(Reason.NOT_ALLOWED) if code == BAD_REQUEST else None
+        if code == DONE:
+            with suppress(WireError):
+                result = decode_result(body)
+        then(now, result)
+
+    def read(self, now: int, partition: int, query: GapQuery, then: OnRest) -> None:
+        """Read one page. `then` gets the query for the rest, which is `query` after a failure."""
+        read = _PageRead(partition, query, then)
+        self.ask(now, partition, query, lambda at, page: self._page_read(at, read, page))
+
+    def _page_read(self, now: int, read: _PageRead, page: Result | None) -> None:
+        if isinstance(page, GapPage):
+            read.page, read.arrived_at = page, now
+            for audience in dict.fromkeys([_audience_of(run) for run in page.runs]):
+                kind, name, version = audience
+                read.sessions[audience] = self._sessions_of(list(named_in(kind, name)))
+                if version and kind not in (ChannelType.PERSON, ChannelType.AGENT):
+                    query = MembersQuery(kind, name, "", limits.MEMBERS_PAGE_MAX, version, True)
+                    self._read_members(now, read, query)
+        self._count_answer(now, read)
+
+    def _read_members(self, now: int, read: _PageRead, query: MembersQuery) -> None:
+        read.open_queries += 1
+        self.ask(
+            now, read.partition, query, lambda at, page: self._members_read(at, read, query, page)
+        )
+
+    def _members_read(
+        self, now: int, read: _PageRead, query: MembersQuery, page: Result | None
+    ) -> None:
+        if isinstance(page, MembersPage):
+            audience = (query.channel_type, query.channel_id, query.as_of)
+            read.sessions[audience] += self._sessions_of(page.uids)
+            if page.next_after:
+                self._read_members(now, read, replace(query, after_uid=page.next_after))
+        elif page is None:
+            read.page = GapPage([], read.query)
+        self._count_answer(now, read)
+
+    def _sessions_of(self, uids: list[str]) -> list[Session]:
+        return [session for uid in uids for session in self._sessions.of_uid(uid)]
+
+    def _count_answer(self, now: int, read: _PageRead) -> None:
+        read.open_queries -= 1
+        if read.open_queries:
+            return
+        for run in read.page.runs:
+            committed_by = read.arrived_at - run.age_ms + _ROUNDING_MS
+            for session in read.sessions[_audience_of(run)]:
+                if session.phase is OPEN and session.admitted_at <= committed_by:
+                    self._push(now, session, run)
+        rest = read.page.rest
+        if rest.after == rest.upto:
+            self._on_gap(now, read.partition)
+        read.then(now, rest)
+
+    def _push(self, now: int, session: Session, run: MessageRun) -> None:
+        key, outbound = (run.channel_type, run.channel_id, run.command), session.outbound
+        if outbound.starts.get(key, run.first) < run.first and run.last <= outbound.cursors[key]:
+            return
+        if run.member_version < 0:
+            # A push could show a message from before the user joined.
+            self._sessions.end(session, CloseReason.TOO_FAR_BEHIND)
+        else:
+            mark = DirtyChannel(*key, run.first, run.last, [], run.member_version)
+            self._pusher.mark_behind(now, session, mark)
+
+
+def _audience_of(run: MessageRun) -> _Audience:
+    kind, name = members_channel(run.channel_type, run.channel_id)
+    return kind, name, run.member_version

@@ -1,0 +1,107 @@
+"""Judges the `PushReport`s of routers. A report covers its spans only if the router knew every open
+session of this gateway since its report before.
+
+So that this is the usual case, a new session opens only when all routers have confirmed it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from zmqim.bus.messages import PushReport, Span
+from zmqim.gateway.gaps.positions import Positions
+from zmqim.gateway.sessions.sessions import OPEN, Phase, Session, Sessions
+from zmqim.gateway.wheel import Wheel
+from zmqim.ids import NodeName
+
+CONFIRMATION_MS_MAX = 1_000
+"""Maximum time for which a CONNACK waits until all routers know the session. When reached: the
+session opens, and the gateway reads the pushes of the other routers from the logs."""
+
+Opener = Callable[[int, Session], None]
+
+
+class _Router:
+    """A router that has sent a report on its present link."""
+
+    __slots__ = ("is_doubted", "spans", "unknown")
+
+    def __init__(self, sessions: set[int]) -> None:
+        self.unknown = sessions
+        """The sessions that the router has not confirmed."""
+        self.is_doubted = True
+        """True if an open session may have missed a push since the last spans."""
+        self.spans: dict[int, Span] = {}
+
+
+class Reports:
+    """The routers that report, and the sessions that wait for them."""
+
+    def __init__(self, sessions: Sessions, positions: Positions, wheel: Wheel) -> None:
+        self._sessions = sessions
+        self._positions = positions
+        self._wheel = wheel
+        self._routers: dict[NodeName, _Router] = {}
+        self._waiting: dict[int, Opener] = {}
+        sessions.on_end.append(self._ended)
+
+    def expect(self, session: Session) -> None:
+        """Note a session of which no router has heard yet."""
+        for router in self._routers.values():
+            router.unknown.add(session.number)
+
+    def when_confirmed(self, now: int, session: Session, opener: Opener) -> None:
+        """Call `opener` when all routers know an announced session, or after a timeout."""
+        self._waiting[session.number] = opener
+        if self._is_confirmed(session.number):
+            self._open(now, session.number)
+        else:
+            self._wheel.add(now + CONFIRMATION_MS_MAX, self._open, session.number)
+
+    def take(self, now: int, source: NodeName, report: PushReport) -> None:
+        """Take the next report of a router."""
+        by_number = self._sessions.by_number
+        router = self._routers.get(source)
+        if router is None:
+            announced = {n for n, one in by_number.items() if one.phase >= Phase.ADMITTING}
+            router = self._routers[source] = _Router(announced)
+            self._positions.start(now)
+        router.unknown.update([number for number in report.forgotten if number in by_number])
+        if report.has_losses or any(by_number[number].phase is OPEN for number in router.unknown):
+            router.is_doubted = True
+        if report.spans is not None:
+            for span in report.spans:
+                self._positions.cover(now, _covered(router, span))
+                router.spans[span.partition] = span
+            router.is_doubted = False
+        router.unknown.difference_update(report.learned)
+        for number in report.learned:
+            if number in self._waiting and self._is_confirmed(number):
+                self._open(now, number)
+
+    def forget(self, name: NodeName) -> None:
+        """Forget a router whose link has ended."""
+        self._routers.pop(name, None)
+        self._positions.old_routers.discard(name)
+
+    def _is_confirmed(self, number: int) -> bool:
+        return not any(number in router.unknown for router in self._routers.values())
+
+    def _open(self, now: int, number: int) -> None:
+        opener = self._waiting.pop(number, None)
+        if opener is not None:
+            opener(now, self._sessions.by_number[number])
+
+    def _ended(self, session: Session) -> None:
+        self._waiting.pop(session.number, None)
+        for router in self._routers.values():
+            router.unknown.discard(session.number)
+
+
+def _covered(router: _Router, span: Span) -> Span:
+    """Return the part of a span that is new and certain. An empty part still shows a gap."""
+    before = span if router.is_doubted else router.spans.get(span.partition)
+    if before is None or before.upto < span.after:
+        return span
+    after_id = max(before.upto_id, span.after_id)
+    return Span(span.partition, before.upto, span.upto, after_id, span.upto_id)
