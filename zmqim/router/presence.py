@@ -279,9 +279,12 @@ class Presence:
             self._note_heard(now, name)
             self._drop_entries(name)
         displaced: list[Displaced] = []
-        for device, since in list(self._conflicts.items()):
+        overdue: list[Device] = []
+        for device, since in self._conflicts.items():  # After a gateway's crash there are many.
             if now - since < CONFLICT_AGE_MS:
                 break
+            overdue.append(device)
+        for device in overdue:
             del self._conflicts[device]
             found = self._displaced(device)
             if found:
