@@ -260,6 +260,8 @@ class Shell:
             self._listeners.append((described.scheme, listener, advertised))
             what = "connecting" if described.connects else "listening"
             self.context.logger.info(what, scheme=described.scheme, address=listener.bound)
+        if shared:
+            self._shared_ports.watch_room(lambda: len(self._connections) / self._sessions_max)
         self._is_open = True
 
     async def until_stopped(self) -> None:
@@ -472,7 +474,7 @@ class Shell:
     def _status(self) -> dict[str, object]:
         problems = self._core.problems() + self._endpoint.problems()
         problems += list(self._reports.values())
-        if len(self._connections) >= self._sessions_max:
+        if len(self._connections) >= self._sessions_max and not self._shared_ports.is_aside:
             problems.append(
                 f"all {self._sessions_max:,} client connections are taken, so further clients are "
                 "turned away: add a gateway, or raise the limit (sessions_max, `ulimit -n`)"

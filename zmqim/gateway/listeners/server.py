@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence
-from functools import partial
+from functools import cached_property, partial
 from typing import Final, Generic, Protocol, TypeVar
 from urllib.parse import urlsplit
 
@@ -111,13 +111,17 @@ class ServerListener(Generic[ConnectionT]):
     async def _serve_bounded(self, serve: Serve) -> Sequence[Server]:
         """Bind and accept on sockets that turn connections away while the gateway is full. `serve`
         starts a server on such a socket. Raise OSError if the address cannot be bound."""
-        connections = self._connections
         entrance = Entrance(self._url, self._port, self._settings, serve)
-        places = Places(self._has_room, partial(self._port.count, "connections_turned_away"))
         bound = await bound_sockets(self._host, self._port_number, BACKLOG, self._is_shared)
-        self._port.hold_room(lambda: places.taken - len(connections))
-        await entrance.open(bound, places)
+        await entrance.open(bound, self._places)
         return [entrance]
+
+    @cached_property
+    def _places(self) -> Places:
+        """The count of the connections. It lasts when a worker starts its listener again."""
+        places = Places(self._has_room, partial(self._port.count, "connections_turned_away"))
+        self._port.hold_room(lambda: places.taken - len(self._connections))
+        return places
 
     def _has_room(self) -> bool:
         """Return True if the listener may accept another connection.

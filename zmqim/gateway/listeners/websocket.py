@@ -33,7 +33,8 @@ class WebSocketListener(ServerListener[WebSocketConnection]):
 
     async def _serve(self) -> Sequence[Server]:
         servers = await self._serve_bounded(self._serve_on)
-        self._looking = asyncio.create_task(self._look_for_ended_connections())
+        if self._looking is None:
+            self._looking = asyncio.create_task(self._look_for_ended_connections())
         return servers
 
     async def _look_for_ended_connections(self) -> None:

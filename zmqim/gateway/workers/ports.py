@@ -10,17 +10,20 @@ from __future__ import annotations
 import asyncio
 import socket
 import time
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from contextlib import ExitStack, asynccontextmanager
 from typing import Final, Protocol, runtime_checkable
 
-from zmqim.errors import PortInUse
+from zmqim.errors import PortInUse, ZmqimError
 from zmqim.gateway.plugin import GatewayPort, Listener
 from zmqim.gateway.workers.locks import WorkerLock
 from zmqim.system.listening import check_free
 from zmqim.topology import values
 
 LOOK_SECONDS: Final = 0.05
+ROOM_LOOK_SECONDS: Final = 0.25
+RETURN_SHARE: Final = 0.98
+"""A worker that was full listens again when less than this share of its connections is taken."""
 UNREADY_SECONDS_MAX: Final = 10
 """Maximum time for which a port stays closed because no worker is ready. When reached: one worker
 listens all the same, and serves the console and the partitions that have a leader."""
@@ -42,8 +45,15 @@ class SharedPorts:
     def __init__(self, gateway: GatewayPort) -> None:
         self._gateway = gateway
         self._patience_ends = time.monotonic() + UNREADY_SECONDS_MAX
-        self._listeners: list[Listener] = []
-        self._locks = ExitStack()
+        self._listeners: dict[Listener, values.Listener] = {}
+        self._locks: dict[Listener, WorkerLock] = {}
+        """The lock of each listener that listens now."""
+        self._watch: asyncio.Task[None] | None = None
+
+    @property
+    def is_aside(self) -> bool:
+        """True if this worker is full, and other workers take the new clients."""
+        return len(self._locks) < len(self._listeners)
 
     async def start(
         self, listener: Listener, described: values.Listener, over: asyncio.Future[None]
@@ -52,12 +62,48 @@ class SharedPorts:
         `PortInUse` if anybody but a worker of this gateway has the port."""
         while not over.done():
             is_due = self._gateway.ready or time.monotonic() >= self._patience_ends
-            if is_due and await self._try_start(listener, described):
+            if is_due and await self._join(listener, described):
+                self._listeners[listener] = described
                 return True
             await asyncio.sleep(LOOK_SECONDS)
         return False
 
-    async def _try_start(self, listener: Listener, described: values.Listener) -> bool:
+    def watch_room(self, taken_share: Callable[[], float]) -> None:
+        """From now on, leave new clients to the other workers while this worker is full.
+        `taken_share` returns the share of its client connections that are taken."""
+        self._watch = asyncio.create_task(self._follow_room(taken_share))
+
+    async def leave(self) -> None:
+        """Leave all ports to the other workers, for good."""
+        if self._watch is not None:
+            self._watch.cancel()
+        leaving = []
+        for listener in self._locks:
+            if isinstance(listener, LeavesPort):
+                leaving.append(listener.leave_port())
+            else:
+                listener.stop_accepting()
+        await asyncio.gather(*leaving)
+        while self._locks:
+            self._locks.popitem()[1].close()
+
+    async def _follow_room(self, taken_share: Callable[[], float]) -> None:
+        while True:
+            await asyncio.sleep(ROOM_LOOK_SECONDS)
+            for listener, described in self._listeners.items():
+                problem = ""
+                try:
+                    if listener not in self._locks:
+                        if taken_share() < RETURN_SHARE:
+                            await self._join(listener, described)
+                    elif taken_share() >= 1 and described.plain_scheme != "http":
+                        await self._step_aside(listener, described)
+                except (ZmqimError, OSError) as error:
+                    problem = f"this worker takes no clients at {described.url}: {error}"
+                self._gateway.report(f"port {described.port}", problem)
+
+    async def _join(self, listener: Listener, described: values.Listener) -> bool:
+        """Begin to listen. Return False if this worker is not ready and another one listens."""
         async with _turn_at(described):
             with ExitStack() as held:
                 lock = WorkerLock(self._gateway.context, str(described.port))
@@ -68,20 +114,18 @@ class SharedPorts:
                     return False
                 await listener.start()
                 lock.share()
-                self._locks.push(held.pop_all())
-        self._listeners.append(listener)
+                self._locks[listener] = lock
+                held.pop_all()
         return True
 
-    async def leave(self) -> None:
-        """Leave all ports to the other workers."""
-        leaving = []
-        for listener in self._listeners:
-            if isinstance(listener, LeavesPort):
-                leaving.append(listener.leave_port())
+    async def _step_aside(self, listener: Listener, described: values.Listener) -> None:
+        """Stop listening, unless no other worker listens."""
+        async with _turn_at(described):
+            if self._locks[listener].take():
+                self._locks[listener].share()
             else:
                 listener.stop_accepting()
-        await asyncio.gather(*leaving)
-        self._locks.close()
+                self._locks.pop(listener).close()
 
 
 @asynccontextmanager

@@ -33,7 +33,7 @@ def topology_of(lines="workers = 3", url="wkproto://127.0.0.1:443"):
 def worker(data, name, topology, ready=True):
     (data / "run").mkdir(parents=True, exist_ok=True)
     context = SimpleNamespace(data=data, topology=topology, me=topology.process(name))
-    return SimpleNamespace(name=name, context=context, ready=ready)
+    return SimpleNamespace(name=name, context=context, ready=ready, report={}.__setitem__)
 
 
 @pytest.mark.parametrize(
@@ -101,6 +101,30 @@ def test_an_unready_worker_listens_only_late_and_only_if_no_other_does(tmp_path,
         await opened.leave()
 
     uvloop.run(start())
+
+
+def test_a_full_worker_leaves_the_port_to_the_others_but_the_last_one_stays(tmp_path, monkeypatch):
+    monkeypatch.setattr(ports, "ROOM_LOOK_SECONDS", 0.001)
+    topology, shares = topology_of(url=f"wkproto://127.0.0.1:{free_port()}"), [1, 0]
+
+    async def until(both, expected):
+        async with asyncio.timeout(60):
+            while [one.is_aside for one in both] != expected:
+                await asyncio.sleep(0.001)
+
+    async def fill():
+        both = [await listens(worker(tmp_path, name, topology)) for name in ("g.1", "g.2")]
+        both[0].watch_room(lambda: shares[0])
+        both[1].watch_room(lambda: shares[1])
+        await until(both, [True, False])
+        shares[1] = 1
+        await asyncio.sleep(10 * ports.ROOM_LOOK_SECONDS)
+        assert not both[1].is_aside
+        shares[0] = 0.5
+        await until(both, [False, True])
+        await asyncio.gather(*(one.leave() for one in both))
+
+    uvloop.run(fill())
 
 
 @asynccontextmanager
