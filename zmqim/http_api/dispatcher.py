@@ -21,7 +21,7 @@ from zmqim.http_api.calls.signature import signature_of
 from zmqim.http_api.document.openapi import DOCUMENT_PATHS, Document
 from zmqim.http_api.named_keys import NamedKeys, shown_key
 from zmqim.http_api.not_built import instead_of
-from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.scopes import Scope
 from zmqim.http_api.wire.exchange import (
     JSON_HEADERS,
     Headers,
@@ -43,17 +43,13 @@ class _Call(NamedTuple):
     given: Mapping[str, object]
     """Arguments of the handler beside the body and the query, by name."""
     needs_origin: bool
-    is_change: bool
-    """True if the call can undo another call. A message undoes nothing."""
 
 
 def _call_of(route: Route, dependencies: Mapping[str, object]) -> _Call:
     types = signature_of(route.fn)
     body = None if types.body is None else BodyReader(types.body)
     given = {name: dependencies[name] for name in types.given if name != ORIGIN}
-    manages_chat = route.scope is Scope.MANAGE and route.tag != "cluster"
-    is_change = manages_chat or route.for_users is Right.WRITE
-    return _Call(route, route.scope, body, types.query, given, ORIGIN in types.given, is_change)
+    return _Call(route, route.scope, body, types.query, given, ORIGIN in types.given)
 
 
 class Dispatcher:
@@ -89,12 +85,11 @@ class Dispatcher:
                 self._serve(call, request) if call else self._without_call(method, path, request)
             )
             return await response_or_refusal(self._port, request, serving)
-        except asyncio.CancelledError:  # The gateway stops, or the client has left.
+        except asyncio.CancelledError:  # The listener cancels a call only when the gateway stops.
             return refusal(stopped_reading() if call and call.scope is Scope.READ else stopped())
 
     async def _serve(self, call: _Call, request: Request) -> Response:
         route = call.route
-        request.ends_with_client = call.is_change
         if not (route.of_wukongim and has_key(request.headers, self._wukongim_key)):
             self._check_key(request.headers, route.path, call.scope)
         if not self._bench_is_on and route.path.startswith(BENCH_PATH):

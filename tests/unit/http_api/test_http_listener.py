@@ -129,30 +129,24 @@ def test_a_call_may_take_longer_than_a_client_may_wait(monkeypatch: pytest.Monke
     assert asyncio.run(received()).count(b"HTTP/1.1 200 OK") == 2
 
 
-@pytest.mark.promise("P16")
-def test_a_change_ends_with_its_client_and_a_message_goes_on(monkeypatch) -> None:
-    monkeypatch.setattr(wire, "HTTP_ORPHAN_MS_MAX", 0)
+def test_a_change_goes_on_when_its_client_has_left(monkeypatch) -> None:
     rig = HttpRig()
-    message = b'{"channel_id": "g", "channel_type": 2, "payload": "aGk="}'.ljust(len(BODY))
     asked: asyncio.Queue[asyncio.Future[Answer]] = asyncio.Queue()
 
     def ask(kind: int, key: bytes, body: bytes, deadline_ms: int) -> asyncio.Future[Answer]:
         asked.put_nowait(future := asyncio.get_running_loop().create_future())
         return future
 
-    async def cancelled() -> list[bool]:
-        async with connection(rig) as (_, sender), connection(rig) as (_, changer):
+    async def is_still_waiting() -> bool:
+        async with connection(rig) as (_, writer):
             monkeypatch.setattr(rig.port, "ask", ask)
-            sender.write(HEAD.replace(b"/user/token", b"/message/send") + message)
-            send = await asked.get()
-            sender.close()
-            changer.write(REQUEST)
+            writer.write(REQUEST)
             change = await asked.get()
-            changer.close()
-            await asyncio.wait([change])
-            return [change.cancelled(), not send.cancel()]
+            writer.close()
+            await asyncio.wait([change], timeout=0.1)
+            return change.cancel()
 
-    assert asyncio.run(cancelled()) == [True, False]
+    assert asyncio.run(is_still_waiting())
 
 
 @pytest.mark.promise("P9")

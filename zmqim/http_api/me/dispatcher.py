@@ -109,7 +109,7 @@ class WithUserCalls:
     async def _answer(self, request: Request) -> Response:
         try:
             return await self._serve_with_epoch(request)
-        except asyncio.CancelledError:  # The gateway stops, or the client has left.
+        except asyncio.CancelledError:  # The listener cancels a call only when the gateway stops.
             return refusal(stopped())
         except TooManyRequests as problem:
             headers = [
@@ -126,7 +126,6 @@ class WithUserCalls:
         call = self._calls.get(name)
         if call is None:
             raise _not_found()
-        request.ends_with_client = True
         claims = self._tokens.claims_of(header(request.headers, b"authorization"), wall_clock_ms())
         # An ended login must not use up the calls of the user's present logins.
         caller = f"{claims.uid}@{claims.login_hash}"

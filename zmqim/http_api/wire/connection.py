@@ -26,9 +26,6 @@ an error. When reached: the connection is closed."""
 HTTP_PAUSE_MS_MAX: Final = 60_000
 """Maximum time for the head of a request, between two parts of its body, and between two reads of
 the response, as in nginx. When reached: the connection is closed."""
-HTTP_ORPHAN_MS_MAX: Final = 1_000
-"""Maximum age of a changing call whose client has closed the connection. The time is for clients
-that never wait for an answer. When reached: the call ends, and makes no further write or retry."""
 
 _STATUS_LINES: Final = {
     status.value: f"HTTP/1.1 {status.value} {status.phrase}\r\n".encode() for status in HTTPStatus
@@ -71,7 +68,7 @@ class Connections:
         self.idle: OrderedDict[HttpConnection, None] = OrderedDict()
         """The connections without a call. The first has been idle for the longest time."""
         self.calls: set[asyncio.Task[None]] = set()
-        """A call can outlive its connection."""
+        """A call goes on when its client leaves."""
         self.keeps_alive = True
         """False if each response is the last one of its connection."""
         self.is_stopping = False
@@ -110,8 +107,6 @@ class HttpConnection(asyncio.Protocol):
         self._scheme = scheme
         self._loop = asyncio.get_running_loop()
         self._served: Request | None = None
-        self._call: asyncio.Task[None] | None = None
-        self._received_at = 0.0
         self._is_ending = False
         """True if no more responses follow."""
         self._may_write = True
@@ -138,16 +133,9 @@ class HttpConnection(asyncio.Protocol):
         self._end()
         self._connections.open.discard(self)
         self._stop_waiting()
-        if self._served is not None:
-            self._loop.call_at(self._received_at + HTTP_ORPHAN_MS_MAX / 1_000, self._end_call)
-
-    def _end_call(self) -> None:
-        if self._call is not None and self._served is not None and self._served.ends_with_client:
-            self._call.cancel()
 
     def data_received(self, data: bytes) -> None:
         """Take the next bytes of the client."""
-        self._received_at = self._loop.time()
         self._reader.feed(data)
         self._advance()
 
@@ -208,7 +196,7 @@ class HttpConnection(asyncio.Protocol):
             self._respond(request, refusal(Problem(503, "unavailable", msg, hint="try again")))
             return
         self._served = request
-        call = self._call = self._loop.create_task(self._serve(request))
+        call = self._loop.create_task(self._serve(request))
         connections.calls.add(call)
         call.add_done_callback(connections.calls.discard)
 
@@ -218,7 +206,7 @@ class HttpConnection(asyncio.Protocol):
         except BaseException:
             self.abort()
             raise
-        self._served = self._call = None
+        self._served = None
         self._advance()
 
     def _respond(self, request: Request, response: Response) -> None:

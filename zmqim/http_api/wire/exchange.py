@@ -112,9 +112,6 @@ class Request:
     origin: Origin
     is_last: bool = False
     """True if the connection ends after the response."""
-    ends_with_client: bool = False
-    """True if the call must not go on without its client, whose next call it could undo. The
-    application sets this."""
 
 
 class Response(NamedTuple):
