@@ -261,8 +261,11 @@ class Shell:
             what = "connecting" if described.connects else "listening"
             self.context.logger.info(what, scheme=described.scheme, address=listener.bound)
         if shared:
-            self._shared_ports.watch_room(lambda: len(self._connections) / self._sessions_max)
+            self._shared_ports.watch_room(self._taken_share)
         self._is_open = True
+
+    def _taken_share(self) -> float:
+        return len(self._connections) / self._sessions_max
 
     async def until_stopped(self) -> None:
         """Return when the process is asked to stop. Raise the exception that ended the loop, if
