@@ -17,6 +17,7 @@ from msgspec.structs import replace
 from zmqim.chat.channels import CHANNEL_TYPE_MAX, NAMED_TYPE_MAX, has_optional_plain_id, peer_of
 from zmqim.chat.codes import ChannelType, Stranger
 from zmqim.chat.encoding import Operation, encode
+from zmqim.chat.features.long_changes.model import ChangeSet, UploadPart
 from zmqim.chat.features.members.model import AddMembers, ChangeList, UpsertChannel
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.streams.model import AppendEvent
@@ -28,7 +29,7 @@ _PLAIN_GUARD: Final = GUARD + encode(False)
 _FRIENDS_GUARD: Final = GUARD + encode(True)
 _PERSON: Final = int(ChannelType.PERSON)
 _FRIENDS_ONLY: Final = int(Stranger.FRIENDS_ONLY)
-CREATING: Final = (SendMessage, UpsertChannel, AddMembers, ChangeList)
+CREATING: Final = (SendMessage, UpsertChannel, AddMembers, ChangeList, ChangeSet, UploadPart)
 """The operations that can create a channel."""
 
 _OperationT = TypeVar("_OperationT", bound=Operation)

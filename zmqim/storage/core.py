@@ -66,6 +66,7 @@ from zmqim.storage.follower_backlog import FollowerBacklog
 from zmqim.storage.outbound.dispatcher import Dispatcher
 from zmqim.storage.outbound.leader_hints import LeaderHints
 from zmqim.storage.partition.log_trimmer import LogTrimmer
+from zmqim.storage.partition.long_changes import LongChangeDriver
 from zmqim.storage.partition.outbox import partition_of_request
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.partition.replica import Replica
@@ -195,6 +196,7 @@ class StorageCore:
             self.partitions, self.multi_raft, rows, journal, self.sealer.look_again
         )
         self.old_entries = OldEntries(self.partitions, journal)
+        self.long_changes = LongChangeDriver(self.partitions)
         self.mender = SegmentMender(self.partitions, self.multi_raft)
         self.comparison = ReplicaComparison(self.held_replicas, self.multi_raft)
         gate = RuleGate(self.multi_raft, now, record.log_version)
@@ -407,6 +409,7 @@ class StorageCore:
             self.garbage.next_wake(),
             self.sealer.next_wake(),
             self.old_entries.next_wake(),
+            self.long_changes.wake_at,
             self.mender.next_wake(),
             self.backup.next_wake(),
             self._backlog.next_wake(),
@@ -446,11 +449,14 @@ class StorageCore:
             gate = self.proposals.rule_gate
             for replica in gate.raise_due(now, turn.stamp, self.partitions.values()):
                 self._touched[replica.partition] = replica
+        can_log = not self.proposals.is_disk_full
+        stepping = self.long_changes.propose(now, turn.stamp, can_log=can_log)
+        if stepping is not None:
+            self._touched[stepping.partition] = stepping
         self._admit_all(now, turn.stamp)
         if turn.looks_at_all and not self.proposals.is_disk_full:
             for replica in self.dispatcher.record_acknowledgements(now, turn.stamp):
                 self._touched[replica.partition] = replica
-        can_log = not self.proposals.is_disk_full
         for replica in self.sealer.propose(now, wall_ms, can_log=can_log):
             self._touched[replica.partition] = replica
         for replica in self.old_entries.propose(now, turn.stamp, can_log=can_log):
@@ -661,6 +667,7 @@ class StorageCore:
             if replica.fault is not None:
                 self._stop_applying(now, wall_ms, replica, replica.fault)
                 return size
+            self.long_changes.note(now, replica)
             if replica.has_moved:
                 self.registry.report_soon(replica.partition)
             sealed = replica.state.sealed

@@ -21,6 +21,7 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import EventType, ListAction, ListName
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes import model as changes
+from zmqim.chat.features.long_changes import model as long_changes
 from zmqim.chat.features.owners import model as owners
 from zmqim.chat.features.parking import model as parking
 from zmqim.chat.features.send_bans.model import SetSendBan
@@ -53,6 +54,10 @@ OPERATIONS = [
     ops.AddMembers(GROUP, "g", ["bob"]),
     ops.RemoveMembers(GROUP, "g", ["ada"]),
     ops.ChangeList(PERSON, "ada", ListName.ALLOW, ListAction.ADD, ["bob"]),
+    long_changes.UploadPart(GROUP, "g", 0, ["bob"], True),
+    long_changes.ChangeSet(GROUP, "g", -1, 1, ["ada"], flags=ops.UpsertChannel(GROUP, "g")),
+    long_changes.TakeStep(bytes(16)),
+    long_changes.Disband(GROUP, "g"),
     ops.DeleteMessages(GROUP, "g", [1]),
     ops.EraseUser("ada"),
     owners.BeginErasure("ada", 5),

@@ -13,6 +13,7 @@ from zmqim.chat.features.deletions import apply as deletions
 from zmqim.chat.features.followers import apply as followers
 from zmqim.chat.features.gaps import apply as gaps
 from zmqim.chat.features.listings import apply as listings
+from zmqim.chat.features.long_changes import apply as long_changes
 from zmqim.chat.features.members import apply as members
 from zmqim.chat.features.messages import apply as messages
 from zmqim.chat.features.owners import apply as owners
@@ -29,6 +30,7 @@ from zmqim.chat.machine.tables import Extras
 
 ALL_RULES: Final[list[Rules]] = [
     members.RULES,
+    long_changes.RULES,
     users.RULES,
     access.RULES,
     send_bans.RULES,

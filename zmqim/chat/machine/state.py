@@ -20,6 +20,8 @@ from zmqim.chat.channels import members_channel
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.encoding import Operation, Result, encode
 from zmqim.chat.features.conversations.rows import first_message_reports
+from zmqim.chat.features.long_changes.apply import must_wait
+from zmqim.chat.features.long_changes.model import UNDER_WAY
 from zmqim.chat.features.messages.model import (
     DELETED_FLAG,
     MessageRow,
@@ -399,6 +401,8 @@ class ChatState(Tables):
         return encode(result), body
 
     def _run_rule(self, operation: Operation) -> Change:
+        if must_wait(self, operation):
+            return Change(result=UNDER_WAY)
         for hook in HOOKS_BEFORE[type(operation)]:
             hook(self, operation)
         made = RULE_OF[type(operation)](self, operation)

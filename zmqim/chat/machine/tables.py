@@ -25,6 +25,7 @@ from zmqim.chat.features.conversations.unread import Senders
 from zmqim.chat.features.deletions.retention import Retention
 from zmqim.chat.features.deletions.rows import Deletions
 from zmqim.chat.features.followers.rows import Followers
+from zmqim.chat.features.long_changes.rows import LongChanges
 from zmqim.chat.features.members.rows import MemberSets, Membership
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, decode_send
 from zmqim.chat.features.messages.rows import MessageRows, size_of_messages
@@ -72,6 +73,7 @@ class Tables:
         self.version = LogVersion(self.rows)
         self.heads = Heads(self.keys, view, heads_max)
         self.sets = MemberSets(self.keys, view, heads_max)
+        self.long_changes = LongChanges(self.rows)
         self.users = Users(self.keys, view)
         self.owners = Owners(self.rows)
         self.conversations = Conversations(self.keys, view, heads_max, self.version)

@@ -14,6 +14,7 @@ from zmqim.chat.features.deletions import model as deletions
 from zmqim.chat.features.followers import model as followers
 from zmqim.chat.features.gaps import model as gaps
 from zmqim.chat.features.listings import model as listings
+from zmqim.chat.features.long_changes import model as long_changes
 from zmqim.chat.features.members import model as members
 from zmqim.chat.features.messages import model as messages
 from zmqim.chat.features.owners import model as owners
@@ -30,6 +31,7 @@ from zmqim.chat.schema.row_kinds import Backup, Fate, RowKind
 
 FEATURES: Final = (
     members.FEATURE,
+    long_changes.FEATURE,
     users.FEATURE,
     access.FEATURE,
     send_bans.FEATURE,

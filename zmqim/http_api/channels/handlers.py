@@ -4,15 +4,15 @@ changes are committed."""
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import Any, Final
 
-from zmqim import limits
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import ChannelType, ListAction, ListName
-from zmqim.chat.operations import ChangeList, SetUser, UpsertChannel
+from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband, WorkQuery
+from zmqim.chat.operations import SetUser, UpsertChannel
 from zmqim.chat.queries import ChannelQuery, ListQuery, OutboxQuery
-from zmqim.chat.results import ChannelRow, Done, MembersPage
-from zmqim.http_api.calls.answer_room import AnswerRoom
+from zmqim.chat.results import ChannelRow, Done
 from zmqim.http_api.calls.dependencies import GivenPartitions
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import Route, get, post
@@ -26,21 +26,16 @@ from zmqim.http_api.channels.shapes import (
     SubscribersRequest,
 )
 from zmqim.http_api.document.example import DONE, TEAM, Example
-from zmqim.http_api.partitions.batches import (
-    add_members,
-    remove_all,
-    remove_members,
-    request_id,
-    slices,
-    write_all,
-)
+from zmqim.http_api.partitions.batches import read_list, request_id
 from zmqim.http_api.partitions.requests import (
     PartitionCalls,
+    StorageTooOld,
     check_group,
     check_members,
     check_uid,
     check_uids,
 )
+from zmqim.http_api.partitions.set_changes import add_members, change_set, remove_members
 from zmqim.http_api.scopes import Scope
 
 
@@ -79,15 +74,12 @@ async def create_channel(data: ChannelCreateRequest, partitions: GivenPartitions
     check = check_members if adds else check_group
     key = check(data.channel_type, data.channel_id)
     check_uids(data.subscribers)
-    # A closed channel must not open while it has the members that the reset removes.
-    has_flags_last = data.reset and not (data.ban or data.disband or data.send_ban)
-    if not has_flags_last:
-        await partitions.write(key, upsert_of(data))
     if adds:
-        await add_members(
-            partitions, key, data.channel_type, data.channel_id, data.subscribers, bool(data.reset)
-        )
-    if has_flags_last:
+        name = data.channel_type, data.channel_id
+        action = ListAction.SET if data.reset else ListAction.ADD
+        change = ChangeSet(*name, MEMBERS, action, data.subscribers, flags=upsert_of(data))
+        await change_set(partitions, key, change)
+    else:
         await partitions.write(key, upsert_of(data))
     return Ok()
 
@@ -134,9 +126,18 @@ async def delete_channel(data: ChannelKey, partitions: GivenPartitions) -> Ok:
     """Disband a channel. Clients can no longer send to it, and the history stays readable. To open
     the channel again, call /channel or /channel/info with disband 0."""
     key = check_group(data.channel_type, data.channel_id)
+    try:
+        await partitions.write(key, Disband(data.channel_type, data.channel_id, request_id()))
+    except StorageTooOld:
+        await _disband_with_all_flags(data, partitions, key)
+    return Ok()
+
+
+async def _disband_with_all_flags(data: ChannelKey, partitions: PartitionCalls, key: bytes) -> None:
+    """Disband a channel with the operations that version 0.2 knows."""
     row = await partitions.read(key, ChannelQuery(data.channel_type, data.channel_id), ChannelRow)
     if not row.exists:
-        return Ok()
+        return
     operation = UpsertChannel(
         data.channel_type,
         data.channel_id,
@@ -148,7 +149,6 @@ async def delete_channel(data: ChannelKey, partitions: GivenPartitions) -> Ok:
         request_id(),
     )
     await partitions.write(key, operation)
-    return Ok()
 
 
 @post(
@@ -199,7 +199,8 @@ async def remove_subscribers(data: SubscribersRequest, partitions: GivenPartitio
 async def remove_all_subscribers(data: ChannelKey, partitions: GivenPartitions) -> Ok:
     """Remove all members."""
     key = check_members(data.channel_type, data.channel_id)
-    await remove_all(partitions, key, data.channel_type, data.channel_id)
+    change = ChangeSet(data.channel_type, data.channel_id, MEMBERS, ListAction.REMOVE_ALL, [])
+    await change_set(partitions, key, change)
     return Ok()
 
 
@@ -213,28 +214,11 @@ async def _change_list(
 ) -> Ok:
     key = _list_key(channel_type, channel_id)
     check_uids(uids)
-
-    async def write(change: ListAction, names: Sequence[str]) -> int:
-        operations = [
-            ChangeList(channel_type, channel_id, which, change, part, request_id())
-            for part in slices(names)
-        ]
-        return await write_all(partitions, key, operations, len(names))
-
-    wanted = frozenset(uids)
-    if action is ListAction.SET and len(wanted) > limits.MEMBERS_PER_ENTRY_MAX:
-        # A SET with the first part would remove the uids of the later parts for a moment.
-        old = await _read_list(partitions, which, channel_type, channel_id)
-        leaving = [uid for uid in old if uid not in wanted]
-        outbox_upto = await write(ListAction.ADD, uids)
-        if leaving:
-            outbox_upto = max(outbox_upto, await write(ListAction.REMOVE, leaving))
-    else:
-        outbox_upto = await write(action, uids)
+    await change_set(partitions, key, ChangeSet(channel_type, channel_id, which, action, [*uids]))
     # The lists of a user also apply in the partitions of this user's person channels. A repeated
-    # call may change nothing (`outbox_upto` is 0), and must wait for the changes of the first call.
+    # call may change nothing, and must wait for the changes of the first call.
     if channel_type == ChannelType.PERSON:
-        await _wait_for_outbox(partitions, key, outbox_upto)
+        await _wait_for_outbox(partitions, key)
     return Ok()
 
 
@@ -245,24 +229,9 @@ def _list_key(channel_type: int, channel_id: str) -> bytes:
     return check_group(channel_type, channel_id)
 
 
-async def _read_list(
-    partitions: PartitionCalls, which: ListName, channel_type: int, channel_id: str
-) -> list[str]:
-    key = _list_key(channel_type, channel_id)
-    uids: list[str] = []
-    room = AnswerRoom()
-    while True:
-        query = ListQuery(channel_type, channel_id, which, uids[-1] if uids else "")
-        page = await partitions.read(key, query, MembersPage)
-        room.take(sum(len(uid.encode()) for uid in page.uids))
-        uids.extend(page.uids)
-        if not page.more:
-            return uids
-
-
-async def _wait_for_outbox(partitions: PartitionCalls, key: bytes, upto: int) -> None:
+async def _wait_for_outbox(partitions: PartitionCalls, key: bytes) -> None:
     try:
-        await partitions.read(key, OutboxQuery(upto), Done)
+        await partitions.read(key, OutboxQuery(0), Done)
     except Problem as problem:
         raise Problem(
             503,
@@ -340,5 +309,8 @@ async def whitelist(
 ) -> list[ListRow]:
     """Return the whitelist of a channel or user, in byte order. For a user, set channel_type to 1
     and channel_id to the uid."""
-    uids = await _read_list(partitions, ListName.ALLOW, channel_type, channel_id)
+    key = _list_key(channel_type, channel_id)
+    with suppress(StorageTooOld):
+        await partitions.wait_for_change(key, WorkQuery(channel_type, channel_id))
+    uids = await read_list(partitions, key, ListQuery(channel_type, channel_id, ListName.ALLOW))
     return [ListRow(number, uid) for number, uid in enumerate(uids, 1)]

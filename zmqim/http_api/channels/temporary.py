@@ -20,12 +20,12 @@ from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.channels.shapes import TemporaryRequest
 from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.messages.shapes import SendRequest
-from zmqim.http_api.partitions.batches import add_members
 from zmqim.http_api.partitions.requests import (
     PartitionCalls,
     check_members,
     check_uids,
 )
+from zmqim.http_api.partitions.set_changes import add_members
 from zmqim.http_api.scopes import Scope
 
 SEND_UIDS_MAX = 10_000

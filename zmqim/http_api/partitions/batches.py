@@ -1,25 +1,27 @@
 """Long lists of uids, split into log entries of at most MEMBERS_PER_ENTRY_MAX uids.
 
-One entry with 100,000 members would stop every replica for seconds. If an entry fails, the changes
-of the entries before it stay. The caller can send the same call again.
+One entry with 100,000 members would stop every replica for seconds.
+
+`change_in_parts` serves partitions that still have the log version of 0.2. Other calls can get
+between its entries, and if an entry fails, the changes of the entries before it stay.
 """
 
 from __future__ import annotations
 
 import secrets
 from collections.abc import Iterator, Sequence
-from typing import Final
 
 from msgspec.structs import replace
 
 from zmqim import limits
+from zmqim.chat.codes import ListAction
+from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, has_flags_last
 from zmqim.chat.operations import AddMembers, ChangeList, RemoveMembers
-from zmqim.chat.queries import MembersQuery
+from zmqim.chat.queries import ListQuery, MembersQuery
 from zmqim.chat.results import MembersPage
+from zmqim.http_api.calls.answer_room import AnswerRoom
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.requests import PartitionCalls
-
-REQUEST_ID_BYTES: Final = 16
+from zmqim.http_api.partitions.requests import REQUEST_ID_BYTES, PartitionCalls
 
 
 def request_id() -> bytes:
@@ -36,7 +38,56 @@ def slices(uids: Sequence[str]) -> Iterator[list[str]]:
         yield unique[start : start + size]
 
 
-async def add_members(
+async def read_list(partitions: PartitionCalls, key: bytes, query: ListQuery) -> list[str]:
+    """Return all uids of a blacklist or whitelist."""
+    uids: list[str] = []
+    room = AnswerRoom()
+    while True:
+        page = await partitions.read(key, query, MembersPage)
+        room.take(sum(len(uid.encode()) for uid in page.uids))
+        uids.extend(page.uids)
+        if not page.more:
+            return uids
+        query = replace(query, after_uid=uids[-1])
+
+
+async def change_in_parts(partitions: PartitionCalls, key: bytes, change: ChangeSet) -> None:
+    """Make a change with the operations that version 0.2 knows."""
+    name = change.channel_type, change.channel_id
+    flags, is_reset = change.flags, change.action == ListAction.SET
+    if flags is not None and not has_flags_last(flags, is_reset):
+        await partitions.write(key, flags)
+    if change.which != MEMBERS:
+        await _change_list(partitions, key, change)
+    elif change.action == ListAction.REMOVE:
+        await _remove_members(partitions, key, *name, change.uids)
+    elif change.action == ListAction.REMOVE_ALL:
+        await _remove_all(partitions, key, *name)
+    else:
+        await _add_members(partitions, key, *name, change.uids, is_reset)
+    if flags is not None and has_flags_last(flags, is_reset):
+        await partitions.write(key, flags)
+
+
+async def _change_list(partitions: PartitionCalls, key: bytes, change: ChangeSet) -> None:
+    name = change.channel_type, change.channel_id, change.which
+
+    async def write(action: int, uids: Sequence[str]) -> None:
+        operations = [ChangeList(*name, action, part, request_id()) for part in slices(uids)]
+        await _write_all(partitions, key, operations, len(uids))
+
+    wanted = frozenset(change.uids)
+    if change.action != ListAction.SET or len(wanted) <= limits.MEMBERS_PER_ENTRY_MAX:
+        await write(change.action, change.uids)
+        return
+    # A SET with the first part would remove the uids of the later parts for a moment.
+    old = await read_list(partitions, key, ListQuery(*name))
+    await write(ListAction.ADD, change.uids)
+    if leaving := [uid for uid in old if uid not in wanted]:
+        await write(ListAction.REMOVE, leaving)
+
+
+async def _add_members(
     partitions: PartitionCalls,
     key: bytes,
     channel_type: int,
@@ -57,12 +108,12 @@ async def add_members(
         AddMembers(channel_type, channel_id, part, at_once, request_id(), closed_too=True)
         for part in portions
     ]
-    await write_all(partitions, key, operations, len(uids))
+    await _write_all(partitions, key, operations, len(uids))
     if reset and not at_once:
         await _remove_others(partitions, key, channel_type, channel_id, frozenset(uids))
 
 
-async def remove_all(
+async def _remove_all(
     partitions: PartitionCalls, key: bytes, channel_type: int, channel_id: str
 ) -> None:
     """Remove all members."""
@@ -116,32 +167,27 @@ async def _members(
     return await partitions.members(key, query)
 
 
-async def remove_members(
+async def _remove_members(
     partitions: PartitionCalls, key: bytes, channel_type: int, channel_id: str, uids: Sequence[str]
 ) -> None:
     """Remove `uids` from the members of a channel."""
     operations = [
         RemoveMembers(channel_type, channel_id, part, False, request_id()) for part in slices(uids)
     ]
-    await write_all(partitions, key, operations, len(uids))
+    await _write_all(partitions, key, operations, len(uids))
 
 
-async def write_all(
+async def _write_all(
     partitions: PartitionCalls,
     key: bytes,
     operations: Sequence[AddMembers | RemoveMembers | ChangeList],
     total: int,
-) -> int:
+) -> None:
     """Commit the operations one after the other. If an operation after the first one fails, the
-    `Problem` says how many uids were applied.
-
-    Return the last outbox row that carries the changes to other partitions, or 0 if there is none.
-    """
-    outbox_upto = 0
+    `Problem` says how many uids were applied."""
     for number, operation in enumerate(operations):
         try:
-            done = await partitions.write(key, operation)
-            outbox_upto = max(outbox_upto, done.outbox_upto)
+            await partitions.write(key, operation)
         except Problem as problem:
             if number == 0:
                 raise
@@ -154,4 +200,3 @@ async def write_all(
                 reason=problem.reason,
             )
             raise problem_here from problem
-    return outbox_upto

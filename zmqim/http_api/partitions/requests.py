@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import re
+import secrets
 from collections.abc import Awaitable, Iterable, Sequence
 from typing import Final, TypeVar
 
@@ -26,6 +27,8 @@ from zmqim.chat.channels import (
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Value, encode
 from zmqim.chat.features.changes.model import ChangesQuery, PinsQuery
+from zmqim.chat.features.long_changes.model import UNDER_WAY, WAITING, OpenWork, WorkQuery
+from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.later_rules import guarded
 from zmqim.chat.operations import AppendEvent, Operation, SendMessage
 from zmqim.chat.queries import EventsQuery, MembersQuery, MessagesBy, MessagesQuery, Query
@@ -36,6 +39,13 @@ from zmqim.topology.values import ChatSettings
 
 ResultT = TypeVar("ResultT", bound=Value)
 
+REQUEST_ID_BYTES: Final = 16
+CHANGES_AWAITED_MAX = 100
+"""Maximum number of long changes of a channel for which another change of this channel waits. When
+reached: the call is refused as busy."""
+VAIN_LOOKS_MAX = 2_000
+"""Maximum number of looks at a long change while its partition logs nothing, as with a full disk.
+When reached: the call ends, and the change goes on later."""
 
 _HISTORY_QUERIES: Final = (MessagesQuery, MessagesBy, EventsQuery, ChangesQuery, PinsQuery)
 _UNKNOWN_TAG: Final = re.compile(rb"not (an operation|a query): .* at `\$\[0\]`")
@@ -104,6 +114,36 @@ class PartitionCalls:
 
     async def change(self, key: bytes, operation: Operation, expected: type[ResultT]) -> ResultT:
         """Commit a change as `write` does, and return its result of the type `expected`."""
+        if not isinstance(operation, WAITING):
+            return await self._commit(key, operation, expected)
+        query = WorkQuery()
+        if not isinstance(operation, BeginErasure):
+            query = WorkQuery(operation.channel_type, operation.channel_id)
+        for _ in range(CHANGES_AWAITED_MAX):
+            try:
+                return await self._commit(key, operation, expected)
+            except Problem as problem:
+                if problem.msg != UNDER_WAY.text:
+                    raise
+            await self.wait_for_change(key, query)
+            # The partition remembers its refusal under the earlier id.
+            operation = replace(operation, request_id=secrets.token_bytes(REQUEST_ID_BYTES))
+        raise refused(UNDER_WAY.reason, UNDER_WAY.text)
+
+    async def wait_for_change(self, key: bytes, query: WorkQuery, begun: int = 0) -> None:
+        """Wait for the end of the channel's present long change, or of the one that has `begun` at
+        this log index. The looks need no pause, because a read waits for the open step."""
+        index = vain = 0
+        while vain < VAIN_LOOKS_MAX:
+            progress = await self.read(key, query, OpenWork)
+            begun = begun or progress.begun
+            if not begun or progress.begun != begun:
+                return
+            vain = vain + 1 if progress.index == index else 0
+            index = progress.index
+        raise refused(UNDER_WAY.reason, UNDER_WAY.text)
+
+    async def _commit(self, key: bytes, operation: Operation, expected: type[ResultT]) -> ResultT:
         body = self._body_of(operation)
         return await self._ask(ItemKind.WRITE, key, body, limits.SEND_DEADLINE_MS, expected)
 

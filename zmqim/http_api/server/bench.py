@@ -19,8 +19,8 @@ from zmqim.http_api.calls.problems import Problem, bad_request, refused
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.channels.handlers import upsert_of
 from zmqim.http_api.document.example import Example
-from zmqim.http_api.partitions.batches import add_members, remove_members
 from zmqim.http_api.partitions.requests import check_group, check_members, check_uid, check_uids
+from zmqim.http_api.partitions.set_changes import add_members, remove_members
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.server.bench_shapes import (
     BenchAnswer,

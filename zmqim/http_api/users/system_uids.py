@@ -16,8 +16,8 @@ from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.document.example import DONE, Example
-from zmqim.http_api.partitions.batches import add_members, remove_members
 from zmqim.http_api.partitions.requests import PartitionCalls, check_uids
+from zmqim.http_api.partitions.set_changes import add_members, remove_members
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.users.shapes import UidsRequest
 from zmqim.limits import SYSTEM_UIDS_MAX

@@ -9,6 +9,7 @@ import pytest
 from helpers.cores.http_rig import HttpRig
 
 from zmqim.bus.messages import ItemKind
+from zmqim.chat.features.long_changes.model import UploadPart
 from zmqim.chat.notices import MembersNotice
 from zmqim.chat.operations import Operation, RemoveMembers, SendMessage, SetUser
 from zmqim.chat.queries import MembersQuery
@@ -85,6 +86,7 @@ def test_a_large_removal_is_split_into_several_entries(
     rig: HttpRig, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("zmqim.limits.MEMBERS_PER_ENTRY_MAX", 2)
+    monkeypatch.setattr(rig.port, "has_old_lists", True)
     group = {"channel_id": "leaving", "channel_type": 2}
     rig.done("/channel", **group, subscribers=[f"u{n}" for n in range(7)])
     before = len(removals(rig))
@@ -140,6 +142,7 @@ def test_a_reset_that_stops_says_what_is_left_to_do(
     rig: HttpRig, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("zmqim.limits.MEMBERS_PER_ENTRY_MAX", 2)
+    monkeypatch.setattr(rig.port, "has_old_lists", True)
     group = {"channel_id": "stops", "channel_type": 2}
     rig.done("/channel", **group, subscribers=[f"u{n}" for n in range(7)])
     write = PartitionCalls.write
@@ -164,11 +167,12 @@ def test_a_long_blacklist_is_answered_once_all_of_it_acts(
     rig: HttpRig, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("zmqim.limits.MEMBERS_PER_ENTRY_MAX", 2)
+    monkeypatch.setattr(rig.port, "has_old_lists", True)
     person = {"channel_id": "eve", "channel_type": 1}
     rig.done("/channel/blacklist_add", **person, uids=["cid"])
     before = len(rig.port.asked)
     rig.done("/channel/blacklist_add", **person, uids=["ada", "bob", "cid"])
-    assert rig.port.asked[before:] == [ItemKind.WRITE, ItemKind.WRITE, ItemKind.READ]
+    assert rig.port.asked[before:] == [ItemKind.WRITE] * 3 + [ItemKind.READ]
 
 
 def test_a_repeated_blacklist_is_answered_once_the_first_one_acts(rig: HttpRig) -> None:
@@ -192,12 +196,15 @@ def test_a_long_set_does_not_touch_the_uids_that_stay(
 
     async def broken(self: PartitionCalls, key: bytes, operation: Operation) -> Done:
         nonlocal writes_left
+        if isinstance(operation, UploadPart):
+            return await write(self, key, operation)
         if not writes_left:
             raise Problem(503, "unavailable", "no leader", hint="try again")
         writes_left -= 1
         return await write(self, key, operation)
 
     with HttpRig() as rig:
+        rig.port.has_old_lists = True
 
         def reason_for(uid: str) -> Any:
             _, answer = rig.post(

@@ -55,7 +55,7 @@ def list_tag(which: int) -> bytes:
     return DENY_TAG if which == ListName.DENY else ALLOW_TAG
 
 
-def _upsert_channel(state: Tables, operation: UpsertChannel) -> Rejected | Change:
+def upsert_channel(state: Tables, operation: UpsertChannel) -> Rejected | Change:
     """Create a channel or change its flags."""
     heads = state.heads
     if not state.serves(operation.channel_type):
@@ -71,7 +71,7 @@ def _upsert_channel(state: Tables, operation: UpsertChannel) -> Rejected | Chang
     return Change()
 
 
-def _add_members(state: Tables, operation: AddMembers) -> Rejected | Change:
+def add_members(state: Tables, operation: AddMembers) -> Rejected | Change:
     """Add members. With `reset`, also remove all other members."""
     heads, sets, index = state.heads, state.sets, state.applied.index
     name = (operation.channel_type, operation.channel_id)
@@ -100,7 +100,7 @@ def _add_members(state: Tables, operation: AddMembers) -> Rejected | Change:
     )
 
 
-def _remove_members(state: Tables, operation: RemoveMembers) -> Change:
+def remove_members(state: Tables, operation: RemoveMembers) -> Change:
     """Remove some or all members."""
     heads, sets, index = state.heads, state.sets, state.applied.index
     channel = heads.find(operation.channel_type, operation.channel_id)
@@ -125,7 +125,7 @@ def forget_member(state: Tables, channel: Channel, uid: str) -> MembersNotice | 
     return _members_changed(channel, index, [], removed, 0, False)
 
 
-def _change_list(state: Tables, operation: ChangeList) -> Rejected | Change:
+def change_list(state: Tables, operation: ChangeList) -> Rejected | Change:
     """Change a deny or allow list, and return the resulting rules for person channels."""
     heads, sets, index = state.heads, state.sets, state.applied.index
     if not state.serves(operation.channel_type):
@@ -156,7 +156,7 @@ def _change_list(state: Tables, operation: ChangeList) -> Rejected | Change:
     concerned = [(uid, True) for uid in added] + [(uid, False) for uid in removed]
     if operation.which == ListName.ALLOW and (before == 0) != (count == 0):
         concerned = sets.ever(tag, channel)
-    rules = [_derive(operation, uid, present, index, count > 0) for uid, present in concerned]
+    rules = [person_rule(operation, uid, present, index, count > 0) for uid, present in concerned]
     return Change(None, rules)
 
 
@@ -179,7 +179,10 @@ def derive_rule(heads: Heads, operation: DerivePersonRule) -> None:
         rule.restricts = operation.owner_restricts
 
 
-def _derive(operation: ChangeList, uid: str, present: bool, index: int, in_force: bool) -> Derived:
+def person_rule(
+    operation: ChangeList, uid: str, present: bool, index: int, in_force: bool
+) -> Derived:
+    """Return the rule for the channel between `uid` and the owner of a list."""
     owner = operation.channel_id
     channel_id = person_channel_id(owner, uid)
     rule = DerivePersonRule(
@@ -286,10 +289,10 @@ def _membership(state: Tables, query: MembershipQuery, hlc: int) -> Done:
 
 RULES: Final[Rules] = Rules(
     operations={
-        UpsertChannel: _upsert_channel,
-        AddMembers: _add_members,
-        RemoveMembers: _remove_members,
-        ChangeList: _change_list,
+        UpsertChannel: upsert_channel,
+        AddMembers: add_members,
+        RemoveMembers: remove_members,
+        ChangeList: change_list,
         DerivePersonRule: _derive_rule,
     },
     queries={

@@ -105,7 +105,7 @@ class MemberSets:
         rows_max: int = 0,
     ) -> Page:
         """Return a page of the set, as `MemberPages.page` does."""
-        read = partial(self._rows, tag, channel)
+        read = partial(self.rows, tag, channel)
         return self._pages.page(tag + channel.chan16, read, after, limit, undone, rows_max)
 
     def everyone(self, tag: bytes, channel: Channel) -> list[str]:
@@ -113,11 +113,12 @@ class MemberSets:
 
     def ever(self, tag: bytes, channel: Channel) -> list[tuple[str, bool]]:
         """Return all uids that are or were in the set, each with True if it is in the set now."""
-        return self._rows(tag, channel, "", None)
+        return self.rows(tag, channel, "", None)
 
-    def _rows(
+    def rows(
         self, tag: bytes, channel: Channel, after: str, limit: int | None
     ) -> list[tuple[str, bool]]:
+        """Return the first rows after the uid `after`, as `ever` does."""
         if not channel.exists:
             return []
         start, stop = self._keys.members_after(tag, channel.chan16, after)

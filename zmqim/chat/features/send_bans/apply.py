@@ -96,12 +96,13 @@ def _before_user(state: Tables, operation: SetUser) -> None:
     _count_end(state, _PERSON, operation.uid, operation.send_ban)
 
 
-def _before_channel(state: Tables, operation: UpsertChannel) -> None:
+def before_channel(state: Tables, operation: UpsertChannel) -> None:
+    """Count the ban that these flags end."""
     _count_end(state, operation.channel_type, operation.channel_id, operation.send_ban)
 
 
 RULES: Final[Rules] = Rules(
     operations={SetSendBan: _set},
     queries={SendBanQuery: _read},
-    before={SetUser: _before_user, UpsertChannel: _before_channel},
+    before={SetUser: _before_user, UpsertChannel: before_channel},
 )

@@ -1,0 +1,230 @@
+"""Rows, operations and queries of long changes.
+
+A gateway uploads a long list in parts, which change nothing yet. One `ChangeSet` then decides the
+whole change, and the leader carries it out in steps. Other changes of the channel wait meanwhile.
+"""
+
+from __future__ import annotations
+
+from enum import IntEnum
+from itertools import pairwise
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.codes import ListAction, ListName, Reason
+from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.features.members.model import AddMembers, ChangeList, RemoveMembers, UpsertChannel
+from zmqim.chat.features.owners.model import BeginErasure, ForgetUser
+from zmqim.chat.features.partition.model import Rejected
+from zmqim.chat.features.send_bans.model import SetSendBan
+from zmqim.chat.schema.checks import check_count, no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.errors import WireError
+from zmqim.limits import MEMBERS_PER_ENTRY_MAX, UID_BYTES_MAX
+
+MEMBERS: Final[int] = -1
+"""The value of `which` for the members of a channel. The other values are those of `ListName`."""
+UNDER_WAY: Final[Rejected] = Rejected(
+    Reason.RATE_LIMITED, "a long change of this channel is under way"
+)
+"""The answer to a change that must wait."""
+
+UPLOAD: Final[RowKind] = RowKind(
+    b"lu", (Part.CHANNEL, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""The number of parts in an upload that no `ChangeSet` has used yet."""
+PART: Final[RowKind] = RowKind(
+    b"lp",
+    (Part.CHANNEL, Part.NUMBER, Part.NUMBER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+)
+"""The uids in one part of an upload."""
+WORK: Final[RowKind] = RowKind(
+    b"lw", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""The change of a channel that is under way."""
+
+
+class UploadPart(Operation, tag=110, frozen=True):
+    """Store the next uids of a long list. All uids of the list ascend. Answer: `Done`.
+
+    The first part has `upload` 0, and the index in its answer names the upload. The index is 0 if
+    the channel does not exist, and `creates` is false.
+    """
+
+    channel_type: int
+    channel_id: str
+    upload: int
+    uids: list[str]
+    creates: bool
+    request_id: bytes = b""
+
+
+class ChangeSet(Operation, tag=111, frozen=True):
+    """Change the members or a list as one call, and set the `flags` with them. Answer: `OpenWork`.
+
+    The uids are those of the `upload`, if it is not 0, and then `uids`.
+    """
+
+    channel_type: int
+    channel_id: str
+    which: int
+    action: int
+    uids: list[str]
+    upload: int = 0
+    flags: UpsertChannel | None = None
+    request_id: bytes = b""
+
+
+class TakeStep(Operation, tag=112, frozen=True):
+    """Carry out the next piece of the change that is under way in a channel."""
+
+    chan16: bytes
+
+
+class DropUpload(Operation, tag=113, frozen=True):
+    """Delete an upload whose gateway has not come back."""
+
+    chan16: bytes
+    upload: int
+
+
+class Disband(Operation, tag=114, frozen=True):
+    """Disband a channel if it exists, and keep its other flags."""
+
+    channel_type: int
+    channel_id: str
+    request_id: bytes = b""
+
+
+WAITING: Final = (
+    AddMembers,
+    RemoveMembers,
+    ChangeList,
+    ChangeSet,
+    UpsertChannel,
+    Disband,
+    SetSendBan,
+    ForgetUser,
+    BeginErasure,
+)
+"""The operations that get UNDER_WAY during a long change of their channel or user."""
+
+
+class WorkQuery(Query, tag=115, frozen=True):
+    """Ask which change of a channel is under way, or without a channel for the oldest change in
+    the partition. Answer: `OpenWork`."""
+
+    channel_type: int = 0
+    channel_id: str = ""
+
+
+class OpenWork(Result, tag=115, frozen=True):
+    """`begun` is the log index of the `ChangeSet` that is under way at the entry `index`, or 0."""
+
+    index: int
+    begun: int
+
+
+class Phase(IntEnum):
+    """The phases of a change, in their order. A change skips those that it does not need."""
+
+    COUNT = 0
+    """Find out whether a removal empties an allow list."""
+    NAMED = 1
+    """Add or remove the uids of the call."""
+    OTHERS = 2
+    """Remove all other uids."""
+    FORMER = 3
+    """Give a new rule to those whom a person's allow list named earlier."""
+    DONE = 4
+
+
+class Work(msgspec.Struct, array_like=True):
+    """Row `lw`: a change, and how far it has come."""
+
+    change: ChangeSet
+    """Its `upload` has all uids. Its `flags` are those that wait for the end."""
+    begun: int
+    parts: int
+    size: int
+    """Present number of uids in the set."""
+    was_filled: bool
+    ends_filled: bool
+    """True if an allow list will have a uid in the end."""
+    phase: int = -1
+    part: int = 0
+    after: str = ""
+    """The phase goes on with this part, and after this uid of the set."""
+    counted: int = 0
+    """Number of the call's uids that are known to be in the set."""
+
+
+def has_flags_last(flags: UpsertChannel, is_reset: bool) -> bool:
+    """Return True if a call sets its flags after its members. A closed channel must not open while
+    it has the members that a reset removes."""
+    return is_reset and not (flags.ban or flags.disband or flags.send_ban)
+
+
+def _check_part(operation: UploadPart | ChangeSet) -> None:
+    check_count(operation.uids, MEMBERS_PER_ENTRY_MAX, "uids in one operation")
+    if any(len(uid.encode()) > UID_BYTES_MAX for uid in operation.uids):
+        raise WireError(f"one of the uids has more than {UID_BYTES_MAX} bytes")
+    if any(one >= other for one, other in pairwise(["", *operation.uids])):
+        raise WireError("the uids must ascend in byte order, and none may be empty")
+    if not operation.uids and (operation.upload or isinstance(operation, UploadPart)):
+        raise WireError("each part of an upload needs a uid")
+
+
+def _check_change(operation: ChangeSet) -> None:
+    _check_part(operation)
+    if operation.which not in (MEMBERS, *ListName) or operation.action not in tuple(ListAction):
+        raise WireError(f"no list {operation.which} with an action {operation.action}")
+    if operation.action == ListAction.REMOVE_ALL and operation.uids:
+        raise WireError("the removal of all uids takes no uids")
+    flags, name = operation.flags, (operation.channel_type, operation.channel_id)
+    if flags is not None and (flags.channel_type, flags.channel_id) != name:
+        raise WireError("the flags name another channel")
+
+
+FEATURE: Final = Feature(
+    rows=[UPLOAD, PART, WORK],
+    operations=[
+        OperationKind(
+            UploadPart,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.NONE,
+            _check_part,
+            log_version=3,
+            has_fallback=True,
+        ),
+        OperationKind(
+            ChangeSet,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.NONE,
+            _check_change,
+            log_version=3,
+            has_fallback=True,
+        ),
+        OperationKind(
+            Disband,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.NONE,
+            no_check,
+            log_version=3,
+            has_fallback=True,
+        ),
+        # The leader logs the steps. But only the operations of gateways can have notices.
+        OperationKind(TakeStep, Sender.GATEWAY, Route.ANY, Content.NONE, no_check, log_version=3),
+        OperationKind(DropUpload, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=3),
+    ],
+    queries=[QueryKind(WorkQuery, no_check)],
+    results=[OpenWork],
+)

@@ -1,0 +1,78 @@
+"""Changes the members or a list of a channel, wholly or not at all (ADR 0028)."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from zmqim.chat.codes import ListAction
+from zmqim.chat.features.long_changes.model import (
+    MEMBERS,
+    ChangeSet,
+    OpenWork,
+    UploadPart,
+    WorkQuery,
+)
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.partitions.batches import change_in_parts, request_id, slices
+from zmqim.http_api.partitions.requests import PartitionCalls, StorageTooOld
+
+
+async def add_members(
+    partitions: PartitionCalls,
+    key: bytes,
+    channel_type: int,
+    channel_id: str,
+    uids: Sequence[str],
+    reset: bool,
+) -> None:
+    """Add members, and create the channel if it does not exist. With `reset`, remove all other
+    members."""
+    action = ListAction.SET if reset else ListAction.ADD
+    await change_set(partitions, key, ChangeSet(channel_type, channel_id, MEMBERS, action, [*uids]))
+
+
+async def remove_members(
+    partitions: PartitionCalls, key: bytes, channel_type: int, channel_id: str, uids: Sequence[str]
+) -> None:
+    """Remove `uids` from the members of a channel."""
+    change = ChangeSet(channel_type, channel_id, MEMBERS, ListAction.REMOVE, [*uids])
+    await change_set(partitions, key, change)
+
+
+async def change_set(partitions: PartitionCalls, key: bytes, change: ChangeSet) -> None:
+    """Make a change with any number of uids, and return when it is complete."""
+    try:
+        begun = await _begin(partitions, key, change)
+    except StorageTooOld:
+        await change_in_parts(partitions, key, change)
+        return
+    if not begun:
+        return
+    try:
+        await partitions.wait_for_change(
+            key, WorkQuery(change.channel_type, change.channel_id), begun
+        )
+    except Problem as problem:
+        raise Problem(
+            503,
+            "not_yet_everywhere",
+            "the list is stored, but does not yet act for every uid",
+            hint="it will, without another call",
+        ) from problem
+
+
+async def _begin(partitions: PartitionCalls, key: bytes, change: ChangeSet) -> int:
+    """Return the log index at which the change has begun, or 0 if it is complete already."""
+    *parts, last = slices(sorted(change.uids))
+    name = change.channel_type, change.channel_id
+    creates = change.which != MEMBERS or change.action != ListAction.REMOVE
+    upload = 0
+    for uids in parts:
+        done = await partitions.write(key, UploadPart(*name, upload, uids, creates, request_id()))
+        upload = done.log_index
+        if not upload:
+            return 0
+    decision = replace(change, uids=last, upload=upload, request_id=request_id())
+    return (await partitions.change(key, decision, OpenWork)).begun
