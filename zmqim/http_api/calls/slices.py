@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Sequence
+import heapq
+from collections.abc import AsyncIterator, Callable, Sequence, Sized
+from itertools import islice
 from typing import Final, TypeVar
 
 ItemT = TypeVar("ItemT")
@@ -11,6 +13,7 @@ ItemT = TypeVar("ItemT")
 SLICE_ITEMS_MAX: Final = 250
 """Maximum number of conversations or messages that a call converts without a pause, which takes a
 few milliseconds. When reached: other work goes first."""
+_SORTED_AT_ONCE: Final = 2_000
 _PAUSE_TURNS: Final = 3
 """Turns of the event loop between two slices. A short call needs about as many from its socket to
 the bus."""
@@ -27,11 +30,25 @@ class Slices:
     ) -> AsyncIterator[Sequence[ItemT]]:
         """Yield `items` in slices, each after a pause. A short sequence comes at once."""
         for first in range(0, len(items), size):
-            if len(items) > SLICE_ITEMS_MAX:
-                await self._pause()
+            await self.pause_for(items)
             yield items[first : first + size]
 
-    async def _pause(self) -> None:
+    async def sorted(
+        self, items: Sequence[ItemT], key: Callable[[ItemT], tuple[int, str]]
+    ) -> list[ItemT]:
+        """Return `items` in the order of their keys."""
+        runs = [sorted(some, key=key) async for some in self.of(items, _SORTED_AT_ONCE)]
+        merged = heapq.merge(*runs, key=key)
+        return [
+            one
+            async for some in self.of(items, _SORTED_AT_ONCE)
+            for one in islice(merged, len(some))
+        ]
+
+    async def pause_for(self, items: Sized) -> None:
+        """Let other work go first, if the call works on many `items`."""
+        if len(items) <= SLICE_ITEMS_MAX:
+            return
         async with self._turn:
             for _ in range(_PAUSE_TURNS):
                 await asyncio.sleep(0)

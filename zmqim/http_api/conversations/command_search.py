@@ -18,7 +18,7 @@ from zmqim.chat.results import CommandsOf, PendingCommands
 from zmqim.chat.views.command_list import Found, NextCommands, commands_wanted, left_channels
 from zmqim.http_api.calls import answer_room
 from zmqim.http_api.calls.answer_room import AnswerTooLarge
-from zmqim.http_api.conversations.directory import FEWER, Directory, packed_row
+from zmqim.http_api.conversations.directory import FEWER, Directory
 from zmqim.http_api.conversations.parking import UNPARKED_LISTS_MAX
 from zmqim.limits import CONVERSATIONS_PAGE_MAX
 
@@ -45,7 +45,7 @@ class CommandSearch:
     async def run(self) -> list[Found]:
         """Return the commands. Raise `Problem` if a partition does not answer."""
         found = await self._directory.rows(self._uid)
-        rows = [one.row for one in found.rows]
+        rows = found.rows
         left = left_channels(rows)
         wanted: list[CommandsWanted] = []
         async for some in self._directory.slices.of(rows, CONVERSATIONS_PAGE_MAX):
@@ -64,8 +64,8 @@ class CommandSearch:
         while True:
             page = await directory.queue(query)
             new = [one.row for one in page.lists if one.row.channel_id not in self._oldest]
-            rows = await directory.allowed(uid, [packed_row(row) for row in new])
-            await self._read(commands_wanted(uid, [one.row for one in rows]))
+            rows = await directory.allowed(uid, new)
+            await self._read(commands_wanted(uid, rows))
             misplaced += [
                 one.row for one in page.lists if self._oldest.get(one.row.channel_id) != one.oldest
             ]

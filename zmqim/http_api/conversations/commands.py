@@ -216,8 +216,8 @@ async def _conversation(
     while True:
         page = await directory.page(uid, after, limit, skips_parked=channel_type != LIST_TYPE)
         for one in page.rows:
-            if (one.row.channel_type, one.row.channel_id) == (channel_type, channel_id):
-                return one.row
+            if (one.channel_type, one.channel_id) == (channel_type, channel_id):
+                return one
         after = page.next
         if not after:
             return ConversationRow(channel_type, channel_id)

@@ -9,16 +9,13 @@ client continues from the lowest promise, so it misses no change
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import lru_cache
 from typing import Final, NamedTuple
 
-from msgspec import Struct
 from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
-from zmqim.chat.encoding import encode
-from zmqim.chat.features.conversations.model import ConversationRow, decode_conversation
+from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.features.parking.model import LIST_TYPE, QueuePage, QueueQuery
 from zmqim.chat.operations import AcknowledgeCommands, BindCommands, MoveCursor, NoteCommands
 from zmqim.chat.queries import (
@@ -34,9 +31,9 @@ from zmqim.chat.queries import (
 )
 from zmqim.chat.results import (
     CommandsPage,
+    ConversationsPage,
     Done,
     HeadView,
-    PackedConversations,
     PackedHeads,
     PackedMessages,
     PendingCommands,
@@ -54,36 +51,16 @@ from zmqim.http_api.partitions.requests import PartitionCalls, StorageTooOld
 LISTS_READ_MAX: Final = 1_000_000
 """Maximum number of a user's temporary channels that a call reads and cannot park. When reached:
 the call is refused."""
-ROW_BYTES_MAX: Final = 256
-"""Maximum size of a conversation row whose decoded form is cached. A full cache takes about 10 MB.
-When reached: the row is decoded each time."""
 FEWER: Final = 4
 """Divisor of the number of messages per channel, after too large an answer."""
 _NEVER = 1 << 63
-
-
-class StoredRow(Struct, frozen=True, gc=False):
-    """A conversation row, decoded and as stored (`packed`)."""
-
-    row: ConversationRow
-    packed: bytes
-
-
-def stored_row(packed: bytes) -> StoredRow:
-    """Decode a conversation row."""
-    return StoredRow(decode_conversation(packed), packed)
-
-
-def packed_row(row: ConversationRow) -> StoredRow:
-    """Encode a conversation row."""
-    return StoredRow(row, encode(row))
 
 
 class Rows(NamedTuple):
     """Conversation rows of a person, with the promise of the partition. `next` is the place after
     which the next page starts, or b"" at the end."""
 
-    rows: list[StoredRow]
+    rows: list[ConversationRow]
     promise: int
     next: bytes = b""
     can_park: bool = False
@@ -107,27 +84,26 @@ class Directory:
         self.slices = Slices()
         self.channels = ChannelReader(partitions, partition_count, self.slices)
         self._partitions = partitions
-        self._known_row = lru_cache(limits.JSON_CACHE_ROWS_MAX)(stored_row)
 
     async def rows(self, uid: str) -> Rows:
         """Return all conversation rows of `uid` except parked lists, and park the lists if there
         are many. Raise `Problem` if there are more than CONVERSATIONS_SHOWN_MAX conversations."""
-        rows: list[StoredRow] = []
-        lists: list[StoredRow] = []
-        unparked: list[StoredRow] = []
+        rows: list[ConversationRow] = []
+        lists: list[ConversationRow] = []
+        unparked: list[ConversationRow] = []
         parker, has_parked = self.parker(uid), False
         promise, after = _NEVER, b""
         while True:
             query = ConversationsQuery(uid, after, limits.CONVERSATIONS_PAGE_MAX, skips_parked=True)
             page = await self._stored_page(query)
             promise, after = min(promise, page.promise), page.next
-            lists += [one for one in page.rows if one.row.channel_type == LIST_TYPE]
-            others = [one for one in page.rows if one.row.channel_type != LIST_TYPE]
+            lists += [one for one in page.rows if one.channel_type == LIST_TYPE]
+            others = [one for one in page.rows if one.channel_type != LIST_TYPE]
             rows += await self.allowed(uid, others)
             is_many = len(lists) > UNPARKED_LISTS_MAX
             if is_many and page.can_park:
-                parked = await parker.park([one.row for one in lists])
-                lists = [one for one in lists if one.row.channel_id not in parked]
+                parked = await parker.park(lists)
+                lists = [one for one in lists if one.channel_id not in parked]
                 has_parked = has_parked or bool(parked)
             if lists and (is_many or not after):
                 unparked += await self.allowed(uid, lists)
@@ -147,26 +123,17 @@ class Directory:
         page = await self._stored_page(ConversationsQuery(uid, after, limit, skips_parked))
         return page._replace(rows=await self.allowed(uid, page.rows))
 
-    async def allowed(self, uid: str, rows: list[StoredRow]) -> list[StoredRow]:
+    async def allowed(self, uid: str, rows: list[ConversationRow]) -> list[ConversationRow]:
         """Return the rows as the caller may see them. A backend sees all rows."""
         return rows
 
     async def _stored_page(self, query: ConversationsQuery) -> Rows:
         uid = query.uid
-        page = await self._partitions.read(route_key_of_user(uid), query, PackedConversations)
-        # The rows of a long list would only push each other out of the cache.
-        cached_size_max = 0 if query.after else ROW_BYTES_MAX
-        rows: list[StoredRow] = []
-        async for some in self.slices.of(page.rows, limits.CONVERSATIONS_PAGE_MAX):
-            rows += [self._row(uid, bytes(row), cached_size_max) for row in some]
+        page = await self._partitions.read(route_key_of_user(uid), query, ConversationsPage)
+        rows = [corrected_for_named_user(uid, row) for row in page.rows]
+        if self._partitions.chat.deleting_marks_read:
+            rows = [with_deleted_as_read(row) if row.deleted else row for row in rows]
         return Rows(rows, page.promise, page.next, page.can_park, page.has_queue)
-
-    def _row(self, uid: str, packed: bytes, cached_size_max: int) -> StoredRow:
-        found = self._known_row(packed) if len(packed) <= cached_size_max else stored_row(packed)
-        row = corrected_for_named_user(uid, found.row)
-        if row.deleted and self._partitions.chat.deleting_marks_read:
-            row = with_deleted_as_read(row)
-        return found if row is found.row else packed_row(row)
 
     def parker(self, uid: str) -> ListParker:
         """Return the object with which one call parks lists of `uid`."""
@@ -183,15 +150,13 @@ class Directory:
         the messages do not fit into an answer."""
         views: list[bytes | None] = [None] * len(wanted)
         promise = _NEVER
-        pages = await self.channels.pages(
+        counts_all = not self._partitions.chat.unread_needs_red_dot
+        async for numbers, page in self.channels.pages(
             wanted,
-            lambda some: HeadsQuery(
-                uid, some, not self._partitions.chat.unread_needs_red_dot, past_removal
-            ),
+            lambda some: HeadsQuery(uid, some, counts_all, past_removal),
             PackedHeads,
             AnswerRoom(),
-        )
-        for numbers, page in pages:
+        ):
             if isinstance(page, Problem):
                 continue
             for number, view in zip(numbers, page.heads, strict=False):

@@ -16,7 +16,7 @@ from zmqim import limits
 from zmqim.chat.channels import SYSTEM_UID, fault_of_name, peers_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.conversations.model import EMPTY_HEAD, ConversationRow
+from zmqim.chat.features.conversations.model import EMPTY_HEAD, ConversationRow, decode_conversation
 from zmqim.chat.features.receipts.model import AnnounceRead
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.operations import MoveCursor, decode_send
@@ -36,7 +36,7 @@ from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.channels.shapes import ChannelKey
-from zmqim.http_api.conversations.directory import Directory, StoredRow, packed_row, stored_row
+from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.conversations.known_sequences import known_sequences
 from zmqim.http_api.conversations.shapes import (
     ClearUnreadRequest,
@@ -156,9 +156,7 @@ async def conversation_sync(
     known = {}
     if data.last_msg_seqs:
         names = {
-            _name_of(data.uid, one.row)
-            async for some in slices.of(found, page_size)
-            for one in some
+            _name_of(data.uid, one) async for some in slices.of(found, page_size) for one in some
         }
         known = known_sequences(data.last_msg_seqs, names)
     left_out = frozenset(data.exclude_channel_types)
@@ -166,9 +164,9 @@ async def conversation_sync(
         one
         async for some in slices.of(found, page_size)
         for one in some
-        if one.row.present
-        and not _is_with_system_account(one.row)
-        and (one.row.channel_type not in left_out or _name_of(data.uid, one.row) in known)
+        if one.present
+        and not _is_with_system_account(one)
+        and (one.channel_type not in left_out or _name_of(data.uid, one) in known)
     ]
     reader = _ConversationReader(directory, json_cache, data.uid, data.msg_count, known)
     since = _stamp_of(data.version)
@@ -190,9 +188,9 @@ async def conversation_sync(
             # Conversations on earlier pages may have changed since the client read these pages.
             version = min(version, data.version)
     if not has_messages:
-        shown, _ = await reader.read([stored_row(one.packed_row) for one in shown], count)
+        shown, _ = await reader.read([decode_conversation(one.packed_row) for one in shown], count)
     if not data.page:
-        shown.sort(key=_ORDER)
+        shown = await slices.sorted(shown, _ORDER)
     return [one.answer(version) async for some in slices.of(shown, page_size) for one in some]
 
 
@@ -221,18 +219,16 @@ async def sync_by_channels(
     uid = data.uid
     check_uid(uid)
     found, promise, *_ = await directory.rows(uid)
-    known = {_channel(one.row): one for one in found}
+    known = {_channel(one): one for one in found}
     channels = [_channel_or_none(uid, one) for one in data.channels]
-    rows = [channel and (known.get(channel) or _empty_row(*channel)) for channel in channels]
+    rows = [channel and (known.get(channel) or ConversationRow(*channel)) for channel in channels]
     reads_all = partitions.chat.removed_members_read_all
     if reads_all:
-        rows = [one and _undeleted(one.row) for one in rows]
-    readable = [one for one in rows if one and (reads_all or not _is_removed(one.row))]
+        rows = [one and replace(one, deleted=0) for one in rows]
+    readable = [one for one in rows if one and (reads_all or not _is_removed(one))]
     count = data.msg_count
-    heads, heads_promise = await _heads(
-        directory, uid, [one.row for one in readable], count, reads_all
-    )
-    head_of = {_channel(one.row): head for one, head in zip(readable, heads, strict=True)}
+    heads, heads_promise = await _heads(directory, uid, readable, count, reads_all)
+    head_of = {_channel(one): head for one, head in zip(readable, heads, strict=True)}
     version, wall_ms = version_of(min(promise, heads_promise)), wall_clock_ms()
     answers = []
     for named, one in zip(data.channels, rows, strict=True):
@@ -240,11 +236,11 @@ async def sync_by_channels(
             name = (named.channel_id, named.channel_type)
             answers.append(ConversationAnswer(*name, 0, 0, 0, "", 0, 0, 0, []))
             continue
-        head = head_of.get(_channel(one.row), _NO_HEAD)
-        shown = json_cache.conversation(uid, one.packed, head, count, 0, wall_ms)
+        head = head_of.get(_channel(one), _NO_HEAD)
+        shown = json_cache.conversation(uid, encode(one), head, count, 0, wall_ms)
         has_messages = bool(bytes(shown.json))
         answers.append(
-            shown.answer(version) if has_messages else answer_without_messages(uid, one.row, head)
+            shown.answer(version) if has_messages else answer_without_messages(uid, one, head)
         )
     return answers
 
@@ -260,7 +256,7 @@ async def sync_by_channels(
 async def conversation_channels(data: UidRequest, directory: GivenDirectory) -> list[ChannelKey]:
     """Return the channels of a person's conversations, also the one with `____system`."""
     check_uid(data.uid)
-    rows = [one.row for one in (await directory.rows(data.uid)).rows if one.row.present]
+    rows = [one for one in (await directory.rows(data.uid)).rows if one.present]
     heads, _ = await _heads(directory, data.uid, rows, 0)
     return [
         _key(data.uid, rows[number])
@@ -409,7 +405,7 @@ async def conversation_list(
     check_uid(data.uid)
     start = _Cursor.read(data.cursor, data.completed_coverage)
     page = await directory.page(data.uid, start.after, data.limit or 100, skips_parked=True)
-    rows = [one.row for one in page.rows]
+    rows = page.rows
     views, heads_promise = await directory.heads(data.uid, [head_wanted(row, 1) for row in rows])
     promise = min(start.promise, page.promise, heads_promise)
     listed, hidden, unresolved = _changes_since(data.uid, rows, views, start.since)
@@ -445,7 +441,7 @@ async def conversation_retry(
     check_uid(data.uid)
     wanted = {_channel_of(data.uid, key) for key in data.channels}
     found = (await directory.rows(data.uid)).rows
-    rows = [one.row for one in found if _channel(one.row) in wanted]
+    rows = [one for one in found if _channel(one) in wanted]
     views, _ = await directory.heads(data.uid, [head_wanted(row, 1) for row in rows])
     return ConversationListAnswer(*_changes_since(data.uid, rows, views, 0), "", True, "")
 
@@ -544,22 +540,21 @@ class _ConversationReader:
         self._known = known
 
     async def read(
-        self, rows: list[StoredRow], messages: int, since: int = 0
+        self, rows: list[ConversationRow], messages: int, since: int = 0
     ) -> tuple[list[ShownConversation], int]:
         """Return the conversations among `rows` that the person sees, and the lowest promise.
         Conversations without a change from the stamp `since` on may be missing."""
         uid, count, conversation = self._uid, self._count, self._json_cache.conversation
         directory = self._directory
-        heads, promise = await _heads(
-            directory, uid, [one.row for one in rows], messages, since=since
-        )
+        heads, promise = await _heads(directory, uid, rows, messages, since=since)
+        await directory.slices.pause_for(rows)
         filled = [number for number, head in enumerate(heads) if head != _NO_HEAD]
         wall_ms = wall_clock_ms()
         shown = []
         async for numbers in directory.slices.of(filled):
             for number in numbers:
                 row, head = rows[number], heads[number]
-                one = conversation(uid, row.packed, head, count, self._above(row.row), wall_ms)
+                one = conversation(uid, encode(row), head, count, self._above(row), wall_ms)
                 if one.is_listed and not (self._known and count and self._has_all(one)):
                     shown.append(one)
         return shown, promise
@@ -570,7 +565,7 @@ class _ConversationReader:
     def _has_all(self, one: ShownConversation) -> bool:
         if one.has_changes:
             return False
-        return one.last_sequence <= self._above(stored_row(one.packed_row).row)
+        return one.last_sequence <= self._above(decode_conversation(one.packed_row))
 
 
 def _changes_since(
@@ -625,15 +620,6 @@ def _listed(uid: str, row: ConversationRow, head: HeadView) -> ListedConversatio
 
 _NO_HEAD: Final = encode(EMPTY_HEAD)
 """An empty `HeadView`, for a channel that is unchanged or that the person may not read."""
-
-
-def _empty_row(channel_type: int, channel_id: str) -> StoredRow:
-    return packed_row(ConversationRow(channel_type, channel_id))
-
-
-def _undeleted(row: ConversationRow) -> StoredRow:
-    """Return the row with its hidden messages shown."""
-    return packed_row(replace(row, deleted=0))
 
 
 def _is_removed(row: ConversationRow) -> bool:

@@ -25,6 +25,7 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.features.access.model import Access, AccessPage, AccessQuery
+from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.features.messages.model import (
     DELETED_FLAG,
     MessageRow,
@@ -34,7 +35,7 @@ from zmqim.chat.features.messages.model import (
 )
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem, bad_request
-from zmqim.http_api.conversations.directory import Directory, StoredRow, packed_row
+from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.me.access_tokens import User
 from zmqim.http_api.me.user_calls import UserCalls, forbidden
 from zmqim.http_api.scopes import Right
@@ -181,20 +182,18 @@ class OwnDirectory(Directory):
         self._policy = policy
         self._has_temporary = has_temporary
 
-    async def allowed(self, uid: str, rows: list[StoredRow]) -> list[StoredRow]:
+    async def allowed(self, uid: str, rows: list[ConversationRow]) -> list[ConversationRow]:
         """Return the rows, in which a stranger's conversations are not `present`."""
         rows = [
-            one
-            for one in rows
-            if self._has_temporary or one.row.channel_type != ChannelType.TEMPORARY
+            one for one in rows if self._has_temporary or one.channel_type != ChannelType.TEMPORARY
         ]
         doubtful = {
-            (one.row.channel_type, one.row.channel_id): number
+            (one.channel_type, one.channel_id): number
             for number, one in enumerate(rows)
-            if one.row.present and uid not in named_in(one.row.channel_type, one.row.channel_id)
+            if one.present and uid not in named_in(one.channel_type, one.channel_id)
         }
         for channel, access in (await self._policy.access(uid, doubtful)).items():
             if not access.is_member:
                 number = doubtful[channel]
-                rows[number] = packed_row(replace(rows[number].row, present=False))
+                rows[number] = replace(rows[number], present=False)
         return rows

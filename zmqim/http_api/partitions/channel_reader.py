@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import AsyncIterator, Callable, Sequence
 from functools import lru_cache, partial
 from typing import Final, TypeVar
 
@@ -19,7 +19,7 @@ from zmqim.ring.partitions import partition_of
 
 WantedT = TypeVar("WantedT", HeadWanted, CommandsWanted)
 
-ROUND_CHANNELS_MAX: Final = 1_000
+ROUND_CHANNELS_MAX: Final = 2_000
 """Number of channels from which a call asks no further partition at the same time. When reached:
 the other partitions wait for the next round."""
 
@@ -44,10 +44,10 @@ class ChannelReader:
         answer, and `AnswerTooLarge` if the commands do not fit into an answer."""
         found: dict[int, CommandsOf] = {}
         room = AnswerRoom() if len(wanted) > 1 else None  # One channel takes only one page.
-        pages = await self.pages(
+        pages = self.pages(
             wanted, lambda some: CommandsQuery(some, limit, for_parking), CommandsPage, room
         )
-        for numbers, page in pages:
+        for numbers, page in [pair async for pair in pages]:
             if isinstance(page, Problem):
                 raise page
             found.update(zip(numbers, page.channels, strict=False))
@@ -59,14 +59,13 @@ class ChannelReader:
         query_of: Callable[[list[WantedT]], HeadsQuery | CommandsQuery],
         expected: type[PageT],
         room: AnswerRoom | None,
-    ) -> list[tuple[list[int], PageT | Problem]]:
+    ) -> AsyncIterator[tuple[list[int], PageT | Problem]]:
         """Query the partitions of all channels in `wanted`. Raise `AnswerTooLarge` if the pages do
         not fit into `room`.
 
-        Return pairs: positions in `wanted`, and the page about them or the `Problem` of their
+        Yield pairs: positions in `wanted`, and the page about them or the `Problem` of their
         partition. A page may have fewer items than positions.
         """
-        found: list[tuple[list[int], PageT | Problem]] = []
         left = await self._positions_by_partition(wanted)
         round_size = ROUND_CHANNELS_MAX
         while left:
@@ -78,13 +77,12 @@ class ChannelReader:
                 queries.append(RoutedQuery(partition, key, query_of(some)))
             pages = await self._bundle_reader.read_each(queries, expected, room)
             for (partition, numbers), page in zip(asked.items(), pages, strict=True):
-                found.append((numbers, page))
+                yield numbers, page
                 rest = left.pop(partition)
                 if isinstance(page, Problem):
                     round_size = len(wanted)  # The timeouts of silent partitions must not add up.
                 elif _count_of(page) < len(rest):
                     left[partition] = rest[_count_of(page) :]
-        return found
 
     async def _positions_by_partition(
         self, wanted: Sequence[HeadWanted | CommandsWanted]

@@ -74,7 +74,7 @@ async def search_for_user(
     else:
         left_out = [name for kind, name in _UNLISTED.items() if data.channel_type in (0, kind)]
         rows = (await directory.rows(uid)).rows
-        channels = {(one.row.channel_type, one.row.channel_id) for one in rows}
+        channels = {(one.channel_type, one.channel_id) for one in rows}
         if data.channel_id:
             channels = {one for one in channels if channel_shown(*one, uid) == data.channel_id}
     answer = await _search(data, filters, uid, channels, partitions)

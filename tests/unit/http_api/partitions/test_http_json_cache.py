@@ -24,7 +24,7 @@ from zmqim.chat.operations import (
 )
 from zmqim.chat.results import HeadView, MessageRow, StreamView
 from zmqim.http_api.conversations import handlers as conversations
-from zmqim.http_api.conversations.directory import ROW_BYTES_MAX, Directory
+from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.conversations.shapes import ConversationSyncRequest
 from zmqim.http_api.messages import history
 from zmqim.http_api.messages.shapes import MessageSyncRequest
@@ -160,19 +160,6 @@ def test_long_rows_are_not_cached() -> None:
     one = json_cache.conversation("ann", row, head, 1, 0, WALL_MS)
     assert one == json_cache.conversation("ann", row, head, 1, 0, WALL_MS)
     assert one is not json_cache.conversation("ann", row, head, 1, 0, WALL_MS)
-
-
-def test_a_row_is_decoded_once_unless_it_is_long() -> None:
-    with HttpRig() as rig:
-        directory = Directory(PartitionCalls(rig.gateway_port), 64)
-        for name in ("g", "g" * ROW_BYTES_MAX):
-            rig.port.partition.apply(MoveCursor("ann", 2, name, listed=True))
-        first, again = (asyncio.run(directory.rows("ann")).rows for _ in range(2))
-        assert first == again
-        is_kept = {
-            one.row.channel_id: one is other for one, other in zip(first, again, strict=True)
-        }
-        assert is_kept == {"g": True, "g" * ROW_BYTES_MAX: False}
 
 
 # ---- changes -------------------------------------------------------------------------------------
