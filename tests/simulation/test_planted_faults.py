@@ -67,7 +67,7 @@ class CountsOriginsFromZero(RouterCore):
 
 def _without_removals(batch: Notices) -> Notices:
     items = [kept for item in batch.items if (kept := _forgetting(item)) is not None]
-    return Notices(batch.partition, batch.term, batch.previous, items)
+    return replace(batch, items=items)
 
 
 def _forgetting(item: NoticeItem) -> NoticeItem | None:
@@ -75,7 +75,7 @@ def _forgetting(item: NoticeItem) -> NoticeItem | None:
     if isinstance(notice, MembersNotice):
         return None
     if isinstance(notice, MessageNotice):
-        notice = replace(notice, member_version=1)  # Every list of members is as new as this.
+        notice = replace(notice, member_version=2**40)  # The first list serves all messages.
     return NoticeItem(item.index, encode(notice))
 
 

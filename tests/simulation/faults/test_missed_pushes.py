@@ -6,7 +6,8 @@ from __future__ import annotations
 import pytest
 from helpers.scenarios.push_stage import GROUP, Phone, Stage
 
-from zmqim.chat.operations import AddMembers, DeleteMessages, RemoveMembers
+from zmqim.bus.messages import PresenceDiffers
+from zmqim.chat.operations import AddMembers, DeleteMessages, RemoveMembers, SendMessage
 from zmqim.limits import OPEN_NOTICES_MS_MAX
 
 pytestmark = pytest.mark.promise("P4")
@@ -87,6 +88,15 @@ def a_gateway_starts_during_a_split() -> list[str]:
     return phone.texts
 
 
+def a_router_drops_a_session_of_a_linked_gateway() -> list[str]:
+    stage = Stage(hosts=1)
+    phone = Phone(stage, stage.near)
+    stage.routers[0].core.presence._drop_entries(stage.gateways[0].name)
+    stage.post("wanted")
+    stage.wait(3)
+    return phone.texts
+
+
 def _leave_and_return(stage: Stage) -> None:
     stage.write(RemoveMembers(GROUP, stage.group, [stage.near]))
     stage.post("secret")
@@ -149,6 +159,7 @@ MISTAKES = {
     a_router_dies_with_its_dirty_marks: (GAPS + "positions.PROGRESS_QUERIES_MAX", 0),
     a_split_outlasts_the_marks_and_the_log: (GAPS + "positions.GAP_READS_MAX", 0),
     a_gateway_starts_during_a_split: (GAPS + "positions.Positions._age_needed", lambda *_: 0),
+    a_router_drops_a_session_of_a_linked_gateway: (GAPS + "reports._covered", lambda _, span: span),
     a_member_returns_in_a_gap: (
         "zmqim.chat.features.members.recent_changes.RecentChanges.version_at",
         lambda _, channel, index: channel.head.member_version,
@@ -177,6 +188,38 @@ def test_the_session_stays_open_and_gets_exactly_its_messages(scenario) -> None:
 def test_a_planted_mistake_is_found(scenario, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(*MISTAKES[scenario])
     assert scenario() != ["wanted"]
+
+
+def test_a_slow_gateway_makes_up_for_dropped_marks_and_events(monkeypatch) -> None:
+    monkeypatch.setattr("zmqim.router.credits.GATEWAY_CREDIT_BYTES", 150)
+    monkeypatch.setattr("zmqim.router.credits.DIRTY_CHANNELS_MAX", 1)
+    stage = Stage(hosts=1)
+    stage.write(AddMembers(GROUP, "other", [stage.near]))
+    phone = Phone(stage, stage.near)
+    phone.acknowledges = False
+    stage.gateways[0].pause(1_500_000)
+    stage.post("deleted")
+    stage.write(DeleteMessages(GROUP, stage.group, sequences=[1]))
+    stage.post("dropped")
+    stage.write(SendMessage(GROUP, "other", "bot", "1", b"marked", backend=True))
+    stage.wait(10)
+    assert stage.routers[0].core.counters()["dirty_dropped"] == 1
+    assert sorted(phone.texts) == ["deleted", "dropped", "dropped", "marked", "marked"]
+
+
+def test_beside_a_router_of_0_2_the_gateway_reads_no_log() -> None:
+    stage = Stage(hosts=1)
+    phone, gateway, router = Phone(stage, stage.near), stage.gateways[0], stage.routers[0]
+    router.core.fanout.reports.send = lambda now: None
+    router.core.fanout.reports.due_at = None
+    gateway.core.receive(gateway.now(), router.name, PresenceDiffers([], 1))
+    gaps: list[int] = []
+    gateway.core._gap_reader._on_gap = lambda now, partition: gaps.append(partition)
+    stage.post("wanted")
+    stage.wait(8)
+    stage.restart(router)
+    stage.wait(8)
+    assert (phone.texts, gaps) == (["wanted"], [])
 
 
 def test_a_session_closes_if_the_members_of_a_missed_message_are_unknown() -> None:

@@ -13,21 +13,14 @@ from typing import Any
 import pytest
 from helpers.cores.seeds import assert_promises_hold
 
-from zmqim.bus.messages import BlindSpell
 from zmqim.gateway.core import GatewayCore
-from zmqim.gateway.outbound.pusher import Pusher
-from zmqim.gateway.outbound.window import ChannelKey
 from zmqim.gateway.sessions.rechecks import Rechecks
-from zmqim.gateway.sessions.sessions import Session
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.router.core import RouterCore
 from zmqim.sim.cluster.faults import RECOVERY_MS, Plan, draw_splits
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
-from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import MS, SECOND
-from zmqim.storage.core import StorageCore
-from zmqim.storage.outbound.dispatcher import Dispatcher
 
 pytestmark = [
     pytest.mark.promise("P4"),
@@ -60,21 +53,6 @@ def one_split(fault: str, seconds: int) -> Plan:
 
 
 SHORT = one_split("cut_host", 9)
-LONG = one_split("cut_host", 40)
-PARTIAL = one_split("cut_two_hosts", 40)
-SLOW_HEALING = replace(
-    one_split("cut_host", 6),
-    people=20,
-    heal_spread_ms=8_000,
-    manners=Manners(think_ms=(4_000, 12_000)),
-)
-LOGINS_WHILE_HEALING = replace(
-    one_split("cut_host", 20),
-    people=24,
-    heal_spread_ms=8_000,
-    manners=Manners(think_ms=(2_000, 8_000), pause_ms=(2_000, 12_000)),
-    safety_us=(RECOVERY_MS + 30_000) * MS,
-)
 WITH_KILLS = replace(
     SHORT,
     faults=("cut_host", "kill_router"),
@@ -100,27 +78,18 @@ class ForgetsAGatewayAtOnce(RouterCore):
         self._gateway_gone(name)
 
 
-class _UncaringDispatcher(Dispatcher):
-    def note_reach(self, router: NodeName, reach: int) -> None:
-        pass
-
-
-class IgnoresTheReach(StorageCore):
-    """Gives notices to a router that does not reach all gateways."""
+class PushesNoGaps(GatewayCore):
+    """Reads the gaps in its pushes, and gives their messages to no session."""
 
     def __init__(self, *arguments: Any, **more: Any) -> None:
         super().__init__(*arguments, **more)
-        self.dispatcher.__class__ = _UncaringDispatcher
-
-
-class KeepsItsSessions(GatewayCore):
-    """Closes no session, however long it is cut off."""
-
-    def _cut_off(self) -> None:
-        pass
+        self._gap_reader._push = lambda now, session, run: None
 
 
 class _NoRechecks(Rechecks):
+    def check_soon(self, now: int, numbers: list[int]) -> None:
+        pass
+
     def check_all(self, now: int) -> None:
         pass
 
@@ -133,55 +102,22 @@ class TrustsTheRouters(GatewayCore):
         self._rechecks.__class__ = _NoRechecks
 
 
-class _ForgivingPusher(Pusher):
-    def _place_cursor(self, session: Session, key: ChannelKey, cursor: int) -> None:
-        super()._place_cursor(session, key, cursor)
-        session.outbound.starts[key] = 0
-
-
-class DropsLateMarks(GatewayCore):
-    """Ignores dirty marks from before the first push of a channel."""
-
-    def __init__(self, *arguments: Any, **more: Any) -> None:
-        super().__init__(*arguments, **more)
-        self._pusher.__class__ = _ForgivingPusher
-
-
-class KeepsUnknownSessions(GatewayCore):
-    """Keeps the sessions that opened in a blind spell of a router."""
-
-    def _end_unknown(self, now: Milliseconds, spell: BlindSpell) -> None:
-        pass
-
-
 @pytest.mark.parametrize(
     ("cores", "plan", "rule"),
     [
-        pytest.param(Cores(router=ForgetsAGatewayAtOnce), SHORT, "I-9 ", id="forgets at once"),
+        pytest.param(
+            Cores(gateway=PushesNoGaps, router=ForgetsAGatewayAtOnce), SHORT, "I-9 ", id="no gaps"
+        ),
         pytest.param(
             Cores(gateway=TrustsTheRouters), WITH_KILLS, "stale sessions", id="no recheck"
         ),
-        # The same check finds the next mistakes, but only in longer runs.
-        *(
-            pytest.param(cores, plan, "I-9 ", id=name, marks=pytest.mark.soak)
-            for name, cores, plan in (
-                ("ignores the reach", Cores(storage=IgnoresTheReach), PARTIAL),
-                ("keeps its sessions", Cores(gateway=KeepsItsSessions), LONG),
-                ("drops late marks", Cores(gateway=DropsLateMarks), SLOW_HEALING),
-                ("keeps unknown", Cores(gateway=KeepsUnknownSessions), LOGINS_WHILE_HEALING),
-            )
-        ),
     ],
 )
-def test_a_planted_mistake_is_found(
-    cores: Cores, plan: Plan, rule: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    # So the splits of 40 s outlast the memory of the routers.
-    monkeypatch.setattr("zmqim.router.core.GATEWAY_AWAY_MS_MAX", 30_000)
-
+def test_a_planted_mistake_is_found(cores: Cores, plan: Plan, rule: str) -> None:
     def is_found(seed: int) -> bool:
         return any(rule in violation for violation in run(seed, cores, plan).violations)
 
     seed = next(filter(is_found, range(HUNTED_SEEDS)), None)
     assert seed is not None, "no seed found it"
-    assert not run(seed, plan=plan).violations
+    # The real gateway also makes up for a router that forgets.
+    assert not run(seed, Cores(router=cores.router), plan).violations

@@ -81,7 +81,8 @@ class DeletedPushes:
 
     def _read_more(self, now: int) -> None:
         while self._channels and self._reads < DELETION_CHECKS_MAX:
-            self._read(now, *self._channels.popitem())
+            channel, unchecked = self._channels.popitem()
+            self._read(now, channel, unchecked)
 
     def _read(self, now: int, channel: Channel, unchecked: _Unchecked) -> None:
         sequences = list(islice(unchecked.sequences, _SEQUENCES_AT_ONCE))

@@ -54,7 +54,7 @@ def _progress(now: int, replica: Partition, query: ProgressQuery) -> Progress:
     assert replica.duties is not None
     notices = replica.duties.notices
     time, index, message_id = replica.timeline.at(now - query.age_ms)
-    quiet_upto = notices.cut_bound(replica.raft.applied)
+    quiet_upto = max(notices.passed, notices.cut_bound(replica.raft.applied))
     return Progress(notices.passed, quiet_upto, index, message_id, now - time)
 
 

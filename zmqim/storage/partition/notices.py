@@ -36,7 +36,7 @@ class NoticeQueue:
         self.acknowledged = notified
         self.missing_from: int | None = notified + 1 if notified < applied else None
         self.skipped = 0
-        """The last entry that the log lacked when its notice was due."""
+        """The last entry whose notice could not be made, because its data is gone or damaged."""
         self._partition = partition
         self._items: deque[NoticeItem] = deque()
         self._bytes = 0

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import sys
 from collections import deque
-from contextlib import suppress
 from typing import Final
 
 from zmqim.bus.messages import NoticeItem, RoutedItem
@@ -233,11 +232,13 @@ class Partition(Replica):
             for index, body in enumerate(bodies, first):
                 entry = decode_entry(body)
                 if entry.kind == OPERATION:
-                    # A message in a damaged segment gets no push. Sync finds it once it is healed.
-                    with suppress(SegmentDamaged):
+                    try:
                         notice = self.state.notice_again(index, entry.hlc, entry.payload)
-                        if notice is not None:
-                            items.append(NoticeItem(index, notice))
+                    except SegmentDamaged:
+                        # The gateways read this gap when the segment is repaired.
+                        notices.skipped, notice = max(notices.skipped, index), None
+                    if notice is not None:
+                        items.append(NoticeItem(index, notice))
             notices.add_from_log(items, first + len(bodies) - 1, self.raft.applied)
 
     @property
