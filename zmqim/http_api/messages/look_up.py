@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import asyncio
 
+from msgspec.structs import replace
+
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, size_of
@@ -73,8 +75,9 @@ async def messages(data: MessagesRequest, partitions: GivenPartitions) -> Messag
 )
 async def message(data: MessageRequest, partitions: GivenPartitions) -> StoredMessage | NotThere:
     """Return one message by its message_id, or by its client_msg_no if there is no message_id. If
-    the message does not exist, the answer is `{"status": 404}`. Several senders can use the same
-    client_msg_no: /messages returns all their messages."""
+    the message does not exist, the answer is `{"status": 404}`. If several senders have used the
+    client_msg_no, the answer is the message of login_uid, or else the oldest. /messages returns
+    all of them."""
     if not data.message_id and not data.client_msg_no:
         raise bad_request("message_id and client_msg_no are missing", "send one of them")
     ids = [data.message_id] if data.message_id else []
@@ -115,7 +118,11 @@ async def _one(
     query = MessagesBy(
         channel_type, channel_id, login_uid, [], ids, numbers, streams=WITH_SNAPSHOTS
     )
-    found, _ = await find_messages(partitions, query, all_of_them=False)
+    found: list[StoredMessage] = []
+    if numbers and login_uid:
+        found, _ = await find_messages(partitions, replace(query, only_own=True), all_of_them=False)
+    if not found:
+        found, _ = await find_messages(partitions, query, all_of_them=False)
     return found[0] if found else NotThere()
 
 
@@ -123,8 +130,8 @@ async def find_messages(
     partitions: PartitionCalls, query: MessagesBy, all_of_them: bool
 ) -> tuple[list[StoredMessage], bool]:
     """Return the messages that `query` names, in ascending order, and whether the list was cut
-    because it was too large. Unless `all_of_them` is true, the search ends after the first query
-    that finds a message."""
+    because it was too large. Unless `all_of_them` is true, return only the oldest message
+    that the search finds in its time."""
     key = route_key_of_channel(query.channel_type, query.channel_id)
     deadline = asyncio.get_running_loop().time() + limits.LOOK_UP_MS_MAX / 1000
     rows: dict[int, MessageRow] = {}
@@ -134,10 +141,16 @@ async def find_messages(
         wall_ms = wall_clock_ms()
         rows.update((row.sequence, row) for row in answer.messages if not has_expired(row, wall_ms))
         streams.update((view.sequence, view) for view in answer.streams)
+        if rows and not all_of_them:
+            oldest = min(rows)
+            rows = {oldest: rows[oldest]}
+            streams = {oldest: streams[oldest]} if oldest in streams else {}
         size = sum(len(row.operation) for row in rows.values())
         size += sum(size_of(view) for view in streams.values())
         cut = answer.cut or bool(answer.after_uid and size > limits.PULL_BYTES_MAX)
-        if cut or not answer.after_uid or (rows and not all_of_them):
+        is_late = asyncio.get_running_loop().time() > deadline
+        has_enough = cut if all_of_them else bool(rows) and is_late
+        if has_enough or not answer.after_uid:
             ascending = [rows[sequence] for sequence in sorted(rows)]
             name = channel_shown(query.channel_type, query.channel_id, query.login_uid)
             return stored_messages(ascending, list(streams.values()), name, basic=False), cut

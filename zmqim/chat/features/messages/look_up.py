@@ -83,6 +83,8 @@ def _by_number(state: Tables, channel: Channel, query: MessagesBy) -> tuple[set[
     """
     found: set[int] = set()
     numbers = set(query.client_msg_nos)
+    if query.only_own:
+        return _of_sender(state, channel, query.login_uid, numbers), ""
     sender = query.after_uid or None
     steps = 0
     while numbers:
@@ -91,11 +93,12 @@ def _by_number(state: Tables, channel: Channel, query: MessagesBy) -> tuple[set[
         sender = state.senders.behind(channel, sender)
         if sender is None:
             break
-        for number in numbers:
-            sequence = state.messages.first_sequence(
-                state.messages.first_key(channel, sender, number)
-            )
-            if sequence is not None:
-                found.add(sequence)
+        found |= _of_sender(state, channel, sender, numbers)
         steps += 1 + len(numbers)
     return found, ""
+
+
+def _of_sender(state: Tables, channel: Channel, sender: str, numbers: set[str]) -> set[int]:
+    messages = state.messages
+    found = [messages.first_sequence(messages.first_key(channel, sender, one)) for one in numbers]
+    return {sequence for sequence in found if sequence is not None}
