@@ -15,6 +15,7 @@ class Action(StrEnum):
     LIFT_BAN = auto()
     ADD = auto()
     REMOVE = auto()
+    RESET = auto()
     READ = auto()
     LOG_IN = auto()
 
@@ -26,11 +27,12 @@ class Action(StrEnum):
 
 USER_CHANGES = (*[Action.SET_TOKEN] * 4, Action.LOG_OUT, Action.BAN, *[Action.LIFT_BAN] * 2)
 """The changes of a user, as often as backends draw them. A banned user gets no token."""
-GROUP_CHANGES = (Action.ADD, Action.REMOVE)
+GROUP_CHANGES = (Action.ADD, Action.REMOVE, Action.RESET)
 
 
 class Request(NamedTuple):
-    """A call about one user or group. `name` is a token or a member."""
+    """A call about one user or group. `name` is a token or a member. For a reset it has all
+    members, with spaces between them."""
 
     action: Action
     name: str = ""
@@ -61,6 +63,8 @@ def step(state: Subject, request: Request) -> tuple[Subject, object]:
             state = state._replace(members=state.members | {request.name})
         case Action.REMOVE:
             state = state._replace(members=state.members - {request.name})
+        case Action.RESET:
+            state = state._replace(members=frozenset(request.name.split()))
         case Action.READ:
             answer = state
         case Action.LOG_IN:

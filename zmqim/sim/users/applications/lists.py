@@ -190,12 +190,7 @@ class ListKeeper:
     def _change_list(
         self, owner: ListOwner, which: ListName, action: ListAction, uids: list[str]
     ) -> Steps:
-        old, new = owner.rules, _changed(owner.rules, which, action, frozenset(uids))
-        if which is ListName.ALLOW and len(uids) > MEMBERS_PER_ENTRY_MAX:
-            # Between two parts a whitelist is in force, even if it is empty before or afterwards.
-            for rules in (old, new):
-                between = replace(rules, allow=rules.allow | {CROWD[0]})
-                owner.changes.append(RuleChange(between, self._world.now))
+        new = _changed(owner.rules, which, action, frozenset(uids))
         name = "blacklist" if which is ListName.DENY else "whitelist"
         handler = _HANDLERS[f"/channel/{name}_{action.name.lower()}"]
         yield from self._change(owner, new, handler, ListRequest(owner.name, _type_of(owner), uids))

@@ -1,23 +1,24 @@
 """Backends that change and read the same user or group at once, through different gateways.
 
 Each call has a new request id, as over HTTP. After a failed call, a backend neither waits nor
-repeats the call.
+repeats the call. A reset uploads each member as a part of its own, so that it is a long change.
 """
 
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Generator, Sequence
 from functools import partial
 from typing import Final
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
-from zmqim.chat.codes import ChannelType
+from zmqim.chat.codes import ChannelType, ListAction
 from zmqim.chat.encoding import Value, encode
+from zmqim.chat.features.long_changes import model as long_changes
 from zmqim.chat.operations import AddMembers, ClearToken, RemoveMembers, SetToken, SetUser
 from zmqim.chat.queries import MembersQuery, UserQuery
-from zmqim.chat.results import Done, MembersPage, UserRow, decode_result
+from zmqim.chat.results import Done, MembersPage, Rejected, Result, UserRow, decode_result
 from zmqim.sim.checks.changing_calls import GROUP_CHANGES, USER_CHANGES, Action, Request, Subject
 from zmqim.sim.checks.history import History
 from zmqim.sim.checks.linearizable import Call
@@ -26,7 +27,7 @@ from zmqim.sim.users.calls import AGAIN_US, Calls, Steps
 from zmqim.sim.world import MS, World
 
 BACKENDS: Final = 2
-MEMBERS: Final = ("rival-a", "rival-b")
+MEMBERS: Final = ("rival-a", "rival-b", "rival-c", "rival-d")
 DEADLINES_MS: Final = (30, 300, 1_200, 3_500)
 """The times for which a gateway tries a call. They are shorter than those of the HTTP API, so that
 many calls fail."""
@@ -36,6 +37,9 @@ ROUND_US: Final = 1_000 * MS
 """The backends wake at multiples of this time, so that their calls overlap."""
 
 _GROUP: Final = int(ChannelType.GROUP)
+
+_Requests = Generator[Value, Result, Result | None]
+"""Yields the requests of a call, and returns its result, or None if the call does not count."""
 
 
 class RivalBackends:
@@ -64,9 +68,8 @@ class RivalBackends:
         """Make a call, and return its record in the history."""
         call = Call(self._world.now, math.inf, False, request.action.is_change, request)
         self._made.append(call)
-        kind = ItemKind.WRITE if call.is_change else ItemKind.READ
-        body = encode(self._asked(request))
-        gateway.ask(kind, self._key, body, deadline_ms, partial(self._answered, call))
+        requests = self._requests(request)
+        self._ask(call, gateway, deadline_ms, requests, next(requests))
         return call
 
     def _live(self) -> Steps:
@@ -74,6 +77,9 @@ class RivalBackends:
         while not self.is_quiet:
             if self._is_group:
                 change = Request(random.choice(GROUP_CHANGES), random.choice(MEMBERS))
+                if change.action is Action.RESET:
+                    uids = random.sample(MEMBERS, random.randint(0, len(MEMBERS) - 1))
+                    change = Request(Action.RESET, " ".join(sorted(uids)))
             else:
                 change = Request(random.choice(USER_CHANGES), random.randbytes(4).hex())
             yield from self._call(change)
@@ -94,6 +100,36 @@ class RivalBackends:
                 call.ended = self._world.now
             yield LOOK_US
 
+    def _requests(self, request: Request) -> _Requests:
+        if request.action is Action.RESET:
+            return (yield from self._reset(request.name.split()))
+        if request.action is Action.READ and self._is_group:
+            return (yield from self._read_members())
+        return (yield self._asked(request))
+
+    def _reset(self, uids: list[str]) -> _Requests:
+        """Decide a reset, and do not wait for its steps, as a gateway that dies at this moment."""
+        group, upload = (_GROUP, self._name), 0
+        for uid in uids[:-1]:
+            request_id = self._random.randbytes(16)
+            done = yield long_changes.UploadPart(*group, upload, [uid], True, request_id)
+            if not isinstance(done, Done):
+                return None
+            upload = done.log_index
+        which, request_id = long_changes.MEMBERS, self._random.randbytes(16)
+        reset = long_changes.ChangeSet(
+            *group, which, ListAction.SET, uids[-1:], upload, None, request_id
+        )
+        return (yield reset)
+
+    def _read_members(self) -> _Requests:
+        """Read the members, unless a reset may be between two of its steps."""
+        work = yield long_changes.WorkQuery(_GROUP, self._name)
+        page = yield MembersQuery(_GROUP, self._name, "", len(MEMBERS))
+        assert isinstance(work, long_changes.OpenWork)
+        assert isinstance(page, MembersPage)
+        return None if work.begun or page.version > work.index else page
+
     def _asked(self, request: Request) -> Value:
         name, request_id = self._name, self._random.randbytes(16)
         match request.action:
@@ -108,22 +144,55 @@ class RivalBackends:
             case Action.REMOVE:
                 return RemoveMembers(_GROUP, name, [request.name], False, request_id)
             case _:
-                members = MembersQuery(_GROUP, name, "", len(MEMBERS))
-                return members if self._is_group else UserQuery(name, 0)
+                return UserQuery(name, 0)
 
-    def _answered(self, call: Call[Request], code: int, body: bytes) -> None:
+    def _ask(
+        self,
+        call: Call[Request],
+        gateway: GatewayNode,
+        deadline_ms: int,
+        requests: _Requests,
+        asked: Value,
+    ) -> None:
+        life = gateway.life
+
+        def ask_next(following: Value) -> None:
+            if gateway.is_alive and gateway.life == life:
+                self._ask(call, gateway, deadline_ms, requests, following)
+
+        def answered(code: int, body: bytes) -> None:
+            if code != OutcomeCode.DONE:
+                self._failed(call, code)
+                return
+            try:
+                self._world.after(1, partial(ask_next, requests.send(decode_result(body))))
+            except StopIteration as end:
+                self._ended(call, end.value)
+
+        kind = ItemKind.WRITE if call.is_change else ItemKind.READ
+        gateway.ask(kind, self._key, encode(asked), deadline_ms, answered)
+
+    def _ended(self, call: Call[Request], result: Result | None) -> None:
         call.ended = self._world.now
-        if code == OutcomeCode.DONE:
-            call.is_known, call.answer = True, _answer_in(body)
+        if result is None or _is_busy(result):
+            self._made.remove(call)
+        else:
+            call.is_known, call.answer = True, _answer_in(result)
+
+    def _failed(self, call: Call[Request], code: int) -> None:
+        call.ended = self._world.now
         # A storage can refuse a frame, and accept its duplicate. TCP makes no duplicates.
-        elif code != OutcomeCode.UNKNOWN and not self._history.has_duplicates:
+        if code != OutcomeCode.UNKNOWN and not self._history.has_duplicates:
             self._made.remove(call)  # The gateway says that nothing was stored.
 
 
-def _answer_in(body: bytes) -> object:
-    result = decode_result(body)
+def _is_busy(result: Result) -> bool:
+    return isinstance(result, Rejected) and result.reason == long_changes.UNDER_WAY.reason
+
+
+def _answer_in(result: Result) -> object:
     if isinstance(result, UserRow):
         return Subject(result.salt.decode(), result.ban)
     if isinstance(result, MembersPage):
         return Subject(members=frozenset(result.uids))
-    return isinstance(result, Done)
+    return isinstance(result, Done | long_changes.OpenWork)

@@ -1,0 +1,236 @@
+"""Calls that replace a long list, beside other calls and faults. Three uids fill a log entry here.
+
+Each scenario also runs with planted mistakes. `InParts` is the way of version 0.2.
+"""
+
+from contextlib import closing
+
+import pytest
+from helpers.cores.served_cluster import ServedCluster
+
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.features.long_changes import model
+from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG, MEMBER_TAG
+from zmqim.chat.machine.state import ChatState
+from zmqim.chat.operations import SendMessage
+from zmqim.errors import WireError
+from zmqim.raft.peers import NEVER
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.storage.core import StorageCore
+from zmqim.storage.requests.rule_gate import RuleGate
+
+GROUP = {"channel_id": "g", "channel_type": 2}
+OLD, ONE, OTHER = ([f"{number:02}{name}" for number in range(20)] for name in "abc")
+
+
+@pytest.fixture(autouse=True)
+def short_entries(monkeypatch):
+    monkeypatch.setattr("zmqim.limits.MEMBERS_PER_ENTRY_MAX", 3)
+
+
+class _OldGate(RuleGate):
+    def admits(self, replica, operation):
+        if isinstance(operation, model.UploadPart | model.ChangeSet | model.Disband):
+            raise WireError("not an operation: Invalid value - at `$[0]`")
+        return super().admits(replica, operation)
+
+
+class InParts(StorageCore):
+    """Makes the gateways change a list part by part."""
+
+    def turn(self, now, wall_ms):
+        self.proposals.rule_gate.__class__ = _OldGate
+        return super().turn(now, wall_ms)
+
+
+class _Impatient(ChatState):
+    def _run_rule(self, operation):
+        rows = self.long_changes
+        if not isinstance(operation, model.WAITING):
+            return super()._run_rule(operation)
+        hidden, rows.under_way = rows.under_way, {}
+        change = super()._run_rule(operation)
+        rows.under_way = hidden | rows.under_way
+        return change
+
+
+class NobodyWaits(StorageCore):
+    """Lets other changes get between the steps."""
+
+    def turn(self, now, wall_ms):
+        for replica in self.partitions.values():
+            replica.state.__class__ = _Impatient
+        return super().turn(now, wall_ms)
+
+
+class OnlyFirstLeader(StorageCore):
+    """Takes no steps after another leader."""
+
+    def turn(self, now, wall_ms):
+        if any(one.raft.term > 1 for one in self.partitions.values()):
+            self.long_changes.wake_at = NEVER
+        return super().turn(now, wall_ms)
+
+
+def leader_of(cluster, kind=2):
+    """Return the storage that leads the channel, its state, and the channel."""
+    return next(
+        (node, one.state, one.state.heads.find(kind, "g"))
+        for node in cluster.simulation.storages
+        if node.is_alive
+        for one in node.core.partitions.values()
+        if one.raft.serving and one.state.heads.find(kind, "g").exists
+    )
+
+
+def stored(cluster, tag=MEMBER_TAG, kind=2):
+    _, state, channel = leader_of(cluster, kind)
+    return state.sets.everyone(tag, channel)
+
+
+def reset(cluster, uids, **flags):
+    return cluster.begin("/channel", **GROUP, subscribers=uids, reset=1, **flags)
+
+
+def die_half_way(cluster):
+    """Let the gateway send nothing more once a reset from OLD to ONE shows."""
+    cluster.end(reset(cluster, OLD))
+    call = reset(cluster, ONE)
+    cluster.until(lambda: stored(cluster) != OLD)
+    call.cancel()
+    cluster.until(call.done)
+
+
+def two_resets(cluster):
+    for call in [reset(cluster, ONE, large=1), reset(cluster, OTHER)]:
+        cluster.end(call)
+    assert (stored(cluster), leader_of(cluster)[2].head.large) in [(ONE, True), (OTHER, False)]
+
+
+def two_sets(path, tag, kind):
+    def scenario(cluster):
+        name = {"channel_id": "g", "channel_type": kind}
+        for call in [cluster.begin(path, **name, uids=uids) for uids in (ONE, OTHER)]:
+            cluster.end(call)
+        assert stored(cluster, tag, kind) in (ONE, OTHER)
+
+    scenario.__name__ = f"{path} {kind}"
+    return scenario
+
+
+def reset_beside(action, uids, *results):
+    def scenario(cluster):
+        cluster.end(reset(cluster, OLD))
+        other = cluster.begin(f"/channel/subscriber_{action}", **GROUP, subscribers=uids)
+        for call in reset(cluster, ONE), other:
+            cluster.end(call)
+        assert stored(cluster) in results
+
+    scenario.__name__ = f"a reset beside {action}"
+    return scenario
+
+
+def a_removal_after_a_dead_gateway(cluster):
+    die_half_way(cluster)
+    cluster.done("/channel/subscriber_remove", **GROUP, subscribers=ONE[-1:])
+    cluster.wait(500)
+    assert stored(cluster) == ONE[:-1]
+
+
+def an_erasure_after_a_dead_gateway(cluster):
+    cluster.end(reset(cluster, []))
+    crowd = [f"u{number:03}" for number in range(400)]
+    call = reset(cluster, crowd)
+    cluster.until(lambda: stored(cluster))
+    call.cancel()
+    cluster.done("/user/erase", uid=crowd[-1])
+    cluster.wait(1_000)
+    assert stored(cluster) == crowd[:-1]
+
+
+def the_leader_dies_too(cluster):
+    die_half_way(cluster)
+    leader_of(cluster)[0].kill()
+    cluster.wait(5_000)
+    assert stored(cluster) == ONE
+
+
+def a_ban_during_a_deletion(cluster):
+    cluster.done("/channel", **GROUP)
+    cluster.port.holds = lambda asked: asked[0] == ItemKind.WRITE and b"\xa1g\xc2" in asked[2]
+    deletion = cluster.begin("/channel/delete", **GROUP)
+    cluster.until(lambda: cluster.port.held or deletion.done())
+    cluster.done("/channel/info", **GROUP, large=1, ban=1)
+    cluster.port.release()
+    cluster.end(deletion)
+    assert leader_of(cluster)[2].head.ban
+
+
+def a_whitelist_fills_and_empties(cluster):
+    cluster.end(reset(cluster, ONE))
+    state, refused = leader_of(cluster)[1], set()
+    for action in "add", "remove", "set", "remove_all":
+        call = cluster.begin(f"/channel/whitelist_{action}", **GROUP, uids=ONE)
+
+        def is_over(call=call):
+            refused.update(uid for uid in ONE if state.refusal(SendMessage(2, "g", uid, "", b"")))
+            return call.done()
+
+        cluster.until(is_over)
+        cluster.end(call)
+    assert not refused
+
+
+SCENARIOS = [
+    two_resets,
+    two_sets("/channel/blacklist_set", DENY_TAG, 2),
+    two_sets("/channel/whitelist_set", ALLOW_TAG, 1),
+    two_sets("/tmpchannel/subscriber_set", MEMBER_TAG, 8),
+    reset_beside("add", OTHER + OLD, ONE, sorted(ONE + OTHER + OLD)),
+    reset_beside("remove", ONE[::-1], ONE, []),
+    reset_beside("remove_all", [], ONE, []),
+    a_removal_after_a_dead_gateway,
+    an_erasure_after_a_dead_gateway,
+    the_leader_dies_too,
+    a_ban_during_a_deletion,
+    a_whitelist_fills_and_empties,
+]
+
+
+@pytest.mark.promise("P16")
+@pytest.mark.parametrize("scenario", SCENARIOS)
+def test_the_result_is_that_of_one_call_after_the_other(scenario):
+    with closing(ServedCluster(Cores())) as cluster:
+        scenario(cluster)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("storage", "scenario"),
+    [
+        *[(InParts, one) for one in SCENARIOS],
+        (NobodyWaits, a_removal_after_a_dead_gateway),
+        (NobodyWaits, an_erasure_after_a_dead_gateway),
+        (OnlyFirstLeader, the_leader_dies_too),
+    ],
+)
+def test_a_planted_mistake_is_found(storage, scenario):
+    with closing(ServedCluster(Cores(storage=storage))) as cluster:
+        with pytest.raises(AssertionError) as failure:
+            scenario(cluster)
+        assert str(failure.traceback[-1].path) == __file__
+
+
+def test_an_upload_of_a_dead_gateway_changes_nothing_and_is_deleted(monkeypatch):
+    monkeypatch.setattr("zmqim.storage.partition.long_changes.UPLOAD_MS_MAX", 500)
+    with closing(ServedCluster(Cores())) as cluster:
+        cluster.end(reset(cluster, OLD))
+        cluster.port.holds = lambda asked: ONE[-1].encode() in asked[2]
+        call = reset(cluster, ONE)
+        cluster.until(lambda: cluster.port.held)
+        state = leader_of(cluster)[1]
+        assert state.rows.scan(model.PART, (), None)
+        cluster.until(lambda: not state.rows.scan(model.PART, (), None))
+        cluster.port.release()
+        assert "waited too long" in cluster.end(call, 400)["msg"]
+        assert stored(cluster) == OLD
