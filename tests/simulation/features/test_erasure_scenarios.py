@@ -155,6 +155,8 @@ def the_next_owners_get_conversations_and_commands(chat):
         for channel in (GROUP, WITH_ANN, visitor):
             chat.send("bob", text, **channel, **COMMAND)
         assert chat.commands() == [text] * 3
+        chat.done("/message/syncack", uid="ann", last_message_seq=2)
+        assert chat.commands() == [text]
         for channel in (GROUP, WITH_ANN, visitor):
             chat.send("bob", text, **channel)
         found = chat.conversations()

@@ -117,7 +117,9 @@ def test_long_ids_that_an_older_build_stored_can_be_reported_and_removed() -> No
 def with_unknown_field(value: object, depth: int, level: bytes = b"\x91") -> msgspec.Raw:
     """Return the encoded value with one more field, which is nested `depth` times."""
     body = encode(value)
-    return msgspec.Raw(bytes([body[0] + 1]) + body[1:] + level * depth + b"\0")
+    count = len(msgspec.msgpack.decode(body)) + 1
+    head = encode([0] * count)[:-count]
+    return msgspec.Raw(head + body[1:] + level * depth + b"\0")
 
 
 @pytest.mark.parametrize(
