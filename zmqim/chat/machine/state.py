@@ -53,7 +53,7 @@ from zmqim.chat.machine.tables import NUMBER_MAX, Tables
 from zmqim.chat.notices import MessageNotice
 from zmqim.chat.operations import decode_logged
 from zmqim.chat.schema.catalog import OPERATIONS
-from zmqim.chat.schema.feature import Sender
+from zmqim.chat.schema.feature import Route, Sender
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import DIGEST_ENTRIES
@@ -171,6 +171,7 @@ class ChatState(Tables):
     def flush(self) -> None:
         """Write the changed heads and the position to the view, at the end of a
         turn that applied entries."""
+        self.note_activity()
         self.heads.flush()
         applied = self.applied
         self.view.put(self.keys.applied, applied.encode())
@@ -403,6 +404,9 @@ class ChatState(Tables):
     def _run_rule(self, operation: Operation) -> Change:
         if must_wait(self, operation):
             return Change(result=UNDER_WAY)
+        if OPERATIONS[type(operation)].route is Route.CHANNEL:
+            name = [getattr(operation, field) for field in Route.CHANNEL.value]
+            self.activity.note(name[0], name[1], self.applied.hlc)
         for hook in HOOKS_BEFORE[type(operation)]:
             hook(self, operation)
         made = RULE_OF[type(operation)](self, operation)

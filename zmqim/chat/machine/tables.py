@@ -20,6 +20,7 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.rows import Changes
 from zmqim.chat.features.commands.rows import Commands
+from zmqim.chat.features.conversations.activity import Activity
 from zmqim.chat.features.conversations.rows import Conversations
 from zmqim.chat.features.conversations.unread import Senders
 from zmqim.chat.features.deletions.retention import Retention
@@ -77,6 +78,7 @@ class Tables:
         self.users = Users(self.keys, view)
         self.owners = Owners(self.rows)
         self.conversations = Conversations(self.keys, view, heads_max, self.version)
+        self.activity = Activity(self.applied.hlc, heads_max // 4)
         self.parking = Parking(self.rows, self.conversations, heads_max)
         self.commands = Commands(self.keys, view, self.conversations, self.parking)
         self.senders = Senders(self.keys, view)
@@ -101,6 +103,12 @@ class Tables:
     def keeps_hashes(self) -> bool:
         """True if the partition has messages, and their markers would have hashes."""
         return self.version.number < HASHLESS_VERSION and self.applied.last_message_id > 0
+
+    def note_activity(self) -> None:
+        """Note the channels whose heads have changed in this turn, as by a message."""
+        for channel in self.heads.unflushed:
+            head = channel.head
+            self.activity.note(head.channel_type, head.channel_id, self.applied.hlc)
 
     def membership(self, uid: str, channel_type: int, channel_id: str) -> Membership | None:
         """Return how `uid` last joined or left the members who get the channel's messages. Return

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
-from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.conversations.model import ActiveChannels, ActivityQuery, ConversationRow
 from zmqim.chat.features.parking.model import LIST_TYPE, QueuePage, QueueQuery
 from zmqim.chat.operations import AcknowledgeCommands, BindCommands, MoveCursor, NoteCommands
 from zmqim.chat.queries import (
@@ -40,6 +40,7 @@ from zmqim.chat.results import (
     decode_head,
 )
 from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
+from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.slices import Slices
@@ -51,6 +52,9 @@ from zmqim.http_api.partitions.requests import PartitionCalls, StorageTooOld
 LISTS_READ_MAX: Final = 1_000_000
 """Maximum number of a user's temporary channels that a call reads and cannot park. When reached:
 the call is refused."""
+MANY_IN_PARTITION: Final = 64
+"""Number of a user's conversations per partition from which a sync first asks all partitions for
+their changed channels."""
 FEWER: Final = 4
 """Divisor of the number of messages per channel, after too large an answer."""
 _NEVER = 1 << 63
@@ -84,6 +88,7 @@ class Directory:
         self.slices = Slices()
         self.channels = ChannelReader(partitions, partition_count, self.slices)
         self._partitions = partitions
+        self._partition_count = partition_count
 
     async def rows(self, uid: str) -> Rows:
         """Return all conversation rows of `uid` except parked lists, and park the lists if there
@@ -134,6 +139,29 @@ class Directory:
         if self._partitions.chat.deleting_marks_read:
             rows = [with_deleted_as_read(row) if row.deleted else row for row in rows]
         return Rows(rows, page.promise, page.next, page.can_park, page.has_queue)
+
+    async def maybe_changed(self, found: Rows, since: int) -> Rows:
+        """Return the rows that may have changed from the stamp `since` on. Return all rows if a
+        look at each channel is cheaper, or if a partition cannot tell."""
+        share = len(found.rows) // self._partition_count
+        if not since or share < MANY_IN_PARTITION:
+            return found
+        keys = keys_of_partitions(self._partition_count).values()
+        queries = [(key, ActivityQuery(since, share)) for key in keys]
+        active: set[tuple[int, str]] = set()
+        promise = found.promise
+        for answer in await self._partitions.read_each(queries, ActiveChannels):
+            if isinstance(answer, Problem) or answer.channels is None:
+                return found
+            active.update(answer.channels)
+            promise = min(promise, answer.promise)
+        rows = [
+            row
+            async for some in self.slices.of(found.rows, limits.CONVERSATIONS_PAGE_MAX)
+            for row in some
+            if row.hlc >= since or (row.channel_type, row.channel_id) in active
+        ]
+        return Rows(rows, promise)
 
     def parker(self, uid: str) -> ListParker:
         """Return the object with which one call parks lists of `uid`."""

@@ -151,12 +151,16 @@ async def conversation_sync(
     the newest messages. In the next call, pass the highest `version` of the answer. An unchanged
     conversation may come again. The conversation with `____system` is left out."""
     check_uid(data.uid)
-    found, promise, *_ = await directory.rows(data.uid)
+    since = _stamp_of(data.version)
+    stored = await directory.rows(data.uid)
+    found, promise, *_ = await directory.maybe_changed(stored, since)
     slices, page_size = directory.slices, limits.CONVERSATIONS_PAGE_MAX
     known = {}
     if data.last_msg_seqs:
         names = {
-            _name_of(data.uid, one) async for some in slices.of(found, page_size) for one in some
+            _name_of(data.uid, one)
+            async for some in slices.of(stored.rows, page_size)
+            for one in some
         }
         known = known_sequences(data.last_msg_seqs, names)
     left_out = frozenset(data.exclude_channel_types)
@@ -169,7 +173,6 @@ async def conversation_sync(
         and (one.channel_type not in left_out or _name_of(data.uid, one) in known)
     ]
     reader = _ConversationReader(directory, json_cache, data.uid, data.msg_count, known)
-    since = _stamp_of(data.version)
     count, has_messages = max(1, data.msg_count), not data.page
     try:
         shown, heads_promise = await reader.read(rows, count if has_messages else 0, since)

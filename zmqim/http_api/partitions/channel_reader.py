@@ -19,7 +19,7 @@ from zmqim.ring.partitions import partition_of
 
 WantedT = TypeVar("WantedT", HeadWanted, CommandsWanted)
 
-ROUND_CHANNELS_MAX: Final = 2_000
+ROUND_CHANNELS_MAX: Final = 1_000
 """Number of channels from which a call asks no further partition at the same time. When reached:
 the other partitions wait for the next round."""
 
@@ -69,6 +69,7 @@ class ChannelReader:
         left = await self._positions_by_partition(wanted)
         round_size = ROUND_CHANNELS_MAX
         while left:
+            await self._slices.pause_for(wanted)
             asked = _next_round(left, round_size)
             queries = []
             for partition, numbers in asked.items():

@@ -19,6 +19,7 @@ from msgspec.structs import replace
 from zmqim.bus.messages import ItemKind, NoticeItem, Outcome, OutcomeCode, RoutedItem
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Operation, encode
+from zmqim.chat.features.conversations.model import ActivityQuery
 from zmqim.chat.features.gaps.model import GapQuery, ProgressQuery
 from zmqim.chat.features.messages.rows import TransientIds
 from zmqim.chat.features.receipts.model import Announced
@@ -320,7 +321,7 @@ class Proposals:
         except SegmentDamaged as fault:
             self.damages.append(fault)
             return b""
-        if isinstance(query, ConversationsQuery | HeadsQuery):
+        if isinstance(query, ConversationsQuery | HeadsQuery | ActivityQuery):
             replica.note_clock_read(wall_ms)
         elif isinstance(result, UserRow):
             result = replace(result, login_no=self._login_numbers.take(replica.raft.term))

@@ -8,10 +8,20 @@ from functools import partial
 import pytest
 from helpers.cores.sync_rig import SyncRig
 
+from zmqim.chat.codes import EventType
+from zmqim.chat.features.changes.model import React
+from zmqim.chat.features.conversations.activity import Activity
 from zmqim.chat.features.deletions.model import DropHashes
 from zmqim.chat.features.parking.model import LIST_TYPE
-from zmqim.chat.operations import SendMessage
+from zmqim.chat.operations import (
+    STREAM_SETTING,
+    AppendEvent,
+    DeleteMessages,
+    MoveCursor,
+    SendMessage,
+)
 from zmqim.http_api.calls.slices import SLICE_ITEMS_MAX, Slices
+from zmqim.http_api.conversations import directory
 
 GROUP = 2
 
@@ -55,6 +65,38 @@ def test_a_sync_without_changes_reads_a_third_of_the_full_list():
         version = max(row["version"] for row in sync()) + 1
         assert sync(version=version) == []
         assert 3 * rig.reads_of(partial(sync, version=version)) <= rig.reads_of(sync)
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+def test_a_large_sync_reads_only_the_changed_channels(is_restarted, monkeypatch):
+    monkeypatch.setattr(directory, "MANY_IN_PARTITION", 1)
+    with SyncRig() as rig:
+        partition = rig.port.partition
+        rig.apply(DropHashes())
+        for name in map(str, range(200)):
+            rig.join(name, GROUP)
+            rig.apply(SendMessage(GROUP, name, "ada", "stream", b"hi", STREAM_SETTING))
+            rig.apply(SendMessage(GROUP, name, "ada", "plain", b"hi"))
+        version, message_id = partition.hlc + 1, partition.state.applied.last_message_id
+        rig.apply(SendMessage(GROUP, "1", "ada", "new", b"hi"))
+        rig.apply(AppendEvent(GROUP, "2", "ada", "stream", 0, "a", EventType.OPEN, "main"))
+        rig.apply(DeleteMessages(GROUP, "3", [1]))
+        rig.apply(MoveCursor("ada", GROUP, "4", read=1))
+        rig.apply(React(GROUP, "199", message_id, "ada", b"", "+1"))
+        if is_restarted:
+            partition.open()
+        rows = rig.done("/conversation/sync", uid="ada", msg_count=2, version=version)
+        assert {row["channel_id"] for row in rows} == {"1", "2", "3", "4", "199"}
+        sync = partial(rig.done, "/conversation/sync", uid="ada", version=partition.hlc + 1)
+        assert rig.reads_of(sync) < 210  # Only the user's own rows.
+
+
+def test_a_partition_never_names_only_some_of_its_changed_channels():
+    activity = Activity(0, 3)
+    for stamp in range(1, 8):
+        activity.note(GROUP, str(stamp), stamp)
+    assert activity.since(3) is None
+    assert activity.since(4) == [(GROUP, name) for name in "4567"]
 
 
 def test_other_work_runs_between_any_two_slices_of_long_calls():

@@ -10,6 +10,8 @@ from zmqim.chat.channels import peers_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.conversations.model import (
     EMPTY_HEAD,
+    ActiveChannels,
+    ActivityQuery,
     ConversationsQuery,
     DeriveConversations,
     HeadsPage,
@@ -49,6 +51,13 @@ def _conversations(state: Tables, query: ConversationsQuery, hlc: int) -> Packed
     rows, following = state.conversations.unparked_page(query.uid, query.after, limit)
     has_queue = state.parking.first_stamp(query.uid) > 0
     return PackedConversations(rows, following, promise, epoch, can_park=True, has_queue=has_queue)
+
+
+def _activity(state: Tables, query: ActivityQuery, hlc: int) -> ActiveChannels:
+    state.note_activity()
+    channels = state.activity.since(query.since)
+    fits = channels is not None and len(channels) <= query.limit
+    return ActiveChannels(channels if fits else None, state.applied.hlc)
 
 
 def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
@@ -135,5 +144,5 @@ def _with_changes(state: Tables, channel: Channel, uid: str, view: HeadView) -> 
 
 RULES: Final[Rules] = Rules(
     operations={DeriveConversations: _derive, MoveCursor: _move},
-    queries={ConversationsQuery: _conversations, HeadsQuery: _heads},
+    queries={ConversationsQuery: _conversations, HeadsQuery: _heads, ActivityQuery: _activity},
 )

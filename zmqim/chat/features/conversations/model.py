@@ -135,6 +135,22 @@ class HeadsQuery(Query, tag=21, frozen=True):
     """As in `MessagesQuery`."""
 
 
+class ActivityQuery(Query, tag=27, frozen=True):
+    """Read the channels that may have changed from the stamp `since` on.
+    Answer: `ActiveChannels`."""
+
+    since: int
+    limit: int
+
+
+class ActiveChannels(Result, tag=27, frozen=True):
+    """Types and ids, or None if the channels are more than the limit or no longer known.
+    `promise` is as in `HeadsPage`."""
+
+    channels: list[tuple[int, str]] | None
+    promise: int
+
+
 class ConversationsPage(Result, tag=20, frozen=True):
     """A page of a person's conversations. `next` is the place where the next page
     starts, or empty at the end.
@@ -238,6 +254,10 @@ FEATURE: Final = Feature(
             MoveCursor, Sender.GATEWAY, Route.USER, Content.NONE, _check_cursor, log_version=0
         ),
     ],
-    queries=[QueryKind(ConversationsQuery, no_check), QueryKind(HeadsQuery, _check_heads)],
-    results=[ConversationsPage, HeadsPage],
+    queries=[
+        QueryKind(ConversationsQuery, no_check),
+        QueryKind(HeadsQuery, _check_heads),
+        QueryKind(ActivityQuery, no_check),
+    ],
+    results=[ConversationsPage, HeadsPage, ActiveChannels],
 )

@@ -175,6 +175,11 @@ class Heads:
         if not channel.chan16:
             self._create(channel)
 
+    @property
+    def unflushed(self) -> list[Channel]:
+        """The channels whose heads have changed in this turn."""
+        return self._dirty
+
     def flush(self) -> None:
         """Write every changed head to the view."""
         tag, view = self._keys.head_tag, self._view

@@ -1,0 +1,34 @@
+"""The channels of a partition that have changed lately, in memory.
+
+A user with thousands of conversations asks for these few channels instead of reading each
+conversation. Each stamp in `changed_at` must come from an entry that is noted here.
+"""
+
+from __future__ import annotations
+
+Name = tuple[int, str]
+
+
+class Activity:
+    """Remembers a stamp for each channel, which is not below the stamp of its last change."""
+
+    def __init__(self, hlc: int, generation_max: int) -> None:
+        """Begin after the stamp `hlc`. Keep two generations of at most `generation_max` channels.
+        When reached: the older generation is forgotten."""
+        self._generation_max = generation_max
+        self._newer: dict[Name, int] = {}
+        self._older: dict[Name, int] = {}
+        self._older_upto = hlc
+        self._forgotten_upto = hlc
+
+    def note(self, channel_type: int, channel_id: str, hlc: int) -> None:
+        self._newer[channel_type, channel_id] = hlc
+        if len(self._newer) >= self._generation_max:
+            self._older, self._newer = self._newer, {}
+            self._forgotten_upto, self._older_upto = self._older_upto, hlc
+
+    def since(self, stamp: int) -> list[Name] | None:
+        """Return the channels that may have changed from `stamp` on, or None if this is unknown."""
+        if stamp <= self._forgotten_upto:
+            return None
+        return [name for name, hlc in (self._older | self._newer).items() if hlc >= stamp]
