@@ -42,6 +42,10 @@ def test_a_new_slave_token_and_the_logout_of_another_flag_end_no_session() -> No
     assert open_sessions_after(lambda uid: [ClearToken(uid, 1), new_token(uid)]) == (True, True)
 
 
-def test_a_planted_mistake_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("zmqim.chat.features.users.apply.count_ending", lambda *_: None)
+@pytest.mark.parametrize(
+    "left_out",
+    ["chat.features.users.apply.count_ending", "gateway.sessions.rechecks.Rechecks._go_on"],
+)
+def test_a_planted_mistake_is_found(left_out: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(f"zmqim.{left_out}", lambda *_: None)
     assert open_sessions_after(CHANGES["logout"]) == (True, True)

@@ -102,6 +102,7 @@ class TrustsTheRouters(GatewayCore):
         self._rechecks.__class__ = _NoRechecks
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("cores", "plan", "rule"),
     [
