@@ -57,6 +57,17 @@ def test_all_commands_come_in_smaller_answers(rig, room, monkeypatch):
     assert len(found) == len(set(found)) == 40
 
 
+def test_one_large_command_in_each_channel_fills_bounded_answers(rig):
+    uids = [f"user{number}" for number in range(30)]
+    command = {"payload": "A" * 6_000, "header": {"sync_once": 1}}
+    rig.done("/message/sendbatch", from_uid="ada", subscribers=uids, **command)
+    pages = []
+    while page := rig.done("/message/sync", uid="ada", limit=100):
+        pages.append(len(page))
+        rig.done("/message/syncack", uid="ada", last_message_seq=page[-1]["message_seq"])
+    assert pages == [3] * 10
+
+
 def test_a_whitelist_is_refused_and_not_cut(rig):
     channel = {"channel_id": "ada", "channel_type": 1}
     rig.done("/channel/whitelist_add", **channel, uids=[f"{one:0200}" for one in range(100)])

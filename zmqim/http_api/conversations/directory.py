@@ -49,9 +49,9 @@ from zmqim.http_api.conversations.positions import ReadPositions
 from zmqim.http_api.partitions.channel_reader import ChannelReader
 from zmqim.http_api.partitions.requests import PartitionCalls, StorageTooOld
 
-LISTS_READ_MAX: Final = 1_000_000
-"""Maximum number of a user's temporary channels that a call reads and cannot park. When reached:
-the call is refused."""
+ROWS_READ_MAX: Final = 1_000_000
+"""Maximum number of a user's unparked rows per call. Unlike CONVERSATIONS_SHOWN_MAX, this also
+counts lists and channels with acknowledged commands. When reached: the call is refused."""
 MANY_IN_PARTITION: Final = 64
 """Number of a user's conversations per partition from which a sync first asks all partitions for
 their changed channels."""
@@ -97,7 +97,7 @@ class Directory:
         lists: list[ConversationRow] = []
         unparked: list[ConversationRow] = []
         parker, has_parked = self.parker(uid), False
-        promise, after = _NEVER, b""
+        promise, after, count = _NEVER, b"", 0
         while True:
             query = ConversationsQuery(uid, after, limits.CONVERSATIONS_PAGE_MAX, skips_parked=True)
             page = await self._stored_page(query)
@@ -105,6 +105,7 @@ class Directory:
             lists += [one for one in page.rows if one.channel_type == LIST_TYPE]
             others = [one for one in page.rows if one.channel_type != LIST_TYPE]
             rows += await self.allowed(uid, others)
+            count += sum([not one.read_commands for one in others])
             is_many = len(lists) > UNPARKED_LISTS_MAX
             if is_many and page.can_park:
                 parked = await parker.park(lists)
@@ -113,7 +114,7 @@ class Directory:
             if lists and (is_many or not after):
                 unparked += await self.allowed(uid, lists)
                 lists = []
-            if len(rows) > limits.CONVERSATIONS_SHOWN_MAX or len(unparked) > LISTS_READ_MAX:
+            if count > limits.CONVERSATIONS_SHOWN_MAX or len(rows) + len(unparked) > ROWS_READ_MAX:
                 raise bad_request(
                     f"the user has more than {limits.CONVERSATIONS_SHOWN_MAX} conversations, "
                     "counting those that the user has deleted or left",

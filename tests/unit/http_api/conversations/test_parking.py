@@ -145,6 +145,14 @@ def test_no_user_is_refused_because_of_old_commands(is_upgraded, monkeypatch):
         assert count_of(rig, PARKED) == (LISTS if is_upgraded else 0)
 
 
+def test_acknowledged_commands_of_many_senders_refuse_nobody(rig, monkeypatch):
+    monkeypatch.setattr(limits, "CONVERSATIONS_SHOWN_MAX", 2)
+    rig.take_all()
+    for sender in "vwxyz":
+        rig.command(f"ada@{sender}", sender, 1)
+        assert rig.take_all() == [sender]
+
+
 @pytest.mark.parametrize("unbinds", [False, True])
 def test_a_bound_person_who_joins_keeps_the_waiting_commands(rig, unbinds):
     group = {"channel_id": "g", "channel_type": 2}

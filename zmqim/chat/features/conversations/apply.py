@@ -45,12 +45,13 @@ def _move(state: Tables, operation: MoveCursor) -> None:
 def _conversations(state: Tables, query: ConversationsQuery, hlc: int) -> PackedConversations:
     limit = max(1, min(query.limit, CONVERSATIONS_PAGE_MAX))
     promise, epoch = state.applied.hlc, state.changes.epoch
-    if not query.skips_parked or state.version.number < LATER_RULES_VERSION:
+    can_park = state.version.number >= LATER_RULES_VERSION
+    if can_park and not query.skips_parked:
         rows, following = state.conversations.page(query.uid, query.after, limit)
         return PackedConversations(rows, following, promise, epoch)
     rows, following = state.conversations.unparked_page(query.uid, query.after, limit)
-    has_queue = state.parking.first_stamp(query.uid) > 0
-    return PackedConversations(rows, following, promise, epoch, can_park=True, has_queue=has_queue)
+    has_queue = can_park and state.parking.first_stamp(query.uid) > 0
+    return PackedConversations(rows, following, promise, epoch, can_park, has_queue)
 
 
 def _activity(state: Tables, query: ActivityQuery, hlc: int) -> ActiveChannels:
