@@ -317,8 +317,8 @@ def removed_hear_nothing(history: History) -> Complaints:
             if sending is None or sending.attempts[0].began <= absence.since:
                 continue
             answer = sending.first_acknowledged
-            # After its retention a retried message is stored again, under another sequence.
-            is_same_message = answer is not None and answer.sequence == seen.sequence
+            # A retry gets another id if the message has `no_persist`, or after its retention.
+            is_same_message = answer is not None and answer.message_id == seen.message_id
             is_from_then = answer is not None and is_same_message and answer.at < absence.until
             if push.at < absence.until or is_from_then:
                 yield f"{absence} got {seen}"
