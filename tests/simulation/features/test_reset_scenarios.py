@@ -46,7 +46,7 @@ class InParts(StorageCore):
 class _Impatient(ChatState):
     def _run_rule(self, operation):
         rows = self.long_changes
-        if not isinstance(operation, model.WAITING):
+        if not isinstance(operation, model.Waiting):
             return super()._run_rule(operation)
         hidden, rows.under_way = rows.under_way, {}
         change = super()._run_rule(operation)
@@ -118,13 +118,17 @@ def two_sets(path, tag, kind):
     return scenario
 
 
-def reset_beside(action, uids, *results):
+def reset_beside(action, uids, result):
     def scenario(cluster):
-        cluster.end(reset(cluster, OLD))
-        other = cluster.begin(f"/channel/subscriber_{action}", **GROUP, subscribers=uids)
-        for call in reset(cluster, ONE), other:
-            cluster.end(call)
-        assert stored(cluster) in results
+        cluster.end(reset(cluster, []))
+        first = reset(cluster, ONE)
+        cluster.until(lambda: stored(cluster))
+        # The gateway of the reset stands still, if it has not sent all uids yet.
+        cluster.port.holds = lambda asked: ONE[-1].encode() in asked[2]
+        cluster.done(f"/channel/subscriber_{action}", **GROUP, subscribers=uids)
+        cluster.port.release()
+        cluster.end(first)
+        assert stored(cluster) == result
 
     scenario.__name__ = f"a reset beside {action}"
     return scenario
@@ -186,9 +190,9 @@ SCENARIOS = [
     two_sets("/channel/blacklist_set", DENY_TAG, 2),
     two_sets("/channel/whitelist_set", ALLOW_TAG, 1),
     two_sets("/tmpchannel/subscriber_set", MEMBER_TAG, 8),
-    reset_beside("add", OTHER + OLD, ONE, sorted(ONE + OTHER + OLD)),
-    reset_beside("remove", ONE[::-1], ONE, []),
-    reset_beside("remove_all", [], ONE, []),
+    reset_beside("add", OTHER, sorted(ONE + OTHER)),
+    reset_beside("remove", ONE[:-1], ONE[-1:]),
+    reset_beside("remove_all", [], []),
     a_removal_after_a_dead_gateway,
     an_erasure_after_a_dead_gateway,
     the_leader_dies_too,

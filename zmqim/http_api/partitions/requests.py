@@ -27,7 +27,7 @@ from zmqim.chat.channels import (
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Value, encode
 from zmqim.chat.features.changes.model import ChangesQuery, PinsQuery
-from zmqim.chat.features.long_changes.model import UNDER_WAY, WAITING, OpenWork, WorkQuery
+from zmqim.chat.features.long_changes.model import UNDER_WAY, OpenWork, Waiting, WorkQuery
 from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.later_rules import guarded
 from zmqim.chat.operations import AppendEvent, Operation, SendMessage
@@ -114,7 +114,7 @@ class PartitionCalls:
 
     async def change(self, key: bytes, operation: Operation, expected: type[ResultT]) -> ResultT:
         """Commit a change as `write` does, and return its result of the type `expected`."""
-        if not isinstance(operation, WAITING):
+        if not isinstance(operation, Waiting):
             return await self._commit(key, operation, expected)
         query = WorkQuery()
         if not isinstance(operation, BeginErasure):

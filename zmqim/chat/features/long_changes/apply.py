@@ -11,7 +11,6 @@ from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.long_changes.model import (
     MEMBERS,
-    WAITING,
     ChangeSet,
     Disband,
     DropUpload,
@@ -19,6 +18,7 @@ from zmqim.chat.features.long_changes.model import (
     Phase,
     TakeStep,
     UploadPart,
+    Waiting,
     Work,
     WorkQuery,
     has_flags_last,
@@ -58,7 +58,7 @@ _DROPPED: Final = Rejected(Reason.RATE_LIMITED, "the list has waited too long; n
 def must_wait(state: Tables, operation: Operation) -> bool:
     """Return True if the operation would get between the steps of a long change."""
     under_way = state.long_changes.under_way
-    if not under_way or not isinstance(operation, WAITING):
+    if not under_way or not isinstance(operation, Waiting):
         return False
     if isinstance(operation, BeginErasure):
         own_lists = state.heads.find(int(ChannelType.PERSON), operation.uid).chan16

@@ -101,16 +101,16 @@ class Disband(Operation, tag=114, frozen=True):
     request_id: bytes = b""
 
 
-WAITING: Final = (
-    AddMembers,
-    RemoveMembers,
-    ChangeList,
-    ChangeSet,
-    UpsertChannel,
-    Disband,
-    SetSendBan,
-    ForgetUser,
-    BeginErasure,
+Waiting = (
+    AddMembers
+    | RemoveMembers
+    | ChangeList
+    | ChangeSet
+    | UpsertChannel
+    | Disband
+    | SetSendBan
+    | ForgetUser
+    | BeginErasure
 )
 """The operations that get UNDER_WAY during a long change of their channel or user."""
 
