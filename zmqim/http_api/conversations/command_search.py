@@ -12,7 +12,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.chat.features.conversations.model import ConversationRow
-from zmqim.chat.features.parking.model import LIST_TYPE, QueueQuery
+from zmqim.chat.features.parking.model import LIST_TYPE, LISTS_AT_ONCE_MAX, QueueQuery
 from zmqim.chat.queries import CommandsWanted
 from zmqim.chat.results import CommandsOf, PendingCommands
 from zmqim.chat.views.command_list import Found, NextCommands, commands_wanted, left_channels
@@ -37,8 +37,6 @@ class CommandSearch:
         self._limit = limit
         self._next = NextCommands(pending, limit, answer_room.ANSWER_BYTES_MAX)
         self._shown = {one.channel_id for one in pending.commands if one.channel_type == LIST_TYPE}
-        """The lists with commands that have numbers. An acknowledgement of a later number covers
-        these commands, so the search must not stop before these lists."""
         self._oldest: dict[str, int] = {}
         """By the id of each list that was read: the stamp of its oldest waiting command, or 0."""
 
@@ -51,10 +49,20 @@ class CommandSearch:
         async for some in self._directory.slices.of(rows, CONVERSATIONS_PAGE_MAX):
             wanted += commands_wanted(self._uid, some, left)
         await self._read(wanted)
+        if found.can_park:
+            await self._read_shown()
         # The queue comes last, because another call can park a list at any time.
         if found.has_queue:
             await self._read_queue()
         return self._next.found()
+
+    async def _read_shown(self) -> None:
+        """Read the parked lists whose commands have numbers, also outside of the queue. No answer
+        may skip such a command, because the acknowledgement of a later number covers it."""
+        directory, uid = self._directory, self._uid
+        unread = sorted(self._shown - self._oldest.keys())
+        async for some in directory.slices.of(unread, LISTS_AT_ONCE_MAX):
+            await self._read(commands_wanted(uid, await directory.lists(uid, some)))
 
     async def _read_queue(self) -> None:
         directory, uid = self._directory, self._uid
@@ -72,8 +80,7 @@ class CommandSearch:
             if len(misplaced) > UNPARKED_LISTS_MAX:
                 await parker.park(misplaced, are_queued=True)
                 misplaced = []
-            has_shown = self._shown <= self._oldest.keys()
-            if not page.following or (has_shown and not self._next.takes_new(page.following)):
+            if not page.following or not self._next.takes_new(page.following):
                 return
             last = page.lists[-1]
             query = QueueQuery(uid, _GROWTH * len(page.lists), last.oldest, last.row.channel_id)

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.features.conversations.model import ActiveChannels, ActivityQuery, ConversationRow
-from zmqim.chat.features.parking.model import LIST_TYPE, QueuePage, QueueQuery
+from zmqim.chat.features.parking.model import LIST_TYPE, ListsQuery, QueuePage, QueueQuery
 from zmqim.chat.operations import AcknowledgeCommands, BindCommands, MoveCursor, NoteCommands
 from zmqim.chat.queries import (
     CommandsQuery,
@@ -121,7 +121,12 @@ class Directory:
                     "read them in pages with /conversation/list",
                 )
             if not after:
-                return Rows(rows + unparked, promise, has_queue=page.has_queue or has_parked)
+                return Rows(
+                    rows + unparked,
+                    promise,
+                    can_park=page.can_park,
+                    has_queue=page.has_queue or has_parked,
+                )
 
     async def page(self, uid: str, after: bytes, limit: int, *, skips_parked: bool = False) -> Rows:
         """Return up to `limit` conversation rows of `uid`. `after` is `next` of the page before, or
@@ -167,6 +172,12 @@ class Directory:
     def parker(self, uid: str) -> ListParker:
         """Return the object with which one call parks lists of `uid`."""
         return ListParker(self._partitions, self.channels, uid)
+
+    async def lists(self, uid: str, channel_ids: Sequence[str]) -> list[ConversationRow]:
+        """Return the rows of these lists, parked or not."""
+        query = ListsQuery(uid, list(channel_ids))
+        page = await self._partitions.read(route_key_of_user(uid), query, ConversationsPage)
+        return await self.allowed(uid, page.rows)
 
     async def queue(self, query: QueueQuery) -> QueuePage:
         """Return a page of the parked lists in which commands wait."""

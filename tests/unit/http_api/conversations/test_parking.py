@@ -59,6 +59,15 @@ def test_a_command_that_races_with_a_step_is_kept(rig, step, is_report_late):
     assert found + rig.take_all() == NAMES + [f"{name} again" for name in NAMES]
 
 
+def test_a_command_with_a_number_is_shown_again_before_its_report_arrives(rig):
+    rig.done("/conversation/sync", uid="ada")
+    rig.port.is_outbox_late = True
+    rig.command("list0", "new")
+    *_, last_old, _new = rig.done("/message/sync", uid="ada")
+    rig.done("/message/syncack", uid="ada", last_message_seq=last_old["message_seq"])
+    assert rig.take_all() == ["new"]
+
+
 def test_late_copies_of_all_steps_hide_no_command(rig):
     rig.take_all()
     rig.command("list3", "new")

@@ -6,11 +6,13 @@ from typing import Final
 
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.conversations.model import ConversationsPage
 from zmqim.chat.features.conversations.rows import portions_by_partition
 from zmqim.chat.features.parking.model import (
     LIST_TYPE,
     WATCHER,
     AcceptedLists,
+    ListsQuery,
     ParkLists,
     QueuePage,
     QueueQuery,
@@ -84,7 +86,12 @@ def _queue(state: Tables, query: QueueQuery, hlc: int) -> QueuePage:
     return state.parking.page(query)
 
 
+def _lists(state: Tables, query: ListsQuery, hlc: int) -> ConversationsPage:
+    rows = [state.conversations.get(query.uid, LIST_TYPE, one) for one in query.channel_ids]
+    return ConversationsPage(rows, b"", state.applied.hlc, state.changes.epoch)
+
+
 RULES: Final[Rules] = Rules(
     operations={WatchLists: _watch, ParkLists: _park, WakeList: _wake},
-    queries={QueueQuery: _queue},
+    queries={QueueQuery: _queue, ListsQuery: _lists},
 )

@@ -27,7 +27,7 @@ from zmqim.limits import MEMBERS_PER_ENTRY_MAX
 
 LIST_TYPE: Final = int(ChannelType.TEMPORARY)
 LISTS_AT_ONCE_MAX: Final = 250
-"""Maximum number of lists per operation, and per page of a user's queue. When reached: the gateway
+"""Maximum number of lists per request, and per page of a user's queue. When reached: the gateway
 sends another request."""
 
 PARKED: Final = RowKind(
@@ -116,6 +116,13 @@ class QueueQuery(Query, tag=28, frozen=True):
     after_id: str = ""
 
 
+class ListsQuery(Query, tag=29, frozen=True):
+    """Read the rows that `uid` has for these lists, parked or not. Answer: `ConversationsPage`."""
+
+    uid: str
+    channel_ids: list[str]
+
+
 class QueuedList(Value, frozen=True):
     """A list in which no waiting command has a stamp below `oldest`."""
 
@@ -148,6 +155,10 @@ def _check_wake(operation: WakeList) -> None:
     check_count(operation.uids, MEMBERS_PER_ENTRY_MAX, "uids in one operation")
 
 
+def _check_names(query: ListsQuery) -> None:
+    check_count(query.channel_ids, LISTS_AT_ONCE_MAX, "lists in one query")
+
+
 FEATURE: Final = Feature(
     rows=[PARKED, LIST_STATE, QUEUED, WATCHER],
     operations=[
@@ -167,6 +178,6 @@ FEATURE: Final = Feature(
             WakeList, Sender.PARTITION, Route.ANY, Content.NONE, _check_wake, log_version=3
         ),
     ],
-    queries=[QueryKind(QueueQuery, no_check)],
+    queries=[QueryKind(QueueQuery, no_check), QueryKind(ListsQuery, _check_names)],
     results=[QueuePage, AcceptedLists],
 )
