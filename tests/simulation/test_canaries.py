@@ -539,7 +539,8 @@ def restore_a_webhook_too_far_ahead(history: History) -> None:
 
 def restore_a_gap_without_a_reason(history: History) -> None:
     restore(history, seen(1), seen(2), seen(3))
-    history.restored[0] = history.restored[0]._replace(gaps=("im",))
+    history.restored[0] = history.restored[0]._replace(gaps=(("im", 7),))
+    history.snapshots = {(0, 6), (1, 7)}
 
 
 def fail_a_backup_without_a_reason(history: History) -> None:

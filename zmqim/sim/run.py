@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import partial
 from random import Random
 from traceback import format_exc
 from typing import Any, Final
@@ -50,7 +51,7 @@ from zmqim.sim.cluster.nodes import (
     give_birth,
 )
 from zmqim.sim.cluster.operator import Operator
-from zmqim.sim.cluster.seals import SealingOperator
+from zmqim.sim.cluster.seals import SealingOperator, note_snapshots
 from zmqim.sim.users.applications.backend import Backend
 from zmqim.sim.users.applications.deleting import Deleter
 from zmqim.sim.users.applications.editing import Editor
@@ -249,6 +250,8 @@ class Simulation:
         self._version = 1
         self._elections_us: list[int] = []
         self.cluster.followers.append(self._follow)
+        if self.plan.seals:
+            self.cluster.journal_watchers.append(partial(note_snapshots, self.history))
         self.nemesis = Nemesis(
             self.world,
             self.plan,

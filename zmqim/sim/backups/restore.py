@@ -92,7 +92,7 @@ def restore_partition(
             {key: found[0].first_sequence for key, found in pages.items()},
             tuple(_differences(moment.content, _content_of(model))),
             tuple(_skipping(moment, model, log)),
-            tuple(moment.gaps),
+            tuple(moment.gaps.items()),
         )
 
 

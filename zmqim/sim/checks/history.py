@@ -359,8 +359,8 @@ class Reported(NamedTuple):
     partition: int
     began: int
     messages: tuple[Seen, ...]
-    has_gap: bool = False
-    """True if the log lacked entries before these messages."""
+    lost_upto: int = 0
+    """The last index of the entries that the log lacked before these messages, or 0."""
 
 
 @dataclass(frozen=True)
@@ -449,8 +449,8 @@ class Restored(NamedTuple):
     """The parts that differ from the state that the log alone gives at the same index."""
     skipping: tuple[str, ...] = ()
     """The webhooks that would pass an unconfirmed entry, and report no gap in its place."""
-    gaps: tuple[str, ...] = ()
-    """The webhooks that would report a gap."""
+    gaps: tuple[tuple[str, int], ...] = ()
+    """The webhooks that would report a gap, each with the gap's last log index."""
 
 
 @dataclass
@@ -516,6 +516,8 @@ class History:
     """The pages of the webhook, or None if the run has no webhook at its end."""
     may_have_gaps: bool = False
     """True if the webhook may lose log entries."""
+    snapshots: set[tuple[int, int]] = field(default_factory=set)
+    """The partition and the log index of each snapshot that has replaced a replica's log."""
     partitions: dict[ChannelKey, int] = field(default_factory=dict)
     """The partition of each channel in `stored`."""
     list_owners: list[ListOwner] = field(default_factory=list)

@@ -30,7 +30,7 @@ def webhook_reports_everything(history: History) -> Iterator[str]:
                 yield f"{seen} is stored, and the webhook reported neither it nor a gap"
     gone = gone_since(history)
     for page in history.reported:
-        if page.has_gap and not history.may_have_gaps:
+        if page.lost_upto and not has_reason(history, page.partition, page.lost_upto):
             yield f"the webhook reported a gap in partition {page.partition} without a reason"
         for seen in page.messages:
             place = (seen.channel, seen.sequence)
@@ -42,11 +42,16 @@ def webhook_reports_everything(history: History) -> Iterator[str]:
         yield from _disorder(found)
 
 
+def has_reason(history: History, partition: int, lost_upto: int) -> bool:
+    """Return True if the plan allows gaps, or if a snapshot ends exactly where this gap ends."""
+    return history.may_have_gaps or (partition, lost_upto) in history.snapshots
+
+
 def _gaps_in(pages: Sequence[Reported]) -> Iterator[tuple[int, int]]:
     """Yield the ids of the messages before and after each gap of a partition."""
     before, is_open = 0, False
     for page in pages:
-        is_open = is_open or page.has_gap
+        is_open = is_open or page.lost_upto > 0
         if page.messages:
             if is_open:
                 yield before, page.messages[0].message_id

@@ -14,10 +14,20 @@ from zmqim.sim.checks.disks import everything_on
 from zmqim.sim.checks.history import History
 from zmqim.sim.cluster.nodes import StorageNode
 from zmqim.sim.world import MS, SECOND, World
+from zmqim.store.interface import JournalBatch
 
 PAUSE_US: Final = (200 * MS, 5 * SECOND)
 LOOK_US: Final = 50 * MS
 """Interval at which a storage with a request gets a turn, as its shell gives it one."""
+
+
+def note_snapshots(history: History, batch: JournalBatch) -> None:
+    """Note the snapshots that replace a log in this batch. A seal trims the logs, so a replica that
+    is away during a seal needs a snapshot."""
+    for partition, (_, index) in batch.lowered.items():
+        extent = batch.extents.get(partition)
+        if extent is not None and extent.first == index + 1:
+            history.snapshots.add((partition, index))
 
 
 class SealingOperator:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from zmqim.sim.checks.deletions import gone_since, is_excused, may_be_too_old
 from zmqim.sim.checks.history import MARKER, History, Restored
+from zmqim.sim.checks.webhooks import has_reason
 
 
 def backups_are_whole(history: History) -> Iterator[str]:
@@ -18,8 +19,9 @@ def backups_are_whole(history: History) -> Iterator[str]:
             yield f"{restored.name} differs from the log in {part}"
         for webhook in restored.skipping:
             yield f"webhook {webhook} would skip entries after {restored.name}"
-        for webhook in () if history.may_have_gaps else restored.gaps:
-            yield f"webhook {webhook} would report a gap without a reason after {restored.name}"
+        for webhook, lost_upto in restored.gaps:
+            if not has_reason(history, restored.partition, lost_upto):
+                yield f"webhook {webhook} would report a gap without a reason after {restored.name}"
         yield from _lacking(history, restored)
         for seen in restored.messages:
             since = gone.get((seen.channel, seen.sequence), restored.until)

@@ -86,7 +86,7 @@ class Webhook:
                 return
             assert page.position >= 0, f"partition {partition} has forgotten the webhook"
             messages = tuple(map(_seen_of, page.messages))
-            reported.append(Reported(partition, began, messages, bool(page.lost_upto)))
+            reported.append(Reported(partition, began, messages, page.lost_upto))
             upto, is_dirty = page.upto, is_dirty or bool(page.messages or page.is_cut)
             if is_dirty and self._world.now - booked_at >= WEBHOOK_BOOK_MS * MS:
                 booked_at, is_dirty = self._world.now, False
