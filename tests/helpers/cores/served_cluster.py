@@ -141,6 +141,6 @@ class ServedCluster:
         """Give `uid` a token, and connect a master device."""
         self.done("/user/token", uid=uid, token="t", device_flag=0, device_level=1)
         device = Device(self.simulation.gateways[1])
-        device.gateway.packets(device.session, [Connect(4, 0, "phone", uid, "t", 0, "")])
+        device.gateway.packets(device.session, [Connect(5, 0, "phone", uid, "t", 0, "")])
         self.until(lambda: device.got(Connack))
         return device

@@ -56,9 +56,16 @@ class KeepsNoStamps(Owners):
         return replace(super().owner(uid), stamps=())
 
 
-class OverlooksNewMessages(Owners):
-    def has_sent(self, uid: str) -> bool:
-        return False
+class KeepsOldNumbers(Owners):
+    def set_erased_at(self, uid: str, hlc: int) -> None:
+        super().set_erased_at(uid, 0)
+
+
+class EndsEveryMembership(ChatState):
+    def _run_rule(self, operation: Operation) -> Change:
+        if isinstance(operation, ForgetUser):
+            operation = replace(operation, stays=False)
+        return super()._run_rule(operation)
 
 
 class DeletesLaterReports(ChatState):

@@ -61,6 +61,7 @@ OPERATIONS = [
     ops.DeleteMessages(GROUP, "g", [1]),
     ops.EraseUser("ada"),
     owners.BeginErasure("ada", 5),
+    owners.PrepareErasure(),
     owners.ForgetUser(GROUP, "g", "ada", 5),
     owners.EndErasure("ada", 5, (5,), (5,)),
     changes.EditMessage(GROUP, "g", 1, "ada", b"", b"new", 0, FRESH),

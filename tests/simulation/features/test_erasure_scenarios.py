@@ -3,6 +3,7 @@ scenario, and each planted mistake must break a scenario."""
 
 from __future__ import annotations
 
+import json
 from base64 import b64decode, b64encode
 from contextlib import closing
 from itertools import count
@@ -17,13 +18,14 @@ from zmqim.chat.codes import Reason
 from zmqim.chat.operations import decode_operation
 from zmqim.ring.partitions import partition_of
 from zmqim.sim.cluster.nodes import Cores
-from zmqim.wkproto.packets import Recv, Recvack, Send, Sendack
+from zmqim.wkproto.packets import Event, Recv, Recvack, Send, Sendack
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 WITH_ANN = {"channel_id": "ann", "channel_type": 1}
 WITH_BOB = {"channel_id": "bob", "channel_type": 1}
 COMMAND = {"header": {"sync_once": 1}}
 LIST = {"subscribers": ["ann", "bob"], **COMMAND}
+LEAVE = {"leave_channels": 1}
 HOME = route_key_of_user("ann")
 
 
@@ -43,17 +45,21 @@ def is_last_step(asked):
 
 
 class Chat(ServedCluster):
+    def __init__(self, cores, form):
+        super().__init__(cores)
+        self.form = form
+
     def send(self, sender, text, **fields):
         sent = self.done("/message/send", **message(sender, text, **fields))
         self.wait(50)
         return sent["data"]["message_id"]
 
     def erase(self):
-        self.done("/user/erase", uid="ann")
+        self.done("/user/erase", uid="ann", **self.form)
 
     def erase_but_for_the_last_step(self):
         self.port.holds = is_last_step
-        call = self.begin("/user/erase", uid="ann")
+        call = self.begin("/user/erase", uid="ann", **self.form)
         self.until(lambda: self.port.held)
         return call
 
@@ -116,7 +122,14 @@ def a_backend_sends_in_the_users_name_during_the_erasure(chat):
 def new_leaders_send_outbox_rows_again(chat):
     chat.done("/channel", **GROUP, subscribers=["ann"])
     chat.done("/channel/subscriber_remove", **GROUP, subscribers=["ann"])
-    chat.erase()
+    other = {"channel_id": "left during the erasure", "channel_type": 2, "subscribers": ["ann"]}
+    chat.done("/channel", **other)
+    chat.port.holds = lambda asked: b"left during" in asked[2] and not chat.port.held
+    call = chat.begin("/user/erase", uid="ann", **chat.form)
+    chat.until(lambda: chat.port.held)
+    chat.done("/channel/subscriber_remove", **other)
+    chat.port.release()
+    chat.end(call)
     for storage in chat.simulation.storages:
         storage.kill()
     for storage in chat.simulation.storages:
@@ -188,7 +201,9 @@ def the_next_owner_has_no_groups_and_blocks_nobody(chat):
     chat.done("/channel", **GROUP, subscribers=["ann", "bob"])
     chat.done("/channel/blacklist_add", **WITH_ANN, uids=["bob"])
     chat.send("bob", "old", **GROUP)
-    chat.erase()
+    chat.done("/user/erase", uid="ann")
+    chat.done("/user/erase", uid="ann", **LEAVE)
+    assert chat.rows() == []
     new = chat.log_in("ann")
     chat.send("bob", "for members", **GROUP)
     chat.send("bob", "hello", **WITH_ANN, as_client=1)
@@ -218,13 +233,66 @@ def two_erasures_end_in_the_other_order(chat):
     assert chat.conversations() == {"bob": (0, ["new"])}
 
 
-def a_reused_uid_does_not_count_as_erased(chat):
-    for use in (lambda: chat.send("ann", "new", **GROUP), lambda: chat.log_in("ann")):
+def a_reused_uid_still_counts_as_erased(chat):
+    chat.erase()
+    chat.send("ann", "new", **GROUP)
+    chat.log_in("ann")
+    assert chat.is_erased()
+
+
+def the_uid_stays_in_its_groups_and_keeps_its_lists(chat):
+    chat.done("/channel", **GROUP, subscribers=["ann", "bob"])
+    chat.done("/channel/blacklist_add", **WITH_ANN, uids=["bob"])
+    chat.done("/message/cmd/bind", uid="ann", **GROUP)
+    for text in ("first", "second", "third"):
+        chat.send("bob", text, **GROUP, **COMMAND)
+        chat.send("bob", text, **GROUP)
+        assert (chat.conversations(), chat.commands()) == ({"g": (1, [text])}, [text])
+        chat.done("/user/erase", uid="ann")
+        if text == "second":
+            chat.done("/channel/subscriber_add", **GROUP, subscribers=["ann"])
+        assert (chat.conversations(), chat.commands()) == ({}, [])
+        assert chat.done("/conversation/channels", uid="ann") == []
+        assert chat.done("/conversation/list", uid="ann")["conversations"] == []
+    chat.send("ann", "as a member", **GROUP, as_client=1)
+    blocked = chat.begin("/message/send", **message("bob", "hi", **WITH_ANN, as_client=1))
+    chat.until(blocked.done)
+    assert json.loads(blocked.result().body)["reason"] == Reason.IN_BLACKLIST
+
+
+def a_device_of_the_next_owner_uses_an_old_number(chat):
+    for sequence, text in enumerate(("first", "second", "third"), 1):
+        device = chat.log_in("ann")
+        for attempt in (1, 2):
+            device.gateway.packets(device.session, [Send(attempt, "1", "bob", 1, text.encode())])
+            chat.wait(200)
+        assert [one.message_seq for one in device.got(Sendack)] == [sequence] * 2
+        assert chat.history("bob", WITH_ANN) == [text]
         chat.erase()
-        assert chat.is_erased()
-        use()
-        state = chat.done("/user/erase?uid=ann")
-        assert (state["is_erased"], state["is_complete"]) == (0, 0)
+
+
+def a_backend_uses_an_old_number(chat):
+    old = message("ann", "old", **WITH_BOB, client_msg_no="1")
+    first = chat.done("/message/send", **old)["data"]
+    chat.erase()
+    assert chat.done("/message/send", **old)["data"] == {**first, "is_deleted": 1}
+    chat.log_in("ann")
+    refusal = chat.end(chat.begin("/message/send", **old), 400)
+    assert (refusal["reason"], chat.history("bob", WITH_ANN)) == (Reason.IDEMPOTENCY_CONFLICT, [])
+
+
+def a_stream_to_the_erased_user_is_still_open(chat):
+    chat.send("bob", "old", **WITH_ANN, client_msg_no="old", is_stream=1)
+    chat.erase()
+    new = chat.log_in("ann")
+    chat.send("bob", "new", **WITH_ANN, client_msg_no="new", is_stream=1)
+    chat.wait(3_000)
+    for name in ("old", "new"):
+        event = {"event_id": name, "event_type": "stream.delta", "client_msg_no": name}
+        delta = {"kind": "text", "delta": name}
+        chat.done("/message/event", **WITH_ANN, **event, from_uid="bob", payload=delta)
+    chat.wait(500)
+    assert [one.event_id for one in new.got(Event)] == ["new"]
 
 
 def a_failed_erasure_does_not_count(chat):
@@ -250,19 +318,24 @@ MISTAKES = {
     the_next_owner_has_no_groups_and_blocks_nobody: mutants.ChannelsRemember,
     a_push_for_the_erased_user_is_late: mutants.KeepsNoStamps,
     two_erasures_end_in_the_other_order: mutants.KnowsNoOwner,
-    a_reused_uid_does_not_count_as_erased: mutants.OverlooksNewMessages,
+    a_reused_uid_still_counts_as_erased: mutants.KnowsNoOwner,
+    the_uid_stays_in_its_groups_and_keeps_its_lists: mutants.EndsEveryMembership,
+    a_device_of_the_next_owner_uses_an_old_number: mutants.KeepsOldNumbers,
+    a_backend_uses_an_old_number: mutants.KeepsOldNumbers,
+    a_stream_to_the_erased_user_is_still_open: mutants.KeepsNoStamps,
     a_failed_erasure_does_not_count: mutants.KeepsTheFirstFence,
 }
 
 
 @pytest.mark.parametrize("scenario", MISTAKES)
-def test_one_erasure_is_enough(scenario):
-    with closing(Chat(Cores())) as chat:
+@pytest.mark.parametrize("form", [{}, pytest.param(LEAVE, marks=pytest.mark.slow)])
+def test_one_erasure_is_enough(scenario, form):
+    with closing(Chat(Cores(), form)) as chat:
         scenario(chat)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("scenario", "mistake"), MISTAKES.items())
 def test_a_planted_mistake_breaks_its_scenario(scenario, mistake):
-    with closing(Chat(mutants.cores_with(mistake))) as chat, pytest.raises(AssertionError):
+    with closing(Chat(mutants.cores_with(mistake), {})) as chat, pytest.raises(AssertionError):
         scenario(chat)

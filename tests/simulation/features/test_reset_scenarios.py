@@ -147,7 +147,7 @@ def an_erasure_after_a_dead_gateway(cluster):
     call = reset(cluster, crowd)
     cluster.until(lambda: stored(cluster))
     call.cancel()
-    cluster.done("/user/erase", uid=crowd[-1])
+    cluster.done("/user/erase", uid=crowd[-1], leave_channels=1)
     cluster.wait(1_000)
     assert stored(cluster) == crowd[:-1]
 

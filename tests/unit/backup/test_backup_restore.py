@@ -207,6 +207,23 @@ def test_a_reused_uid_gets_only_its_own_conversations_whose_reports_are_lost(
     assert [conversations.get("bob", *one).present for one in channels] == [True, False] * 2
 
 
+def test_a_restore_knows_which_owner_has_used_a_client_msg_no(tmp_path: Path) -> None:
+    old, route_key = OldCluster(), route_key_of_channel(GROUP, "g")
+    sends = [SendMessage(GROUP, "g", "bob", one, b"hi", backend=True, owner=1) for one in "12"]
+    for send in sends:
+        old.do(route_key, send)
+    for number in range(OLD_PARTITIONS):
+        old.apply(number, BeginErasure("bob", 1))
+    stamps = tuple(state.applied.hlc for state in old.states)
+    old.do(route_key_of_user("bob"), EndErasure("bob", 1, (), stamps))
+    old.do(route_key, sends[0])
+    write_backup(tmp_path, old.save(tmp_path, *range(OLD_PARTITIONS)))
+    state = restored(tmp_path, partitions=4).at(route_key)
+    answer = old.states[partition_of(route_key, OLD_PARTITIONS)].result_before(sends[0])
+    assert answer is not None
+    assert [state.result_before(send) for send in sends] == [answer, None]
+
+
 def cluster_without_first_message() -> OldCluster:
     """Return a cluster where retention has removed the first one of two messages from the disk."""
     old = OldCluster()

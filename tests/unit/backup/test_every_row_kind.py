@@ -27,7 +27,13 @@ from zmqim.chat.features.followers.model import Follow
 from zmqim.chat.features.members.model import AddMembers, ChangeList
 from zmqim.chat.features.messages.body import stamp_in
 from zmqim.chat.features.messages.model import DUPLICATE, MESSAGE, SendMessage
-from zmqim.chat.features.owners.model import FENCE, FENCE_FILTER, BeginErasure, EndErasure
+from zmqim.chat.features.owners.model import (
+    ERASED_AT,
+    FENCE,
+    FENCE_FILTER,
+    BeginErasure,
+    EndErasure,
+)
 from zmqim.chat.features.parking.model import LIST_TYPE, PARKED, ParkLists, SeenList
 from zmqim.chat.features.partition.model import APPLIED, OUTBOX
 from zmqim.chat.features.streams.model import STREAM_NAME, AppendEvent
@@ -134,6 +140,7 @@ def test_a_restore_treats_each_kind_as_declared(old, new, kind):
         APPLIED,
         DUPLICATE,
         EPOCH,
+        ERASED_AT,
         FENCE,
         FENCE_FILTER,
     ):

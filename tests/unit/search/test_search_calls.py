@@ -184,7 +184,7 @@ def test_the_next_owner_of_a_uid_finds_no_message_to_the_erased_user(rig):
     to_ann = {"from_uid": "bob", "channel_id": "ann", "channel_type": 1}
     send(rig, "xylophone", from_uid="bob")
     send(rig, "xylophone", **to_ann)
-    rig.done("/user/erase", uid="ann")
+    rig.done("/user/erase", uid="ann", leave_channels=1)
     send(rig, "xylophone", **to_ann)
     assert found(rig, "xylophone", uid="ann") == [2]
     assert found(rig, "xylophone", uid="bob") == [2, 1, 1]

@@ -30,6 +30,7 @@ from zmqim.chat.features.members.model import HEAD, HeadRow, decode_head_row
 from zmqim.chat.features.messages.body import is_marker, row_of, without_hash
 from zmqim.chat.features.messages.model import MESSAGE
 from zmqim.chat.features.owners.model import OWNER
+from zmqim.chat.features.owners.rows import decode_owner
 from zmqim.chat.features.parking.model import PARKED
 from zmqim.chat.features.partition.model import APPLIED, OUTBOX, VERSION, OutboxRow
 from zmqim.chat.features.partition.rows import LogVersion
@@ -188,8 +189,10 @@ class Distribution:
         DeclaredRows(partition.keys, partition.view).put_key(kind, key, body)
         if kind is OWNER:
             # No message is on its way to the new cluster, so the fences only mark an erased uid.
+            uid, erased_at = kind.uid_in(key), max(decode_owner(body).stamps, default=0)
             for each in self._new.partitions:
-                each.owners.set_fence(kind.uid_in(key), 0)
+                each.owners.set_fence(uid, 0)
+                each.owners.set_erased_at(uid, erased_at)
 
     def _convert(self, source: Source, key: bytes, body: bytes) -> None:
         tag, rest = key[:1], key[1:]
@@ -253,7 +256,10 @@ class Distribution:
         view.put(keys.message_tag + chan16 + sequence, without_hash(body))
         # A newer message can have the client_msg_no of a message that is too old to exist.
         if not (self._expiry.highest and self._expiry.covers(body)):
-            view.put(keys.duplicate_tag + name_of(chan16, body), sequence)
+            first_key = keys.duplicate_tag + name_of(chan16, body)
+            # The next owner of a uid can have used the client_msg_no of an erased message.
+            if not is_marker(body) or (view.get(first_key) or b"") < sequence:
+                view.put(first_key, sequence)
         if self._first_needed:
             row = row_of(int.from_bytes(sequence, "big"), body)
             if row.hlc >= self._first_needed:

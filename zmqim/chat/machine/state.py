@@ -33,7 +33,7 @@ from zmqim.chat.features.messages.model import (
 from zmqim.chat.features.messages.permissions import are_strangers, is_friend, judge
 from zmqim.chat.features.messages.rows import next_message_id
 from zmqim.chat.features.owners.floors import next_owner_reports
-from zmqim.chat.features.owners.model import SENDER_ERASED
+from zmqim.chat.features.owners.model import SENDER_ERASED, SentBeforeErasure
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.parking.apply import wake_reports
 from zmqim.chat.features.partition.model import (
@@ -244,7 +244,9 @@ class ChatState(Tables):
         """Return the first result of this operation if the operation is a known repeat, or None."""
         if isinstance(operation, SendMessage):
             first = self._stored(operation)
-            return None if first is None else self._repeated_answer(operation, first)
+            if first is None or self.owners.frees_number(operation, first):
+                return None
+            return self._repeated_answer(operation, first)
         request_id = _request_id_of(operation)
         body = self.view.get(self.keys.request(request_id)) if request_id else None
         if body is None:
@@ -272,14 +274,12 @@ class ChatState(Tables):
         if log.chan16:
             key = messages.first_key(log, sender, send.client_msg_no)
             first = messages.first(log, key)
-            if first is not None:
+            if first is not None and not self.owners.frees_number(send, first):
                 return self._without_notice(self._repeated_answer(send, first))
         fence = self.owners.fence(sender) if self.owners.has_fences else NO_FENCE
         refusal = self._refusal(base, send, fence)
         if refusal is not None:
             return self._without_notice(refusal)
-        if fence != NO_FENCE:
-            self.owners.note_sender(sender)
         if not log.dirty:
             heads.changed(log)
         if not key:
@@ -352,6 +352,9 @@ class ChatState(Tables):
         return self.heads.find(send.channel_type, send.channel_id, command)
 
     def _repeated_answer(self, send: SendMessage, first: MessageRow) -> bytes:
+        is_call = send.owner >= 0 and not send.origin
+        if is_call and self.owners.is_of_erased_owner(send.from_uid, first):
+            return encode(SentBeforeErasure(first.sequence, first.message_id, first.hlc))
         # Replicas remove a deleted payload at different times, so no replica may compare it.
         is_gone = not self.keeps_hashes and bool(decode_send(first.operation).flags & DELETED_FLAG)
         channel = self._channel_of(send)

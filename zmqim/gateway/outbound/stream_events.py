@@ -18,6 +18,8 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import PUBLIC, ChannelType, EventType, StreamStatus
+from zmqim.chat.features.messages.rows import is_id_before
+from zmqim.chat.features.owners.model import of_channel
 from zmqim.chat.features.streams.views import key_shown
 from zmqim.chat.notices import PushedEvent, PushedEvents
 from zmqim.gateway.counters import Counters
@@ -79,7 +81,10 @@ class Events:
             shown = pushed.channel_id
             if pushed.channel_type == _PERSON:
                 shown = peer_of(shown, session.uid)
+            erased_at = of_channel(session.owned_from, pushed.channel_type, pushed.channel_id)
             for place, event in enumerate(pushed.events):
+                if erased_at and is_id_before(event.message_id, erased_at):
+                    continue  # The stream was for the erased owner of the uid.
                 is_private = event.only not in ("", session.uid)
                 if is_private and event.event_type != EventType.FINISH:
                     continue

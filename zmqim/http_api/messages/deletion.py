@@ -115,18 +115,20 @@ async def clear_channel(data: ChannelClearRequest, partitions: GivenPartitions) 
 )
 async def erase_user(data: UserRequest, partitions: GivenPartitions, port: GivenPort) -> Ok:
     """Delete all messages that a user has sent, in all channels, as /message/delete does. Also
-    delete the user's tokens, bans, conversations and own lists, and end the user's sessions and
-    memberships. Then a new user can have the uid.
+    delete the user's tokens, bans and conversations, and end the user's sessions. Then a new user
+    can have the uid.
 
-    Live channels, and the lists of channels and of other users, keep the uid. If the call fails,
-    repeat it. GET /user/erase says when the content has also left the disks.
+    The uid leaves temporary channels. Other memberships and all lists stay, unless you set
+    `leave_channels`. If the call fails, repeat it. GET /user/erase says when the content has also
+    left the disks.
     """
     check_uid(data.uid)
     if data.uid == SYSTEM_UID:
         raise bad_request(f"{SYSTEM_UID} is the system account, not a user", "use another uid")
-    number = await log_out(partitions, data.uid, EVERY_FLAG)
     count = port.context.topology.partitions
-    await Eraser(partitions, count, data.uid, write_together).erase(number)
+    eraser = Eraser(partitions, count, data.uid, write_together, leaves=bool(data.leave_channels))
+    await eraser.prepare()
+    await eraser.erase(await log_out(partitions, data.uid, EVERY_FLAG))
     return Ok()
 
 
@@ -150,6 +152,5 @@ async def erasure_state(uid: Uid, partitions: GivenPartitions, port: GivenPort) 
     )
     left = sum([one.is_open for one in found])
     has_ended = max(one.begun for one in found) <= max(one.ended for one in found)
-    is_unused = not any(one.is_used for one in found)
-    is_erased = has_ended and is_unused and any(one.was_erased for one in found)
+    is_erased = has_ended and any(one.was_erased for one in found)
     return ErasureAnswer(int(is_erased), int(is_erased and not left), left)

@@ -10,13 +10,14 @@ import asyncio
 import secrets
 from typing import Final
 
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import SYSTEM_UID, peer_of, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
-from zmqim.chat.features.owners.model import SENDER_ERASED
+from zmqim.chat.features.owners.model import SENDER_ERASED, SentBeforeErasure
 from zmqim.chat.operations import STREAM_SETTING, SendMessage
 from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import Rejected, Sent, Strangers, UserRow
@@ -100,6 +101,7 @@ async def send_message(
             operation.client_msg_no,
             result.sequence,
             int(Reason.SUCCESS),
+            1 if isinstance(result, SentBeforeErasure) else UNSET,
         )
     )
 
@@ -117,11 +119,14 @@ async def _user(partitions: PartitionCalls, uid: str) -> UserRow:
     return await partitions.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)
 
 
-async def commit(partitions: PartitionCalls, operation: SendMessage) -> Sent | Rejected:
+async def commit(
+    partitions: PartitionCalls, operation: SendMessage
+) -> Sent | SentBeforeErasure | Rejected:
     """Send a message to its partition, and return `Sent` if the partition accepted the message.
 
     Return `Rejected` if a backend's message is refused because the channel is banned or disbanded.
-    Raise `Problem` for other refusals.
+    Return `SentBeforeErasure` for the retry of an erased message. Raise `Problem` for other
+    refusals.
     """
     key = route_key_of_channel(operation.channel_type, operation.channel_id)
     transient = operation.flags & MessageFlag.NO_PERSIST
@@ -141,11 +146,27 @@ async def commit(partitions: PartitionCalls, operation: SendMessage) -> Sent | R
         if operation.backend and result.reason in _CLOSED:
             return result
         raise refused(result.reason, result.text, _END_ERASURE if result == SENDER_ERASED else None)
+    if isinstance(result, SentBeforeErasure):
+        await _check_uid_is_unused(partitions, operation.from_uid)
+        return result
     assert isinstance(result, Sent)
     partitions.port.count("backend_sends")
     if operation.channel_type == TEMPORARY and not transient:
         await wait_for_waking(partitions, key)
     return result
+
+
+async def _check_uid_is_unused(partitions: PartitionCalls, uid: str) -> None:
+    """Raise `Problem` if an erased uid has a new user. A call with an old client_msg_no can then be
+    a retry or a new message, and nothing of the erased payload is left to compare."""
+    user = await _user(partitions, uid)
+    # A backend can ban an erased uid just to keep it unused.
+    if user.owner and user.exists and not user.ban:
+        raise refused(
+            Reason.IDEMPOTENCY_CONFLICT,
+            "an erased user with this uid has used this client_msg_no; nothing was stored",
+            "give a new message another client_msg_no, and do not retry an erased message",
+        )
 
 
 def _operation_of(data: SendRequest, system_uids: frozenset[str]) -> SendMessage:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated
 
 import msgspec
-from msgspec import Meta, Struct, field
+from msgspec import UNSET, Meta, Struct, UnsetType, field
 
 from zmqim.formats.json_reader import AMOUNT, BASE64, JsonObject
 from zmqim.gateway.stored_message import StoredMessage
@@ -94,6 +94,10 @@ class SendData(Struct):
     client_msg_no: str
     message_seq: int
     reason: int = 1
+    is_deleted: (
+        Annotated[int, about("1: an erased message has this client_msg_no. Nothing was stored.")]
+        | UnsetType
+    ) = UNSET
 
 
 class SendAnswer(Struct):

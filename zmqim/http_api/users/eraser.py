@@ -2,9 +2,9 @@
 
 1. Each partition deletes the user's messages, and rejects those that are still on their way.
 2. The outboxes bring all earlier changes of members to the user's conversation rows.
-3. Each channel in these rows forgets the user.
-4. The user's partition deletes the rows. Until then, the repeat of a failed call finds the
-   channels.
+3. Each channel in these rows forgets the user, or reports a member who stays as a new member.
+4. The user's partition deletes the rows, and makes new rows from these reports. Until then, the
+   repeat of a failed call finds the channels.
 """
 
 from __future__ import annotations
@@ -15,8 +15,14 @@ from typing import Final
 from zmqim.chat.channels import SYSTEM_UIDS, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.features.conversations.model import ConversationRow
-from zmqim.chat.features.owners.model import BeginErasure, Begun, EndErasure, ForgetUser
-from zmqim.chat.operations import ChangeList, DeleteMessages, EraseUser, RemoveMembers
+from zmqim.chat.features.owners.model import (
+    BeginErasure,
+    Begun,
+    EndErasure,
+    ForgetUser,
+    PrepareErasure,
+)
+from zmqim.chat.operations import BindCommands, ChangeList, DeleteMessages, EraseUser, RemoveMembers
 from zmqim.chat.queries import ConversationsQuery, ListQuery, OutboxQuery
 from zmqim.chat.results import ConversationsPage, Done, MembersPage
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
@@ -34,37 +40,66 @@ Together = Callable[[Iterable[Awaitable[object]]], Awaitable[None]]
 
 
 class Eraser:
-    """One erasure of a user who is logged out."""
+    """One erasure of a user. With `leaves`, the memberships and the own lists go too."""
 
     def __init__(
-        self, partitions: PartitionCalls, partition_count: int, uid: str, together: Together
+        self,
+        partitions: PartitionCalls,
+        partition_count: int,
+        uid: str,
+        together: Together,
+        *,
+        leaves: bool,
     ) -> None:
         self._partitions = partitions
         self._uid = uid
         self._together = together
+        self._leaves = leaves
         self._home = route_key_of_user(uid)
         self._keys = keys_of_partitions(partition_count)
         self._begun = [Begun(0, 0)] * partition_count
+        self._last_index = [0] * partition_count
+        """The log index of this erasure's last step in each partition."""
+
+    async def prepare(self) -> None:
+        """Raise `Problem` before anything changes, if a partition cannot let the user leave."""
+        if not self._leaves:
+            return
+        write = self._partitions.write
+        try:
+            await self._together(write(key, PrepareErasure()) for key in self._keys.values())
+        except StorageTooOld:
+            raise Problem(
+                503,
+                "unavailable",
+                "leave_channels works only after the upgrade from 0.2; nothing was erased",
+                hint="finish the upgrade, or call without leave_channels",
+            ) from None
 
     async def erase(self, number: int) -> None:
-        """Erase the user, or raise `Problem`. `number` is the log index of the logout."""
+        """Erase the logged-out user, or raise `Problem`. `number` is the logout's log index."""
         try:
             await self._together(self._begin(partition, number) for partition in self._keys)
         except StorageTooOld:
+            if self._leaves:
+                raise
             await self._erase_beside_old_storages()
             return
-        await self._empty_list(ListName.DENY)
-        await self._empty_list(ListName.ALLOW)
+        if self._leaves:
+            await self._empty_list(ListName.DENY)
+            await self._empty_list(ListName.ALLOW)
         await self._wait_for_outboxes()
         await self._for_each_conversation(self._forget)
+        await self._wait_for_outboxes()
         begun_at = tuple(one.log_index for one in self._begun)
         stamps = tuple(one.hlc for one in self._begun)
-        end = EndErasure(self._uid, number, begun_at, stamps, request_id())
+        end = EndErasure(self._uid, number, begun_at, stamps, request_id(), tuple(self._last_index))
         await self._partitions.write(self._home, end)
 
     async def _begin(self, partition: int, number: int) -> None:
         begin = BeginErasure(self._uid, number, request_id())
         self._begun[partition] = await self._partitions.change(self._keys[partition], begin, Begun)
+        self._last_index[partition] = self._begun[partition].log_index
 
     async def _empty_list(self, which: int) -> None:
         uid, after = self._uid, ""
@@ -103,9 +138,17 @@ class Eraser:
         channel = row.channel_type, row.channel_id
         if channel == SYSTEM_UIDS:
             return
+        if row.bound:
+            # A bound row would keep its position among the commands when the report arrives.
+            unbind = BindCommands(self._uid, *channel, False, 0, request_id())
+            await self._partitions.write(self._home, unbind)
         key = route_key_of_channel(*channel)
-        begun_at = self._begun[partition_of(key, len(self._keys))].log_index
-        await self._partitions.write(key, ForgetUser(*channel, self._uid, begun_at, request_id()))
+        partition = partition_of(key, len(self._keys))
+        begun_at = self._begun[partition].log_index
+        stays = not self._leaves and row.channel_type != _TEMPORARY
+        forget = ForgetUser(*channel, self._uid, begun_at, request_id(), stays)
+        done = await self._partitions.write(key, forget)
+        self._last_index[partition] = max(self._last_index[partition], done.log_index)
         if row.channel_type != _TEMPORARY:
             # The channel counts a change, for open screens and conversation lists.
             await self._partitions.write(key, DeleteMessages(*channel, [], erased_uid=self._uid))

@@ -7,7 +7,7 @@ from typing import Annotated
 from msgspec import Meta, Struct, field
 
 from zmqim.formats.json_reader import JsonObject
-from zmqim.http_api.calls.shapes import Text, about
+from zmqim.http_api.calls.shapes import Flag, Text, about
 from zmqim.limits import SYSTEM_UIDS_MAX
 
 DeviceFlag = Annotated[int, Meta(ge=0, le=255)]
@@ -37,6 +37,9 @@ class UserRequest(JsonObject):
     """Body of POST /user/erase."""
 
     uid: Text
+    leave_channels: Annotated[
+        Flag, about("1: also end the user's memberships, and empty the user's own lists.")
+    ] = 0
 
 
 Uid = Annotated[str, Meta(min_length=1, max_length=512, description="The user.")]
@@ -45,7 +48,7 @@ Uid = Annotated[str, Meta(min_length=1, max_length=512, description="The user.")
 class ErasureAnswer(Struct):
     """Answer of GET /user/erase."""
 
-    is_erased: Annotated[int, about("1: the user is erased, and the uid is not in use again.")]
+    is_erased: Annotated[int, about("1: the last erasure of this uid has succeeded.")]
     is_complete: Annotated[
         int, about("1: the user is erased, and the disks have no content of the messages.")
     ]

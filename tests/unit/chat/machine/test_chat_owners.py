@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import msgspec
+import pytest
 from helpers.cores.chat_partition import Partition
 
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import Stranger
 from zmqim.chat.features.access.model import AccessQuery
 from zmqim.chat.features.owners.model import SENDER_ERASED, BeginErasure, ForgetUser
-from zmqim.chat.operations import AddMembers, EraseUser, SendMessage
+from zmqim.chat.operations import AddMembers, DeleteMessages, EraseUser, SendMessage
 from zmqim.chat.results import Sent, Strangers
 
 PAIR = (1, person_channel_id("ann", "bob"))
@@ -32,6 +33,31 @@ def test_the_erasure_of_an_older_gateway_lifts_the_fence():
     partition.apply(BeginErasure("ann", 7))
     partition.apply(EraseUser("ann"))
     assert isinstance(partition.apply(from_ann("1", owner=0)), Sent)
+
+
+@pytest.mark.parametrize("is_old_sealed", [False, True])
+@pytest.mark.parametrize("between", [0, 100])
+def test_the_next_owner_can_use_an_old_number_once(is_old_sealed, between):
+    partition = Partition()
+    partition.apply(from_ann("1", owner=0))
+    for number in range(between):
+        partition.apply(SendMessage(*PAIR, "bob", str(number), bytes(2_000)))
+    if is_old_sealed:
+        partition.seal(1 << 20)
+    partition.apply(BeginErasure("ann", 7))
+    new = from_ann("1", owner=7)
+    assert partition.state.result_before(new) is None
+    sent = partition.apply(new)
+    assert (sent.sequence, sent.duplicate) == (between + 2, False)
+    for step in (
+        partition.turn,
+        lambda: partition.seal(1 << 20),
+        lambda: partition.merge(tuple(partition.state.sealed.infos)),
+        lambda: partition.apply(DeleteMessages(*PAIR, [sent.sequence])),
+        partition.erase,
+    ):
+        step()
+        assert partition.apply(new) == Sent(sent.sequence, sent.message_id, sent.hlc, True)
 
 
 def test_the_next_owner_is_a_stranger_to_the_peer():

@@ -13,7 +13,7 @@ from helpers.cores.http_rig import HttpRig
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user, uid_list_id
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.owners.model import BeginErasure, EndErasure
+from zmqim.chat.features.owners.model import BeginErasure, EndErasure, PrepareErasure
 from zmqim.chat.operations import ClearToken, EraseUser, RemoveMembers, decode_operation
 from zmqim.chat.queries import OutboxQuery
 from zmqim.chat.results import Done
@@ -76,6 +76,9 @@ def test_a_user_is_erased_everywhere(rig: HttpRig) -> None:
     assert texts(rig, **GROUP) == ["-", "-", "-", "stays"]
     rig.done("/channel/info", channel_id=ADA, channel_type=1, ban=1)
     assert rig.get("/user/erase", uid=ADA) == (200, complete)
+    rig.done("/channel/info", channel_id=ADA, channel_type=1, ban=0)
+    rig.done("/user/token", uid=ADA, token="new")
+    assert rig.get("/user/erase", uid=ADA) == (200, complete)
 
 
 def test_a_late_change_of_members_leaves_no_conversation_of_an_erased_user(rig: HttpRig) -> None:
@@ -97,7 +100,10 @@ def erased_elsewhere(rig: HttpRig, monkeypatch: pytest.MonkeyPatch) -> list[byte
     keys: list[bytes] = []
 
     async def routed(kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
-        if kind == ItemKind.WRITE and type(decode_operation(body)) is BeginErasure:
+        if kind == ItemKind.WRITE and type(decode_operation(body)) in (
+            PrepareErasure,
+            BeginErasure,
+        ):
             return Answer(
                 OutcomeCode.BAD_REQUEST, b"not an operation: Invalid value 86 - at `$[0]`"
             )
@@ -108,6 +114,14 @@ def erased_elsewhere(rig: HttpRig, monkeypatch: pytest.MonkeyPatch) -> list[byte
 
     monkeypatch.setattr(rig.port, "ask", routed)
     return keys
+
+
+@pytest.mark.usefixtures("erased_elsewhere")
+def test_leave_channels_is_refused_during_an_upgrade_and_changes_nothing(rig: HttpRig) -> None:
+    before = rig.port.partition.state.applied.index
+    status, answer = rig.post("/user/erase", uid=ADA, leave_channels=1)
+    assert (status, rig.port.partition.state.applied.index) == (503, before)
+    assert "leave_channels works only after the upgrade" in answer["msg"]
 
 
 def command(rig: HttpRig, text: bytes) -> None:

@@ -77,13 +77,9 @@ def _drop_hashes(state: Tables, operation: DropHashes) -> None:
 
 def _erasure(state: Tables, query: ErasureQuery, hlc: int) -> Erasure:
     uid, owners = query.uid, state.owners
-    user = state.users.find(uid)
-    # A backend can ban an erased uid just to keep it unused.
-    has_new_user = user is not None and not (user.ban or user.send_ban)
     return Erasure(
         state.deletions.is_erasing(uid),
         state.users.was_erased(uid),
-        has_new_user or owners.has_sent(uid),
         owners.fence(uid),
         owners.owner(uid).number,
     )

@@ -99,8 +99,6 @@ class Erasure(Result, tag=25, frozen=True):
 
     is_open: bool
     was_erased: bool = False
-    is_used: bool = False
-    """True if the uid has got a token or has sent a message since its erasure."""
     begun: int = 0
     ended: int = 0
     """The numbers of the last erasure that has begun here, and of the last one that has ended."""

@@ -115,7 +115,7 @@ def remove_members(state: Tables, operation: RemoveMembers) -> Change:
 
 
 def forget_member(state: Tables, channel: Channel, uid: str) -> MembersNotice | None:
-    """Remove an erased user without a report, because the erasure deletes the conversation."""
+    """Remove an erased user, who then counts as a user who never was a member."""
     index = state.applied.index
     removed = state.sets.remove(MEMBER_TAG, channel, [uid], Membership(False, index))
     state.sets.forget(channel, uid)

@@ -67,6 +67,11 @@ def next_message_id(last: int, hlc: int, partition: int) -> int:
     return (last_ms << _MS_SHIFT) | (partition << _PARTITION_SHIFT) | counter
 
 
+def is_id_before(message_id: int, hlc: int) -> bool:
+    """Return True if the message is from an earlier millisecond than this stamp."""
+    return (message_id >> _MS_SHIFT) + MESSAGE_ID_EPOCH_MS < hlc >> HLC_COUNTER_BITS
+
+
 class TransientIds:
     """Makes ids for messages that are not logged. The top bit of their counter is 1."""
 

@@ -1,4 +1,4 @@
-"""Rules of the three steps of an erasure. `zmqim.http_api.users.eraser` takes them in order."""
+"""Rules of the steps of an erasure. `zmqim.http_api.users.eraser` takes them in order."""
 
 from __future__ import annotations
 
@@ -7,69 +7,79 @@ from typing import Final
 from zmqim.chat.channels import named_in
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import (
-    DeriveConversations,
+    ConversationRow,
     decode_conversation,
 )
+from zmqim.chat.features.conversations.rows import membership_reports
 from zmqim.chat.features.deletions.apply import erase_messages, erase_rows
 from zmqim.chat.features.deletions.model import EraseUser
 from zmqim.chat.features.members.apply import forget_member
 from zmqim.chat.features.owners.model import (
     OWNER,
-    REUSED,
     BeginErasure,
     Begun,
     EndErasure,
     ForgetUser,
     OwnerRow,
+    PrepareErasure,
+    of_channel,
 )
-from zmqim.chat.features.owners.rows import NO_FENCE, erased_upto
+from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.parking.model import WATCHER
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.limits import CONVERSATIONS_PAGE_MAX
 
 
+def _prepare(state: Tables, operation: PrepareErasure) -> None:
+    """Do nothing more, because each operation raises the partition to its declared version."""
+
+
 def _begin(state: Tables, operation: BeginErasure) -> Begun:
     uid = operation.uid
     erase_messages(state, uid)
-    _set_fence(state, uid, max(operation.number, state.owners.fence(uid), 0))
+    if operation.number > state.owners.fence(uid):
+        state.owners.set_fence(uid, operation.number)
+        state.owners.set_erased_at(uid, state.applied.hlc)
     return Begun(state.applied.index, state.applied.hlc)
 
 
 def _lift_fence(state: Tables, operation: EraseUser) -> None:
     """Let every owner send, because the erasure of version 0.2 gives the next owner no number."""
     if state.owners.fence(operation.uid) != NO_FENCE:
-        _set_fence(state, operation.uid, 0)
-
-
-def _set_fence(state: Tables, uid: str, number: int) -> None:
-    state.owners.set_fence(uid, number)
-    state.rows.delete_one(REUSED, (uid,))
+        state.owners.set_fence(operation.uid, 0)
 
 
 def _forget(state: Tables, operation: ForgetUser) -> Change | None:
     uid, kind, name = operation.uid, operation.channel_type, operation.channel_id
     channel = state.heads.find(kind, name)
     floor = channel.head.last_sequence, state.heads.find(kind, name, True).head.last_sequence
-    if uid in named_in(kind, name) and floor != (0, 0):
+    is_named = uid in named_in(kind, name)
+    if is_named and floor != (0, 0):
         state.heads.changed(channel)
         channel.head.floors[uid] = floor
     member = state.sets.of_member(channel, uid)
     if member is None or (member.present and member.version > operation.begun_at):
         return None
+    heads, index, partitions = state.heads, state.applied.index, state.partitions
+    # A user whom the channel's id names gets the conversation from the floor.
+    uids = [uid] if member.present and not is_named else []
+    if member.present and operation.stays:
+        return Change(None, membership_reports(heads, channel, index, uids, [], partitions))
     state.rows.delete_one(WATCHER, (channel.chan16, uid))
-    return Change(forget_member(state, channel, uid))
+    # Another erasure at the same time may have reported that the member stays.
+    reports = membership_reports(heads, channel, index, [], uids, partitions)
+    return Change(forget_member(state, channel, uid), reports)
 
 
 def _end(state: Tables, operation: EndErasure) -> Change:
     uid = operation.uid
     owner = _latest(state.owners.owner(uid), operation)
-    reports = _later_reports(state, uid, owner)
+    rows = _rows_of_next_owner(state, operation)
     notice = erase_rows(state, uid)
     state.rows.put(OWNER, (uid,), encode(owner))
-    # No channel reports these changes again. The read positions must not return with them.
-    for report in reports:
-        state.conversations.derive(state.applied.hlc, report)
+    for row in rows:
+        state.conversations.put(uid, row)
     return Change(notice)
 
 
@@ -77,7 +87,7 @@ def _latest(owner: OwnerRow, operation: EndErasure) -> OwnerRow:
     """Return the higher of all numbers, because two erasures at once can end in any order."""
     return OwnerRow(
         max(owner.number, operation.number),
-        _higher(owner.begun_at, operation.begun_at),
+        _higher(owner.reported, operation.reported or operation.begun_at),
         _higher(owner.stamps, operation.stamps),
     )
 
@@ -86,24 +96,43 @@ def _higher(old: tuple[int, ...], new: tuple[int, ...]) -> tuple[int, ...]:
     return tuple(map(max, old, new)) if len(old) == len(new) else new
 
 
-def _later_reports(state: Tables, uid: str, owner: OwnerRow) -> list[DeriveConversations]:
-    """Return the reports that have arrived for the next owner during the erasure."""
-    reports: list[DeriveConversations] = []
-    after = b""
+def _rows_of_next_owner(state: Tables, operation: EndErasure) -> list[ConversationRow]:
+    """Return a new row for each channel that has reported a join during the erasure."""
+    rows: list[ConversationRow] = []
+    uid, after = operation.uid, b""
     while True:
         bodies, after = state.conversations.page(uid, after, CONVERSATIONS_PAGE_MAX)
         for body in bodies:
             row = decode_conversation(body)
             kind, name = row.channel_type, row.channel_id
-            if row.version > erased_upto(owner, kind, name):
-                at = row.version, row.joined, row.joined_commands
-                reports.append(DeriveConversations(kind, name, [uid], row.present, *at))
+            belongs = row.present or uid in named_in(kind, name)
+            if belongs and row.version > of_channel(operation.begun_at, kind, name):
+                rows.append(_as_just_joined(row, state.applied.hlc))
         if not after:
-            return reports
+            return rows
+
+
+def _as_just_joined(row: ConversationRow, hlc: int) -> ConversationRow:
+    """Return the row without the user's own positions. Only a message after the join lists it."""
+    return ConversationRow(
+        row.channel_type,
+        row.channel_id,
+        row.present,
+        row.version,
+        row.joined,
+        deleted=row.joined,
+        hlc=hlc,
+        joined_commands=row.joined_commands,
+    )
 
 
 RULES: Final[Rules] = Rules(
-    operations={BeginErasure: _begin, ForgetUser: _forget, EndErasure: _end},
+    operations={
+        PrepareErasure: _prepare,
+        BeginErasure: _begin,
+        ForgetUser: _forget,
+        EndErasure: _end,
+    },
     queries={},
     before={EraseUser: _lift_fence},
 )

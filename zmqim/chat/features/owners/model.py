@@ -27,10 +27,10 @@ FENCE_FILTER: Final = RowKind(
     b"ub", (Part.NUMBER,), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.KEPT
 )
 """A block of the bitmap in which each uid with a fence has set one bit."""
-REUSED: Final = RowKind(
-    b"ur", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.OWN_RULE
+ERASED_AT: Final = RowKind(
+    b"ue", (Part.USER,), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.OWN_RULE
 )
-"""Says that the partition has stored a message of this uid since its erasure."""
+"""In each partition: the stamp before which the messages of a uid are from an erased owner."""
 OWNER: Final = RowKind(
     b"uo", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
 )
@@ -45,8 +45,12 @@ class OwnerRow(msgspec.Struct, array_like=True, frozen=True):
     """Row `uo` in the user's partition: the fields of the last `EndErasure`."""
 
     number: int = 0
-    begun_at: tuple[int, ...] = ()
+    reported: tuple[int, ...] = ()
     stamps: tuple[int, ...] = ()
+
+
+class PrepareErasure(Operation, tag=89, frozen=True):
+    """Change no row. After this operation the partition also accepts `BeginErasure`."""
 
 
 class BeginErasure(Operation, tag=86, frozen=True):
@@ -61,6 +65,7 @@ class BeginErasure(Operation, tag=86, frozen=True):
 class ForgetUser(Operation, tag=87, frozen=True):
     """Make `uid` a stranger to a channel, unless `uid` has joined after the log index `begun_at`.
 
+    With `stays`, a member stays, and the channel reports the member as one who joins now.
     If the channel's id names `uid`, hide the present messages and commands from `uid`.
     """
 
@@ -69,13 +74,15 @@ class ForgetUser(Operation, tag=87, frozen=True):
     uid: str
     begun_at: int
     request_id: bytes = b""
+    stays: bool = False
 
 
 class EndErasure(Operation, tag=88, frozen=True):
     """Delete the tokens, bans and conversations of `uid`, and give the next owner `number`.
 
     `begun_at` and `stamps` have the `Begun` of each partition. Later changes of members and later
-    messages are for the next owner.
+    messages are for the next owner. `reported` has a log index of each partition up to which all
+    reports have arrived, so that the user's partition can ignore their repeats.
     """
 
     uid: str
@@ -83,6 +90,7 @@ class EndErasure(Operation, tag=88, frozen=True):
     begun_at: tuple[int, ...]
     stamps: tuple[int, ...]
     request_id: bytes = b""
+    reported: tuple[int, ...] = ()
 
 
 class Begun(Result, tag=86, frozen=True):
@@ -92,13 +100,31 @@ class Begun(Result, tag=86, frozen=True):
     hlc: int
 
 
+class SentBeforeErasure(Result, tag=87, frozen=True):
+    """Nothing was stored, because an erased owner of the uid has used this client_msg_no. Only a
+    message with an `owner` and without an `origin` gets this result."""
+
+    sequence: int
+    message_id: int
+    hlc: int
+
+
 def _check_channel(operation: ForgetUser) -> None:
     check_channel_type(operation.channel_type)
 
 
 FEATURE: Final = Feature(
-    rows=[FENCE, FENCE_FILTER, REUSED, OWNER],
+    rows=[FENCE, FENCE_FILTER, ERASED_AT, OWNER],
     operations=[
+        OperationKind(
+            PrepareErasure,
+            Sender.GATEWAY,
+            Route.ANY,
+            Content.NONE,
+            no_check,
+            log_version=3,
+            has_fallback=True,
+        ),
         OperationKind(
             BeginErasure,
             Sender.GATEWAY,
@@ -116,7 +142,7 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[],
-    results=[Begun],
+    results=[Begun, SentBeforeErasure],
 )
 
 

@@ -10,11 +10,12 @@ from zlib_ng.zlib_ng import crc32
 
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import DeriveConversations
+from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, SendMessage, decode_send
 from zmqim.chat.features.owners.model import (
+    ERASED_AT,
     FENCE,
     FENCE_FILTER,
     OWNER,
-    REUSED,
     OwnerRow,
     of_channel,
 )
@@ -26,7 +27,7 @@ _FILTER_BITS: Final = 1 << 20
 """The filter takes 128 KB at most. After 100,000 erasures, 1 sender in 11 needs a read."""
 
 _decode_number: Final = msgspec.msgpack.Decoder(int).decode
-_decode_owner: Final = msgspec.msgpack.Decoder(OwnerRow).decode
+decode_owner: Final = msgspec.msgpack.Decoder(OwnerRow).decode
 
 
 class Owners:
@@ -56,18 +57,26 @@ class Owners:
         self._rows.put(FENCE_FILTER, (block,), self._filter[block])
         self.has_fences = True
 
-    def note_sender(self, uid: str) -> None:
-        """Record that the partition has stored a message of a uid with a fence."""
-        self._rows.put(REUSED, (uid,), b"")
+    def set_erased_at(self, uid: str, hlc: int) -> None:
+        self._rows.put(ERASED_AT, (uid,), encode(hlc))
 
-    def has_sent(self, uid: str) -> bool:
-        """Return True if the partition has stored a message of `uid` since its erasure."""
-        return self._rows.get(REUSED, (uid,)) is not None
+    def is_of_erased_owner(self, uid: str, message: MessageRow) -> bool:
+        """Return True if an erased owner of `uid` has sent this message of `uid`."""
+        body = None if self.fence(uid) == NO_FENCE else self._rows.get(ERASED_AT, (uid,))
+        if body is None or message.hlc >= _decode_number(body):
+            return False
+        # After a restore the stamp is the highest of all partitions, so it can be too late.
+        return bool(decode_send(message.operation).flags & DELETED_FLAG)
+
+    def frees_number(self, send: SendMessage, first: MessageRow) -> bool:
+        """Return True if `send` is a new message, although `first` has the same client_msg_no."""
+        is_next_owner = send.owner > 0 and send.owner >= self.fence(send.from_uid)
+        return is_next_owner and self.is_of_erased_owner(send.from_uid, first)
 
     def owner(self, uid: str) -> OwnerRow:
         """Return the row of a user of this partition. It is empty for the first owner."""
         body = None if self.fence(uid) == NO_FENCE else self._rows.get(OWNER, (uid,))
-        return OwnerRow() if body is None else _decode_owner(body)
+        return OwnerRow() if body is None else decode_owner(body)
 
     def without_erased(self, report: DeriveConversations) -> DeriveConversations:
         """Return a report without the users who were erased after its change."""
@@ -81,8 +90,8 @@ class Owners:
 
 
 def erased_upto(owner: OwnerRow, channel_type: int, channel_id: str) -> int:
-    """Return the log index up to which the changes of a channel concern an earlier owner."""
-    return of_channel(owner.begun_at, channel_type, channel_id)
+    """Return the log index up to which the last erasure has dealt with a channel's reports."""
+    return of_channel(owner.reported, channel_type, channel_id)
 
 
 def _place_in_filter(uid: str) -> int:

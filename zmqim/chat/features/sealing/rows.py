@@ -448,7 +448,7 @@ class SealedMessages:
         return sequence
 
     def sequence_of(self, name: bytes) -> int | None:
-        """Return the sequence of the message with this name (`name_of`), or None."""
+        """Return the sequence of the newest message with this name (`name_of`), or None."""
         if name in self._absent:
             self._absent.remove(name)
             return None
@@ -457,7 +457,7 @@ class SealedMessages:
         wanted = number_hash(name)
         for place in filters_with(self._filters, wanted):
             segment = self.held[place]
-            for block in segment.blocks_with_number(wanted):
+            for block in sorted(segment.blocks_with_number(wanted), reverse=True):
                 sequence = _find(segment.block(block), name)
                 if sequence is not None:
                     return sequence
@@ -468,9 +468,10 @@ def _find(block: Block, name: bytes) -> int | None:
     chan16 = name[:_CHAN_BYTES]
     first = block.first_of(chan16)
     if first is not None:
-        for sequence, body in enumerate(block.bodies(chan16, first, _SEQUENCE_MAX), first):
-            if name_of(chan16, body) == name:
-                return sequence
+        bodies = block.bodies(chan16, first, _SEQUENCE_MAX)
+        for place in range(len(bodies) - 1, -1, -1):
+            if name_of(chan16, bodies[place]) == name:
+                return first + place
     return None
 
 

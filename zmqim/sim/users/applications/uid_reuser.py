@@ -2,6 +2,7 @@
 
 Each owner joins a group and talks to PEER. A last message of each owner is on its way during the
 erasure, or arrives long after it. The payload of each message is the number of its owner's turn.
+Half of the erasures keep the uid in the group.
 """
 
 from __future__ import annotations
@@ -30,15 +31,24 @@ _GROUP: Final = (int(ChannelType.GROUP), "reusers")
 _HOME: Final = route_key_of_user(UID)
 
 
-async def erase(partitions: PartitionCalls, partition_count: int, uid: str) -> None:
+async def erase(
+    partitions: PartitionCalls, partition_count: int, uid: str, *, leaves: bool
+) -> None:
     """Erase a user as /user/erase does, with one request at a time."""
+    eraser = Eraser(partitions, partition_count, uid, _one_by_one, leaves=leaves)
+    await eraser.prepare()
     logout = await partitions.write(route_key_of_user(uid), ClearToken(uid, EVERY_FLAG))
-    await Eraser(partitions, partition_count, uid, _one_by_one).erase(logout.log_index)
+    await eraser.erase(logout.log_index)
 
 
 async def _one_by_one(writes: Iterable[Awaitable[object]]) -> None:
     for write in writes:
         await write
+
+
+def _group_after(sequence: int) -> str:
+    """Name the group's conversation with its start. The group gets one message in each turn."""
+    return f"{_GROUP[1]} after message {sequence}"
 
 
 class UidReuser:
@@ -61,9 +71,10 @@ class UidReuser:
             yield from handling(self._use())
             user = yield from reading(_HOME, UserQuery(UID, 0), UserRow)
             self._calls.run(self._send_late(self._message(UID, "late", user.owner)))
-            yield from handling(erase(self._partitions, self._partition_count, UID))
+            leaves = self._random.random() < 0.5
+            yield from handling(erase(self._partitions, self._partition_count, UID, leaves=leaves))
             yield self._random.choice((0, 1_500)) * MS
-            yield from handling(self._expect([]))
+            yield from handling(self._expect([] if leaves else [_group_after(self._turn)]))
 
     def _message(self, sender: str, name: str, owner: int = 0) -> SendMessage:
         return SendMessage(*_PAIR, sender, f"{name}-{self._turn}", b"%d" % self._turn, owner=owner)
@@ -74,21 +85,27 @@ class UidReuser:
 
     async def _use(self) -> None:
         await self._partitions.write(route_key_of_channel(*_GROUP), AddMembers(*_GROUP, [UID]))
+        await commit(
+            self._partitions, SendMessage(*_GROUP, PEER, str(self._turn), b"", backend=True)
+        )
         for sender in self._random.sample((UID, PEER), 2):
             await commit(self._partitions, self._message(sender, "hello"))
         # Without this wait, the reports are still on their way when the erasure begins.
         if self._random.random() < 0.5:
             for channel in (_GROUP, _PAIR):
                 await self._partitions.read(route_key_of_channel(*channel), OutboxQuery(0), Done)
-            turn = self._turn
+            turn, group = self._turn, _group_after(self._turn - 1)
             texts = [f"{UID} reads {PEER}", f"{UID} reads {UID}", f"{PEER} reads {UID}"]
-            await self._expect([_GROUP[1], _PAIR[1], *(f"{text} {turn}" for text in texts)])
+            await self._expect([group, _PAIR[1], *(f"{text} {turn}" for text in texts)])
 
     async def _expect(self, expected: list[str]) -> None:
         """Note the uid's conversations, the messages that it reads, and those that it has sent."""
         read = self._partitions.read
         conversations = await read(_HOME, ConversationsQuery(UID), ConversationsPage)
-        found = [row.channel_id for row in conversations.rows]
+        found = [
+            _group_after(row.joined) if row.channel_id == _GROUP[1] else row.channel_id
+            for row in conversations.rows
+        ]
         for reader in (UID, PEER):
             page = await read(
                 route_key_of_channel(*_PAIR), MessagesQuery(*_PAIR, reader), MessagesPage
