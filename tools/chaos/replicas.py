@@ -186,7 +186,7 @@ def _read_messages(replica: Replica, install: int, rows: RowReader, folder: Path
     segments = SegmentFiles(folder / SEGMENTS_NAME, folder / ROWS_NAME)
     keys, view = Keys(replica.partition, install), RowView(rows)
     sealed = SealedMessages(replica.partition, keys, view, segments)
-    messages = MessageRows(keys, view, sealed, Deletions(keys, view), Retention(keys, view))
+    messages = MessageRows(keys, view, sealed, Deletions(keys, view), Retention(keys, view), 1)
     heads = Heads(keys, view, HEADS_MAX)
     for _, body in rows.scan(keys.head_tag, keys.head_tag + b"\xff" * 17):
         row = msgspec.msgpack.decode(body, type=HeadRow)
