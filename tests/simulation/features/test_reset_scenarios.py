@@ -238,3 +238,31 @@ def test_an_upload_of_a_dead_gateway_changes_nothing_and_is_deleted(monkeypatch)
         cluster.port.release()
         assert "waited too long" in cluster.end(call, 400)["msg"]
         assert stored(cluster) == OLD
+
+
+def add_crowds(cluster, count):
+    crowds = [[f"{number:02}{name}" for name in "abcd"] for number in range(count)]
+    return [cluster.begin("/channel/subscriber_add", **GROUP, subscribers=one) for one in crowds]
+
+
+def test_many_long_lists_do_not_compete_and_let_a_ban_pass(monkeypatch):
+    monkeypatch.setattr("zmqim.http_api.partitions.requests.CHANGES_AWAITED_MAX", 3)
+    with closing(ServedCluster(Cores())) as cluster:
+        calls = add_crowds(cluster, 20)
+        cluster.end(calls[0])
+        cluster.done("/channel/info", **GROUP, ban=1)
+        assert not any(call.done() for call in calls[3:])
+        for call in calls:
+            cluster.end(call)
+        assert len(stored(cluster)) == 80
+
+
+def test_the_timeouts_of_waiting_long_lists_do_not_add_up():
+    with closing(ServedCluster(Cores())) as cluster:
+        cluster.port.holds = lambda asked: True
+        calls = add_crowds(cluster, 3)
+        cluster.until(lambda: cluster.port.held)
+        cluster.port.time_out()
+        codes = [cluster.end(call, 503)["code"] for call in calls]
+        assert codes == ["unknown_outcome", "unavailable", "unavailable"]
+        cluster.end(reset(cluster, ONE))

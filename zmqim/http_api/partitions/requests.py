@@ -35,6 +35,7 @@ from zmqim.chat.queries import EventsQuery, MembersQuery, MessagesBy, MessagesQu
 from zmqim.chat.results import Done, MembersPage, Rejected, Result, decode_answer, decode_result
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
+from zmqim.http_api.partitions.channel_queues import ChannelQueues
 from zmqim.topology.values import ChatSettings
 
 ResultT = TypeVar("ResultT", bound=Value)
@@ -101,6 +102,7 @@ class PartitionCalls:
     def __init__(self, port: GatewayPort, chat: ChatSettings | None = None) -> None:
         self.port = port
         self.chat = chat or ChatSettings()
+        self.long_changes = ChannelQueues()
         self.content_epoch = 0
         """The content epoch in the last answer that had one. All partitions have the same."""
 

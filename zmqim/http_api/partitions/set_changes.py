@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import nullcontext, suppress
 
 from msgspec.structs import replace
 
+from zmqim import limits
 from zmqim.chat.codes import ListAction
 from zmqim.chat.features.long_changes.model import (
     MEMBERS,
@@ -43,17 +45,21 @@ async def remove_members(
 
 async def change_set(partitions: PartitionCalls, key: bytes, change: ChangeSet) -> None:
     """Make a change with any number of uids, and return when it is complete."""
+    name = change.channel_type, change.channel_id
+    is_long = len(change.uids) > limits.MEMBERS_PER_ENTRY_MAX
+    async with partitions.long_changes.turn(*name) if is_long else nullcontext():
+        with suppress(StorageTooOld):
+            if begun := await _begin(partitions, key, change):
+                await _wait_for_steps(partitions, key, WorkQuery(*name), begun)
+            return
+    await change_in_parts(partitions, key, change)
+
+
+async def _wait_for_steps(
+    partitions: PartitionCalls, key: bytes, query: WorkQuery, begun: int
+) -> None:
     try:
-        begun = await _begin(partitions, key, change)
-    except StorageTooOld:
-        await change_in_parts(partitions, key, change)
-        return
-    if not begun:
-        return
-    try:
-        await partitions.wait_for_change(
-            key, WorkQuery(change.channel_type, change.channel_id), begun
-        )
+        await partitions.wait_for_change(key, query, begun)
     except Problem as problem:
         raise Problem(
             503,
