@@ -55,8 +55,9 @@ class Scene(Simulation):
         for node in self.everyone:
             node.start()
         assert self._wait(20 * SECOND, lambda: all(one.core.ready for one in self.gateways))
+        first = Request(Action.REMOVE, "nobody") if subject else Request(Action.LOG_OUT)
         for gateway in (1, 0):
-            assert self.call(gateway, Request(Action.REMOVE if subject else Action.LOG_OUT)).answer
+            assert self.call(gateway, first).answer
 
     def call(self, gateway: int, request: Request, deadline_ms: int = 5_000) -> Call[Request]:
         call = self.rivals.begin(self.gateways[gateway], request, deadline_ms)

@@ -693,20 +693,13 @@ class GatewayNode(Node[GatewayCore]):
         body: bytes,
         deadline_ms: int,
         then: Callable[[int, bytes], None],
-    ) -> Callable[[], None]:
+    ) -> None:
         """Make a request as the HTTP API does. `then` is called with the code and the result, or
-        never if the gateway dies first. Return a function with which the caller hangs up."""
+        never if the gateway dies first."""
         self._last_token += 1
         self._asked[self._last_token] = then
-        token = self._last_token
-        request = self.core.ask(self.now(), token, kind, key, body, deadline_ms)
+        self.core.ask(self.now(), self._last_token, kind, key, body, deadline_ms)
         self.poke()
-        return lambda: self._hang_up(token, request)
-
-    def _hang_up(self, token: int, request: int) -> None:
-        if token in self._asked:
-            self._asked[token] = lambda code, result: None
-            self.core.abandon(self.now(), request)
 
     def _turn(self, now: Milliseconds) -> None:
         self.core.set_wall_offset(self.wall() - now)

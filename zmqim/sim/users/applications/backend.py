@@ -211,12 +211,16 @@ class Backend:
             self.world.after(300 * MS, again)
 
         kind = ItemKind.TRANSIENT if sending is not None and sending.transient else ItemKind.WRITE
-        hang_up = gateway.ask(kind, key, encode(operation), ASK_DEADLINE_MS, answer)
+        life = gateway.life
+        gateway.ask(kind, key, encode(operation), ASK_DEADLINE_MS, answer)
 
         def time_out() -> None:
-            if not is_answered:
-                if sending is None:
-                    hang_up()
+            if is_answered:
+                return
+            if sending is None and gateway.is_alive and gateway.life == life:
+                # As over HTTP, a change ends only with its answer or with its gateway.
+                self.world.after(500 * MS, time_out)
+            else:
                 again()
 
         self.world.after(2 * ASK_DEADLINE_MS * MS, time_out)

@@ -16,7 +16,7 @@ from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, ListAction
 from zmqim.chat.encoding import Value, encode
 from zmqim.chat.features.long_changes import model as long_changes
-from zmqim.chat.operations import AddMembers, ClearToken, RemoveMembers, SetToken, SetUser
+from zmqim.chat.operations import ClearToken, SetToken, SetUser
 from zmqim.chat.queries import MembersQuery, UserQuery
 from zmqim.chat.results import Done, MembersPage, Rejected, Result, UserRow, decode_result
 from zmqim.sim.checks.changing_calls import GROUP_CHANGES, USER_CHANGES, Action, Request, Subject
@@ -139,10 +139,12 @@ class RivalBackends:
                 return ClearToken(name, 0, request_id)
             case Action.BAN | Action.LIFT_BAN:
                 return SetUser(name, request.action is Action.BAN, False, request_id=request_id)
-            case Action.ADD:
-                return AddMembers(_GROUP, name, [request.name], False, request_id)
-            case Action.REMOVE:
-                return RemoveMembers(_GROUP, name, [request.name], False, request_id)
+            case Action.ADD | Action.REMOVE:
+                action = ListAction.ADD if request.action is Action.ADD else ListAction.REMOVE
+                which, uids = long_changes.MEMBERS, [request.name]
+                return long_changes.ChangeSet(
+                    _GROUP, name, which, action, uids, 0, None, request_id
+                )
             case _:
                 return UserQuery(name, 0)
 
