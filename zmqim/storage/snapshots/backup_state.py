@@ -12,13 +12,14 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.features.followers.model import FOLLOWER, FollowerRow
+from zmqim.chat.features.messages.body import stamp_in
 from zmqim.chat.features.messages.model import MESSAGE
 from zmqim.chat.features.sealing.rows import name_of
 from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.schema.catalog import kind_of_row
-from zmqim.errors import DamagedData
+from zmqim.errors import DamagedData, SegmentDamaged
 from zmqim.limits import HEADS_CACHED_MAX
 from zmqim.raft.entry import OPERATION, Entry
 from zmqim.replicated.view import RowView
@@ -56,7 +57,7 @@ class BackupLoader:
         self._view.put(self._keys.held_segment(info.number), _IS_CLEAN)
 
     def add_rows(self, rows: Iterable[tuple[bytes, bytes]]) -> None:
-        """Put rows of the backup, and the rows that follow from them."""
+        """Put rows of the backup, and the rows that follow from them. Add the segments first."""
         keys, view = self._keys, self._view
         declared = DeclaredRows(keys, view)
         for key, body in rows:
@@ -70,7 +71,7 @@ class BackupLoader:
             if tag == FOLLOWER.tag:
                 self.unconfirmed[key[1:].decode()] = _decode_number(body)
                 body = _encode(FollowerRow(0))
-            elif tag == MESSAGE.tag:
+            elif tag == MESSAGE.tag and not self._is_in_segment(key, body):
                 name = name_of(key[1 : CHAN_BYTES + 1], body)
                 view.put(keys.duplicate_tag + name, key[CHAN_BYTES + 1 :])
             kind = kind_of_row(key)
@@ -94,6 +95,20 @@ class BackupLoader:
     def open(self, partition: int, name: str) -> Segment:
         """Return a segment of the backup, as a `SegmentSource` does."""
         return self._segments[name]
+
+    def _is_in_segment(self, key: bytes, body: bytes) -> bool:
+        """Return True if a segment has the message of this row. A row `D` for such a message could
+        hide a newer sealed message with the same client_msg_no."""
+        chan16, sequence = key[1 : CHAN_BYTES + 1], int.from_bytes(key[CHAN_BYTES + 1 :], "big")
+        stamp = stamp_in(body)
+        try:
+            return any(
+                segment.bodies(chan16, sequence, sequence)[1]
+                for segment in self._segments.values()
+                if segment.info.low < stamp <= segment.info.high
+            )
+        except SegmentDamaged:
+            return False
 
 
 def apply_archived(state: ChatState, entry: Entry) -> None:

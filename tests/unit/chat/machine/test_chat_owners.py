@@ -4,14 +4,19 @@ from __future__ import annotations
 
 import msgspec
 import pytest
-from helpers.cores.chat_partition import Partition
+from helpers.cores.chat_partition import PARTITION, PARTITIONS, Partition
 
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import Stranger
 from zmqim.chat.features.access.model import AccessQuery
 from zmqim.chat.features.owners.model import SENDER_ERASED, BeginErasure, ForgetUser
+from zmqim.chat.machine.rows.keys import PREFIX_BYTES
 from zmqim.chat.operations import AddMembers, DeleteMessages, EraseUser, SendMessage
-from zmqim.chat.results import Sent, Strangers
+from zmqim.chat.results import Sent, Strangers, decode_result
+from zmqim.replicated.view import RowView
+from zmqim.storage.snapshots.backup import TAGS
+from zmqim.storage.snapshots.backup_state import BackupLoader
+from zmqim.store.memory import MemoryRowStore
 
 PAIR = (1, person_channel_id("ann", "bob"))
 
@@ -58,6 +63,22 @@ def test_the_next_owner_can_use_an_old_number_once(is_old_sealed, between):
     ):
         step()
         assert partition.apply(new) == Sent(sent.sequence, sent.message_id, sent.hlc, True)
+
+
+def test_a_backup_with_a_left_over_row_knows_the_next_owners_message():
+    partition, new = Partition(), from_ann("1", owner=7)
+    for operation in from_ann("1", owner=0), BeginErasure("ann", 7), new, from_ann("2", owner=7):
+        partition.apply(operation)
+        partition.turn()
+        if operation is not new:
+            partition.seal(1 << 20)
+    keys, loader = partition.state.keys, BackupLoader(PARTITION, RowView(MemoryRowStore()))
+    for segment in partition.state.sealed.held:
+        loader.add_segment(segment)
+    rows = [(key[PREFIX_BYTES:], body) for key, body in partition.view.scan(keys.prefix, keys.stop)]
+    loader.add_rows(row for row in rows if row[0].startswith(tuple(TAGS)))
+    state = loader.finish(partition.view.get(keys.applied), PARTITIONS)
+    assert decode_result(state.result_before(new)).sequence == 2
 
 
 def test_the_next_owner_is_a_stranger_to_the_peer():
