@@ -339,3 +339,26 @@ def test_one_erasure_is_enough(scenario, form):
 def test_a_planted_mistake_breaks_its_scenario(scenario, mistake):
     with closing(Chat(mutants.cores_with(mistake), {})) as chat, pytest.raises(AssertionError):
         scenario(chat)
+
+
+def test_an_activation_lists_a_kept_group_unless_the_next_owner_has_deleted_it():
+    with closing(Chat(Cores(), {})) as chat:
+        chat.done("/channel", **GROUP, subscribers=["ann", "bob"])
+        chat.send("bob", "old", **GROUP)
+        for _ in range(2):
+            chat.erase()
+            chat.done("/conversations/activate", uid="ann", channels=[GROUP])
+            assert chat.conversations() == {"g": (0, ["old"])}
+            chat.done("/conversations/delete", uid="ann", **GROUP)
+            chat.done("/conversations/activate", uid="ann", channels=[GROUP])
+            assert chat.conversations() == {}
+
+
+def test_a_batch_reports_each_copy_with_the_number_of_an_erased_message():
+    with closing(Chat(Cores(), {})) as chat:
+        batch = message("ann", "hi", client_msg_no="1")
+        chat.done("/message/sendbatch", **batch, subscribers=["bob"])
+        chat.erase()
+        answer = chat.done("/message/sendbatch", **batch, subscribers=["bob", "cy"])
+        assert answer["fail_uids"] == ["bob"]
+        assert "erased" in answer["reason"][0]

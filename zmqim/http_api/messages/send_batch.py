@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from zmqim import limits
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.owners.model import SentBeforeErasure
 from zmqim.chat.operations import SendMessage
 from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import Rejected
@@ -123,3 +124,5 @@ class _Batch:
                 continue
             if isinstance(result, Rejected):
                 self._failed[uid] = sentence_of(result.reason)
+            elif isinstance(result, SentBeforeErasure):
+                self._failed[uid] = "an erased message has this client_msg_no; nothing was stored"

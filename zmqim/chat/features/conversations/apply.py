@@ -23,6 +23,7 @@ from zmqim.chat.features.conversations.model import (
 )
 from zmqim.chat.features.conversations.unread import floor_leaving, unread_behind
 from zmqim.chat.features.messages.rows import announces_stream, size_of_messages
+from zmqim.chat.features.owners.rows import erased_upto
 from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.features.streams.views import last_event_hlc, size_of, with_streams
 from zmqim.chat.later_rules import LATER_RULES_VERSION
@@ -39,7 +40,18 @@ def _derive(state: Tables, operation: DeriveConversations) -> None:
 
 
 def _move(state: Tables, operation: MoveCursor) -> None:
+    if state.owners.has_fences and (operation.listed or operation.deleted):
+        _end_hiding(state, operation.uid, operation.channel_type, operation.channel_id)
     state.conversations.move(state.applied.hlc, operation)
+
+
+def _end_hiding(state: Tables, uid: str, channel_type: int, channel_id: str) -> None:
+    """Let the next owner of a uid decide about a conversation that the erasure has hidden."""
+    row = state.conversations.get(uid, channel_type, channel_id)
+    erased_at = erased_upto(state.owners.owner(uid), channel_type, channel_id)
+    if row.present and 0 < row.version <= erased_at:
+        # With version 0 this happens only once. `without_erased` still stops the earlier reports.
+        state.conversations.put(uid, replace(row, version=0, deleted=0))
 
 
 def _conversations(state: Tables, query: ConversationsQuery, hlc: int) -> PackedConversations:
