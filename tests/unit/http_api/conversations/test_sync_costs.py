@@ -11,10 +11,11 @@ from helpers.cores.sync_rig import SyncRig
 from zmqim.chat.codes import EventType
 from zmqim.chat.features.changes.model import React
 from zmqim.chat.features.conversations.activity import Activity
-from zmqim.chat.features.deletions.model import DropHashes
+from zmqim.chat.features.deletions.model import DropHashes, EraseUser
 from zmqim.chat.features.parking.model import LIST_TYPE
 from zmqim.chat.operations import (
     STREAM_SETTING,
+    AddMembers,
     AppendEvent,
     DeleteMessages,
     MoveCursor,
@@ -89,6 +90,20 @@ def test_a_large_sync_reads_only_the_changed_channels(is_restarted, monkeypatch)
         assert {row["channel_id"] for row in rows} == {"1", "2", "3", "4", "199"}
         sync = partial(rig.done, "/conversation/sync", uid="ada", version=partition.hlc + 1)
         assert rig.reads_of(sync) < 210  # Only the user's own rows.
+
+
+def test_a_large_sync_reports_that_an_erasure_has_removed_a_reaction(monkeypatch):
+    monkeypatch.setattr(directory, "MANY_IN_PARTITION", 1)
+    with SyncRig() as rig:
+        partition = rig.port.partition
+        for name in map(str, range(64)):
+            rig.apply(AddMembers(GROUP, name, ["ada", "bob"]))
+            rig.apply(SendMessage(GROUP, name, "ada", "plain", b"hi"))
+        rig.apply(React(GROUP, "63", partition.state.applied.last_message_id, "bob", b"", "+1"))
+        version = partition.hlc + 1
+        rig.apply(EraseUser("bob"))
+        rows = rig.done("/conversation/sync", uid="ada", msg_count=1, version=version)
+        assert [row["channel_id"] for row in rows] == ["63"]
 
 
 def test_a_partition_never_names_only_some_of_its_changed_channels():

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from zmqim.chat.features.changes.model import CHANGES_VERSION, REACTION, UPDATED_EVENT, Updated
 from zmqim.chat.features.deletions.model import USER_INDEX, DeleteMessages
+from zmqim.chat.features.members.model import decode_head_row
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.notices import EventNotice
@@ -53,3 +54,12 @@ def count_erasure(state: Tables, uid: str) -> None:
             if row.change and not row.is_deleted:
                 changes.set_emojis(chan16, sequence, uid, [])
                 changes.note(chan16, sequence, row, state.applied.hlc)
+                _note_activity(state, chan16)
+
+
+def _note_activity(state: Tables, chan16: bytes) -> None:
+    """Let large syncs find a changed channel that the operation does not name."""
+    body = state.view.get(state.keys.head_tag + chan16)
+    if body is not None:  # Otherwise the channel is new, and the end of this turn notes it.
+        head = decode_head_row(body)
+        state.activity.note(head.channel_type, head.channel_id, state.applied.hlc)
