@@ -8,6 +8,8 @@ from zmqim.commands.parts.change_warnings import BEHIND_MS, about_webhooks, warn
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.cluster import Running
 from zmqim.node.folders import DataFolder
+from zmqim.sizing.machine import Machine
+from zmqim.sizing.topology_text import Plan, topology_text
 from zmqim.topology import read_learned, shipped
 
 
@@ -30,3 +32,16 @@ def test_the_plan_warns_of_bad_zones_unless_the_change_leaves_them_alone(tmp_pat
     (warning,) = warnings_of(running, before, after)
     assert "the storages are in only two zones" in warning
     assert warnings_of(running, after, next_topology(after, f"replace_after = 5\n{worse}")) == []
+
+
+def test_the_plan_warns_if_several_gateways_close_their_ports_at_once(tmp_path: Path) -> None:
+    running = Running(DataFolder(tmp_path), "chat", "", (), "")
+    text = topology_text(Plan(Machine(2, 1 << 32), ["im1", "im2", "im3"]), "ab" * 8)
+    before = read_learned(text)
+    all_changed = next_topology(before, text.replace("workers = 1", "workers = 2"))
+    (warning,) = warnings_of(running, before, all_changed)
+    assert warning.startswith("gateway-1, gateway-2, gateway-3 close their ports at the same time")
+    one_changed = next_topology(before, text.replace("workers = 1", "workers = 2", 1))
+    assert warnings_of(running, before, one_changed) == []
+    more = next_topology(all_changed, text.replace("workers = 1", "workers = 3"))
+    assert warnings_of(running, all_changed, more) == []

@@ -25,6 +25,7 @@ def warnings_of(running: Running, present: Topology, wanted: Topology) -> list[s
     found = [warning for warning in zone_warnings(wanted) if warning not in known]
     accepted = set(present.open_settings())
     found += [one for one in wanted.open_settings() if one not in accepted]
+    found += _about_closed_ports(present, wanted)
     if _copies_replicas(present, wanted) and (webhooks := _following(present)):
         with running.bus() as bus:
             storages = [one.name for one in present.storages]
@@ -54,6 +55,22 @@ def about_webhooks(
         yield (
             f"{cause}: if replicas move now, the events that wait can get lost (webhook.gap); first"
             " let the application catch up, until this command with --dry-run no longer warns"
+        )
+
+
+def _about_closed_ports(present: Topology, wanted: Topology) -> Iterator[str]:
+    """Yield a warning if several gateways change from or to one worker. Their hosts take no turns,
+    because these processes join and leave the cluster."""
+    had_workers = {one.name: bool(one.workers) for one in present.gateways}
+    names = [
+        one.name
+        for one in wanted.gateways
+        if one.name in had_workers and had_workers[one.name] != bool(one.workers)
+    ]
+    if len(names) > 1:
+        yield (
+            f"{', '.join(names)} close their ports at the same time; to keep serving, change"
+            " `workers` for one gateway at a time"
         )
 
 
