@@ -132,6 +132,7 @@ def _print_summary(plan: Plan, topology: Topology, file: str) -> None:
     print(f"Start the cluster on host-1 ({plan.addresses[0]}):")
     print(f"  zmqim keys bus new\n  zmqim keys new\n  zmqim up {file} --host host-1")
     if has_several_hosts:
-        print("Then run `zmqim join --make-token host-2` there, and `zmqim join TOKEN` on host-2.")
+        print("The cluster serves once all hosts have joined. In another terminal on host-1, run")
+        print("`zmqim join --make-token host-2`. Then run `zmqim join TOKEN` on host-2.")
     if len(plan.addresses) > 2:
         print("The other hosts join in the same way.")

@@ -23,7 +23,7 @@ partitions = {partitions}
 # Copies of each message. Three replicas on three hosts survive the loss of any host.
 replicas = {replicas}
 
-# The processes talk to each other on the ports from here on.
+# The processes talk to each other on this port and the next ones. Each process takes two.
 bus_port = 5600
 
 [data]
@@ -31,7 +31,7 @@ folder = "zmqim-data"      # relative to where `zmqim up` is started
 
 [search]                   # remove this line to save the disk space and time of the index
 
-# Without these two lines, zmqim keeps all messages.
+# zmqim keeps all messages. To delete old messages, uncomment these two lines.
 # [retention]
 # days = 365
 """
