@@ -15,7 +15,7 @@ Options:
   --no-import      Start without WuKongIM's data.
   --ignore NAME    Go on despite this setting, plug-in or finding. Users may get more access.
   --cors ORIGIN    Let the pages of this origin call the HTTP API: https://chat.example.com
-  --bus-port PORT  The first port of zmqim's bus, which takes two a process. Without it: 5600.
+  --bus-port PORT  The first port of zmqim's bus. Each process takes two. Without it: 5600.
   --cores N        Choose the processes for N cores, not for those of this machine or container.
   --memory SIZE    The same for the memory, such as 16G.
   --topology FILE  The new cluster. It may have any shape.
@@ -188,7 +188,9 @@ def _shape(
         folder = DataFolder(data)
         folder.check_access()
         if kept := kept_shape(folder, machine):
-            print(f"As at its first start, zmqim runs {kept}.", file=report)
+            print(f"As before, zmqim runs {kept}.", file=report)
+            if arguments["--cores"] or arguments["--memory"]:
+                print("--cores and --memory count only at the first start.", file=report)
             return kept
     elif not arguments["--cores"]:  # This machine may be none of the nodes.
         print("Each node gets one process of each kind. For more, add --cores.", file=report)

@@ -6,8 +6,12 @@ from pathlib import Path
 import pytest
 
 from zmqim import cli
-from zmqim.topology import read
+from zmqim.commands import up
+from zmqim.meta.next_layout import next_topology
+from zmqim.node.folders import DataFolder
+from zmqim.topology import read, read_learned
 from zmqim.wukongim.settings.source import Settings
+from zmqim.wukongim.settings.topology_text import TOKEN_VARIABLE
 
 CLUSTER = "cluster: {nodeId: %d, initNodes: [1@10.0.0.1, '2@10.0.0.2:11110', 3@im3]}\n"
 
@@ -194,3 +198,19 @@ def test_each_node_of_a_cluster_becomes_a_host(command):
 def test_nodes_must_agree(command):
     assert "differ in managerToken" in command.refusal(CLUSTER % 1, CLUSTER % 2 + "managerToken: t")
     assert "different nodes" in command.refusal(CLUSTER % 1, CLUSTER % 1)
+
+
+@pytest.mark.usefixtures("command")
+def test_a_start_keeps_the_processes_that_an_apply_has_added(tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr(up, "run", lambda _: 0)
+    monkeypatch.setenv(TOKEN_VARIABLE, "")  # The command sets this variable.
+    data = DataFolder(tmp_path / "data")
+    words = ["wukongim", "up", "--data", str(data.path), "--cores", "1"]
+    assert cli.main(words) == 0
+    text = (data.path / "wukongim.toml").read_text()
+    larger = text.replace("workers = 1", "workers = 3") + '[[storage]]\nname = "storage-2"\n'
+    (data.path / "storage-1").mkdir()
+    data.run.mkdir(exist_ok=True)
+    data.topology.write_text(next_topology(read_learned(text), larger).text)
+    assert cli.main(words) == 0
+    assert "three workers, one router and two storages" in capsys.readouterr().out

@@ -1,5 +1,5 @@
-"""Decides how many processes `zmqim wukongim up` runs. The first start decides for all later
-starts, because the data stays in the storages that have got it."""
+"""Decides how many processes `zmqim wukongim up` runs. A later start keeps the processes of the
+last run, because only `zmqim apply` moves data between storages."""
 
 from __future__ import annotations
 
@@ -14,13 +14,14 @@ from zmqim.topology import load
 
 
 def kept_shape(data: DataFolder, machine: Machine) -> Shape | None:
-    """Return the processes of the first start, or None if the folder has no data yet."""
+    """Return the processes of the last run, or None if the folder has no data yet."""
     storages = 0 if data.restoring.exists() else len(list(data.path.glob("storage-*")))
     if not storages:
         return None
-    with suppress(UsageError, TopologyError):
-        last = load(data.path / TOPOLOGY_FILE, key_needed=False)
-        workers = len(last.gateways[0].workers) or 1
-        return Shape(workers, len(last.routers), len(last.storages))
+    for path in (data.topology, data.path / TOPOLOGY_FILE):
+        with suppress(UsageError, TopologyError):
+            last = load(path, key_needed=False)
+            workers = len(last.gateways[0].workers) or 1
+            return Shape(workers, len(last.routers), len(last.staying))
     # An import or a restore has written the storages, but no topology.
     return shape_for(machine, 1)._replace(storages=storages)
