@@ -49,14 +49,14 @@ class _Port(HttpPort):
         if self.holds(asked):
             self.held.append((asked, answer))
         else:
-            self._pass_on(asked, answer)
+            self._pass_on(asked, answer, deadline_ms)
         return answer
 
     def release(self) -> None:
         """Send the held requests, also those whose calls have ended."""
         self.holds = lambda asked: False
         while self.held:
-            self._pass_on(*self.held.pop(0))
+            self._pass_on(*self.held.pop(0), 15_000)
 
     def time_out(self) -> None:
         """End the held requests with an unknown outcome, and hold no others."""
@@ -64,12 +64,12 @@ class _Port(HttpPort):
         for _, answer in self.held:
             answer.set_result(Answer(OutcomeCode.UNKNOWN, b""))
 
-    def _pass_on(self, asked: Asked, answer: asyncio.Future[Answer]) -> None:
+    def _pass_on(self, asked: Asked, answer: asyncio.Future[Answer], deadline_ms: int) -> None:
         def answered(code: int, result: bytes) -> None:
             if not answer.done():
                 answer.set_result(Answer(OutcomeCode(code), result))
 
-        self._node.ask(*asked, 15_000, answered)
+        self._node.ask(*asked, deadline_ms, answered)
 
 
 class Device:

@@ -14,8 +14,10 @@ from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG, MEMBER_TAG
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import SendMessage
 from zmqim.errors import WireError
+from zmqim.limits import READ_DEADLINE_MS
 from zmqim.raft.peers import NEVER
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.world import MS
 from zmqim.storage.core import StorageCore
 from zmqim.storage.requests.rule_gate import RuleGate
 
@@ -266,3 +268,16 @@ def test_the_timeouts_of_waiting_long_lists_do_not_add_up():
         codes = [cluster.end(call, 503)["code"] for call in calls]
         assert codes == ["unknown_outcome", "unavailable", "unavailable"]
         cluster.end(reset(cluster, ONE))
+
+
+def test_a_long_change_outlasts_a_fault_as_long_as_a_write_does():
+    with closing(ServedCluster(Cores())) as cluster:
+        cluster.end(reset(cluster, []))
+        call, simulation = reset(cluster, ONE), cluster.simulation
+        cluster.until(lambda: stored(cluster))
+        simulation.network.cut(simulation.gateways[0].name, "router-1")
+        healed_at = simulation.world.now + (READ_DEADLINE_MS + 500) * MS
+        cluster.until(lambda: simulation.world.now > healed_at)
+        simulation.network.heal_all()
+        cluster.end(call)
+        assert stored(cluster) == ONE

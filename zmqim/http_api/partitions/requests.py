@@ -137,7 +137,10 @@ class PartitionCalls:
         this log index. The looks need no pause, because a read waits for the open step."""
         index = vain = 0
         while vain < VAIN_LOOKS_MAX:
-            progress = await self.read(key, query, OpenWork)
+            # A change must outlast the faults that a write outlasts, such as a paused router.
+            progress = await self._ask(
+                ItemKind.READ, key, encode(query), limits.SEND_DEADLINE_MS, OpenWork
+            )
             begun = begun or progress.begun
             if not begun or progress.begun != begun:
                 return
