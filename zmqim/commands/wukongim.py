@@ -188,9 +188,9 @@ def _shape(
         folder = DataFolder(data)
         folder.check_access()
         if kept := kept_shape(folder, machine):
-            print(f"As before, zmqim runs {kept}.", file=report)
-            if arguments["--cores"] or arguments["--memory"]:
-                print("--cores and --memory count only at the first start.", file=report)
+            print(f"For its existing data, zmqim runs {kept}.", file=report)
+            if arguments["--cores"] and kept != shape_for(machine, 1):
+                print("To change the processes, use `zmqim apply` instead of --cores.", file=report)
             return kept
     elif not arguments["--cores"]:  # This machine may be none of the nodes.
         print("Each node gets one process of each kind. For more, add --cores.", file=report)

@@ -53,8 +53,10 @@ listeners = [
 
 _ABOUT_GATEWAYS: Final = """\
 # A gateway holds clients. Its workers share its ports, and each worker uses one core.
-# `advertise` is the address that clients get from /route. Only a host itself reaches its HTTP API.
-# For backends on other machines, replace 127.0.0.1. docs/operate/secure.md adds TLS."""
+# `advertise` is the address that clients get from /route.
+# Only a host itself reaches its HTTP API, so a console shows only that host's clients and dead
+# letters. To let in backends and the other gateways, replace 127.0.0.1 with the host's address.
+# docs/operate/secure.md adds TLS."""
 
 _GATEWAY: Final = """\
 [[gateway]]

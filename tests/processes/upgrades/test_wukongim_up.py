@@ -69,7 +69,8 @@ def test_users_go_on_and_changed_settings_count_at_the_next_start(tmp_path):
     (tmp_path / "wk.yaml").write_text(f"{settings}managerToken: short\nwhitelistOffOfPerson: false")
     with serving(tmp_path, port + 4, 1, WK_EXTERNAL_IP="im.example", WK_TOKENAUTHON="0") as output:
         assert "Imported" not in output
-        assert "As before, zmqim runs a gateway with two workers" in output
+        assert "For its existing data, zmqim runs a gateway with two workers" in output
+        assert "use `zmqim apply` instead of --cores" in output
         restart = zmqim("restart", "--all", cwd=tmp_path)
         assert restart.returncode == 0, restart.stderr
         assert api.post("/user/token", uid="bob", token="t")[0] == 401
