@@ -31,7 +31,7 @@ PUTS_PER_PAGE: Final = 32
 
 
 class DuplicateRows:
-    """Reads and adds rows `D`. After the first `put`, other code may only delete such rows."""
+    """Reads and adds rows `D`. After the first `get`, other code may only delete such rows."""
 
     def __init__(self, keys: Keys, view: RowView, partitions: int) -> None:
         self._view = view
