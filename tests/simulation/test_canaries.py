@@ -219,6 +219,10 @@ def leave_somebody_out(history: History) -> None:
     history.pushes = [push for push in history.pushes if push.seen.sequence != 2]
 
 
+def skip_a_push_and_close_later(history: History) -> None:
+    history.pushes = [push for push in history.pushes if push.seen.sequence != 2]
+
+
 def push_after_the_recvack(history: History) -> None:
     history.pushes.append(Push(9 * SECOND, BOB, "bob", seen(1), True))
 
@@ -631,6 +635,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-9", push_out_of_order),
     ("I-9", push_twice_without_saying_so),
     ("I-9", leave_somebody_out),
+    ("I-9", skip_a_push_and_close_later),
     ("I-10", push_after_the_recvack),
     ("I-10", forget_to_push_again),
     ("I-10", push_too_often),

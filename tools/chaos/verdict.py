@@ -4,8 +4,6 @@ The history has the times at which clients saw an event. These times prove nothi
 stopped the gateway, if the clients' process itself was late, or if the gateway answered a PING
 late. Such sessions are marked as `deaf`, and the check that pushes are repeated in time leaves them
 out.
-
-The history names no permanent members, so only the simulator checks that every message is pushed.
 """
 
 from __future__ import annotations

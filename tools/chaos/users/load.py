@@ -4,8 +4,8 @@ of JSON from stdin.
 It registers the users and groups, and connects the users. Then it waits for two lines on stdin:
 
     go      begin to send messages at the planned rate
-    quiet   send no new messages; wait for the open ones, send one more message to every channel,
-            read every channel through every gateway, write the history to a file, and end
+    quiet   send no new messages; wait for the open ones, send one more message to every planned
+            channel, wait for the pushes, read every channel, write the history to a file, and end
 
 On stdout it writes ``{"ready": …}`` when all users are online, ``{"counted": …}`` every second, and
 ``{"done": …}`` at the end.
@@ -27,6 +27,7 @@ import aiohttp
 import msgspec
 import uvloop
 
+from tools.chaos.users.first_messages import begin_chats
 from tools.chaos.users.guests import keep_leaving
 from tools.chaos.users.person import Book, Person, now_us
 from tools.chaos.users.plan import GROUP, ChannelPlan, Plan
@@ -38,6 +39,8 @@ TICK_SECONDS = 0.002
 LOGIN_SECONDS = 60.0
 FINISH_SECONDS = 90.0
 """Maximum time until every open message has an answer, after all faults have ended."""
+PUSHES_SECONDS = 45.0
+"""Maximum time until the open sessions have all pushes, after all messages have an answer."""
 GROUP_SHARE = 0.7
 """Share of the messages that go to groups, which are spread over all partitions."""
 LATE_TICK_SECONDS = 1.0
@@ -51,6 +54,8 @@ class Load:
         self.plan = plan
         self.book = Book(plan.seed, plan.payload)
         self.persons: list[Person] = []
+        self.channels = list(plan.channels)
+        """The planned channels, and the chats that began during the run."""
         self.tasks: list[asyncio.Task[None]] = []
         self.is_offering = False
         self.slept: list[tuple[int, int]] = []
@@ -130,13 +135,41 @@ class Load:
             self._tell_open("of the last messages to each channel")
         if self._refusals() != refused:
             missing.append(f"after healing messages were refused: {self.book.counts}")
-        await asyncio.sleep(1.0)  # what was acknowledged last is still being pushed
+        await self._wait_for_pushes()
         self.book.history.ended = now_us()
         self.book.is_over = True
         for person in self.persons:
             if person.connection is not None:
                 person.connection.close()
         await asyncio.gather(*self.tasks)
+
+    async def _wait_for_pushes(self) -> None:
+        """Wait until each open session has the messages that were sent since its CONNACK."""
+        history = self.book.history
+        persons = {person.uid: person for person in self.persons}
+        for channel in self.channels:
+            uids = [self.plan.users[number] for number in channel.speakers]
+            history.members[channel.channel_type, channel.channel_id, False] = uids
+        due = {
+            (connection.key, answer.message_id): connection
+            for sending in history.sendings
+            if (answer := sending.first_acknowledged) is not None
+            for uid in history.members[sending.channel]
+            if uid != sending.uid
+            and (connection := persons[uid].connection) is not None
+            and 0 < connection.opened < sending.attempts[0].began
+        }
+        self.book.counts["pushes due in open sessions"] = len(due)
+        pushes_read = 0
+
+        def all_pushed() -> bool:
+            nonlocal pushes_read
+            for push in history.pushes[pushes_read:]:
+                due.pop((push.session, push.seen.message_id), None)
+            pushes_read = len(history.pushes)
+            return {person.connection for person in self.persons}.isdisjoint(due.values())
+
+        await until(all_pushed, PUSHES_SECONDS)
 
     def _tell_open(self, when: str) -> None:
         waiting = [(one.uid, len(one.outbox)) for one in self.persons if one.outbox]
@@ -197,6 +230,7 @@ async def run(plan: Plan) -> dict[str, Any]:
     load.is_offering = True
     began, cpu_before = time.monotonic(), time.process_time()
     offering = asyncio.create_task(load.offer())
+    beginning = asyncio.create_task(begin_chats(load.persons, load.channels, load.book))
     others = [
         asyncio.create_task(act(plan, number, load.book))
         for number in range(len(plan.gateways))
@@ -204,13 +238,14 @@ async def run(plan: Plan) -> dict[str, Any]:
     ]
     await asyncio.to_thread(sys.stdin.readline)
     load.is_offering = False
+    beginning.cancel()
     await offering
     cpu_share = round((time.process_time() - cpu_before) / (time.monotonic() - began), 3)
     await load.finish()
     for other in others:
         other.cancel()
     await asyncio.wait(others)
-    await read_all(plan, load.book.history)
+    await read_all(msgspec.structs.replace(plan, channels=tuple(load.channels)), load.book.history)
     counting.cancel()
     with Path(plan.history).open("wb") as file:
         pickle.dump(load.book.history, file, pickle.HIGHEST_PROTOCOL)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
+from itertools import product
 from operator import attrgetter
 
 from zmqim.limits import REDELIVERY_PAUSES_MS
@@ -231,6 +232,7 @@ def pushes_are_complete(history: History) -> Complaints:
     """P4: a session gets the messages of a channel in the order of their sequences.
 
     A session that stays open to the end gets all messages that others sent after its CONNACK.
+    A session that closes earlier skips no message between its first and last push of a channel.
     """
     yield from _disorder(history)
     began: dict[object, int] = {}
@@ -240,14 +242,22 @@ def pushes_are_complete(history: History) -> Complaints:
         senders[identity].update(attempt.session for attempt in sending.attempts)
         began[identity] = sending.attempts[0].began if sending.attempts else 0
     pushed = {(push.session, push.seen) for push in history.pushes}
-    for session in history.sessions:
-        if session.closed < history.ended:
+    sequences: dict[tuple[SessionKey, ChannelKey], list[int]] = defaultdict(list)
+    for key, seen in pushed:
+        if seen.sequence:
+            sequences[key, seen.channel].append(seen.sequence)
+    for session, channel in product(history.sessions, history.stored):
+        if session.uid not in history.members.get(channel, ()):
             continue
-        for seen in _stored(history):
+        due = history.stored[channel]
+        if session.closed < history.ended:
+            got = sequences.get((session.key, channel), [0])
+            first, last = min(got), max(got)
+            due = [seen for seen in due if first < seen.sequence < last]
+        for seen in due:
             identity = _identity(seen.channel, seen.from_uid, seen.client_msg_no, seen.payload)
             if (
-                session.uid in history.members.get(seen.channel, ())
-                and session.key not in senders[identity]
+                session.key not in senders[identity]
                 and began.get(identity, 0) > session.opened
                 and (session.key, seen) not in pushed
             ):
