@@ -49,3 +49,16 @@ def test_a_new_slave_token_and_the_logout_of_another_flag_end_no_session() -> No
 def test_a_planted_mistake_is_found(left_out: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(f"zmqim.{left_out}", lambda *_: None)
     assert open_sessions_after(CHANGES["logout"]) == (True, True)
+
+
+def test_a_late_logout_ends_no_later_session_of_a_user_without_a_token() -> None:
+    stage = Stage()
+    stage.gateways[0].core._rechecks.checks_tokens = False
+    stage.write(EraseUser(stage.far))
+    older = Phone(stage, stage.far)
+    stage.cut(stage.gateways[:1], stage.routers[1:])
+    stage.write(ClearToken(stage.far, 0))
+    stage.wait(5)
+    newer = Phone(stage, stage.far)
+    stage.heal()
+    assert (older.link.is_open, newer.link.is_open) == (False, True)

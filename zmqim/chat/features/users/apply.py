@@ -83,7 +83,11 @@ def _user(state: Tables, query: UserQuery, hlc: int) -> UserRow:
         flags = [EVERY_FLAG, flag] if is_flag(flag) else [EVERY_FLAG]
         logout_ms = max([_time(state, uid, one + 1) for one in flags])
         row = replace(row, logout_ms=logout_ms, any_logout_ms=any_logout_ms)
-    return replace(row, endings=endings_of(state, uid, flag))
+    endings = endings_of(state, uid, flag)
+    if endings and not row.version:
+        # Without a version, the late notice of a past logout would end the next session.
+        row = replace(row, version=state.applied.index)
+    return replace(row, endings=endings)
 
 
 RULES: Final[Rules] = Rules(

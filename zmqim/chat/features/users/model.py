@@ -121,7 +121,8 @@ class UserRow(Result, tag=4, frozen=True):
     ban: bool = False
     send_ban: bool = False
     version: int = 0
-    """Log index of the last change of the person's bans or tokens."""
+    """Log index of the last change of the person's bans or tokens. After the logout of a person
+    who has neither, the index of this read."""
     allow_stranger: bool = True
     login_no: int = 0
     """The number for a login with this answer. A later answer has a higher number. Storages of
