@@ -179,7 +179,13 @@ class GatewayCore:
             self.counters,
             node_id or number,
         )
-        self._contact = Contact(self._requests, self._wheel, ring.partitions, self._cut_off)
+        self._contact = Contact(
+            self._requests,
+            self._wheel,
+            ring.partitions,
+            self._cut_off,
+            self._positions.finds_gaps_since,
+        )
         self._questions = Questions(
             self._requests, self._routers, self._wheel, numbers, self._contact, ring.partitions
         )
@@ -467,7 +473,9 @@ class GatewayCore:
         self._deleted_pushes.check_soon(now)
 
     def _end_unknown(self, now: Milliseconds, spell: BlindSpell) -> None:
-        """End the sessions that opened while a router of 0.2 served without hearing of them."""
+        """End the sessions that opened while a router served without hearing of them."""
+        if self._positions.finds_gaps_since(now - spell.began):
+            return
         for number in spell.sessions:
             session = self._sessions.by_number.get(number)
             if session is not None and spell.ended <= now - session.admitted_at <= spell.began:

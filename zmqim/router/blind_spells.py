@@ -5,7 +5,7 @@ router may serve before it reaches a gateway again. Sessions that open in such a
 pushes, and nobody keeps these for them. So the router names the spell when the gateway is back. The
 gateway closes these sessions, and their clients read the history.
 
-Only gateways of 0.2 and gateways in other languages need this. Ours ask for push reports instead.
+Our gateways need the spell only beside processes of 0.2. Otherwise they read the missed pushes.
 """
 
 from __future__ import annotations

@@ -224,11 +224,9 @@ class RouterCore:
         if not reach:
             # This router was paused, and has read old notices. Other routers have served them.
             blind = None
-        if digest.wants_reports:
-            blind = None
-            if not self.fanout.reports.has_reader(source):
-                self._pass_on_presence()
-                self.fanout.reports.begin(source, self.presence.sessions_at(source))
+        if digest.wants_reports and not self.fanout.reports.has_reader(source):
+            self._pass_on_presence()
+            self.fanout.reports.begin(source, self.presence.sessions_at(source))
         if differing or blind is not None:
             self._sends.append(
                 Send(source, PresenceDiffers(differing, reach, blind, can_report=True))

@@ -9,6 +9,7 @@ from helpers.scenarios.push_stage import GROUP, Phone, Stage
 from zmqim.bus.messages import PresenceDiffers
 from zmqim.chat.operations import AddMembers, DeleteMessages, RemoveMembers, SendMessage
 from zmqim.limits import OPEN_NOTICES_MS_MAX
+from zmqim.sim.world import SECOND
 
 pytestmark = pytest.mark.promise("P4")
 
@@ -265,3 +266,34 @@ def test_logins_during_restarts_of_all_routers_and_storages_close_no_session() -
         stage.wait(8)
     for phone, first in phones:
         assert phone.texts[first - len(texts) :] == texts[first:]
+
+
+@pytest.mark.promise("P5")
+def test_a_member_who_is_removed_just_before_the_read_of_a_gap_gets_no_later_message() -> None:
+    stage = Stage()
+    stage.split()
+    phone = Phone(stage, stage.near)
+    stage.post("missed")
+    stage.restart(stage.routers[1])
+    stage.cut_logs()
+    stage.network.heal_all()
+    gateway = stage.gateways[0]
+    position = gateway.core._positions._positions[stage.partition]
+    assert stage.world.run_until(
+        stage.world.now + 10 * SECOND, lambda: position.gap(gateway.now()) is not None
+    )
+    stage.write(RemoveMembers(GROUP, stage.group, [stage.near]))
+    stage.post("secret")
+    stage.wait(3)
+    assert phone.texts == []
+
+
+def test_in_an_upgrade_a_session_that_opened_during_a_split_closes_as_in_0_2() -> None:
+    stage = Stage()
+    gateway = stage.gateways[0]
+    gateway.core.receive(gateway.now(), stage.routers[0].name, PresenceDiffers([], 2))
+    stage.split()
+    phone = Phone(stage, stage.near)
+    stage.post("missed")
+    stage.heal()
+    assert phone.texts == ["closed"]

@@ -103,6 +103,14 @@ class Positions:
         """The positions with a gap, in the order in which the gateway reads a page of each."""
         self._reads = 0
         self._has_started = False
+        self._unwatched_at: int | None = None
+        """The last time at which a partition had no position because of a process of 0.2."""
+
+    def finds_gaps_since(self, time: int) -> bool:
+        """Return True if the gateway will find every push that it has missed since `time`."""
+        if self.old_routers or not self._has_started:
+            return False
+        return self._unwatched_at is None or self._unwatched_at + limits.PUSH_REPORT_MS < time
 
     def start(self, now: int) -> None:
         """Begin to look for gaps, because a router sends reports."""
@@ -134,6 +142,8 @@ class Positions:
 
     def _look(self, now: int, _: None) -> None:
         self._wheel.add(now + limits.PUSH_REPORT_MS, self._look, None)
+        if any(one.index == _UNKNOWN and not one.is_watched for one in self._round):
+            self._unwatched_at = now
         if self.old_routers:
             for position in self._positions.values():
                 position.index, position.is_watched = _UNKNOWN, False

@@ -4,7 +4,7 @@ The gateway is *in doubt* from the loss of a router until a leader answers again
 has failed, or this gateway is cut off. In doubt, the gateway does not know who is online elsewhere.
 
 If the doubt lasts, the gateway closes its sessions, so that their clients connect to another
-gateway. The only gateway of a cluster keeps its sessions.
+gateway. The only gateway of a cluster keeps its sessions, unless it could miss pushes unnoticed.
 """
 
 from __future__ import annotations
@@ -20,17 +20,27 @@ from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.gateway.requests.requests import Requests
 from zmqim.gateway.wheel import Wheel
 
+LEADERS_SILENT_MS_MAX = limits.GATEWAY_AWAY_MS_MAX - 30_000
+"""Maximum time without an answer of any leader, for a gateway beside processes of 0.2 that has lost
+a router. When reached: the gateway closes its sessions, before the routers forget their pushes."""
+
 
 class Contact:
     """Asks one leader after the other while the gateway is in doubt."""
 
     def __init__(
-        self, requests: Requests, wheel: Wheel, partitions: int, on_cut_off: Callable[[], None]
+        self,
+        requests: Requests,
+        wheel: Wheel,
+        partitions: int,
+        on_cut_off: Callable[[], None],
+        finds_gaps_since: Callable[[int], bool],
     ) -> None:
         self._requests = requests
         self._wheel = wheel
         self._keys = cycle(keys_of_partitions(partitions).values())
         self._on_cut_off = on_cut_off
+        self._finds_gaps_since = finds_gaps_since
         self._lost_at: int | None = None
         """Time at which the gateway last lost a router. None if nothing is in doubt."""
         self._doubt_since = 0
@@ -57,7 +67,11 @@ class Contact:
         if not self.is_in_doubt:
             self._lost_at = None
             return
-        if self.has_other_gateways and now - self._doubt_since >= limits.CUT_OFF_MS:
+        should_move = self.has_other_gateways and now - self._doubt_since >= limits.CUT_OFF_MS
+        # The gateway reads the system uids regularly, so an idle gateway gets answers too.
+        served_at = self._requests.served_since
+        is_forgotten = now - served_at >= LEADERS_SILENT_MS_MAX
+        if should_move or (is_forgotten and not self._finds_gaps_since(served_at)):
             self._on_cut_off()
         self.probes += 1
         key, body = next(self._keys), encode(Probe())

@@ -93,7 +93,9 @@ def _from_log(now: int, replica: Partition, journal: JournalReader, query: GapQu
 
 def _from_channels(now: int, replica: Partition, query: GapQuery) -> GapPage:
     state = replica.state
-    query = replace(query, upto_id=query.upto_id or state.applied.last_message_id)
+    if not query.upto_id:
+        # The index and the id must name one moment, or a removed member gets later messages (P5).
+        query = replace(query, upto=replica.raft.applied, upto_id=state.applied.last_message_id)
     tag = state.keys.head_tag
     rows = state.view.scan(tag + query.after_channel + b"\0", key_above(tag), limit=GAP_PAGE_MAX)
     runs: list[MessageRun] = []

@@ -105,6 +105,12 @@ def test_the_only_gateway_of_a_cluster_keeps_its_sessions() -> None:
     assert closed(rig.advance(3 * limits.CUT_OFF_MS)) == []
 
 
+def test_a_gateway_without_push_reports_closes_its_sessions_after_a_long_pause(rig: Rig) -> None:
+    rig.now += limits.GATEWAY_AWAY_MS_MAX
+    rig.down("router-2")
+    assert closed(rig.turn()) == [CloseClient(1, CloseReason.UNAVAILABLE)]
+
+
 def test_the_loss_of_one_router_closes_no_session(rig: Rig) -> None:
     rig.down("router-2")
     assert closed(rig.advance(3 * limits.CUT_OFF_MS)) == []

@@ -40,7 +40,7 @@ class GapQuery(Query, tag=91, frozen=True):
     """Name the messages of the entries after the index `after`, up to `upto`. Answer: `GapPage`.
 
     If the log lacks these entries, the leader looks at each channel after `after_channel` for the
-    ids after `after_id`, up to `upto_id`. An `upto_id` of 0 stands for the last id.
+    ids after `after_id`, up to `upto_id`. If `upto_id` is 0, the gap grows to the end of the log.
     """
 
     after: int
