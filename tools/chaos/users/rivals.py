@@ -79,6 +79,8 @@ def _http_of(request: Request) -> tuple[str, dict[str, Any]]:
             return "/channel/info", {"channel_id": USER, "channel_type": 1, "ban": ban}
         case Action.ADD | Action.REMOVE:
             return f"/channel/subscriber_{request.action}", {**team, "subscribers": [request.name]}
+        case Action.RESET:
+            return "/channel/subscriber_add", {**team, "subscribers": [request.name], "reset": 1}
         case _:
             return "/cluster/channel", team
 
