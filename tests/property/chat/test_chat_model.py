@@ -12,6 +12,7 @@ from helpers.hooks.examples import examples
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import initialize, invariant, rule
+from msgspec import msgpack
 from msgspec.structs import replace
 
 from zmqim.chat.channels import person_channel_id
@@ -108,7 +109,9 @@ class Model:
 def deleted(send: bytes) -> bytes:
     """Return the marker that readers get in the place of a message."""
     message = decode_send(send)
-    return encode(replace(message, payload=b"{}", flags=message.flags | DELETED_FLAG))
+    marker = encode(replace(message, payload=b"{}", flags=message.flags | DELETED_FLAG))
+    *fields_of_0_2, _owner = msgpack.decode(marker)
+    return msgpack.encode(fields_of_0_2)
 
 
 class ChatMachine(PartitionMachine):

@@ -18,6 +18,8 @@ from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import SendMessage
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.requests.requests import PendingRequest, Requests
+from zmqim.router.core import RouterCore
+from zmqim.router.members import Members
 from zmqim.sim.cluster.faults import CALM, Plan, draw_small
 from zmqim.sim.cluster.network import Weather
 from zmqim.sim.cluster.nodes import Cores
@@ -107,10 +109,23 @@ class _Certain(Requests):
 
 
 class _Versionless(ChatState):
-    """Lets a router push a transient message with any list of members."""
+    """Gives a transient message no version of the members."""
 
     def member_version(self, send: SendMessage) -> int:
         return 0 if send.flags & MessageFlag.NO_PERSIST else super().member_version(send)
+
+
+class _AnyMembers(Members):
+    """Pushes a message without a version to the members that the router knew last."""
+
+    def get(self, channel, version):
+        return super().get(channel, version) if version else self._snapshots.get(channel)
+
+
+class _CarelessRouter(RouterCore):
+    def __init__(self, *arguments: Any, **more: Any) -> None:
+        super().__init__(*arguments, **more)
+        self.fanout._members.__class__ = _AnyMembers
 
 
 def _with_requests(requests: type[Requests]) -> Cores:
@@ -138,7 +153,12 @@ def _with_state(state: type[ChatState]) -> Cores:
     [
         pytest.param("I-32 ", _with_requests(_Persistent), LOSSES, id="tries again"),
         pytest.param("I-32 ", _with_requests(_Certain), TOKENS, id="nothing stored"),
-        pytest.param("I-11 ", _with_state(_Versionless), REMOVALS, id="any members"),
+        pytest.param(
+            "I-11 ",
+            replace(_with_state(_Versionless), router=_CarelessRouter),
+            REMOVALS,
+            id="any members",
+        ),
     ],
 )
 def test_a_planted_mistake_is_found(rule: str, cores: Cores, plan: Plan) -> None:
