@@ -58,6 +58,12 @@ class Reports:
         else:
             self._wheel.add(now + CONFIRMATION_MS_MAX, self._open, session.number)
 
+    def stop_waiting(self, now: int, numbers: list[int]) -> None:
+        """Open the waiting sessions that a later login replaces. Without a CONNACK before the
+        DISCONNECT, their clients would reconnect and replace the later login."""
+        for number in numbers:
+            self._open(now, number)
+
     def take(self, now: int, source: NodeName, report: PushReport) -> None:
         """Take the next report of a router."""
         by_number = self._sessions.by_number

@@ -24,6 +24,7 @@ from zmqim.bus.messages import (
     LoginAck,
     OutcomeCode,
     PresenceEntry,
+    PushReport,
     UserChanged,
     Withdraw,
 )
@@ -425,6 +426,18 @@ class TestOpenSessions:
             ToClient(1, [Disconnect(12, "signed in elsewhere")]),
             CloseClient(1, CloseReason.KICKED),
         ]
+
+    def test_a_login_that_waits_for_the_routers_gets_its_disconnect(self, rig: Rig) -> None:
+        rig.receive(PushReport(1, [], [1], [], False, False))
+        rig.accept(2)
+        rig.packets(2, connect_packet("bob"))
+        rig.turn()
+        rig.answer(next(one for one in rig.asked if b"bob" in one.body), user_row("bob"))
+        rig.admit(rig.turn())
+        assert to_client(rig.turn(), 2) == []
+        rig.receive(Kick([2], 12, "signed in elsewhere"))
+        connack, disconnect = to_client(rig.turn(), 2)
+        assert (connack.reason, disconnect) == (1, Disconnect(12, "signed in elsewhere"))
 
     def test_a_kick_without_a_reason_only_closes(self, rig: Rig) -> None:
         rig.receive(Kick([1], 0, ""))
