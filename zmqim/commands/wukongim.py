@@ -50,14 +50,14 @@ from zmqim.commands import up
 from zmqim.commands.output.escaping import escaped_lines
 from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.machine_options import machine_of
-from zmqim.commands.parts.wukongim_import import run_import
-from zmqim.commands.parts.wukongim_old_data import (
+from zmqim.commands.parts.wukongim.importing import run_import
+from zmqim.commands.parts.wukongim.old_data import (
     CLUSTER_HINT,
     TOPOLOGY_FILE,
     import_once,
     skip_import,
 )
-from zmqim.commands.parts.wukongim_shape import kept_shape
+from zmqim.commands.parts.wukongim.shape import kept_shape
 from zmqim.errors import EXIT_OK, TopologyError, UsageError
 from zmqim.node import handover
 from zmqim.node.folders import DataFolder, write_error, write_whole

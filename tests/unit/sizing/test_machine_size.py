@@ -2,7 +2,7 @@
 
 import pytest
 
-from zmqim.commands.parts.wukongim_shape import kept_shape
+from zmqim.commands.parts.wukongim.shape import kept_shape
 from zmqim.node.folders import DataFolder
 from zmqim.sizing.machine import Machine, within_limits
 from zmqim.sizing.shape import Shape, shape_for

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from helpers.wukongim.node_folder import NodeFolder
 
-from zmqim.commands.parts.wukongim_old_data import DIGEST_FILE, import_once, skip_import
+from zmqim.commands.parts.wukongim.old_data import DIGEST_FILE, import_once, skip_import
 from zmqim.errors import UsageError, ZmqimError
 from zmqim.node.folders import DataFolder
 from zmqim.topology import load, shipped

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 
-from zmqim.commands.parts.wukongim_old_data import TOPOLOGY_FILE
+from zmqim.commands.parts.wukongim.old_data import TOPOLOGY_FILE
 from zmqim.errors import TopologyError, UsageError
 from zmqim.node.folders import DataFolder
 from zmqim.sizing.machine import Machine

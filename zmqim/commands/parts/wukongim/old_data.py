@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from hashlib import sha256
 from pathlib import Path
 
-from zmqim.commands.parts.wukongim_import import import_folders
+from zmqim.commands.parts.wukongim.importing import import_folders
 from zmqim.errors import UsageError
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.topology import Topology
