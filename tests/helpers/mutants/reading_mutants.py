@@ -305,6 +305,14 @@ def _reading_through_faults(plan: Plan) -> Plan:
     return with_faults(_reading(plan), "kill_router", "reset")
 
 
+def _reading_after_cuts(plan: Plan) -> Plan:
+    """Return a small plan in which devices often miss a command, and get the next command."""
+    manners = dataclasses.replace(plan.manners, think_ms=(10, 40), cut=0.2, pause_ms=(50, 300))
+    small = dataclasses.replace(plan, gateways=1, routers=1, storages=1, replicas=1, partitions=2)
+    few = dataclasses.replace(small, people=2, groups=1, kinds=False, fickle=False)
+    return dataclasses.replace(_reading(few), manners=manners, safety_us=6 * SECOND)
+
+
 def _reading_while_deleting(plan: Plan) -> Plan:
     """Return a plan with readers and deletions. Few messages are sent, so a message stays the
     newest one and unread for a while."""
@@ -372,8 +380,12 @@ READING_MUTANTS: tuple[Mutant, ...] = (
         "I-18 ",
         Seeds(Cores(storage=RemovesEveryStream), streaming_while_deleting),
     ),
-    Mutant("commands skipped", "I-19 ", _seeds(SkipsCommands)),
-    Mutant("an acknowledged command shown again", "I-19 ", _seeds(ForgetsAnAcknowledgement)),
+    Mutant("commands skipped", "I-19 ", Seeds(Cores(storage=SkipsCommands), _reading_after_cuts)),
+    Mutant(
+        "an acknowledged command shown again",
+        "I-19 ",
+        Seeds(Cores(storage=ForgetsAnAcknowledgement), _reading_after_cuts),
+    ),
     Mutant(
         "a device's acknowledgement not stored",
         "I-19 ",
