@@ -33,8 +33,9 @@ from zmqim.gateway.plugin import CloseReason
 from zmqim.gateway.requests.requests import DONE, Numbers, Requests, user_row
 from zmqim.gateway.requests.routers import Routers
 from zmqim.gateway.sessions.jwt_tokens import JwtChecker
+from zmqim.gateway.sessions.login_reads import LoginReads
 from zmqim.gateway.sessions.presence import Presence
-from zmqim.gateway.sessions.rechecks import Rechecks, read_user, take_send_ban
+from zmqim.gateway.sessions.rechecks import Rechecks, take_send_ban
 from zmqim.gateway.sessions.sessions import Phase, Session, Sessions
 from zmqim.gateway.sessions.tokens import token_is_right
 from zmqim.gateway.wheel import Wheel
@@ -93,6 +94,7 @@ class Logins:
         self._numbers = numbers
         self._counters = counters
         self._gateway_number = gateway_number
+        self._reads = LoginReads(requests, routers, self._user_read)
         self._logins: dict[int, _PendingLogin] = {}
         self._by_session: dict[int, int] = {}
         self._sends: list[Send] = []
@@ -133,7 +135,7 @@ class Logins:
 
     def _read_user(self, now: int, session: Session) -> None:
         if session.phase is Phase.READING:
-            read_user(self._requests, now, session, self._user_read)
+            self._reads.add(now, session)
 
     def _connack_overdue(self, now: int, session: Session) -> None:
         if session.phase not in (Phase.READING, Phase.ADMITTING):
@@ -281,6 +283,7 @@ class Logins:
             self._wheel.add(session.active_at + limits.IDLE_MS_MAX, self._idle, number)
 
     def _ended(self, session: Session) -> None:
+        self._reads.forget(session)
         # Routers may know the session from its `Login`, even if no answer came.
         request = self._by_session.pop(session.number, None)
         if request is not None:
