@@ -54,7 +54,10 @@ class _Traceless(Users):
 
 
 def _violations(
-    deletions: type[Deletions], followers: type[Followers], users: type[Users] = Users
+    deletions: type[Deletions],
+    followers: type[Followers],
+    users: type[Users] = Users,
+    seed: int = 0,
 ) -> tuple[str, ...]:
     class Storage(StorageCore):
         def __init__(self, *arguments: Any, **more: Any) -> None:
@@ -68,7 +71,7 @@ def _violations(
     plan = replace(plan, deletes=True, seals=True, readers=False, sizes=Sizes())
     plan = replace(plan, gateways=1, routers=1, storages=1, replicas=1)
     plan = replace(plan, asks_erasure=True, webhook=True, removes_webhook=True)
-    return run(0, Cores(storage=Storage), plan).violations
+    return run(seed, Cores(storage=Storage), plan).violations
 
 
 def test_an_erasure_becomes_complete_after_the_removal_of_a_webhook() -> None:
@@ -76,7 +79,9 @@ def test_an_erasure_becomes_complete_after_the_removal_of_a_webhook() -> None:
 
 
 def test_an_early_answer_complete_is_noticed() -> None:
-    assert {one.split()[0] for one in _violations(_Hasty, Followers)} == {"I-30"}
+    """Only some seeds ask between the erasure and the next seal."""
+    runs = (_violations(_Hasty, Followers, seed=seed) for seed in range(10))
+    assert {one.split()[0] for one in next(filter(None, runs), ())} == {"I-30"}
 
 
 @pytest.mark.slow
