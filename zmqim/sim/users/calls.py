@@ -12,6 +12,7 @@ from collections.abc import Awaitable, Callable, Generator, Sequence
 from contextlib import closing, suppress
 from functools import partial
 from random import Random
+from types import coroutine
 from typing import NamedTuple, TypeVar, cast
 
 from msgspec.structs import replace
@@ -97,12 +98,16 @@ class _Port:
     def __init__(self, random: Random) -> None:
         self._random = random
 
-    async def ask(self, kind: ItemKind, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+    # A run can end before a handler awaits a request. With `async def`, Python would warn of that.
+    @coroutine
+    def ask(
+        self, kind: ItemKind, key: bytes, body: bytes, deadline_ms: int
+    ) -> Generator[Call, Result, Answer]:
         asked = decode_query(body) if kind == ItemKind.READ else decode_operation(body)
         if hasattr(asked, "request_id"):
             # The handler's id does not follow from the seed.
             asked = replace(asked, request_id=self._random.randbytes(16))
-        result = await Call(type(asked).__name__, kind, key, lambda: asked)
+        result = yield Call(type(asked).__name__, kind, key, lambda: asked)
         return Answer(OutcomeCode.DONE, encode(result))
 
     def count(self, name: str) -> None:
