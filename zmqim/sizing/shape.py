@@ -1,4 +1,4 @@
-"""How many processes of each kind one machine gets (docs/operate/sizing.md).
+"""Chooses how many processes of each kind one machine gets (docs/operate/sizing.md).
 
 A process uses one core. So each kind gets the share of the cores that it takes at full load.
 """

@@ -43,9 +43,6 @@ class Call(NamedTuple):
     key: bytes
     make: Callable[[], Operation | Query]
 
-    def __await__(self) -> Generator[Call, Result, Result]:
-        return (yield self)
-
 
 Steps = Generator["Call | int", "Result | None", None]
 ResultT = TypeVar("ResultT", bound=Result)
