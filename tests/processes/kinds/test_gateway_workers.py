@@ -25,7 +25,7 @@ pytestmark = pytest.mark.slow
 
 WORKERS = ("gateway-1.1", "gateway-1.2")
 MANY = 30
-"""So many connections reach both workers, except in one of 500 million runs."""
+"""Number of connections that reach both workers, except in one of 500 million runs."""
 TOPOLOGY = """
 cluster = "test"
 partitions = 4

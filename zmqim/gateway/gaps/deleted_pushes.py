@@ -25,7 +25,7 @@ DELETION_CHECKS_MAX = 500
 """Maximum number of channels whose unacknowledged pushes a gateway checks for deletions at a time.
 When reached: the other channels wait."""
 _SEQUENCES_AT_ONCE: Final = 32
-"""So many of the largest messages fit into one answer."""
+"""Number of the largest messages that fit into one answer."""
 _WAIT_MS: Final = 1_000
 """Time in which most clients acknowledge their pushes, which then need no check."""
 

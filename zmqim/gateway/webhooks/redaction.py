@@ -15,18 +15,14 @@ from typing import Any, Final, NamedTuple
 
 import msgspec
 
-from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import SYSTEM_UID, canonical_channel_id, route_key_of_channel
-from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.feed import is_deleted
 from zmqim.chat.features.messages.model import STREAM_SETTING, MessagesPage, MessagesQuery
-from zmqim.chat.results import decode_answer
-from zmqim.errors import WireError, ZmqimError
+from zmqim.errors import ZmqimError
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.stored_message import HeaderAnswer
 from zmqim.gateway.webhooks.letters import DeadLetters, letter_of
-from zmqim.gateway.webhooks.recipients import Unanswered
-from zmqim.limits import READ_DEADLINE_MS
+from zmqim.gateway.webhooks.recipients import Unanswered, read_page
 
 REDACTION_PAUSE_MS_MIN: Final = 5_000
 """Minimum pause between two checks of all dead letters of a webhook."""
@@ -146,17 +142,7 @@ async def _read(port: GatewayPort, history: History, first: int, count: int) -> 
         pull_mode=1,
         command=history.has_commands,
     )
-    key = route_key_of_channel(*name)
-    answer = await port.ask(ItemKind.READ, key, encode(query), READ_DEADLINE_MS)
-    if answer.code != OutcomeCode.DONE:
-        raise Unanswered
-    try:
-        page = decode_answer(answer.result, MessagesPage)
-    except WireError:
-        port.count("wire_errors")
-        raise Unanswered from None
-    assert isinstance(page, MessagesPage)
-    return page
+    return await read_page(port, route_key_of_channel(*name), query, MessagesPage)
 
 
 def _replace(letters: DeadLetters, name: str, old: bytes, new: bytes) -> None:
