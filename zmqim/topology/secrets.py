@@ -1,0 +1,250 @@
+"""The list of all secrets: where each one is, who needs it, and what fails without it.
+
+`join`, `backup`, `doctor`, `render` and the table in docs/operate/secure.md follow this list. It
+also has the certificates and public keys, because a cluster cannot start without them either.
+
+The keys that sign access tokens and file addresses follow from the API key and the cluster's id.
+So they are not in the list.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Final
+
+from zmqim.errors import UsageError
+from zmqim.formats.saved_text import as_seen, read_secret_file
+from zmqim.system.paths import absolute_path
+from zmqim.topology.http_settings import wukongim_key_of
+from zmqim.topology.parser import API_KEY_VARIABLE
+from zmqim.topology.values import Gateway, Listener, Topology
+
+BUS_KEY_VARIABLE: Final = "ZMQIM_BUS_KEY"
+
+
+@dataclass(frozen=True, slots=True)
+class SecretKind:
+    """A row of the list. A topology can have several secrets of one kind."""
+
+    name: str
+    title: str
+    """The words for messages and the manual."""
+    keys: tuple[str, ...]
+    """The topology keys that name its place, as ``table.key``."""
+    is_shared: bool
+    """True if all hosts that need the secret need the same value."""
+    loss: str
+    """What stops working without the old value."""
+    data_file: str = ""
+    """Its file in the data folder, if the topology names no other place."""
+
+
+def _keys(table: str) -> tuple[str, str]:
+    return f"{table}.secret_file", f"{table}.secret_env"
+
+
+API_KEY: Final = SecretKind(
+    "api_key",
+    "API key",
+    ("api_key_file",),
+    True,
+    "backends are refused; access tokens and signed file addresses end",
+    "secrets/api_key",
+)
+NAMED_KEYS: Final = SecretKind(
+    "named_keys",
+    "API keys with names",
+    (),
+    True,
+    "backends with such a key are refused",
+    "secrets/named_keys.json",
+)
+BUS_KEY: Final = SecretKind(
+    "bus_key", "bus key", (), True, "the hosts cannot reach each other", "secrets/bus_key"
+)
+JWT_SECRET: Final = SecretKind("jwt", "JWT secret", _keys("jwt"), True, "logins with JWTs fail")
+JWT_PUBLIC_KEY: Final = SecretKind(
+    "jwt_public_key", "JWT public key", ("jwt.public_key_files",), True, "logins with JWTs fail"
+)
+WEB_PUSH_KEY: Final = SecretKind(
+    "webpush",
+    "Web Push key",
+    _keys("webpush"),
+    True,
+    "browsers get no notifications until they subscribe again",
+    "secrets/vapid_key",
+)
+APNS_KEY: Final = SecretKind(
+    "apns", "APNs key", _keys("apns"), True, "Apple's devices get no notifications"
+)
+FCM_KEY: Final = SecretKind(
+    "fcm", "FCM key", _keys("fcm"), False, "Android devices get no notifications"
+)
+VENDOR_SECRET: Final = SecretKind(
+    "notification_webhook",
+    "secret of the notification webhook",
+    _keys("webhook"),
+    True,
+    "the application refuses notifications",
+)
+WEBHOOK_SECRET: Final = SecretKind(
+    "webhook", "webhook secret", _keys("listeners"), True, "the application refuses events"
+)
+BEFORE_SEND_SECRET: Final = SecretKind(
+    "before_send",
+    "before_send secret",
+    _keys("before_send"),
+    True,
+    "the application refuses to check messages",
+)
+BUCKET_KEYS: Final = SecretKind(
+    "files", "S3 keys", _keys("files"), False, "uploads and downloads fail"
+)
+WUKONGIM_KEY: Final = SecretKind(
+    "wukongim_key",
+    "WuKongIM key",
+    ("listeners.wukongim_key_file", "listeners.wukongim_key_env"),
+    True,
+    "backends with this key are refused",
+)
+TLS_CERTIFICATE: Final = SecretKind(
+    "tls_cert", "TLS certificate", ("listeners.tls_cert",), False, "clients cannot connect with TLS"
+)
+TLS_KEY: Final = SecretKind(
+    "tls_key", "TLS key", ("listeners.tls_key",), False, "clients cannot connect with TLS"
+)
+
+KINDS: Final = (
+    API_KEY, NAMED_KEYS, BUS_KEY, JWT_SECRET, JWT_PUBLIC_KEY, WEB_PUSH_KEY, APNS_KEY, FCM_KEY,
+    VENDOR_SECRET, WEBHOOK_SECRET, BEFORE_SEND_SECRET, BUCKET_KEYS, WUKONGIM_KEY, TLS_CERTIFICATE,
+    TLS_KEY,
+)  # fmt: skip
+_OF_SERVICES: Final = {
+    "webpush": WEB_PUSH_KEY,
+    "apns": APNS_KEY,
+    "fcm": FCM_KEY,
+    "webhook": VENDOR_SECRET,
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Secret:
+    """One secret of a topology. If it has a variable and a file, a variable that is set wins."""
+
+    kind: SecretKind
+    hosts: tuple[str, ...]
+    """The hosts that read the secret."""
+    file: str = ""
+    """The file as the topology names it. A relative path begins at the folder of `zmqim up`."""
+    variable: str = ""
+    label: str = ""
+    """Tells secrets of one kind apart: the name of a webhook, or else the file or the variable."""
+    is_required: bool = True
+    """False if `zmqim up` starts without the secret, or creates it."""
+
+    @property
+    def name(self) -> str:
+        """The name for programs, such as ``jwt`` or ``webhook:im``. No other secret has it."""
+        return f"{self.kind.name}:{self.label}" if self.label else self.kind.name
+
+    @property
+    def title(self) -> str:
+        """The name for people, such as ``JWT secret`` or ``webhook secret im``."""
+        return f"{self.kind.title} {self.label}".rstrip()
+
+    @property
+    def is_in_data(self) -> bool:
+        """True if the secret's file is in the data folder."""
+        return not self.file and (not self.variable or self.kind in (API_KEY, BUS_KEY))
+
+    def path(self, data: Path) -> Path | None:
+        """Return the secret's file, or None if it has only a variable."""
+        if self.is_in_data:
+            return data / self.kind.data_file
+        return absolute_path(self.file) if self.file else None
+
+    def place(self, data: Path) -> str:
+        """Return the words for the place from which this process would read the secret."""
+        path = self.path(data)
+        return f"the variable {self.variable}" if path is None or self._given() else str(path)
+
+    def value(self, data: Path) -> str:
+        """Return the secret without the white space around it, or "" if it is missing. Raise
+        UsageError if its file cannot be read."""
+        path = self.path(data)
+        if path is None or self._given():
+            return self._given()
+        return read_secret_file(path, f"The {self.kind.title} in")
+
+    def content(self, data: Path) -> bytes:
+        """Return the same as `value`, but a file byte for byte."""
+        path = self.path(data)
+        if path is None or self._given():
+            return os.fsencode(self._given())
+        try:
+            return path.read_bytes()
+        except FileNotFoundError:
+            return b""
+        except OSError as error:
+            raise UsageError(f"{path} cannot be read: {error.strerror}.") from None
+
+    def _given(self) -> str:
+        return as_seen(os.environ.get(self.variable, "")) if self.variable else ""
+
+
+def secrets_in(topology: Topology, host: str = "") -> list[Secret]:
+    """Return the secrets of a cluster in the order of `KINDS`, or only those that `host` reads."""
+    found: dict[str, Secret] = {}
+    for one in _of_cluster(topology):
+        earlier = found.get(one.name, one)
+        found[one.name] = replace(one, hosts=tuple(dict.fromkeys(earlier.hosts + one.hosts)))
+    wanted = [one for one in found.values() if not host or host in one.hosts]
+    return sorted(wanted, key=lambda one: KINDS.index(one.kind))
+
+
+def _of_cluster(topology: Topology) -> Iterator[Secret]:
+    hosts = tuple([one.name for one in topology.hosts])
+    has_peers = len(hosts) > 1
+    file = topology.api_key_file
+    yield Secret(API_KEY, hosts, file, API_KEY_VARIABLE, is_required=has_peers or bool(file))
+    yield Secret(NAMED_KEYS, hosts, is_required=False)
+    needs_bus_key = has_peers and topology.needs_bus_key
+    yield Secret(BUS_KEY, hosts, "", BUS_KEY_VARIABLE, is_required=needs_bus_key)
+    for gateway in topology.gateways:
+        yield from _of_gateway(topology, gateway)
+        for listener in gateway.listeners:
+            yield from _of_listener(listener, (gateway.host,))
+
+
+def _of_gateway(topology: Topology, gateway: Gateway) -> Iterator[Secret]:
+    hosts = (gateway.host,)
+    if jwt := topology.jwt:
+        if jwt.secret_file or jwt.secret_env:
+            yield Secret(JWT_SECRET, hosts, jwt.secret_file, jwt.secret_env)
+        for file in jwt.public_key_files:
+            yield Secret(JWT_PUBLIC_KEY, hosts, file, label=file)
+    if hook := topology.before_send:
+        yield Secret(BEFORE_SEND_SECRET, hosts, hook.secret_file, hook.secret_env)
+    if (files := topology.files) and files.bucket:
+        yield Secret(BUCKET_KEYS, hosts, files.secret_file, files.secret_env)
+    for name, one in topology.notifications.services.items() if topology.notifications else ():
+        kind = _OF_SERVICES[name]
+        # Each gateway gives browsers the public half of the key for Web Push.
+        if gateway.name in topology.notifiers or kind is WEB_PUSH_KEY:
+            yield Secret(kind, hosts, one.secret_file, one.secret_env, is_required=one.names_key)
+
+
+def _of_listener(listener: Listener, hosts: tuple[str, ...]) -> Iterator[Secret]:
+    settings = dict(listener.settings)
+    if listener.connects and (settings["secret_file"] or settings["secret_env"]):
+        file, variable = settings["secret_file"], settings["secret_env"]
+        yield Secret(WEBHOOK_SECRET, hosts, file, variable, settings["name"])
+    if key := wukongim_key_of(settings):
+        file, variable = key.secret_file, key.secret_env
+        yield Secret(WUKONGIM_KEY, hosts, file, variable, file or variable)
+    for kind in (TLS_CERTIFICATE, TLS_KEY):
+        if file := settings.get(kind.name, ""):
+            yield Secret(kind, hosts, file, label=file)
