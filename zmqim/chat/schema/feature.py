@@ -77,6 +77,15 @@ class QueryKind(Generic[_QueryT]):
     struct: type[_QueryT]
     check: Callable[[_QueryT], None]
     """Raises `WireError` if the query would read too much."""
+    is_small: bool = False
+    """True if the answer has no messages and no long lists. A user's budget then reserves no large
+    read."""
+    reads_history: bool = False
+    """True if a gateway sets the field `past_removal` where removed members may read all."""
+    reads_log: bool = False
+    """True if the answer comes from the log, and needs no confirmed leadership."""
+    reads_clock: bool = False
+    """True if the answer has a watermark. An idle leader then logs an entry with a new stamp."""
 
 
 @dataclass(frozen=True, kw_only=True)

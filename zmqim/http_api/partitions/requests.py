@@ -27,14 +27,14 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Value, encode
-from zmqim.chat.features.changes.model import ChangesQuery, PinsQuery
 from zmqim.chat.features.long_changes.model import UNDER_WAY, OpenWork, Waiting, WorkQuery
 from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.later_rules import guarded
 from zmqim.chat.operations import AppendEvent, Operation, SendMessage
-from zmqim.chat.queries import EventsQuery, MembersQuery, MessagesBy, MessagesQuery, Query
+from zmqim.chat.queries import MembersQuery, Query
 from zmqim.chat.refusal_codes import CHANGE_UNDER_WAY, code_of_rejected, is_unknown_tag
 from zmqim.chat.results import Done, MembersPage, Rejected, Result, decode_answer, decode_result
+from zmqim.chat.schema.catalog import QUERIES
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
 from zmqim.http_api.partitions.channel_queues import ChannelQueues
@@ -51,7 +51,6 @@ VAIN_LOOKS_MAX = 2_000
 """Maximum number of looks at a long change while its partition logs nothing, as with a full disk.
 When reached: the call ends, and the change goes on later."""
 
-_HISTORY_QUERIES: Final = (MessagesQuery, MessagesBy, EventsQuery, ChangesQuery, PinsQuery)
 _AGAIN: Final = "send the same call again"
 _UNKNOWN: Final = "unknown_outcome"
 _NOT_STORED: Final = "; nothing was stored"
@@ -188,7 +187,7 @@ class PartitionCalls:
     async def read(self, key: bytes, query: Query, expected: type[ResultT]) -> ResultT:
         """Send a query to the leader, and return its answer. Raise `Problem` if the leader refuses
         the query, or if no leader answers."""
-        if self.chat.removed_members_read_all and isinstance(query, _HISTORY_QUERIES):
+        if self.chat.removed_members_read_all and QUERIES[type(query)].reads_history:
             query = replace(query, past_removal=True)
         body = encode(query)
         return await self._ask(ItemKind.READ, key, body, limits.READ_DEADLINE_MS, expected)

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from functools import partial
-from typing import Final
 
 from msgspec.structs import replace
 
 from zmqim.bus.messages import NoticeItem
 from zmqim.chat.encoding import Query, Result, encode
-from zmqim.chat.features.conversations.model import ActivityQuery, ConversationsQuery, HeadsQuery
 from zmqim.chat.features.followers.model import FollowQuery
 from zmqim.chat.features.gaps.model import GapQuery, ProgressQuery
 from zmqim.chat.features.news.model import NewsQuery
@@ -18,6 +16,7 @@ from zmqim.chat.features.partition.model import Answers, Together
 from zmqim.chat.features.receipts.model import Announced
 from zmqim.chat.features.users.model import UserRow
 from zmqim.chat.machine.reading import answer
+from zmqim.chat.schema.catalog import QUERIES
 from zmqim.errors import SegmentDamaged
 from zmqim.limits import PULL_BYTES_MAX
 from zmqim.storage.outbound.gaps import answer_gateway
@@ -27,10 +26,6 @@ from zmqim.storage.reads.read import Read
 from zmqim.storage.reads.slices import in_slices
 from zmqim.storage.requests.login_numbers import LoginNumbers
 from zmqim.store.interface import JournalReader
-
-LOG_QUERIES: Final = frozenset((FollowQuery, NewsQuery, ProgressQuery, GapQuery))
-"""Queries about the log. They need no confirmed leadership."""
-_CLOCK_QUERIES: Final = frozenset((ConversationsQuery, HeadsQuery, ActivityQuery))
 
 
 class _Unreadable(Exception):
@@ -104,8 +99,9 @@ class Reader:
         is_held = self._partitions.get(replica.partition) is replica
         if not is_held or replica.raft.lead is None or replica.fault is not None:
             raise _Unreadable
+        declared = QUERIES[type(query)]
         try:
-            if type(query) in LOG_QUERIES:
+            if declared.reads_log:
                 return self._read_log(replica, query)
             result = answer(replica.state, query, self.wall_ms)
         except SegmentDamaged as fault:
@@ -114,7 +110,7 @@ class Reader:
         finally:
             replica.state.heads.trim()
         self.count += 1
-        if type(query) in _CLOCK_QUERIES:
+        if declared.reads_clock:
             replica.note_clock_read(self.wall_ms)
             if replica.is_clock_late:
                 self.touched[replica.partition] = replica

@@ -37,7 +37,7 @@ from zmqim.chat.queries import (
     decode_query,
 )
 from zmqim.chat.results import Done, Rejected, Sent
-from zmqim.chat.schema.catalog import OPERATIONS
+from zmqim.chat.schema.catalog import OPERATIONS, QUERIES
 from zmqim.chat.schema.feature import Content
 from zmqim.chat.tickets import NO_RESULT, Ticket, split_ticket, subject_of, with_ticket
 from zmqim.errors import SegmentDamaged, WireError
@@ -48,7 +48,7 @@ from zmqim.replicated.view import RowView
 from zmqim.storage.partition.bundles import Bundle, Part
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.reads.read import Read
-from zmqim.storage.reads.reader import LOG_QUERIES, Reader
+from zmqim.storage.reads.reader import Reader
 from zmqim.storage.reads.scheduler import ReadScheduler
 from zmqim.storage.requests.busy_channels import BusyChannels
 from zmqim.storage.requests.fence import Fence
@@ -212,7 +212,7 @@ class Proposals:
             self.answer_with(source, replace(item, origin=NO_ORIGIN), OutcomeCode.UNKNOWN, b"")
         elif kind is OutboxQuery or kind is SearchQuery:
             self._queue_read(replica, now, source, item, query)  # `answer` passes these on.
-        elif kind in LOG_QUERIES or self._is_current(replica):
+        elif QUERIES[kind].reads_log or self._is_current(replica):
             self.reads.add(Read(source, item, query, [replica], now))
         else:
             self._queue_read(replica, now, source, item, query)

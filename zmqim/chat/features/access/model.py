@@ -48,5 +48,8 @@ def _check(query: AccessQuery) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[], operations=[], queries=[QueryKind(AccessQuery, _check)], results=[AccessPage]
+    rows=[],
+    operations=[],
+    queries=[QueryKind(AccessQuery, _check, is_small=True)],
+    results=[AccessPage],
 )

@@ -326,6 +326,9 @@ FEATURE: Final = Feature(
             may_be_late=True,
         ),
     ],
-    queries=[QueryKind(ChangesQuery, no_check), QueryKind(PinsQuery, no_check)],
+    queries=[
+        QueryKind(ChangesQuery, no_check, reads_history=True),
+        QueryKind(PinsQuery, no_check, reads_history=True),
+    ],
     results=[Changed, ChangesPage],
 )

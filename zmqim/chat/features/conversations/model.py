@@ -273,9 +273,9 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[
-        QueryKind(ConversationsQuery, no_check),
-        QueryKind(HeadsQuery, _check_heads),
-        QueryKind(ActivityQuery, no_check),
+        QueryKind(ConversationsQuery, no_check, reads_clock=True),
+        QueryKind(HeadsQuery, _check_heads, reads_clock=True),
+        QueryKind(ActivityQuery, no_check, reads_clock=True),
     ],
     results=[ConversationsPage, HeadsPage, ActiveChannels],
 )

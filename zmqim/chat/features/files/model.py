@@ -328,9 +328,9 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[
-        QueryKind(FileQuery, check_ids),
+        QueryKind(FileQuery, check_ids, is_small=True),
         QueryKind(FilesQuery, no_check),
-        QueryKind(UsageQuery, check_ids),
+        QueryKind(UsageQuery, check_ids, is_small=True),
         QueryKind(CleanUpQuery, no_check),
     ],
     results=[FilesPage, Usage, CleanUp],

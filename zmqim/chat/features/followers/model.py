@@ -113,6 +113,6 @@ FEATURE: Final = Feature(
         ),
         OperationKind(Unfollow, Sender.GATEWAY, Route.ANY, Content.NONE, _check, log_version=0),
     ],
-    queries=[QueryKind(FollowQuery, no_check)],
+    queries=[QueryKind(FollowQuery, no_check, reads_log=True)],
     results=[FollowedPage],
 )

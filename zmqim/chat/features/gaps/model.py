@@ -73,6 +73,9 @@ class GapPage(Result, tag=91, frozen=True):
 FEATURE: Final = Feature(
     rows=[],
     operations=[],
-    queries=[QueryKind(ProgressQuery, no_check), QueryKind(GapQuery, no_check)],
+    queries=[
+        QueryKind(ProgressQuery, no_check, reads_log=True),
+        QueryKind(GapQuery, no_check, reads_log=True),
+    ],
     results=[Progress, GapPage],
 )

@@ -149,6 +149,6 @@ FEATURE: Final = Feature(
             ReserveGroup, Sender.GATEWAY, Route.USER, Content.NONE, _check_reserve, log_version=4
         ),
     ],
-    queries=[QueryKind(RolesQuery, no_check)],
+    queries=[QueryKind(RolesQuery, no_check, is_small=True)],
     results=[Reserved, Roles],
 )

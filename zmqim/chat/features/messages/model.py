@@ -244,6 +244,9 @@ FEATURE: Final = Feature(
             may_be_late=True,
         )
     ],
-    queries=[QueryKind(MessagesQuery, no_check), QueryKind(MessagesBy, no_check)],
+    queries=[
+        QueryKind(MessagesQuery, no_check, reads_history=True),
+        QueryKind(MessagesBy, no_check, reads_history=True),
+    ],
     results=[Sent, Strangers, MessageRow, MessagesPage, MessagesFound],
 )

@@ -131,7 +131,7 @@ FEATURE: Final = Feature(
     rows=[],
     operations=[],
     queries=[
-        QueryKind(NewsQuery, no_check),
+        QueryKind(NewsQuery, no_check, reads_log=True),
         QueryKind(ReceiversQuery, _check_receivers),
         QueryKind(UnreadQuery, _check_unread),
     ],

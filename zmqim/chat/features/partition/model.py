@@ -160,7 +160,7 @@ FEATURE: Final = Feature(
     ],
     queries=[
         QueryKind(Probe, no_check),
-        QueryKind(OutboxQuery, no_check),
+        QueryKind(OutboxQuery, no_check, is_small=True),
         QueryKind(Together, _check_parts),
     ],
     results=[Rejected, Done, Answers],

@@ -71,6 +71,9 @@ def _check_positions(query: PositionsQuery) -> None:
 FEATURE: Final = Feature(
     rows=[],
     operations=[],
-    queries=[QueryKind(PositionsQuery, _check_positions), QueryKind(AnnounceRead, _check_channel)],
+    queries=[
+        QueryKind(PositionsQuery, _check_positions, is_small=True),
+        QueryKind(AnnounceRead, _check_channel, is_small=True),
+    ],
     results=[Positions, Announced],
 )

@@ -82,5 +82,5 @@ def _check(query: SearchQuery) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[], operations=[], queries=[QueryKind(SearchQuery, _check)], results=[Hits]
+    rows=[], operations=[], queries=[QueryKind(SearchQuery, _check, is_small=True)], results=[Hits]
 )

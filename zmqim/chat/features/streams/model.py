@@ -247,6 +247,6 @@ FEATURE: Final = Feature(
             may_be_late=True,
         )
     ],
-    queries=[QueryKind(EventsQuery, no_check)],
+    queries=[QueryKind(EventsQuery, no_check, reads_history=True)],
     results=[EventAppended, EventRefused, EventsPage],
 )

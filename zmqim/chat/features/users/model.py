@@ -180,6 +180,6 @@ FEATURE: Final = Feature(
         ),
         OperationKind(SetUser, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=0),
     ],
-    queries=[QueryKind(UserQuery, no_check)],
+    queries=[QueryKind(UserQuery, no_check, is_small=True)],
     results=[UserRow],
 )

@@ -1,7 +1,7 @@
 """Turns each request of a user's call into a job of the user's budget.
 
 Handlers reach the cluster only through a port, and under /me/ they get a `MeteredPort`. So a new
-call needs no bound of its own. A new kind of query counts as large until `_SMALL_READS` lists it.
+call needs no bound of its own.
 """
 
 from __future__ import annotations
@@ -17,13 +17,7 @@ from typing import Any, Final
 import msgspec
 
 from zmqim.bus.messages import ItemKind, OnlineSession, OutcomeCode
-from zmqim.chat.features.access.model import AccessQuery
-from zmqim.chat.features.files.model import FileQuery, UsageQuery
-from zmqim.chat.features.groups.model import RolesQuery
-from zmqim.chat.features.partition.model import OutboxQuery
-from zmqim.chat.features.receipts.model import AnnounceRead, PositionsQuery
-from zmqim.chat.features.search.model import SearchQuery
-from zmqim.chat.features.users.model import UserQuery
+from zmqim.chat.schema.catalog import QUERIES
 from zmqim.gateway.budgets import prices
 from zmqim.gateway.budgets.ledger import Job
 from zmqim.gateway.budgets.port import BudgetPort
@@ -37,21 +31,7 @@ WAIT_SECONDS_MAX: Final = 10
 LARGE_READS_MAX: Final = 4
 """Maximum number of unanswered large reads per call. When reached: further reads wait."""
 
-_SMALL_READS: Final = frozenset(
-    one.__struct_config__.tag
-    for one in (
-        AccessQuery,
-        AnnounceRead,
-        FileQuery,
-        UsageQuery,
-        PositionsQuery,
-        SearchQuery,
-        UserQuery,
-        OutboxQuery,
-        RolesQuery,
-    )
-)
-"""The tags of the queries whose answers have no messages and no long lists."""
+_QUERY_OF_TAG: Final = {struct.__struct_config__.tag: kind for struct, kind in QUERIES.items()}
 
 METER: Final[ContextVar[Meter | None]] = ContextVar("meter", default=None)
 """The meter of the running call. None until the gateway knows that the caller's login is valid."""
@@ -177,7 +157,7 @@ class MeteredPort:
         work, event_work, is_large = prices.request_work(len(body)), 0, False
         if kind == ItemKind.READ:
             tag, *fields = msgspec.msgpack.decode(body)
-            is_large = tag not in _SMALL_READS
+            is_large = not _QUERY_OF_TAG[tag].is_small
             work += prices.ROW_WORK * sum(len(one) for one in fields if isinstance(one, list))
         else:  # The members get an event about the change.
             event_work = self._port.budgets.audience_of(key) * prices.PACKET_WORK
