@@ -68,7 +68,7 @@ def test_each_query_and_result_is_declared():
 @pytest.mark.parametrize("form", [RowKind, OperationKind, QueryKind, Feature])
 def test_a_declaration_cannot_leave_out_a_field(form):
     for field in dataclasses.fields(form):
-        if field.name not in ("has_fallback", "may_be_late"):  # False is the safe choice.
+        if field.default is not False:  # A flag that is off is the safe choice.
             assert field.default is field.default_factory is dataclasses.MISSING
 
 
