@@ -10,7 +10,7 @@ import shutil
 import signal
 import sys
 import tempfile
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -20,12 +20,11 @@ from helpers.hooks import dealing, left_out, surroundings
 from helpers.hooks.measuring import Measuring
 from helpers.real.chromium import Chromium
 from helpers.real.file_stores import file_place, seaweed  # noqa: F401 - fixtures
-from helpers.real.running_cluster import RunningCluster, topology_text
+from helpers.real.running_cluster import ClusterMaker, RunningCluster, topology_text
 from hypothesis import HealthCheck, settings
 
 from zmqim.version import is_compiled
 
-ClusterMaker = Callable[..., RunningCluster]
 MEMORY = Path("/dev/shm")
 MEMORY_BYTES_MIN = 1 << 30
 """Free memory for files that unit tests need at the same time, with some to spare."""

@@ -12,9 +12,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from conftest import ClusterMaker
 from helpers.real.chromium import Chromium, Page
-from helpers.real.running_cluster import RunningCluster, wait_for
+from helpers.real.running_cluster import ClusterMaker, RunningCluster, wait_for
 from helpers.repository import ROOT
 
 from tools.ports import free_port, free_ports

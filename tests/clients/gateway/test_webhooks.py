@@ -7,21 +7,26 @@ import json
 import secrets
 import shutil
 import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 from helpers.clients.http_calls import Api
 from helpers.clients.raw_client import APP, WEB, RawClient, token_for
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import (
+    ClusterMaker,
+    RunningCluster,
+    topology_text,
+    wait_for,
+    zmqim,
+)
 from helpers.real.webhook_application import SECRET, Application, hooked
 
 from tools.ports import free_ports
 from zmqim.ids import NodeName
 from zmqim.node.cluster import running_cluster
 
-ClusterMaker = Callable[..., RunningCluster]
 SECONDS = 40.0
 
 

@@ -322,6 +322,10 @@ class RunningCluster:
         return "Serving" in output
 
 
+ClusterMaker = Callable[..., RunningCluster]
+"""The type of the fixture `new_cluster`."""
+
+
 def _is_ours(pid: int) -> bool:
     """Return True if the pid belongs to a process of a cluster. The system may have given it to
     another program."""

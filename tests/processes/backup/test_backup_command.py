@@ -14,9 +14,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import ClusterMaker
 from helpers.clients.http_calls import Api
-from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import (
+    ClusterMaker,
+    RunningCluster,
+    on_hosts,
+    topology_text,
+    wait_for,
+    zmqim,
+)
 
 from zmqim.backup import create
 from zmqim.backup.acknowledged import ask_ends

@@ -7,10 +7,15 @@ import sys
 from pathlib import Path
 
 import pytest
-from conftest import ClusterMaker
 from helpers.clients.http_calls import Api
 from helpers.real.log_archive import backup, following, moment, wait_until
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import (
+    ClusterMaker,
+    RunningCluster,
+    topology_text,
+    wait_for,
+    zmqim,
+)
 
 GROUP = 2
 LIMITS = "partitions = 4\n[limits]\nreserve_file_bytes = 1_048_576\n"

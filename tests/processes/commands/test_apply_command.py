@@ -9,9 +9,15 @@ import signal
 from pathlib import Path
 
 import pytest
-from conftest import ClusterMaker
 from helpers.real.chatting_people import ChattingPeople
-from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import (
+    ClusterMaker,
+    RunningCluster,
+    on_hosts,
+    topology_text,
+    wait_for,
+    zmqim,
+)
 
 from tools.ports import free_ports
 from zmqim.client import BlockingBackend

@@ -11,8 +11,7 @@ import sys
 from typing import Any
 
 import pytest
-from conftest import ClusterMaker
-from helpers.real.running_cluster import topology_text
+from helpers.real.running_cluster import ClusterMaker, topology_text
 
 from zmqim.node.folders import DataFolder
 

@@ -7,13 +7,17 @@ import shutil
 import stat
 import subprocess
 import sys
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
-
-ClusterMaker = Callable[..., RunningCluster]
+from helpers.real.running_cluster import (
+    ClusterMaker,
+    RunningCluster,
+    on_hosts,
+    topology_text,
+    wait_for,
+    zmqim,
+)
 
 
 def keys(running: RunningCluster, *words: str) -> subprocess.CompletedProcess[str]:

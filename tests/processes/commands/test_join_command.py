@@ -10,8 +10,13 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
-from conftest import ClusterMaker
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import (
+    ClusterMaker,
+    RunningCluster,
+    topology_text,
+    wait_for,
+    zmqim,
+)
 
 from tools.ports import free_port, free_ports
 from zmqim.topology import load

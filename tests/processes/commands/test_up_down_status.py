@@ -11,16 +11,20 @@ import subprocess
 import sys
 import urllib.error
 import urllib.request
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from helpers.real.running_cluster import RunningCluster, on_hosts, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import (
+    ClusterMaker,
+    RunningCluster,
+    on_hosts,
+    topology_text,
+    wait_for,
+    zmqim,
+)
 
 from zmqim.ring.guarantee import guarantee
 from zmqim.topology import load
-
-ClusterMaker = Callable[..., RunningCluster]
 
 
 def ready(url: str) -> bool:

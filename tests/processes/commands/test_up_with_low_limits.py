@@ -11,9 +11,14 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
-from conftest import ClusterMaker
 from helpers.clients.http_calls import Api
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import (
+    ClusterMaker,
+    RunningCluster,
+    topology_text,
+    wait_for,
+    zmqim,
+)
 from websockets.exceptions import ConnectionClosedOK
 from websockets.sync.client import connect
 

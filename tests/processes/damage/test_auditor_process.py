@@ -12,9 +12,8 @@ from pathlib import Path
 from threading import Event, Thread
 
 import pytest
-from conftest import ClusterMaker
 from helpers.clients.http_calls import Api
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.real.running_cluster import ClusterMaker, RunningCluster, topology_text, wait_for
 
 from zmqim.client import Client
 from zmqim.limits import SEAL_LOOK_MS

@@ -9,9 +9,8 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
-from conftest import ClusterMaker
 from helpers.clients.http_calls import Api
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.real.running_cluster import ClusterMaker, RunningCluster, topology_text, wait_for
 
 from zmqim.limits import KB, MB
 

@@ -8,8 +8,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-from conftest import ClusterMaker
-from helpers.real.running_cluster import RunningCluster, wait_for
+from helpers.real.running_cluster import ClusterMaker, RunningCluster, wait_for
 
 NAMES = ("storage-1", "router-1", "gateway-1")
 

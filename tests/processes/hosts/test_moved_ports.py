@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from conftest import ClusterMaker
-from helpers.real.running_cluster import on_hosts, topology_text, wait_for
+from helpers.real.running_cluster import ClusterMaker, on_hosts, topology_text, wait_for
 
 from tools.ports import free_port
 from zmqim.node.folders import DataFolder

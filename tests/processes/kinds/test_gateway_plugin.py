@@ -7,12 +7,11 @@ import os
 import re
 import socket
 import urllib.request
-from collections.abc import Callable
 from pathlib import Path
 from typing import IO
 
 import pytest
-from helpers.real.running_cluster import RunningCluster, topology_text
+from helpers.real.running_cluster import ClusterMaker, RunningCluster, topology_text
 from helpers.repository import ROOT
 
 from tools.ports import free_port, free_ports
@@ -60,7 +59,6 @@ COPIES = {
 }
 FAULT = "a plug-in raised an exception"
 PAGE = ROOT / "docs/build/plug-ins.md"
-ClusterMaker = Callable[..., RunningCluster]
 
 
 @pytest.fixture

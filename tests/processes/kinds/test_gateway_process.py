@@ -10,8 +10,7 @@ import time
 import urllib.request
 
 import pytest
-from conftest import ClusterMaker
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.real.running_cluster import ClusterMaker, RunningCluster, topology_text, wait_for
 
 from zmqim.wkproto.codec import ClientCodec
 from zmqim.wkproto.packets import (

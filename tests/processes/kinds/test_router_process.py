@@ -6,10 +6,9 @@ import os
 import signal
 
 import pytest
-from conftest import ClusterMaker
 from helpers.clients.http_calls import Api
 from helpers.clients.raw_client import RawClient, fresh
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.real.running_cluster import ClusterMaker, RunningCluster, topology_text, wait_for
 
 from zmqim.wkproto.packets import Disconnect
 

@@ -3,11 +3,16 @@
 from __future__ import annotations
 
 import pytest
-from conftest import ClusterMaker
 from helpers.clients.http_calls import Api
 from helpers.clients.raw_client import reason_for
 from helpers.disks.store_damage import flip_byte, newest_log
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import (
+    ClusterMaker,
+    RunningCluster,
+    topology_text,
+    wait_for,
+    zmqim,
+)
 
 GROUP = 2
 

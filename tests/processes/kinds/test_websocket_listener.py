@@ -13,8 +13,7 @@ from contextlib import contextmanager
 from urllib.parse import urlsplit
 
 import pytest
-from conftest import ClusterMaker
-from helpers.real.running_cluster import RunningCluster
+from helpers.real.running_cluster import ClusterMaker, RunningCluster
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import ClientConnection, connect
 

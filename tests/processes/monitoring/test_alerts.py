@@ -18,10 +18,15 @@ from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
 import pytest
-from conftest import ClusterMaker
 from helpers.clients.http_calls import Api
 from helpers.disks.power_cut import PowerCutDisk
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import (
+    ClusterMaker,
+    RunningCluster,
+    topology_text,
+    wait_for,
+    zmqim,
+)
 from helpers.repository import ROOT
 from prometheus_client import Metric
 from prometheus_client.parser import text_string_to_metric_families

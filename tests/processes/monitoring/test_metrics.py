@@ -15,8 +15,13 @@ from typing import Any
 
 import pytest
 import structlog
-from conftest import ClusterMaker
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import (
+    ClusterMaker,
+    RunningCluster,
+    topology_text,
+    wait_for,
+    zmqim,
+)
 from helpers.repository import ROOT
 from prometheus_client import Metric
 from prometheus_client.parser import text_string_to_metric_families

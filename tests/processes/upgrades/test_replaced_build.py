@@ -9,8 +9,7 @@ import urllib.request
 from pathlib import Path
 
 import pytest
-from conftest import ClusterMaker
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.real.running_cluster import ClusterMaker, RunningCluster, topology_text, wait_for
 from helpers.real.running_cluster import zmqim as run_zmqim
 from websockets.sync.client import connect
 

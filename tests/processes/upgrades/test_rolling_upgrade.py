@@ -7,10 +7,15 @@ from pathlib import Path
 from subprocess import CompletedProcess
 
 import pytest
-from conftest import ClusterMaker
 from helpers.clients.http_calls import Api
 from helpers.real.chatting_people import ChattingPeople
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.real.running_cluster import (
+    ClusterMaker,
+    RunningCluster,
+    topology_text,
+    wait_for,
+    zmqim,
+)
 from helpers.real.two_builds import Installed, NoHistory, export
 from helpers.repository import ROOT
 
