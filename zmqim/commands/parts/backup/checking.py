@@ -1,0 +1,141 @@
+"""`zmqim backup list` and `zmqim backup verify`."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from rich.table import Table
+
+from zmqim.backup.folder import (
+    FILES,
+    BackupSet,
+    all_manifests,
+    rival_of,
+)
+from zmqim.backup.log.archive import Archive, LogReader
+from zmqim.backup.log.moment import text_of
+from zmqim.backup.verify import check_backup, check_log
+from zmqim.commands.output.progress import ProgressLine
+from zmqim.commands.output.tables import print_table
+from zmqim.commands.parts.backup.choice import (
+    MEGABYTE,
+    chosen_backup,
+    facts_of_others,
+    folders_of,
+    print_others,
+    size_of,
+    warn_of_outdated,
+    warn_of_rival,
+)
+from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK
+from zmqim.formats.words import amount
+from zmqim.ring.partitions import ranges
+from zmqim.store.segments import SUFFIX
+
+_NEW_COPY = (
+    "Move the damaged files in `{}` out of the backup folder, and run `zmqim backup create`"
+    " again. It copies them anew if the cluster still has them."
+)
+_PERIODS_SHOWN = 20
+"""Maximum number of periods that `list` shows: the newest ones."""
+
+
+def run_list(arguments: Mapping[str, Any]) -> int:
+    """Print the backups, and return the exit code."""
+    backups, damaged = all_manifests(folders_of(arguments))
+    found = [one for _, one in backups]
+    archive = Archive(folders_of(arguments))
+    untils = [archive.until(one) for one in found]
+    rows = [
+        {
+            "name": one.name,
+            "cluster": one.cluster,
+            "host": one.host,
+            "time": one.time,
+            "zmqim": one.zmqim,
+            "partitions": len(one.partitions),
+            "missing": one.missing,
+            "bytes": one.bytes,
+            "until": None if until is None else text_of(until),
+        }
+        for one, until in zip(found, untils, strict=True)
+    ]
+    if arguments["--json"]:
+        print(json.dumps(rows))
+    elif rows:
+        table = Table("backup", "cluster", "time (UTC)", "partitions", "not in it", "MB")
+        for one in found:
+            count = str(len(one.partitions))
+            size = f"{one.bytes / MEGABYTE:,.1f}"
+            table.add_row(one.name, one.cluster, one.time, count, ranges(one.missing) or "-", size)
+        print_table(table)
+        if archive.periods:
+            print("Every moment in these times (UTC) can be restored with --at:")
+            for period in archive.periods[-_PERIODS_SHOWN:]:
+                print(f"  {period}")
+        else:
+            print("Only these moments can be restored.")
+    if found:
+        warn_of_rival(found[0], rival_of(found[0], found))
+    damaged += archive.log.damaged
+    if damaged:
+        raise damaged[0]
+    return EXIT_OK
+
+
+def run_verify(arguments: Mapping[str, Any]) -> int:
+    """Check a backup and the archived log, and return the exit code."""
+    found = chosen_backup(arguments)
+    warn_of_rival(found.main, found.rival)
+    warn_of_outdated(found)
+    log = LogReader(folders_of(arguments))
+    line = ProgressLine("checked", size_of(found) + log.bytes)
+    try:
+        checked = check_backup(found, line.add)
+        log_damages = check_log(folders_of(arguments), line.add)
+    finally:
+        line.clear()
+    is_whole = not (checked.damages or found.missing)
+    code = EXIT_OK if is_whole and not log_damages else EXIT_DATA_DAMAGED
+    if arguments["--json"]:
+        facts = {
+            "name": found.main.name,
+            "time": found.main.time,
+            "messages": checked.messages,
+            "channels": checked.channels,
+            "missing": found.missing,
+            "outdated": found.outdated(),
+            "other_backups": facts_of_others(found),
+            "damaged": [damage._asdict() for damage in (*checked.damages, *log_damages)],
+        }
+        print(json.dumps(facts))
+        return code
+    for damage in (*checked.damages, *log_damages):
+        place = "" if damage.partition is None else f"partition {damage.partition}: "
+        print(place + damage.what)
+    if any(damage.file.endswith(SUFFIX) for damage in checked.damages):
+        print(_NEW_COPY.format("segments"))
+    if any(Path(damage.file).match(f"{FILES}/??/*") for damage in checked.damages):
+        print(_NEW_COPY.format(FILES))
+    if found.missing:
+        print(_sentence_of_gaps(found))
+    print_others(found)
+    print(
+        f"Backup {found.main.name}: {amount(checked.messages, 'message')} in"
+        f" {amount(checked.channels, 'channel')},"
+        f" {'whole' if is_whole else 'NOT whole'}."
+    )
+    if log.count or log.damaged:
+        state = "NOT whole" if log_damages else "whole"
+        print(f"Archived log: {log.count:,} files, {state}.")
+    return code
+
+
+def _sentence_of_gaps(found: BackupSet) -> str:
+    return (
+        f"No backup has partitions {ranges(found.missing)}. Name the folder with the backups of the"
+        " other hosts with --also."
+    )

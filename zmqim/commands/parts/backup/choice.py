@@ -1,0 +1,92 @@
+"""The backups that a command line names, and the sentences that several commands say of them."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Mapping
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from zmqim.backup.folder import (
+    BackupSet,
+    Manifest,
+    backup_set,
+)
+from zmqim.errors import UsageError
+from zmqim.ring.partitions import ranges
+from zmqim.system.paths import absolute_path
+
+MEGABYTE = 1_000_000
+ON_EACH_HOST = "Run `zmqim backup create` on all hosts that have storages."
+WAITING = "Another `zmqim backup` uses this folder or this cluster. Waiting for its end ..."
+
+
+def folders_of(arguments: Mapping[str, Any]) -> list[Path]:
+    """Return the folders of backups that the command line names."""
+    return [absolute_path(one) for one in (arguments["DIR"], *arguments["--also"])]
+
+
+def chosen_backup(arguments: Mapping[str, Any]) -> BackupSet:
+    """Return the backup that --name names, or the newest one."""
+    return backup_set(folders_of(arguments), arguments["--name"] or "")
+
+
+def saying_once(sentence: str) -> Callable[[], None]:
+    """Return a function that prints the sentence on stderr at its first call."""
+    return cache(lambda: print(sentence, file=sys.stderr, flush=True))
+
+
+def size_of(found: BackupSet) -> int:
+    """Return the size of all rows and segments of a backup."""
+    return sum(
+        stored.bytes
+        for source in found.sources
+        for stored in (source.partition.rows, *source.partition.segments)
+    )
+
+
+def refuse_rival(found: BackupSet) -> None:
+    """Raise `UsageError` if another backup may be newer than the chosen backup."""
+    if found.rival:
+        raise UsageError(
+            f"{_sentence_of_rival(found.main, found.rival)} Nothing was restored.",
+            hint="Choose a backup with --name, or remove the wrong backups with `zmqim backup"
+            " remove`. If the cluster went back to older data after its clock was ahead, choose"
+            f" {found.rival.name}.",
+        )
+
+
+def warn_of_rival(main: Manifest, rival: Manifest | None) -> None:
+    """Warn if another backup may be newer than `main`."""
+    if rival:
+        print(_sentence_of_rival(main, rival), file=sys.stderr)
+
+
+def warn_of_outdated(found: BackupSet) -> None:
+    """Warn of partitions that come from a much older backup."""
+    if numbers := found.outdated():
+        oldest = min(one.manifest.at for one in found.sources)
+        print(
+            f"Warning: partitions {ranges(numbers)} are up to {found.main.at - oldest} older than"
+            f" backup {found.main.name}, and lack the messages of this time. {ON_EACH_HOST}",
+            file=sys.stderr,
+        )
+
+
+def facts_of_others(found: BackupSet) -> list[dict[str, object]]:
+    """Return the other backups that give partitions, for --json."""
+    return [
+        {"name": one.name, "time": one.time, "partitions": numbers}
+        for one, numbers in found.others()
+    ]
+
+
+def print_others(found: BackupSet) -> None:
+    """Print the partitions that come from other backups, which have other times."""
+    for one, numbers in found.others():
+        print(f"Partitions {ranges(numbers)} come from backup {one.name}, as of {one.time}.")
+
+
+def _sentence_of_rival(main: Manifest, rival: Manifest) -> str:
+    return f"A clock was wrong, so the newest backup can be {main.name} or {rival.name}."

@@ -1,0 +1,144 @@
+"""`zmqim backup create` and `zmqim backup follow`."""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+from collections.abc import Mapping
+from threading import Event
+from time import time
+from types import FrameType
+from typing import Any
+
+from zmqim.backup.create import create_backup, sentence_of_missing
+from zmqim.backup.log.archive import log_paths
+from zmqim.backup.log.follower import Follower, Progress
+from zmqim.backup.log.moment import text_of
+from zmqim.commands.output.progress import ProgressLine, StatusLine, after_interruption
+from zmqim.commands.parts.backup.choice import (
+    MEGABYTE,
+    WAITING,
+    saying_once,
+)
+from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
+from zmqim.formats.words import amount
+from zmqim.node.cluster import running_cluster
+from zmqim.system.paths import absolute_path
+
+_ONLY_BACKUPS = (
+    "You can restore the cluster as it was at the time of a backup, but not as it was between two"
+    " backups."
+)
+_NOT_MADE = (
+    "No backup was made. Run the command again: it copies only the segments that are missing."
+)
+_EVERY_MAX = 3_600
+"""Maximum for --every. The storages keep their logs for this time."""
+_LOOK_SECONDS = 1.0
+
+
+def run_create(arguments: Mapping[str, Any]) -> int:
+    """Make a backup, and return the exit code."""
+    folder = absolute_path(arguments["DIR"])
+    os.umask(0o077)  # A backup has everybody's messages.
+    line = ProgressLine("copied")
+    with after_interruption(_NOT_MADE):
+        try:
+            made = create_backup(
+                running_cluster(arguments["--data"]),
+                folder,
+                line.add,
+                saying_once(WAITING),
+                with_key=arguments["--with-key"],
+            )
+        finally:
+            line.clear()
+    manifest, files = made.manifest, made.files
+    code = EXIT_FAILED if made.failed or files.problem else EXIT_OK
+    if arguments["--json"]:
+        facts = {
+            "name": manifest.name,
+            "time": manifest.time,
+            "partitions": len(manifest.partitions),
+            "missing": manifest.missing,
+            "failed": made.failed,
+            "segments_copied": made.copied,
+            "segments_shared": made.shared,
+            "bytes_copied": made.copied_bytes + files.bytes,
+            "files_copied": files.copied,
+            "files_shared": files.shared,
+            "files_problem": files.problem,
+        }
+        print(json.dumps(facts))
+        return code
+    share = f"{len(manifest.partitions)} of {manifest.partition_count} partitions"
+    what = share if manifest.missing else "everything"
+    print(f"Backup {manifest.name} has {what} up to {manifest.time}.")
+    print(
+        f"{made.copied_bytes / MEGABYTE:,.1f} MB are new: the rows, and {made.copied} of"
+        f" {made.copied + made.shared} segments."
+    )
+    if files.copied or files.shared:
+        count = amount(files.copied + files.shared, "uploaded file")
+        print(f"Copied {files.copied:,} of {count}, with {files.bytes / MEGABYTE:,.1f} MB.")
+    if files.problem:
+        print(files.problem)
+    if arguments["--with-key"]:
+        print("Warning: the backup has the key of the HTTP API. Whoever reads it can use the API.")
+    missing = sentence_of_missing(manifest, made.failed)
+    if missing:
+        print(missing)
+    if not log_paths(folder):
+        print(f"{_ONLY_BACKUPS} For this, run `zmqim backup follow`.")
+    return code
+
+
+def run_follow(arguments: Mapping[str, Any]) -> int:
+    """Archive the log until a signal comes, and return the exit code."""
+    every = arguments["--every"]
+    if not every.isdecimal() or not 1 <= int(every) <= _EVERY_MAX:
+        raise UsageError(f"--every {every!r} is no number from 1 to {_EVERY_MAX:,}.")
+    folder = absolute_path(arguments["DIR"])
+    os.umask(0o077)
+    line = StatusLine()
+    is_json = arguments["--json"]
+
+    def say(sentence: str) -> None:
+        line.clear()
+        print(json.dumps({"event": sentence}) if is_json else sentence, flush=True)
+
+    stopping = Event()
+
+    def stop(number: int, frame: FrameType | None) -> None:
+        stopping.set()
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+
+    follower = Follower(lambda: running_cluster(arguments["--data"]), folder, int(every), say)
+    signal.signal(signal.SIGINT, stop)
+    signal.signal(signal.SIGTERM, stop)
+    try:
+        while not stopping.is_set():
+            progress = follower.look()
+            if is_json and progress.file:
+                until = text_of(progress.until_ms)
+                facts = {"until": until, "file": progress.file, "bytes": progress.bytes}
+                print(json.dumps(facts), flush=True)
+            elif not is_json:
+                line.show(_sentence_of_progress(progress))
+            stopping.wait(_LOOK_SECONDS)
+        follower.finish()
+    finally:
+        line.clear()
+        follower.close()
+    return EXIT_OK
+
+
+def _sentence_of_progress(progress: Progress) -> str:
+    if not progress.until_ms:
+        found = "some partitions are not archived yet"
+    else:
+        behind = max(time() - progress.until_ms / 1_000, 0)
+        until = text_of(progress.until_ms // 1_000 * 1_000)
+        found = f"archived up to {until}, {behind:,.0f} s behind"
+    return found

@@ -1,0 +1,68 @@
+"""`zmqim backup remove`."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Mapping
+from shlex import quote
+from typing import Any
+
+from zmqim.backup.folder import (
+    name_in,
+)
+from zmqim.backup.remove import remove_backups
+from zmqim.commands.parts.backup.choice import (
+    MEGABYTE,
+    ON_EACH_HOST,
+    WAITING,
+    saying_once,
+)
+from zmqim.errors import EXIT_OK, DamagedData, UsageError
+from zmqim.ring.partitions import ranges
+from zmqim.system.paths import absolute_path
+
+
+def run_remove(arguments: Mapping[str, Any]) -> int:
+    """Remove backups, and return the exit code."""
+    keep = arguments["--keep"]
+    if keep is not None and (not keep.isdecimal() or int(keep) < 1):
+        raise UsageError(f"--keep {keep!r} is no number above 0.")
+    count = None if keep is None else int(keep)
+    removed = remove_backups(
+        absolute_path(arguments["DIR"]), arguments["NAME"], count, saying_once(WAITING)
+    )
+    if arguments["--json"]:
+        facts = {"removed": removed.names, "bytes": removed.bytes}
+        left = {"of_gone_hosts": removed.of_gone_hosts, "in_doubt": removed.in_doubt}
+        print(json.dumps(facts | left | {"last_copies": removed.last_copies}))
+    else:
+        for name in removed.names:
+            print(f"removed: {name}")
+        if removed.names or removed.bytes:
+            print(f"{removed.bytes / MEGABYTE:,.1f} MB are free again.")
+        elif not removed.last_copies:
+            print("No backup is old enough to be removed.")
+        if removed.of_gone_hosts:
+            print("--keep never removes the last backups of hosts that have left the cluster.")
+            print("The archived log after these backups stays too.")
+            words = " ".join([quote(arguments["DIR"]), *removed.of_gone_hosts])
+            print(f"When you no longer need them, run `zmqim backup remove {words}`.")
+        if removed.in_doubt:
+            names = ", ".join(removed.in_doubt)
+            print(f"A clock was wrong. These backups may be the newest, so they stay too: {names}.")
+            print("Check all backups with `zmqim backup list`, and remove old ones by name.")
+    for name, numbers in removed.last_copies.items():
+        what = f"this folder's newest copy of partitions {ranges(numbers)}"
+        fate = f"had {what}" if name in removed.names else f"stays, because it has {what}"
+        then = "" if name in removed.names else " If they use other folders, remove it by name."
+        print(f"Warning: backup {name} {fate}. {ON_EACH_HOST}{then}", file=sys.stderr)
+    if removed.damaged:
+        error = removed.damaged[0]
+        raise DamagedData(
+            f"{error.what} No segment was removed, because this backup may need it.",
+            path=error.path,
+            hint=f"`zmqim backup remove {quote(arguments['DIR'])} {name_in(error)}` removes this"
+            " backup.",
+        )
+    return EXIT_OK

@@ -1,0 +1,205 @@
+"""`zmqim backup restore` and `zmqim backup adopt`."""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+from collections.abc import Mapping
+from time import time
+from typing import Any
+
+from zmqim.backup.files.restorer import FileRestorer
+from zmqim.backup.folder import (
+    BackupSet,
+    backup_set,
+)
+from zmqim.backup.log.archive import Archive, Base
+from zmqim.backup.log.moment import parse_moment, text_of
+from zmqim.backup.log.replay import NextTimes, backup_at, backup_at_end, end_of
+from zmqim.backup.restoring.adopt import adopt
+from zmqim.backup.restoring.gaps import Lost, sentence_of_lost
+from zmqim.backup.restoring.restore import Replay, restore
+from zmqim.commands.output.progress import ProgressLine, after_interruption
+from zmqim.commands.parts.backup.choice import (
+    chosen_backup,
+    facts_of_others,
+    folders_of,
+    print_others,
+    refuse_rival,
+    size_of,
+    warn_of_outdated,
+    warn_of_rival,
+)
+from zmqim.commands.parts.encodings import check_paths
+from zmqim.commands.parts.first_start import print_first_start
+from zmqim.errors import EXIT_OK, DamagedData, UsageError
+from zmqim.formats.words import amount, listed
+from zmqim.limits import CLOCK_JUMP_MS
+from zmqim.node.folders import DataFolder
+from zmqim.ring.partitions import ranges
+from zmqim.store.segments import SUFFIX
+from zmqim.topology import Topology, find, load, without_layout
+
+_NO_GOOD_COPY = (
+    "Put a good copy of this file in its place: a storage or another folder of backups may have a"
+    " file of the same name. If nobody has one, add --force to restore everything else."
+)
+_NO_MOMENT = "With --at, all segments must be whole. Restore a backup without --at."
+_LATEST = "latest"
+
+
+def run_restore(arguments: Mapping[str, Any]) -> int:
+    """Write the data folder of a new cluster, and return the exit code."""
+    os.umask(0o077)
+    topology = without_layout(load(find(arguments["TOPOLOGY"]), key_needed=False))
+    data = DataFolder(arguments["--data"])
+    check_paths(data.path)
+    for folder in folders_of(arguments):
+        if data.path.resolve().is_relative_to(folder.resolve()):
+            raise UsageError(
+                f"{data.path} is inside of {folder}, which is a folder of backups.",
+                hint="Name another folder with --data. A folder of backups can have nothing else.",
+            )
+    line = ProgressLine("restored")
+    next_times: NextTimes = {}
+    found, replay, moment = _chosen_moment(arguments, line, next_times)
+    lost: list[Lost] | None = [] if arguments["--force"] else None
+    files = FileRestorer(
+        topology, data.path, line.add, reuses=arguments["--reuse-files"], is_forced=lost is not None
+    )
+    try:
+        with after_interruption("Nothing was restored. You can run the command again."):
+            restored = restore(found, topology, data, line.add, replay, lost, files)
+    except DamagedData as fault:
+        if not fault.path.endswith(SUFFIX):
+            raise
+        hint = _NO_GOOD_COPY if lost is None else _NO_MOMENT
+        raise DamagedData(
+            f"{fault.what} Nothing was restored.", path=fault.path, hint=hint
+        ) from fault
+    finally:
+        line.clear()
+    main = found.main
+    if replay is None:
+        warn_of_outdated(found)
+    ahead = _warn_of_future_changes(next_times)
+    restored_files = _warn_of_files(files, topology)
+    if arguments["--json"]:
+        folders = [
+            {"storage": one.name, "host": one.host, "folder": str(data.path / one.name)}
+            for one in topology.storages
+        ]
+        facts = {
+            "name": main.name,
+            "time": moment,
+            **restored._asdict(),
+            "lost": [one._asdict() for one in lost or ()],
+            "other_backups": [] if replay else facts_of_others(found),
+            "folders": folders,
+            "ahead": ahead,
+            "files": restored_files,
+            "files_lost": sorted(files.lost),
+        }
+        print(json.dumps(facts))
+        return EXIT_OK
+    print(
+        f"{amount(restored.messages, 'message')} in {amount(restored.channels, 'channel')}"
+        f" {'is' if restored.messages == 1 else 'are'} restored as of {moment}."
+    )
+    if replay is None:  # The archived log brings all partitions to the same moment.
+        print_others(found)
+    for one_lost in lost or ():
+        print(sentence_of_lost(one_lost))
+    if restored_files:
+        print(f"The new cluster has {amount(restored_files, 'uploaded file')}.")
+    print_first_start(topology, arguments["TOPOLOGY"], data.path)
+    return EXIT_OK
+
+
+def run_adopt(arguments: Mapping[str, Any]) -> int:
+    """Allow a cluster to run on a copy of its data folder, and return the exit code."""
+    names = adopt(DataFolder(arguments["--data"]), is_forced=arguments["--force"])
+    print(f"{listed(names)} can start on this copy now. Never start the original again.")
+    return EXIT_OK
+
+
+def _chosen_moment(
+    arguments: Mapping[str, Any], line: ProgressLine, next_times: NextTimes
+) -> tuple[BackupSet, Replay | None, str]:
+    """Return the backup to restore, and its time. If an archived log must be applied, also return
+    the function that does this."""
+    wanted = arguments["--at"]
+    if wanted is None:
+        found = chosen_backup(arguments)
+        refuse_rival(found)
+        line.total = size_of(found)
+        return found, None, found.main.time
+    if wanted.strip().lower() != _LATEST:
+        at_ms = parse_moment(wanted)
+        found, replay = backup_at(Archive(folders_of(arguments)), at_ms, line.add, next_times)
+    else:
+        bases = Archive(folders_of(arguments)).latest()
+        newest = backup_set(folders_of(arguments))
+        if not bases or _is_newer(newest, bases):
+            refuse_rival(newest)
+            line.total = size_of(newest)
+            return newest, None, newest.main.time
+        if newest.rival and newest.rival.birth != newest.main.birth:
+            refuse_rival(newest)
+        # Only warn, because --name cannot restore the end of the archived log.
+        warn_of_rival(newest.main, newest.rival)
+        at_ms = end_of(bases)
+        if newest.main.missing and newest.main.at.timestamp() * 1_000 > at_ms:
+            print(
+                f"Backup {newest.main.name} is newer than the archived log, but lacks partitions"
+                f" {ranges(newest.main.missing)}. So this is a restore of the archived log.",
+                file=sys.stderr,
+            )
+        found, replay = backup_at_end(bases, line.add)
+    line.total = 2 * size_of(found)
+    return found, replay, text_of(at_ms)
+
+
+def _is_newer(backups: BackupSet, bases: list[Base]) -> bool:
+    """Return True if the backups have a newer state than the archived log.
+
+    The log indexes decide, because a clock can be wrong. The times decide only if the log is newer
+    in some partitions and older in others, or if the log belongs to another birth.
+    """
+    if backups.missing:
+        return False
+    is_later = min([one.manifest.at for one in backups.sources]).timestamp() * 1_000 > end_of(bases)
+    if backups.main.birth != bases[0].source.manifest.birth:
+        return is_later
+    gains = [bases[one.partition.id].run.last - one.partition.applied for one in backups.sources]
+    return max(gains) <= 0 or (min(gains) < 0 and is_later)
+
+
+def _warn_of_files(files: FileRestorer, topology: Topology) -> int:
+    """Warn of uploaded files that are not restored. Return the number of the others."""
+    left_out = {
+        "the topology has no [files]": 0 if topology.files else files.count,
+        "deleted before the copy was made": len(files.absent - files.lost),
+        "missing or damaged in the backup": len(files.lost),
+    }
+    for reason, count in left_out.items():
+        if count:
+            print(f"Left out {amount(count, 'uploaded file')}: {reason}.", file=sys.stderr)
+    return files.count - sum(left_out.values())
+
+
+def _warn_of_future_changes(next_times: NextTimes) -> list[int]:
+    """Warn if the restore ends before changes that have a time in the future, because nobody knows
+    when they were made. Return their partitions."""
+    future_ms = time() * 1_000 + CLOCK_JUMP_MS
+    ahead = sorted(number for number, at_ms in next_times.items() if at_ms > future_ms)
+    if ahead:
+        first = text_of(min([next_times[number] for number in ahead]))
+        print(
+            f"The next changes of partitions {ranges(ahead)} have a time in the future ({first}),"
+            " because a clock was wrong. They are left out, also if they were made before the"
+            " moment. `--at latest` restores them.",
+            file=sys.stderr,
+        )
+    return ahead
