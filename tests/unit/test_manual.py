@@ -77,6 +77,11 @@ def test_the_index_lists_each_page():
     assert pages - {file for file, _ in links_of(index)} == set()
 
 
+def test_the_list_of_decisions_has_each_decision():
+    listed = [file for file, _ in links_of(DECISIONS / "README.md")]
+    assert listed == sorted(page.resolve() for page in DECISIONS.glob("0*.md"))
+
+
 def test_the_source_names_only_pages_that_exist():
     named = named_in_source(r"\bdocs/([\w./-]+\.md)(?:#([\w-]+))?")
     assert [(file, page) for file, (page, anchor) in named if not exists(DOCS / page, anchor)] == []

@@ -54,7 +54,7 @@ def add_navigation(app: Sphinx, name: str, source: list[str]) -> None:
             pages = [posixpath.normpath(f"docs/{link}") for link in dict.fromkeys(links)]
             source[0] += contents(":hidden:", f":caption: {section.splitlines()[0]}", *pages)
     elif name == DECISIONS:
-        source[0] += contents(":glob:", ":titlesonly:", "0*")
+        source[0] += contents(":hidden:", ":glob:", "0*")
 
 
 def contents(*lines: str) -> str:
