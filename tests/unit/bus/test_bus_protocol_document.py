@@ -1,13 +1,18 @@
-"""The pages about the bus list every message, operation, query, result and code of the source.
+"""The pages about the bus list every message, operation, query, result and code for gateways.
 
-``PYTHONPATH=tests python tests/unit/bus/test_bus_protocol_document.py`` prints the tables again.
+`internal_formats.txt` records the formats that only routers and storages use, so that none changes
+by accident. "Changes within a version" in docs/internals/bus.md has the rules for a change.
+
+``PYTHONPATH=tests python tests/unit/bus/test_bus_protocol_document.py`` prints all tables.
 """
 
 from __future__ import annotations
 
+import re
 import types
 import typing
 from enum import IntEnum
+from pathlib import Path
 from typing import Any
 
 import msgspec
@@ -27,6 +32,8 @@ from zmqim.meta.record import BirthRecord, Genesis
 from zmqim.raft.config import GroupConfig, Place
 
 PAGES = sorted((ROOT / "docs/internals").glob("bus*.md"))
+RECORD = Path(__file__).with_name("internal_formats.txt")
+GATEWAY_CODES = {*range(18), 22, *range(32, 64)}
 WORDS = {int: "int", str: "str", bytes: "bin", bool: "bool", type(None): "nil"}
 
 
@@ -69,19 +76,22 @@ def _literal(value: object) -> str:
     return '""' if value in (b"", "") else str(value)
 
 
-def message_rows() -> list[str]:
+def message_rows(*, for_gateways: bool) -> list[str]:
     return [f"| {code} | {kind.__name__} | {fields_of(kind)} |"
-            for kind, code in MESSAGE_CODES.items()]  # fmt: skip
+            for kind, code in MESSAGE_CODES.items()
+            if (code in GATEWAY_CODES) == for_gateways]  # fmt: skip
 
 
-def part_rows() -> list[str]:
+def part_rows(*, for_gateways: bool) -> list[str]:
     parts = [
         one
         for one in {**vars(messages), **vars(replication)}.values()
         if isinstance(one, type) and issubclass(one, Body)
-        if one not in (Body, replication.GroupBody)
+        if one not in (Body, replication.GroupBody) and one not in MESSAGE_CODES
     ]
-    return [f"| {one.__name__} | {fields_of(one)} |" for one in parts if one not in MESSAGE_CODES]
+    used = set(re.findall(r"\w+", " ".join(message_rows(for_gateways=True))))
+    return [f"| {one.__name__} | {fields_of(one)} |"
+            for one in parts if (one.__name__ in used) == for_gateways]  # fmt: skip
 
 
 def tagged_rows(structs: Any) -> list[str]:
@@ -101,13 +111,17 @@ def meta_part_rows() -> list[str]:
 
 
 TABLES = {
-    "messages": message_rows,
-    "parts": part_rows,
+    "messages": lambda: message_rows(for_gateways=True),
+    "parts": lambda: part_rows(for_gateways=True),
     "operations": lambda: tagged_rows(catalog.OPERATIONS),
     "queries": lambda: tagged_rows(catalog.QUERIES),
     "results": lambda: tagged_rows(catalog.RESULTS),
-    "notices": lambda: tagged_rows(notices.Notice),
     "outcomes": lambda: code_rows(OutcomeCode),
+}
+INTERNAL_TABLES = {
+    "internal messages": lambda: message_rows(for_gateways=False),
+    "internal parts": lambda: part_rows(for_gateways=False),
+    "notices": lambda: tagged_rows(notices.Notice),
     "meta operations": lambda: tagged_rows(meta.MetaOperation),
     "meta results": lambda: tagged_rows(meta.MetaResult),
     "meta parts": meta_part_rows,
@@ -123,6 +137,12 @@ def test_the_protocol_document_matches_the_source(name: str) -> None:
     assert [row for row in TABLES[name]() if row.removesuffix(" |") not in text] == []
 
 
+@pytest.mark.parametrize("name", INTERNAL_TABLES)
+def test_the_internal_formats_are_as_recorded(name: str) -> None:
+    recorded = RECORD.read_text().splitlines()
+    assert [row for row in INTERNAL_TABLES[name]() if row not in recorded] == []
+
+
 if __name__ == "__main__":
-    for table, rows in TABLES.items():
+    for table, rows in (TABLES | INTERNAL_TABLES).items():
         print(f"\n{table}\n", *rows(), sep="\n")
