@@ -32,6 +32,10 @@ ANSWER_BYTES_MAX = 2 * HTTP_BODY_BYTES_MAX
 error."""
 
 
+class Unavailable(ZmqimError):
+    """The server has done nothing, and may serve the same call later."""
+
+
 def addresses_of(given: str | Sequence[str]) -> list[str]:
     """Return the addresses as a list. `given` is one text, with commas between the addresses, or a
     list of such texts."""
@@ -167,7 +171,8 @@ def _judge(what: str, status: int, content: bytes) -> Any:
         )
     text = str(fields.get("msg") or f"HTTP status {status}")
     if status >= 500:
-        raise ZmqimError(f"{what}: {text}", hint=str(fields.get("hint", "")))
+        kind = Unavailable if code == "unavailable" else ZmqimError
+        raise kind(f"{what}: {text}", hint=str(fields.get("hint", "")))
     reason = fields.get("reason")
     raise RefusedByServer(
         f"{what}: {text}",

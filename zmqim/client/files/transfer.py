@@ -24,8 +24,8 @@ PIECE_BYTES = 1 << 18
 SILENCE_SECONDS_MAX = 120.0
 """Maximum time without progress or an answer, per transfer. When reached: DeadlinePassed."""
 BUSY_PAUSES_SECONDS = (1, 2, 4, 8, 16, 32)
-"""Pauses before the repeats of an upload that got status 429. A cancelled upload keeps its place
-for a moment, and a crowded gateway gives each user only one place."""
+"""Pauses before the repeats of a transfer that got status 429 or 503. A cancelled upload keeps its
+place for a moment, and a gateway may wait for its restart with new settings."""
 
 Source = str | os.PathLike[str] | bytes
 """The path of a file, or its content."""
@@ -66,14 +66,7 @@ class Transfers:
                     except aiohttp.ClientError as error:
                         raise body.error or error from None
 
-        for seconds in BUSY_PAUSES_SECONDS:
-            try:
-                return await self._at_any_gateway(attempt)
-            except RefusedByServer as error:
-                if error.code != "too_many_requests":
-                    raise
-            await asyncio.sleep(seconds)
-        return await self._at_any_gateway(attempt)
+        return await self._with_retries(attempt)
 
     async def download(self, path: str, file: BinaryIO, progress: Progress | None) -> None:
         """GET a file, and write it into `file`."""
@@ -91,7 +84,7 @@ class Transfers:
                     await asyncio.to_thread(file.write, piece)
                     advance(file.tell(), answer.content_length or 0)
 
-        await self._at_any_gateway(attempt)
+        await self._with_retries(attempt)
 
     async def save(self, path: str, target: Path, progress: Progress | None) -> None:
         """GET a file. `target` changes only when the file is whole."""
@@ -106,10 +99,21 @@ class Transfers:
         finally:
             part.unlink(missing_ok=True)
 
+    async def _with_retries(self, attempt: Callable[[str], Awaitable[_Result]]) -> _Result:
+        for seconds in BUSY_PAUSES_SECONDS:
+            try:
+                with suppress(http.Unavailable):
+                    return await self._at_any_gateway(attempt)
+            except RefusedByServer as error:
+                if error.code != "too_many_requests":
+                    raise
+            await asyncio.sleep(seconds)
+        return await self._at_any_gateway(attempt)
+
     async def _at_any_gateway(self, attempt: Callable[[str], Awaitable[_Result]]) -> _Result:
         *others, last = (api.rstrip("/") for api in http.checked_addresses(self.api))
         for api in others:
-            with suppress(NotRunning):
+            with suppress(NotRunning, http.Unavailable):
                 return await attempt(api)
         return await attempt(last)
 
