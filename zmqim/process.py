@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING, Protocol
 from zmqim.bus.effects import Peer
 from zmqim.bus.keys import KeyReader, without_key
 from zmqim.telemetry.metrics import Metrics
+from zmqim.topology.pending import Pending
 from zmqim.topology.values import Process, Topology
 
 if TYPE_CHECKING:
@@ -115,3 +116,5 @@ class ProcessContext:
     reads_files: bool = False
     """True if the last life of this storage ended because the disk could not read a memory-mapped
     file."""
+    pending: frozenset[Pending] = frozenset()
+    """The changes in `topology` that this gateway can serve only after its restart."""

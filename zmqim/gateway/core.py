@@ -429,6 +429,10 @@ class GatewayCore:
         """From now on, let users also log in with the JWTs of the application."""
         self._logins.jwt = checker
 
+    def expect_new_logins(self, expects: bool) -> None:
+        """Say whether this gateway soon restarts with settings that may accept further tokens."""
+        self._logins.awaits_restart = expects
+
     def datasource_answered(self, uids: list[str]) -> None:
         """Take the system uids that the application of `[datasource]` names."""
         self._system.take_named(uids)

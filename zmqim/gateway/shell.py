@@ -76,6 +76,7 @@ from zmqim.system.allocator import return_large_blocks
 from zmqim.system.process_limits import file_shares, files_warning, raise_soft_limits, too_few_files
 from zmqim.telemetry.durations import percentile_ms
 from zmqim.telemetry.memory import resident_bytes
+from zmqim.topology.pending import Pending, pending_changes
 from zmqim.topology.values import WORKERS_MAX, Gateway
 from zmqim.version import build_text
 from zmqim.wkproto.packets import FromClient
@@ -157,7 +158,7 @@ class Shell:
         self._over: asyncio.Future[None] = self._loop.create_future()
         self._loop.set_exception_handler(self._fault)
         now = _now()
-        topology = context.topology
+        topology = self._first_topology = context.topology
         ring = ring_of(topology)
         random = Random()
         self._sessions_max = file_shares(topology.limits.sessions_max).clients
@@ -407,7 +408,9 @@ class Shell:
         the topology keeps the last one until it ends."""
         topology = self._endpoint.topology
         if any(process.name == self.name for process in topology.processes()):
-            self.context = replace(self.context, topology=topology)
+            pending = frozenset(pending_changes(self._first_topology, topology))
+            self.context = replace(self.context, topology=topology, pending=pending)
+            self._core.expect_new_logins(Pending.LOGINS in pending)
 
     def _wake_at(self, now: int, wake: int) -> None:
         if self._timer is not None and now < self._timer_at <= wake:

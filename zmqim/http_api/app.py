@@ -65,8 +65,6 @@ def make_app(
     }
 
     def with_downloads(app: Application) -> Application:
-        if port.context.topology.files is None:
-            return app
         return WithDownloads(app, partitions, PrivateAccess(app, signer, checks_keys=needs_key))
 
     if not serves_backends:

@@ -93,6 +93,7 @@ class HttpPort:
         topology = parse(TOPOLOGY, "http.toml", api_key_given=True)
         self.context = SimpleNamespace(
             topology=topology,
+            pending=frozenset(),
             me=topology.process(self.name),
             api_key=KEY,
             bus_keys=without_key,

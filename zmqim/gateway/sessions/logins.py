@@ -104,6 +104,8 @@ class Logins:
         self.wall_offset_ms = 0
         """Wall clock minus `now`, in milliseconds. The core updates it."""
         self.jwt: JwtChecker | None = None
+        self.awaits_restart = False
+        """True if other gateways may accept a token that this gateway refuses."""
         sessions.on_end.append(self._ended)
 
     def opened(self, now: int, session: Session) -> None:
@@ -155,6 +157,9 @@ class Logins:
     def _refuse(
         self, now: int, session: Session, packet: Connect, reason: int, detail: str = ""
     ) -> None:
+        if reason == Reason.AUTH_FAILED and self.awaits_restart:
+            self._sessions.end(session, CloseReason.UNAVAILABLE)
+            return
         self._counters.count(f"connects_refused_{int(reason)}")
         self._sessions.tell(session, self._connack(now, packet, reason, detail))
         self._sessions.end(session, CloseReason.REFUSED)

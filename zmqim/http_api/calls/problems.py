@@ -13,6 +13,8 @@ from typing import Any, Final
 from zmqim.chat.codes import Reason
 from zmqim.chat.refusals import sentence_of
 from zmqim.limits import HTTP_BODY_BYTES_MAX
+from zmqim.process import ProcessContext
+from zmqim.topology.pending import Pending
 
 
 class Problem(Exception):
@@ -35,6 +37,13 @@ class Problem(Exception):
             answer["reason"] = self.reason
         answer["hint"] = self.hint
         return answer
+
+
+def refuse_if_pending(context: ProcessContext, change: Pending) -> None:
+    """Raise a temporary refusal if other gateways may have a change that this gateway lacks."""
+    if change in context.pending:
+        msg = f"this gateway restarts soon with {change.value}"
+        raise Problem(503, "unavailable", msg, hint="try again")
 
 
 REFUSALS: Final[dict[int, tuple[str, str]]] = {

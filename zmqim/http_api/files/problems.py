@@ -7,8 +7,9 @@ from contextlib import contextmanager
 
 from zmqim.files.errors import ObjectMissing, StoreError, StoreFull
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.problems import Problem, refuse_if_pending
 from zmqim.topology.file_settings import FileSettings
+from zmqim.topology.pending import Pending
 
 
 def settings_of(port: GatewayPort) -> FileSettings:
@@ -17,6 +18,7 @@ def settings_of(port: GatewayPort) -> FileSettings:
     if settings is None:
         hint = "add the table [files] to the topology: docs/operate/files.md"
         raise Problem(404, "files_off", "this cluster stores no files", hint=hint)
+    refuse_if_pending(port.context, Pending.FILES)
     return settings
 
 
@@ -43,6 +45,7 @@ def store_refusals(port: GatewayPort) -> Iterator[None]:
     try:
         yield
     except ObjectMissing:
+        refuse_if_pending(port.context, Pending.STORE)
         raise file_not_found() from None
     except StoreError as error:
         port.count("file_store_errors")

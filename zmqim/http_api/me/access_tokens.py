@@ -24,13 +24,15 @@ from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.jwts.checker import FETCH_LOOK_MS, Fetches, NeedsKeys, PortWithJwts, Refused
 from zmqim.gateway.jwts.login_writes import writes_of_login
 from zmqim.gateway.sessions.tokens import token_is_right
-from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.problems import Problem, refuse_if_pending
 from zmqim.http_api.calls.shapes import Text, about
 from zmqim.http_api.files.shapes import OptionalFileRules, rules_of
 from zmqim.http_api.me.login_profile import fill_profile
 from zmqim.http_api.partitions.requests import PartitionCalls
 from zmqim.http_api.users.shapes import DeviceFlag
 from zmqim.limits import CONNACK_DEADLINE_MS, CONNECT_FRAME_BYTES_MAX
+from zmqim.process import ProcessContext
+from zmqim.topology.pending import Pending
 from zmqim.topology.user_settings import UserFeature
 
 _ALGORITHM: Final = "HS256"
@@ -84,11 +86,14 @@ class AccessTokens:
 
     def __init__(self, partitions: PartitionCalls) -> None:
         self._partitions = partitions
-        self._context = partitions.port.context
         assert self._context.api_key, "every gateway has an API key"
         # The listeners of zmqim get the gateway itself as their port.
         port = cast(PortWithJwts, partitions.port)
         self._jwt = None if self._context.topology.jwt is None else port.jwt_checker
+
+    @property
+    def _context(self) -> ProcessContext:
+        return self._partitions.port.context
 
     @cached_property
     def _key(self) -> bytes:
@@ -164,6 +169,8 @@ class AccessTokens:
         row = await self._row(claims.uid, claims.device_flag)
         _check_ban(row)
         lacks_issuer = claims.by_jwt and self._jwt is None
+        if lacks_issuer:
+            refuse_if_pending(self._context, Pending.LOGINS)
         if lacks_issuer or claims.login_hash != self._login_hash(row, claims.by_jwt):
             raise _no_access("belongs to a login that has ended")
         return User(claims.uid, claims.device_flag, row.send_ban, row.endings)

@@ -16,7 +16,7 @@ from zmqim.gateway.budgets.slowed import HTTP_LOGINS
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.body import BodyReader
 from zmqim.http_api.calls.dependencies import INCOMING, ORIGIN
-from zmqim.http_api.calls.problems import Problem, bad_request, stopped
+from zmqim.http_api.calls.problems import Problem, bad_request, refuse_if_pending, stopped
 from zmqim.http_api.calls.query import values_of
 from zmqim.http_api.calls.route import BODY, Route
 from zmqim.http_api.calls.shapes import OptionalText
@@ -47,6 +47,7 @@ from zmqim.http_api.wire.exchange import (
 )
 from zmqim.http_api.workers.siblings import Siblings
 from zmqim.limits import KB
+from zmqim.topology.pending import Pending
 
 LOGIN_BYTES_MAX: Final = 16 * KB
 """Maximum size of the body of a login. When reached: status 413."""
@@ -149,6 +150,8 @@ class WithUserCalls:
                 self._failures.check(monotonic(), attempt)
                 if problem.status in (401, 403):
                     self._failures.add(monotonic(), attempt)
+                if problem.status == 401:
+                    refuse_if_pending(self._port.context, Pending.LOGINS)
                 raise
             self._failures.check(monotonic(), attempt)
             self._gate.count_call(answer.uid)

@@ -48,6 +48,7 @@ from zmqim.http_api.scopes import Right
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import HEADS_PER_QUERY_MAX
 from zmqim.ring.partitions import partition_of
+from zmqim.topology import Topology
 from zmqim.topology.user_settings import UserFeature
 
 ChannelName = tuple[int, str]
@@ -104,9 +105,14 @@ class Policy:
     """Checks the rights of users. Their handlers get its `partitions`."""
 
     def __init__(self, port: GatewayPort) -> None:
-        self._topology = port.context.topology
+        self._port = port
         strict = dataclasses.replace(self._topology.chat, removed_members_read_all=False)
         self.partitions = UserCalls(port, strict)
+
+    @property
+    def _topology(self) -> Topology:
+        """The newest topology, so that all gateways give a user the same rights."""
+        return self._port.context.topology
 
     async def check(self, user: User, route: Route, fields: Fields, wall_ms: int) -> None:
         """Raise `Problem` unless the user has the call's right in each channel of the request."""

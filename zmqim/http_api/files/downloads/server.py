@@ -47,13 +47,14 @@ class WithDownloads:
     def __init__(self, app: Application, partitions: PartitionCalls, access: PrivateAccess) -> None:
         self._app = app
         self._partitions = partitions
-        self._port = cast(PortWithFiles, partitions.port)  # The topology has [files].
+        self._port = cast(PortWithFiles, partitions.port)  # `settings_of` guards each use.
         self._access = access
         self._places = DownloadPlaces(file_shares(0).http)
 
     async def __call__(self, request: Request) -> Response:
         """Serve one request."""
-        if not request.path.startswith(FILES_PATH) or request.method not in ("GET", "HEAD"):
+        is_download = request.path.startswith(FILES_PATH) and request.method in ("GET", "HEAD")
+        if not is_download or self._port.context.topology.files is None:
             return await self._app(request)
         try:
             response = await response_or_refusal(self._port, request, self._serve(request))
@@ -69,12 +70,13 @@ class WithDownloads:
         if not is_file_id(file_id):
             raise file_not_found()
         query = dict(parse_qsl(request.query.decode("latin-1")))
+        settings, rows = settings_of(self._port), file_rows(self._partitions)
         async with self._places.turn(self._client_of(request)):
-            row = await file_rows(self._partitions).look_up(file_id)
+            row = await rows.look_up(file_id)
         if row is None:
             raise file_not_found()
         is_avatar = not row.attachment.client_msg_no
-        if settings_of(self._port).private and not is_avatar:
+        if settings.private and not is_avatar:
             refused = await self._access.refusal_of(request, file_id, query.get("access", ""))
             if refused is not None:
                 return refused

@@ -1,0 +1,33 @@
+"""The changes that a gateway has learned, but can serve only after its restart.
+
+`zmqim apply` restarts the gateways one after the other. Meanwhile a client can get a file or an
+access token from a restarted gateway, and bring it to a gateway with the old settings. That gateway
+must refuse in a way that lets the client try again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from enum import Enum
+
+from zmqim.topology.values import Topology
+
+
+class Pending(Enum):
+    """A change that waits for the restart. The value names it in refusals."""
+
+    FILES = "the new table [files]"
+    STORE = "the new store of [files]"
+    LOGINS = "the new settings for logins"
+
+
+def pending_changes(started: Topology, newest: Topology) -> Iterator[Pending]:
+    """Yield the changes of a gateway that has started with one topology, and knows a newer one."""
+    if newest.files is not None:
+        if started.files is None:
+            yield Pending.FILES
+        elif started.files.store != newest.files.store:
+            yield Pending.STORE
+    has_new_issuer = newest.jwt is not None and newest.jwt != started.jwt
+    if has_new_issuer or (started.check_tokens and not newest.check_tokens):
+        yield Pending.LOGINS
