@@ -1,31 +1,51 @@
 """Check a topology file, and show what it describes.
 
 Usage:
-  zmqim check TOPOLOGY
+  zmqim check TOPOLOGY [--host NAME] [--data DIR] [--json]
 
 Options:
-  -h --help  Show this.
+  --host NAME  Look only for the secrets that this host of the topology needs.
+  --data DIR   Look for keys in this data folder, not in the one that the topology names.
+  --json       For programs: {"file", "cluster", "partitions", "replicas", "guarantee",
+               "processes": [{"name", "role", "host", "bus", "listeners"}], "metrics",
+               "tables": {name: {key: value}}, "secrets": [{"name", "place", "hosts",
+               "required", "found"}], "notes", "warnings"}. A table that is off is null.
+  -h --help    Show this.
 
 TOPOLOGY is a path, or the name of a topology that comes with zmqim. If the file has faults, the
-command prints each one with its line and key, and ends with exit code 2. Faults of certificates are
-notes, because the certificates may be on other machines.
+command prints each one with its line and key, and ends with exit code 2.
+
+A warning names a secret or certificate because of which `zmqim up` would refuse to start on this
+machine. Warnings leave the exit code at 0, because the cluster may run on other machines.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+import json
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from datetime import UTC, datetime
+from functools import partial
+from typing import Any
 
 from rich.table import Table
 
+from zmqim.commands.output.json_output import print_json
 from zmqim.commands.output.tables import print_table
+from zmqim.commands.parts.notification_checks import library_warnings
+from zmqim.commands.parts.start_checks import check_hook_secrets, check_search, hooks_of
+from zmqim.commands.parts.topology_tables import tables_of
 from zmqim.errors import EXIT_OK, UsageError
+from zmqim.formats.toml_tables import did_you_mean
 from zmqim.gateway.listeners.certificate import CertificateFiles
 from zmqim.meta.zone_warnings import quick_zone_warnings
+from zmqim.node.bus_keys import read_bus_keys
+from zmqim.node.folders import DataFolder, api_key_path, read_api_key
 from zmqim.ring.guarantee import guarantee, warnings
 from zmqim.topology import (
     API_KEY_VARIABLE,
     Gateway,
+    Listener,
     Process,
     Storage,
     Topology,
@@ -34,45 +54,129 @@ from zmqim.topology import (
     given_api_key,
     load,
 )
+from zmqim.topology.secrets import API_KEY, BUS_KEY, Secret, secrets_in
 
 
-def run(arguments: Mapping[str, str]) -> int:
-    """Read the file, and print its processes, its guarantee and its notes."""
+def run(arguments: Mapping[str, Any]) -> int:
+    """Read the file, and print its processes, tables and secrets, with notes and warnings."""
     path = find(arguments["TOPOLOGY"])
     if given := given_api_key():
         check_api_key(given, API_KEY_VARIABLE)
     topology = load(path, key_needed=False)
-    table = Table(box=None, pad_edge=False)
-    for heading in ("process", "role", "host", "bus", "more"):
-        table.add_column(heading)
+    host, names = arguments["--host"] or "", [one.name for one in topology.hosts]
+    if host and host not in names:
+        raise UsageError(f"The topology has no host {host!r}{did_you_mean(host, names)}.")
+    data = DataFolder(arguments["--data"] or topology.data_folder)
+    secrets = secrets_in(topology, host)
+    notes = [*warnings(topology), *quick_zone_warnings(topology), *topology.notes()]
+    notes += [*_about_certificates(topology, host)]
+    notes += library_warnings(topology, topology.processes(host))
+    refusals = list(dict.fromkeys(_refusals(topology, host, data, secrets)))
+    if arguments["--json"]:
+        facts = {
+            "file": str(path),
+            "cluster": topology.cluster,
+            "partitions": topology.partitions,
+            "replicas": topology.replicas,
+            "guarantee": guarantee(topology),
+            "processes": [_facts_of_process(one) for one in topology.processes()],
+            "metrics": topology.metrics,
+            "tables": tables_of(topology),
+            "secrets": [_facts_of_secret(one, data) for one in secrets],
+        }
+        print_json(facts | {"notes": notes, "warnings": refusals})
+        return EXIT_OK
+    _print_processes(topology)
+    print(f"{topology.partitions} partitions; {guarantee(topology)}.")
+    _print_tables(topology)
+    _print_secrets(secrets, data)
+    for note in notes:
+        print(f"Note: {note}.")
+    for refusal in refusals:
+        print(f"Warning: {refusal}")
+    then = ", but `zmqim up` would refuse to start on this machine" if refusals else ""
+    print(f"{path}: no faults{then}")
+    return EXIT_OK
+
+
+def _about_certificates(topology: Topology, host: str) -> Iterator[str]:
+    """Yield a sentence for each certificate that clients would refuse, now or soon."""
+    for name, listener in _tls_listeners(topology, host):
+        with suppress(UsageError):  # `_refusals` names this certificate.
+            certificate = CertificateFiles(dict(listener.settings)).load()
+            if problem := certificate.problem(datetime.now(UTC)):
+                yield f"the certificate of {name} {problem}"
+            if doubt := certificate.doubt(listener.advertised_host):
+                yield f"the certificate of {name} {doubt}"
+
+
+def _tls_listeners(topology: Topology, host: str) -> Iterator[tuple[str, Listener]]:
+    for gateway in topology.gateways:
+        for listener in gateway.listeners:
+            if listener.has_tls and host in ("", gateway.host):
+                yield f"{listener.url} of {gateway.name}", listener
+
+
+def _refusals(
+    topology: Topology, host: str, data: DataFolder, secrets: Sequence[Secret]
+) -> Iterator[str]:
+    """Run the checks of `zmqim up` that need no port and no stored data. Yield each refusal."""
+    processes = topology.processes(host)
+    needed = {one.kind for one in secrets if one.is_required or _is_found(one, data)}
+    if API_KEY in needed:
+        yield from _refusal(lambda: read_api_key(api_key_path(topology, data)))
+    if BUS_KEY in needed:
+        yield from _refusal(partial(read_bus_keys, topology, data))
+    for hook in hooks_of(topology, processes):
+        yield from _refusal(partial(check_hook_secrets, [hook]))
+    yield from _refusal(partial(check_search, topology, processes))
+    for name, listener in _tls_listeners(topology, host):
+        for what in _refusal(CertificateFiles(dict(listener.settings)).load):
+            yield f"{name} cannot start here: {what}"
+
+
+def _refusal(check: Callable[[], object]) -> Iterator[str]:
+    try:
+        check()
+    except UsageError as error:
+        yield error.what
+
+
+def _is_found(secret: Secret, data: DataFolder) -> bool:
+    try:
+        return bool(secret.content(data.path))
+    except UsageError:
+        return False
+
+
+def _facts_of_process(process: Process) -> dict[str, object]:
+    listeners = process.listeners if isinstance(process, Gateway) else ()
+    return {
+        "name": process.name,
+        "role": process.role.name.lower(),
+        "host": process.host,
+        "bus": process.address,
+        "listeners": [one.url for one in listeners],
+    }
+
+
+def _facts_of_secret(secret: Secret, data: DataFolder) -> dict[str, object]:
+    return {
+        "name": secret.name,
+        "place": secret.place(data.path),
+        "hosts": secret.hosts,
+        "required": secret.is_required,
+        "found": _is_found(secret, data),
+    }
+
+
+def _print_processes(topology: Topology) -> None:
+    table = Table("process", "role", "host", "bus", "more", box=None, pad_edge=False)
     for process in topology.processes():
         table.add_row(
             process.name, process.role.name.lower(), process.host, process.address, _more(process)
         )
     print_table(table)
-    print(f"{topology.partitions} partitions; {guarantee(topology)}.")
-    notes = *warnings(topology), *quick_zone_warnings(topology), *topology.notes()
-    for note in (*notes, *_about_certificates(topology)):
-        print(f"Note: {note}.")
-    print(f"{path}: no faults")
-    return EXIT_OK
-
-
-def _about_certificates(topology: Topology) -> Iterator[str]:
-    """Yield a sentence for each certificate that does not work on this machine, or not for long."""
-    for gateway in topology.gateways:
-        for listener in gateway.listeners:
-            if listener.has_tls:
-                name = f"{listener.url} of {gateway.name}"
-                try:
-                    certificate = CertificateFiles(dict(listener.settings)).load()
-                except UsageError as error:
-                    yield f"{name} cannot start here: {error.what.removesuffix('.')}"
-                    continue
-                if problem := certificate.problem(datetime.now(UTC)):
-                    yield f"the certificate of {name} {problem}"
-                if doubt := certificate.doubt(listener.advertised_host):
-                    yield f"the certificate of {name} {doubt}"
 
 
 def _more(process: Process) -> str:
@@ -81,3 +185,23 @@ def _more(process: Process) -> str:
     if isinstance(process, Storage):
         return f"zone {process.zone}, weight {process.weight}"
     return ""
+
+
+def _print_tables(topology: Topology) -> None:
+    print(f"\nmetrics: {topology.metrics or 'off'}")
+    for name, values in tables_of(topology).items():
+        pairs = [
+            f"{key} = {json.dumps(value, ensure_ascii=False)}"
+            for key, value in (values or {}).items()
+            if value not in ("", ())
+        ]
+        print(f"[{name}] {'off' if values is None else ', '.join(pairs)}")
+
+
+def _print_secrets(secrets: Sequence[Secret], data: DataFolder) -> None:
+    print()
+    for secret in secrets:
+        is_found = _is_found(secret, data)
+        if is_found or secret.is_required:
+            state = "found" if is_found else "missing"
+            print(f"{secret.kind.title}: {secret.place(data.path)} ({state})")

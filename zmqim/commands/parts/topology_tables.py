@@ -1,0 +1,58 @@
+"""The optional tables of a topology as zmqim has understood them, with their defaults."""
+
+from __future__ import annotations
+
+from dataclasses import asdict
+from typing import Any
+from urllib.parse import urlsplit
+
+from zmqim.topology import Topology
+from zmqim.topology.file_settings import FileSettings
+from zmqim.topology.values import CHANNEL_TYPES
+
+Values = dict[str, Any]
+
+
+def tables_of(topology: Topology) -> dict[str, Values | None]:
+    """Return the values of each table by its name, or None for a table that is off."""
+    jwt, hook = topology.jwt, topology.before_send
+    tables: dict[str, Values | None] = {
+        "me": asdict(topology.me),
+        "chat": asdict(topology.chat),
+        "search": {"fields": topology.search_fields} if topology.search_fields else None,
+        "retention": _retention(topology) or None,
+        "files": _files(topology.files) if topology.files else None,
+        "jwt": asdict(jwt) if jwt else None,
+        "before_send": asdict(hook) if hook else None,
+        "datasource": {"url": topology.datasource} if topology.datasource else None,
+        "notifications": None,
+    }
+    if settings := topology.notifications:
+        plain = {key: one for key, one in asdict(settings).items() if isinstance(one, int)}
+        tables["notifications"] = {"gateways": topology.notifiers, **plain}
+        tables |= {f"notifications.{name}": asdict(one) for name, one in settings.services.items()}
+    for values in filter(None, tables.values()):
+        for key in values.keys() & {"url", "jwks_url"}:
+            values[key] = _without_secrets(values[key])
+        if "fails_open" in values:
+            values["fail"] = "open" if values.pop("fails_open") else "closed"
+    return tables
+
+
+def _retention(topology: Topology) -> Values:
+    keys = ("days", *CHANNEL_TYPES)
+    return {keys[channel_type]: days for channel_type, days in topology.retention_days}
+
+
+def _files(settings: FileSettings) -> Values:
+    """Return the keys of `[files]`. Without a bucket, the defaults for S3 would mislead."""
+    values = asdict(settings)
+    for key in () if settings.bucket else ("region", "prefix", "virtual_hosted"):
+        del values[key]
+    return values
+
+
+def _without_secrets(url: str) -> str:
+    """Return a URL without its login and its query, which may have a token."""
+    parts = urlsplit(url)
+    return parts._replace(netloc=parts.netloc.rpartition("@")[2], query="").geturl()
