@@ -1,10 +1,12 @@
 """Write a commented topology for the cores of this machine, or for a list of hosts.
 
 Usage:
-  zmqim init [FILE] [--hosts LIST]... [--cores N] [--memory SIZE] [--force] [--json]
+  zmqim init [FILE] [--hosts LIST]... [--domain NAME] [--cores N] [--memory SIZE] [--force] [--json]
 
 Options:
   --hosts LIST   The addresses or names of the machines: 10.0.0.1,10.0.0.2,10.0.0.3
+  --domain NAME  The name under which clients reach the hosts. The listeners get TLS, with the files
+                 fullchain.pem and privkey.pem in /etc/zmqim.
   --cores N      The cores of each machine. Without it: those of this machine or container.
   --memory SIZE  The memory of each machine, such as 16G. Without it: as for --cores.
   --force        Replace FILE. A cluster that has data cannot start with the new file.
@@ -35,7 +37,7 @@ from zmqim.errors import EXIT_OK, UsageError
 from zmqim.limits import MB, PROCESSES_MAX
 from zmqim.node.folders import DataFolder, write_error
 from zmqim.ring.guarantee import guarantee
-from zmqim.sizing.topology_text import Plan, topology_text
+from zmqim.sizing.topology_text import NewCluster, topology_text
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, read
 from zmqim.topology.values import is_any_address, is_loopback
 
@@ -53,24 +55,26 @@ def run(arguments: Mapping[str, Any]) -> int:
             f"{file!r} looks like a host, and not like a topology file.",
             hint="Join the hosts with commas, as in --hosts a,b,c. Let FILE end with .toml.",
         )
-    plan = Plan(machine_of(arguments), _addresses(arguments["--hosts"]))
-    if (count := sum(plan.shape) * len(plan.addresses)) > PROCESSES_MAX:
+    addresses = _addresses(arguments["--hosts"])
+    domain = _domain(arguments["--domain"], addresses)
+    cluster = NewCluster(machine_of(arguments), addresses, domain)
+    if (count := sum(cluster.shape) * len(cluster.addresses)) > PROCESSES_MAX:
         raise UsageError(
             f"These hosts would get {count:,} processes, and a cluster can have {PROCESSES_MAX:,}.",
             hint="Name fewer hosts, or fewer --cores.",
         )
     data = DATA_FOLDER_DEFAULT if file == "-" else _unused_data_folder()
-    topology = read(topology_text(plan, secrets.token_hex(8), data), file, key_needed=False)
+    topology = read(topology_text(cluster, secrets.token_hex(8), data), file, key_needed=False)
     if file == "-":
         print(topology.text, end="")
         return EXIT_OK
     _write(Path(file), topology.text, may_replace=arguments["--force"])
     if arguments["--json"]:
-        facts = {"file": file, "hosts": plan.addresses, **plan.machine._asdict()}
-        facts |= {"replicas": plan.replicas, "partitions": plan.partitions}
-        print_json(facts | plan.shape._asdict() | {"data": data})
+        facts = {"file": file, "hosts": cluster.addresses, **cluster.machine._asdict()}
+        facts |= {"replicas": cluster.replicas, "partitions": cluster.partitions}
+        print_json(facts | cluster.shape._asdict() | {"data": data})
     else:
-        _print_summary(plan, topology, quote(file), data)
+        _print_summary(cluster, topology, quote(file), data)
     return EXIT_OK
 
 
@@ -103,6 +107,19 @@ def _addresses(lists: Sequence[str]) -> list[str]:
     return found
 
 
+def _domain(word: str | None, addresses: Sequence[str]) -> str:
+    if word is None:
+        return ""
+    if not _HOST_NAME.fullmatch(word):
+        raise UsageError(
+            f"--domain {word!r} is not a host name.",
+            hint="Give the name in your certificate, such as chat.example.com.",
+        )
+    if not addresses:
+        raise UsageError("--domain needs --hosts, with the address of each machine.")
+    return word.lower().removesuffix(".")
+
+
 def _ip_address_in(word: str) -> str:
     """Return the usual spelling of an IP address, or an empty string for another word."""
     try:
@@ -132,25 +149,25 @@ def _write(path: Path, text: str, *, may_replace: bool) -> None:
         raise write_error(path, error) from None
 
 
-def _print_summary(plan: Plan, topology: Topology, file: str, data: str) -> None:
-    has_several_hosts = len(plan.addresses) > 1
-    print(f"Wrote {file} for {plan.machine}.")
-    print(f"{'Each host' if has_several_hosts else 'The machine'} gets {plan.shape}.")
+def _print_summary(cluster: NewCluster, topology: Topology, file: str, data: str) -> None:
+    has_several_hosts = len(cluster.addresses) > 1
+    print(f"Wrote {file} for {cluster.machine}.")
+    print(f"{'Each host' if has_several_hosts else 'The machine'} gets {cluster.shape}.")
     print(f"{topology.partitions} partitions; {guarantee(topology)}.")
-    if plan.shape.memory_bytes > plan.machine.memory_bytes:
-        print(f"Warning: under load these processes need {plan.shape.memory_bytes // MB} MB.")
+    if cluster.shape.memory_bytes > cluster.machine.memory_bytes:
+        print(f"Warning: under load these processes need {cluster.shape.memory_bytes // MB} MB.")
     option = "" if data == DATA_FOLDER_DEFAULT else f" --data {data}"
     if option:
         print(f"{DATA_FOLDER_DEFAULT} belongs to another cluster. If it runs, stop it first.")
         print(f"The new cluster starts empty in {data}. Give other commands{option}.")
-    if not plan.addresses:
+    if not cluster.addresses:
         print(f"Start the cluster with `zmqim up {file}`.")
         return
-    print(f"Start the cluster on host-1 ({plan.addresses[0]}):")
+    print(f"Start the cluster on host-1 ({cluster.addresses[0]}):")
     print(f"  zmqim keys bus new{option}\n  zmqim keys new{option}")
     print(f"  zmqim up {file} --host host-1")
     if has_several_hosts:
         print("The cluster serves once all hosts have joined. In another terminal on host-1, run")
         print(f"`zmqim join --make-token host-2{option}`. Then run `zmqim join TOKEN` on host-2.")
-    if len(plan.addresses) > 2:
+    if len(cluster.addresses) > 2:
         print("The other hosts join in the same way.")

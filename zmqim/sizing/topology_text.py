@@ -26,11 +26,16 @@ replicas = {replicas}
 # The processes talk to each other on this port and the next ones. Each process takes two.
 bus_port = 5600
 
+# To serve metrics to Prometheus, uncomment this line: docs/operate/monitor.md
+# metrics = "0.0.0.0:5300"
+
 [data]
 folder = "{data_folder}"      # relative to where `zmqim up` is started
 
 [me]                       # what users may do without a backend: docs/build/groups.md
 features = ["profiles", "groups", "members", "settings", "blocks"]
+# To let a bot stream its answers with its own token, uncomment this line.
+# stream_uids = ["echo"]
 
 [search]                   # remove this line to save the disk space and time of the index
 
@@ -38,10 +43,6 @@ features = ["profiles", "groups", "members", "settings", "blocks"]
 # zmqim keeps all messages. To delete old messages, uncomment these two lines.
 # [retention]
 # days = 365
-
-# To let a bot stream its answers with its own token, uncomment these two lines.
-# [me]
-# stream_uids = ["echo"]
 """
 
 _LOCAL_FILES: Final = """\
@@ -58,13 +59,13 @@ _SHARED_FILES: Final = """\
 
 _LOCAL_GATEWAY: Final = """\
 # The gateway holds the clients. Its workers share its ports, and each worker uses one core.
-# Only this machine reaches these listeners. To let other machines in, write for example:
-#     {{ url = "wkproto://0.0.0.0:5100", advertise = "chat.example.com:5100" }},
-#     {{ url = "ws://0.0.0.0:5200", advertise = "ws://chat.example.com:5200" }},
 [[gateway]]
 name = "gateway-1"
 workers = {workers}
 listeners = [
+    # Only this machine reaches 127.0.0.1. To let other machines in, uncomment these two lines.
+    # {{ url = "wkproto://0.0.0.0:5110", advertise = "chat.example.com:5110" }},
+    # {{ url = "ws://0.0.0.0:5210", advertise = "ws://chat.example.com:5210" }},
     "wkproto://127.0.0.1:5100",                     # SDKs over TCP
     "ws://127.0.0.1:5200",                          # SDKs over WebSocket
     {{ url = "http://127.0.0.1:5001", me = true }},   # backends, the console and the demo chat
@@ -78,25 +79,44 @@ _ABOUT_GATEWAYS: Final = """\
 # letters. To let in backends and the other gateways, replace 127.0.0.1 with the host's address.
 # docs/operate/secure.md adds TLS."""
 
+_ABOUT_TLS_GATEWAYS: Final = """\
+# A gateway holds clients. Its workers share its ports, and each worker uses one core.
+# Port 443 serves users' own calls and their files. Port 5444 is for backends and the console.
+# Web pages of another origin need cors_origins on port 443: docs/build/me.md"""
+
 _GATEWAY: Final = """\
 [[gateway]]
 name = "gateway-{number}"
 host = "host-{number}"
 workers = {workers}
 listeners = [
-    {{ url = "wkproto://{any_address}:5100", advertise = "{address}:5100" }},
-    {{ url = "ws://{any_address}:5200", advertise = "ws://{address}:5200" }},
+{listeners}\
     {{ url = "http://127.0.0.1:5001", me = true }},
 ]
 """
 
+_PLAIN_LISTENERS: Final = """\
+    {{ url = "wkproto://{any_address}:5100", advertise = "{address}:5100" }},
+    {{ url = "ws://{any_address}:5200", advertise = "ws://{address}:5200" }},
+"""
 
-class Plan(NamedTuple):
+_TLS_LISTENERS: Final = """\
+    {{ url = "wkproto+tls://{any_address}:5100", advertise = "{address}:5100", {files} }},
+    {{ url = "wss://{any_address}:5200", advertise = "wss://{address}:5200", {files} }},
+    {{ url = "https://{any_address}:443", me_only = true, {files} }},
+    {{ url = "https://{any_address}:5444", {files} }},
+"""
+_TLS_FILES: Final = 'tls_cert = "/etc/zmqim/fullchain.pem", tls_key = "/etc/zmqim/privkey.pem"'
+
+
+class NewCluster(NamedTuple):
     """A new cluster of equal machines."""
 
     machine: Machine
     addresses: Sequence[str]
     """The hosts. Empty for a cluster that only this machine reaches."""
+    domain: str = ""
+    """The name under which clients reach all hosts with TLS. Empty for listeners without TLS."""
 
     @property
     def replicas(self) -> int:
@@ -114,46 +134,47 @@ class Plan(NamedTuple):
         return max(_PARTITIONS_MIN, 1 << (storages - 1).bit_length())
 
 
-def topology_text(plan: Plan, cluster_id: str, data_folder: str = "zmqim-data") -> str:
-    """Return the topology file of a plan."""
+def topology_text(cluster: NewCluster, cluster_id: str, data_folder: str = "zmqim-data") -> str:
+    """Return the topology file of a new cluster."""
     head = _HEAD.format(
-        place="hosts" if len(plan.addresses) > 1 else "a machine",
-        machine=plan.machine,
+        place="hosts" if len(cluster.addresses) > 1 else "a machine",
+        machine=cluster.machine,
         cluster_id=cluster_id,
         data_folder=data_folder,
-        files=_SHARED_FILES if len(plan.addresses) > 1 else _LOCAL_FILES,
-        partitions=plan.partitions,
-        replicas=plan.replicas,
+        files=_SHARED_FILES if len(cluster.addresses) > 1 else _LOCAL_FILES,
+        partitions=cluster.partitions,
+        replicas=cluster.replicas,
     )
     parts = [
         head,
-        *_hosts_and_gateways(plan),
+        *_hosts_and_gateways(cluster),
         "# A router passes requests to the storages, and pushes to the gateways.",
-        *_processes(plan, "router", plan.shape.routers),
+        *_processes(cluster, "router", cluster.shape.routers),
         "# A storage keeps its share of the partitions in a folder of its own.",
-        *_processes(plan, "storage", plan.shape.storages),
+        *_processes(cluster, "storage", cluster.shape.storages),
     ]
     return "\n".join(parts)
 
 
-def _hosts_and_gateways(plan: Plan) -> Iterator[str]:
-    workers = plan.shape.workers
-    if not plan.addresses:
+def _hosts_and_gateways(cluster: NewCluster) -> Iterator[str]:
+    workers = cluster.shape.workers
+    if not cluster.addresses:
         yield _LOCAL_GATEWAY.format(workers=workers)
         return
     yield "# The hosts reach each other's bus ports at these addresses."
-    for number, address in enumerate(plan.addresses, 1):
+    for number, address in enumerate(cluster.addresses, 1):
         yield f'[[host]]\nname = "host-{number}"\naddress = "{address}"\n'
-    yield _ABOUT_GATEWAYS
-    for number, address in enumerate(plan.addresses, 1):
+    yield _ABOUT_TLS_GATEWAYS if cluster.domain else _ABOUT_GATEWAYS
+    for number, address in enumerate(cluster.addresses, 1):
         any_address, shown = ("[::]", f"[{address}]") if ":" in address else ("0.0.0.0", address)
-        yield _GATEWAY.format(
-            number=number, workers=workers, any_address=any_address, address=shown
+        listeners = (_TLS_LISTENERS if cluster.domain else _PLAIN_LISTENERS).format(
+            any_address=any_address, address=cluster.domain or shown, files=_TLS_FILES
         )
+        yield _GATEWAY.format(number=number, workers=workers, listeners=listeners)
 
 
-def _processes(plan: Plan, kind: str, count: int) -> Iterator[str]:
+def _processes(cluster: NewCluster, kind: str, count: int) -> Iterator[str]:
     """Yield the tables of `count` processes for each host."""
-    for at in range(count * max(len(plan.addresses), 1)):
-        host = f'host = "host-{at // count + 1}"\n' if plan.addresses else ""
+    for at in range(count * max(len(cluster.addresses), 1)):
+        host = f'host = "host-{at // count + 1}"\n' if cluster.addresses else ""
         yield f'[[{kind}]]\nname = "{kind}-{at + 1}"\n{host}'

@@ -9,7 +9,7 @@ from zmqim.meta.next_layout import next_topology
 from zmqim.node.cluster import Running
 from zmqim.node.folders import DataFolder
 from zmqim.sizing.machine import Machine
-from zmqim.sizing.topology_text import Plan, topology_text
+from zmqim.sizing.topology_text import NewCluster, topology_text
 from zmqim.topology import read_learned, shipped
 
 
@@ -36,7 +36,7 @@ def test_the_plan_warns_of_bad_zones_unless_the_change_leaves_them_alone(tmp_pat
 
 def test_the_plan_warns_if_several_gateways_close_their_ports_at_once(tmp_path: Path) -> None:
     running = Running(DataFolder(tmp_path), "chat", "", (), "")
-    text = topology_text(Plan(Machine(2, 1 << 32), ["im1", "im2", "im3"]), "ab" * 8)
+    text = topology_text(NewCluster(Machine(2, 1 << 32), ["im1", "im2", "im3"]), "ab" * 8)
     before = read_learned(text)
     all_changed = next_topology(before, text.replace("workers = 1", "workers = 2"))
     (warning,) = warnings_of(running, before, all_changed)

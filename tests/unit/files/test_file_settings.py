@@ -11,7 +11,7 @@ from zmqim.render.kubernetes import files_for_kubernetes
 from zmqim.render.needs import variables_of
 from zmqim.render.systemd import files_for_systemd
 from zmqim.sizing.machine import Machine
-from zmqim.sizing.topology_text import Plan, topology_text
+from zmqim.sizing.topology_text import NewCluster, topology_text
 from zmqim.topology import read_learned
 
 BUCKET = 'bucket = "chat"\nendpoint = "http://127.0.0.1:1"\n'
@@ -42,8 +42,8 @@ def test_a_wrong_table_is_refused(keys, sentence):
 
 def test_several_hosts_need_a_store_that_they_share():
     machine = Machine(4, 8 << 30)
-    assert read_learned(topology_text(Plan(machine, []), "id")).files
-    text = topology_text(Plan(machine, ["im1", "im2"]), "id").replace("# [files]", "[files]")
+    assert read_learned(topology_text(NewCluster(machine, []), "id")).files
+    text = topology_text(NewCluster(machine, ["im1", "im2"]), "id").replace("# [files]", "[files]")
     with pytest.raises(TopologyError, match="the 2 hosts cannot share the files in a local folder"):
         read_learned(text)
     for key in ("bucket", "endpoint", "secret_file"):

@@ -21,6 +21,7 @@ def in_an_empty_folder(tmp_path, monkeypatch):
         ([], "8", 1, (3, 1, 3)),
         ([], "256", 1, (8, 3, 8)),
         (["--hosts", "10.0.0.1, IM2.example,"], "4", 1, (4, 2, 4)),
+        (["--hosts", "a,b,c", "--domain", "chat.example.com"], "2", 3, (3, 3, 3)),
         (["--hosts", "fd00::1 [fd00::2]", "--hosts", "im3"], "8", 3, (6, 3, 12)),
     ],
 )
@@ -78,6 +79,8 @@ def test_only_force_replaces_a_file(capsys):
         (["--hosts", "a:5600"], "not the address"),
         (["--hosts", "10.0.0.256"], "not the address"),
         (["--hosts", 'a"b'], "not the address"),
+        (["--hosts", "a", "--domain", "https://im"], "not a host name"),
+        (["--domain", "im"], "needs --hosts"),
         (["--hosts", "a", "b"], "with commas"),
         (["10.0.0.1,10.0.0.2"], "looks like a host"),
         (["--hosts", ",".join(f"im{number}" for number in range(400))], "fewer hosts"),
