@@ -35,6 +35,7 @@ from zmqim.node.changes.process_changes import host_changes, hosts_before
 from zmqim.node.control import SUPERVISOR, ControlServer, ask
 from zmqim.node.folders import DataFolder, api_key_path, read_api_key, write_whole
 from zmqim.node.handover import SIGNALS, Adopted, Handover, can_hand_over, hand_over
+from zmqim.node.host_secrets import SECRETS_QUESTION, secrets_answer
 from zmqim.node.learned_topology import RETRY_MS
 from zmqim.node.reports import ReportReader
 from zmqim.node.supervising.metrics_port import MetricsPort
@@ -178,6 +179,9 @@ class Supervisor:
         control = ControlServer(self._data.run, SUPERVISOR, {"stop": self._asked_to_stop}, {})
         control.add_about(RESTART, self._asked_to_restart)
         control.add(RENEW, self._asked_to_renew)
+        control.add(
+            SECRETS_QUESTION, lambda: secrets_answer(self._topology, self._host, self._data.path)
+        )
         control.add_about(VARIABLE, lambda name: {"characters": len(os.environ.get(name, ""))})
         control.add_about(FILE, lambda name: {"fault": why_unreadable(name)})
         control.add_about(PORT, lambda port: {"is_forbidden": is_port_forbidden(port)})

@@ -1,0 +1,57 @@
+"""The secrets of a running host, for `zmqim backup` and `zmqim doctor`.
+
+The supervisor reads them, because it has the user, the variables and the working folder of the
+processes. A command under cron has none of these. And a command that runs as root must not read
+files that the cluster's user names.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from zmqim.errors import UsageError
+from zmqim.limits import KB
+from zmqim.topology import Topology
+from zmqim.topology.secrets import Secret, secrets_in
+
+SECRETS_QUESTION: Final = "secrets"
+SECRET_BYTES_MAX: Final = 256 * KB
+"""Maximum size of one secret. When reached: the secret counts as unreadable."""
+
+
+class HostSecret(msgspec.Struct, frozen=True):
+    """A secret as a host has it. `content` is empty if the secret is missing or unreadable."""
+
+    name: str
+    content: bytes
+    fault: str
+    """A sentence if the secret is unreadable, or if it is missing although the host needs it."""
+
+
+def secrets_answer(topology: Topology | None, host: str, data: Path) -> dict[str, object]:
+    """Return the supervisor's answer to SECRETS_QUESTION."""
+    wanted = secrets_in(topology, host) if topology else []
+    return {"secrets": msgspec.to_builtins([read_secret(one, data) for one in wanted])}
+
+
+def read_secret(secret: Secret, data: Path) -> HostSecret:
+    """Return a secret as this process finds it."""
+    try:
+        content = secret.content(data)
+    except UsageError as error:
+        return HostSecret(secret.name, b"", f"{secret.title}: {error.what}")
+    if len(content) > SECRET_BYTES_MAX:
+        fault = f"has more than {SECRET_BYTES_MAX:,} bytes"
+    elif secret.is_required and not content.strip():
+        fault = "is empty or missing"
+    else:
+        return HostSecret(secret.name, content, "")
+    return HostSecret(secret.name, b"", f"{secret.title}: {secret.place(data)} {fault}.")
+
+
+def secrets_in_answer(answer: dict[str, object]) -> list[HostSecret] | None:
+    """Return the secrets in the supervisor's answer, or None if it runs zmqim 0.4."""
+    return msgspec.convert(answer.get("secrets"), list[HostSecret] | None)
