@@ -19,7 +19,7 @@ from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.gateway.webhooks.calls.http_post import Taken, Verdict, judge
 from zmqim.gateway.webhooks.delivery import Delivery
-from zmqim.gateway.webhooks.follower import Place, WebhookFollower
+from zmqim.gateway.webhooks.follower import Cursor, WebhookFollower
 from zmqim.gateway.webhooks.redaction import History, deleted_in
 from zmqim.ids import NodeName
 from zmqim.limits import WEBHOOK_BOOK_MS
@@ -69,8 +69,8 @@ class Gateway:
         self.follower = WebhookFollower(
             cast(GatewayPort, self), settings, [ME, OTHER], self.delivery, partitions
         )
-        self.places = self.follower._places
-        self.place: Place = self.places[0]
+        self.places = self.follower._cursors
+        self.place: Cursor = self.places[0]
 
     async def post_once(self, event: str, body: bytes) -> None:
         self.told.append((event, json.loads(body)))
@@ -114,7 +114,7 @@ class Gateway:
     def report(self, source: str, problem: str) -> None:
         self.reports[source] = problem
 
-    def step(self, place: Place | None = None, ms: int = 0) -> bool:
+    def step(self, place: Cursor | None = None, ms: int = 0) -> bool:
         self.now += ms
         return asyncio.run(self.follower.step(place or self.place, self.now))
 

@@ -10,12 +10,10 @@ from contextlib import suppress
 from functools import partial
 from typing import Final
 
-from zmqim.bus.messages import ItemKind, OutcomeCode
-from zmqim.chat.encoding import encode
 from zmqim.chat.features.files.model import CleanUp, CleanUpQuery, Removal, SweepFiles
-from zmqim.chat.results import decode_result
 from zmqim.files.errors import StoreError
 from zmqim.gateway.clean_up.steps import clean_partition, share_of
+from zmqim.gateway.partitions.asking import try_read, try_write
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.limits import READ_DEADLINE_MS
@@ -72,9 +70,9 @@ class Cleaner:
                 queue.append(partition)
 
     async def _ask(self, key: bytes, request: CleanUpQuery | SweepFiles) -> CleanUp | None:
-        kind = ItemKind.WRITE if isinstance(request, SweepFiles) else ItemKind.READ
-        answer = await self._port.ask(kind, key, encode(request), READ_DEADLINE_MS)
-        result = decode_result(answer.result) if answer.code == OutcomeCode.DONE else None
+        if isinstance(request, CleanUpQuery):
+            return await try_read(self._port, key, request, CleanUp)
+        result = await try_write(self._port, key, request, READ_DEADLINE_MS)
         return result if isinstance(result, CleanUp) else None
 
     async def _remove(self, removals: list[Removal]) -> list[Removal]:

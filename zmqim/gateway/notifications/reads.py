@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from collections import defaultdict
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from typing import Final, TypeVar
 
-from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
-from zmqim.chat.encoding import Operation, Query, Result, encode
+from zmqim.chat.encoding import Operation, Query
 from zmqim.chat.features.devices.model import (
     DEVICE_USERS_MAX,
     Claim,
@@ -30,15 +27,14 @@ from zmqim.chat.features.news.model import (
     UnreadWanted,
 )
 from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX, ProfileRow, Profiles, ProfilesQuery
+from zmqim.gateway.partitions.asking import PageT, try_read, try_write
+from zmqim.gateway.partitions.grouping import by_partition
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.gateway.webhooks.recipients import Unanswered, read_page
-from zmqim.limits import SEND_DEADLINE_MS
 from zmqim.ring.partitions import partition_of
 
 _ItemT = TypeVar("_ItemT")
 _RowT = TypeVar("_RowT")
-_PageT = TypeVar("_PageT", bound=Result)
 _ITEMS_MAX: Final = min(DEVICE_USERS_MAX, NAMED_UIDS_MAX)
 
 
@@ -54,16 +50,13 @@ class Reads:
     def partition_of(self, key: bytes) -> int:
         return partition_of(key, len(self.keys))
 
-    async def page(self, key: bytes, query: Query, kind: type[_PageT]) -> _PageT | None:
+    async def page(self, key: bytes, query: Query, kind: type[PageT]) -> PageT | None:
         """Return the answer of one partition."""
-        with suppress(Unanswered):
-            return await read_page(self._port, key, query, kind)
-        return None
+        return await try_read(self._port, key, query, kind)
 
     async def write(self, key: bytes, operation: Operation) -> bool:
         """Return True if the partition has applied the operation."""
-        answer = await self._port.ask(ItemKind.WRITE, key, encode(operation), SEND_DEADLINE_MS)
-        return answer.code == OutcomeCode.DONE
+        return await try_write(self._port, key, operation) is not None
 
     async def devices(self, uids: Sequence[str]) -> list[list[DeviceRow] | None]:
         return await self._each(
@@ -99,13 +92,11 @@ class Reads:
         items: Sequence[_ItemT],
         key_of: Callable[[_ItemT], bytes],
         query_of: Callable[[list[_ItemT]], Query],
-        kind: type[_PageT],
-        rows_of: Callable[[_PageT], list[_RowT]],
+        kind: type[PageT],
+        rows_of: Callable[[PageT], list[_RowT]],
     ) -> list[_RowT | None]:
         found: list[_RowT | None] = [None] * len(items)
-        places: dict[int, list[int]] = defaultdict(list)
-        for number, item in enumerate(items):
-            places[self.partition_of(key_of(item))].append(number)
+        groups = by_partition(range(len(items)), lambda one: self.partition_of(key_of(items[one])))
 
         async def read(partition: int, numbers: list[int]) -> None:
             while numbers:
@@ -118,5 +109,5 @@ class Reads:
                     found[number] = row
                 numbers = numbers[len(rows) :]
 
-        await asyncio.gather(*(read(*place) for place in places.items()))
+        await asyncio.gather(*(read(*group) for group in groups.items()))
         return found

@@ -22,12 +22,10 @@ from functools import partial
 from time import monotonic
 from typing import Final
 
-from zmqim.bus.messages import ItemKind, OutcomeCode
-from zmqim.chat.encoding import encode
 from zmqim.chat.operations import Follow, FollowerMoved
 from zmqim.chat.queries import FollowQuery
-from zmqim.chat.results import FollowedPage, MessageRow, Rejected, Result, decode_result
-from zmqim.errors import WireError
+from zmqim.chat.results import FollowedPage, MessageRow, Rejected
+from zmqim.gateway.partitions.asking import try_read, try_write
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.gateway.webhooks.delivery import Delivery
@@ -36,8 +34,6 @@ from zmqim.gateway.webhooks.recipients import Unanswered, offline_of
 from zmqim.ids import NodeName, PartitionId, gateway_of
 from zmqim.limits import (
     FOLLOWED_MESSAGES_MAX,
-    READ_DEADLINE_MS,
-    SEND_DEADLINE_MS,
     WEBHOOK_BOOK_MS,
     WEBHOOK_POLL_MS,
     WEBHOOK_POSTS_MAX,
@@ -67,7 +63,7 @@ BEHIND_THE_LOG: Final = 1 << 60
 """A log index after which no log has entries. A page from there has only the stored position."""
 
 
-class Place:
+class Cursor:
     """The webhook's position in one partition, while the partition belongs to this gateway."""
 
     __slots__ = ("aside", "booked_at", "is_dirty", "key", "partition", "upto")
@@ -108,7 +104,7 @@ class WebhookFollower:
         self._sharing = sharing
         self._delivery = delivery
         keys = keys_of_partitions(partitions)
-        self._places = [Place(partition, keys[partition]) for partition in range(partitions)]
+        self._cursors = [Cursor(partition, keys[partition]) for partition in range(partitions)]
         self._unfollowed = set(range(partitions))
         self._working = asyncio.Semaphore(WEBHOOK_POSTS_MAX)
         self._is_stopping = False
@@ -118,16 +114,18 @@ class WebhookFollower:
         """Start one task for each partition, and return the tasks. They run until they are
         cancelled."""
         self._report()
-        return [asyncio.create_task(self._follow(place)) for place in self._places]
+        return [asyncio.create_task(self._follow(cursor)) for cursor in self._cursors]
 
     def stop(self) -> list[asyncio.Task[None]]:
         """Read no more pages. Return the tasks that store how far the webhook has come."""
         self._is_stopping = True
-        return [asyncio.create_task(self._book(place)) for place in self._places if place.is_dirty]
+        return [
+            asyncio.create_task(self._book(cursor)) for cursor in self._cursors if cursor.is_dirty
+        ]
 
     async def close(self) -> None:
         """Cancel the events that are retried aside. The gateway that takes over repeats them."""
-        tasks = [task for place in self._places for task in place.aside]
+        tasks = [task for cursor in self._cursors for task in cursor.aside]
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
@@ -139,79 +137,78 @@ class WebhookFollower:
         able = [name for name in self._sharing if name in live or name == me]
         return owner_of(PartitionId(partition), able) == me
 
-    async def _follow(self, place: Place) -> None:
+    async def _follow(self, cursor: Cursor) -> None:
         loop = asyncio.get_running_loop()
-        await self._register(place)
+        await self._register(cursor)
         while True:
             more = False
-            if not self.is_mine(place.partition):
-                self._let_go(place)
+            if not self.is_mine(cursor.partition):
+                self._let_go(cursor)
             elif not self._is_stopping:
                 async with self._working:
-                    more = await self.step(place, int(loop.time() * 1_000))
+                    more = await self.step(cursor, int(loop.time() * 1_000))
             if not more:
                 await wait_for_poll(self._pause_ms())
 
-    async def _register(self, place: Place) -> None:
+    async def _register(self, cursor: Cursor) -> None:
         """Register a new webhook in a partition at once, without waiting for a turn or a poll. The
         webhook never reports the messages from before its registration."""
-        query = encode(FollowQuery(self._settings.name, BEHIND_THE_LOG, 1))
+        query = FollowQuery(self._settings.name, BEHIND_THE_LOG, 1)
         pause_ms = WEBHOOK_POLL_MS
-        while self.is_mine(place.partition) and not self._is_stopping:
-            page = await self._asked(ItemKind.READ, place.key, query, READ_DEADLINE_MS)
-            if isinstance(page, FollowedPage) and (page.position >= 0 or await self._begin(place)):
+        while self.is_mine(cursor.partition) and not self._is_stopping:
+            page = await try_read(self._port, cursor.key, query, FollowedPage)
+            if page is not None and (page.position >= 0 or await self._begin(cursor)):
                 return
             await asyncio.sleep(pause_ms / 1_000)
             pause_ms = min(2 * pause_ms, self._pause_ms())
 
-    async def step(self, place: Place, now: int) -> bool:
+    async def step(self, cursor: Cursor, now: int) -> bool:
         """Deliver the next page of a partition. Return True if more messages are there already."""
         with_changes = MESSAGE_UPDATED in self._settings.events
         with_events = any(event in ANNOUNCED for event in self._settings.events)
         query = FollowQuery(
-            self._settings.name, place.upto, FOLLOWED_MESSAGES_MAX, with_changes, with_events
+            self._settings.name, cursor.upto, FOLLOWED_MESSAGES_MAX, with_changes, with_events
         )
-        page = await self._asked(ItemKind.READ, place.key, encode(query), READ_DEADLINE_MS)
-        if not isinstance(page, FollowedPage):
+        page = await try_read(self._port, cursor.key, query, FollowedPage)
+        if page is None:
             return False
         if page.position < 0:
-            place.upto = -1
-            await self._begin(place)
+            cursor.upto = -1
+            await self._begin(cursor)
             return False
-        self._followed(place.partition)
+        self._followed(cursor.partition)
         try:
-            await self._tell(place, page)
+            await self._tell(cursor, page)
         except Unanswered:
             return False
-        place.upto = page.upto
-        place.is_dirty |= bool(
+        cursor.upto = page.upto
+        cursor.is_dirty |= bool(
             page.messages or page.changed or page.events or page.lost_upto or page.is_cut
         )
-        ahead = place.settled - page.position
-        is_worth_it = (place.is_dirty and ahead > 0) or ahead >= WEBHOOK_IDLE_ENTRIES_MAX
-        if is_worth_it and now - place.booked_at >= WEBHOOK_BOOK_MS:
-            place.booked_at = now
-            await self._book(place)
+        ahead = cursor.settled - page.position
+        is_worth_it = (cursor.is_dirty and ahead > 0) or ahead >= WEBHOOK_IDLE_ENTRIES_MAX
+        if is_worth_it and now - cursor.booked_at >= WEBHOOK_BOOK_MS:
+            cursor.booked_at = now
+            await self._book(cursor)
         return page.more
 
-    async def _begin(self, place: Place) -> bool:
+    async def _begin(self, cursor: Cursor) -> bool:
         """Register the webhook as a follower of the partition. Return False if no answer comes."""
-        body = encode(Follow(self._settings.name))
-        result = await self._asked(ItemKind.WRITE, place.key, body, SEND_DEADLINE_MS)
+        result = await try_write(self._port, cursor.key, Follow(self._settings.name))
         if isinstance(result, Rejected):
             name = self._settings.name
             self._port.report(f"webhook {name}, following", f"webhook {name}: {result.text}")
         return result is not None
 
-    async def _tell(self, place: Place, page: FollowedPage) -> None:
+    async def _tell(self, cursor: Cursor, page: FollowedPage) -> None:
         name, events = self._settings.name, self._settings.events
         deliver = partial(self._delivery.deliver, read_at=monotonic())
         rows: list[MessageRow] = page.messages
         offline = await offline_of(self._port, rows) if MESSAGE_OFFLINE in events else None
         if page.lost_upto:
             self._port.count("webhook_gaps")
-            await deliver(GAP, gap_body(name, place.partition, page.lost_from, page.lost_upto))
-        aside = partial(self._retry_aside, place, max(place.upto, page.position))
+            await deliver(GAP, gap_body(name, cursor.partition, page.lost_from, page.lost_upto))
+        aside = partial(self._retry_aside, cursor, max(cursor.upto, page.position))
         if rows and MESSAGE_STORED in events:
             await deliver(MESSAGE_STORED, stored_body(rows), aside=aside)
         if offline is not None:
@@ -224,48 +221,36 @@ class WebhookFollower:
             if announced := [one for one in page.events if one.name == event]:
                 await deliver(event, announced_body(announced), aside=aside)
 
-    async def _retry_aside(self, place: Place, before: int, event: str, body: bytes) -> None:
+    async def _retry_aside(self, cursor: Cursor, before: int, event: str, body: bytes) -> None:
         # If too many events are retried aside already, this one gets only one more try.
         if self._aside_count == WEBHOOK_ASIDE_MAX:
             await self._delivery.deliver(event, body, tries_max=1)
             return
         task = asyncio.create_task(self._delivery.deliver(event, body))
-        place.aside[task] = before
+        cursor.aside[task] = before
         self._aside_count += 1
-        task.add_done_callback(partial(self._settled, place))
+        task.add_done_callback(partial(self._settled, cursor))
 
-    def _settled(self, place: Place, task: asyncio.Task[None]) -> None:
+    def _settled(self, cursor: Cursor, task: asyncio.Task[None]) -> None:
         self._aside_count -= 1
-        place.aside.pop(task, None)
+        cursor.aside.pop(task, None)
         if not task.cancelled():
             task.result()  # Raises an internal error, which ends the process.
 
-    async def _book(self, place: Place) -> None:
+    async def _book(self, cursor: Cursor) -> None:
         """Store the webhook's position in the partition's log."""
-        upto = place.settled
-        body = encode(FollowerMoved(self._settings.name, upto))
-        if await self._asked(ItemKind.WRITE, place.key, body, SEND_DEADLINE_MS) is not None:
-            place.is_dirty = place.is_dirty and place.upto > upto
+        upto = cursor.settled
+        moved = FollowerMoved(self._settings.name, upto)
+        if await try_write(self._port, cursor.key, moved) is not None:
+            cursor.is_dirty = cursor.is_dirty and cursor.upto > upto
 
-    async def _asked(
-        self, kind: ItemKind, key: bytes, body: bytes, deadline_ms: int
-    ) -> Result | None:
-        answer = await self._port.ask(kind, key, body, deadline_ms)
-        if answer.code != OutcomeCode.DONE:
-            return None
-        try:
-            return decode_result(answer.result)
-        except WireError:
-            self._port.count("wire_errors")
-            return None
-
-    def _let_go(self, place: Place) -> None:
+    def _let_go(self, cursor: Cursor) -> None:
         """Stop working for a partition that now belongs to another gateway."""
-        place.upto = -1
-        place.is_dirty = False
-        for task in place.aside:
+        cursor.upto = -1
+        cursor.is_dirty = False
+        for task in cursor.aside:
             task.cancel()
-        self._followed(place.partition)
+        self._followed(cursor.partition)
 
     def _followed(self, partition: int) -> None:
         if partition not in self._unfollowed:
@@ -279,7 +264,7 @@ class WebhookFollower:
         self._port.report(f"webhook {name}, following", text)
 
     def _pause_ms(self) -> int:
-        return poll_pause_ms(len(self._places))
+        return poll_pause_ms(len(self._cursors))
 
 
 def poll_pause_ms(partitions: int) -> int:

@@ -5,18 +5,16 @@ only has a browser tab open."""
 from __future__ import annotations
 
 from collections.abc import Container, Iterator, Mapping, Sequence
-from typing import TypeVar
 
-from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import SYSTEM_UID, members_channel, named_in, route_key_of_channel
 from zmqim.chat.codes import MASTER, ChannelType
-from zmqim.chat.encoding import Query, Result, encode
 from zmqim.chat.operations import decode_send
 from zmqim.chat.queries import MembersQuery
-from zmqim.chat.results import MembersPage, MessageRow, decode_answer
-from zmqim.errors import DeadlinePassed, WireError
+from zmqim.chat.results import MembersPage, MessageRow
+from zmqim.errors import DeadlinePassed
+from zmqim.gateway.partitions.asking import try_read
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.limits import MEMBERS_PAGE_MAX, READ_DEADLINE_MS
+from zmqim.limits import MEMBERS_PAGE_MAX
 
 WEBHOOK_OFFLINE_MEMBERS_MAX = 10_000
 """Maximum number of members of a channel for whose messages msg.offline is sent. When reached:
@@ -25,8 +23,6 @@ WEBHOOK_OFFLINE_UIDS_MAX = 1_000
 """Maximum number of uids per msg.offline. When reached: the other uids follow in another one."""
 
 _Name = tuple[int, str]
-
-_PageT = TypeVar("_PageT", bound=Result)
 
 
 class Unanswered(Exception):
@@ -50,20 +46,6 @@ class Offline:
             uids = [uid for uid in uids if uid != message.from_uid]
         for first in range(0, len(uids), WEBHOOK_OFFLINE_UIDS_MAX):
             yield uids[first : first + WEBHOOK_OFFLINE_UIDS_MAX]
-
-
-async def read_page(port: GatewayPort, key: bytes, query: Query, kind: type[_PageT]) -> _PageT:
-    """Return the answer of the partition of `key`, or raise `Unanswered`."""
-    answer = await port.ask(ItemKind.READ, key, encode(query), READ_DEADLINE_MS)
-    if answer.code != OutcomeCode.DONE:
-        raise Unanswered
-    try:
-        page = decode_answer(answer.result, kind)
-    except WireError:
-        port.count("wire_errors")
-        raise Unanswered from None
-    assert isinstance(page, kind)
-    return page
 
 
 async def offline_of(port: GatewayPort, rows: Sequence[MessageRow]) -> Offline:
@@ -94,7 +76,9 @@ async def _members(port: GatewayPort, channel_type: int, channel_id: str) -> lis
     after, more = "", True
     while more:
         query = MembersQuery(channel_type, channel_id, after, limit, may_be_short=True)
-        page = await read_page(port, key, query, MembersPage)
+        page = await try_read(port, key, query, MembersPage)
+        if page is None:
+            raise Unanswered
         if page.count > WEBHOOK_OFFLINE_MEMBERS_MAX:
             port.count("webhook_offline_too_many")
             return []

@@ -19,10 +19,11 @@ from zmqim.chat.channels import SYSTEM_UID, canonical_channel_id, route_key_of_c
 from zmqim.chat.features.changes.feed import is_deleted
 from zmqim.chat.features.messages.model import STREAM_SETTING, MessagesPage, MessagesQuery
 from zmqim.errors import ZmqimError
+from zmqim.gateway.partitions.asking import try_read
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.stored_message import HeaderAnswer
 from zmqim.gateway.webhooks.letters import DeadLetters, letter_of
-from zmqim.gateway.webhooks.recipients import Unanswered, read_page
+from zmqim.gateway.webhooks.recipients import Unanswered
 
 REDACTION_PAUSE_MS_MIN: Final = 5_000
 """Minimum pause between two checks of all dead letters of a webhook."""
@@ -142,7 +143,10 @@ async def _read(port: GatewayPort, history: History, first: int, count: int) -> 
         pull_mode=1,
         command=history.has_commands,
     )
-    return await read_page(port, route_key_of_channel(*name), query, MessagesPage)
+    page = await try_read(port, route_key_of_channel(*name), query, MessagesPage)
+    if page is None:
+        raise Unanswered
+    return page
 
 
 def _replace(letters: DeadLetters, name: str, old: bytes, new: bytes) -> None:
