@@ -437,22 +437,22 @@ def test_ctrl_c_ends_tail_without_a_traceback(cluster: Any, api: Api) -> None:
 
 
 CLIENTS_PAGE = ROOT / "docs/build/python-sdk.md"
+BOT_PAGE = ROOT / "docs/start/bot.md"
 
 
-def code_of_page(language: str) -> str:
+def code_of_page(page: Path, language: str) -> str:
     """Return the first example in this language."""
-    return CLIENTS_PAGE.read_text().partition(f"```{language}\n")[2].partition("```")[0]
+    return page.read_text().partition(f"```{language}\n")[2].partition("```")[0]
 
 
 @pytest.fixture
 def bot(full_cluster: Any, tmp_path: Path) -> Iterator[subprocess.Popen[str]]:
-    """The bot of the clients' page, online as `bot`."""
+    """The bot of the manual, online as `bot`."""
     api = Api(full_cluster.http, full_cluster.api_key)
-    code = code_of_page("python").replace("http://127.0.0.1:5001", full_cluster.http)
-    assert len(code.splitlines()) <= 15
+    code = code_of_page(BOT_PAGE, "python").replace("http://127.0.0.1:5001", full_cluster.http)
     script = tmp_path / "bot.py"
-    script.write_text(code.replace("127.0.0.1:5100", full_cluster.tcp))
-    words = [sys.executable, "-u", str(script), "bot", token_for(api, "bot")]
+    script.write_text(code.replace("127.0.0.1:5100", full_cluster.tcp).replace("echo", "bot"))
+    words = [sys.executable, "-u", str(script), token_for(api, "bot")]
     with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as process:
         try:
             wait_until_online(api, "bot")
@@ -461,30 +461,13 @@ def bot(full_cluster: Any, tmp_path: Path) -> Iterator[subprocess.Popen[str]]:
             process.kill()
 
 
-@pytest.mark.slow
-@pytest.mark.compiled
-def test_the_bot_of_the_clients_page_answers(full_cluster: Any, bot: subprocess.Popen[str]) -> None:
-    api = Api(full_cluster.http, full_cluster.api_key)
-    alice = fresh("alice")
-
-    async def talk() -> None:
-        async with client_of(full_cluster, api, alice) as one:
-            await one.send("bot", text_payload("hello"))
-            answer = await anext(one)
-            assert (answer.from_uid, answer.text) == ("bot", "You said: hello")
-
-    run(talk)
-    assert bot.stdout
-    assert bot.stdout.readline() == f"answered {alice} with number 2\n"
-
-
 @pytest.mark.needs_node
 def test_the_web_page_of_the_clients_page_talks_to_the_bot(
     full_cluster: Any, bot: subprocess.Popen[str]
 ) -> None:
     api = Api(full_cluster.http, full_cluster.api_key)
     alice = fresh("alice")
-    code = code_of_page("javascript").replace("ws://127.0.0.1:5200", full_cluster.ws)
+    code = code_of_page(CLIENTS_PAGE, "javascript").replace("ws://127.0.0.1:5200", full_cluster.ws)
     code = code.replace("alice", alice).replace("a-web-token", token_for(api, alice, WEB))
     browser = (
         'import WebSocket from "ws"; globalThis.WebSocket = WebSocket; console.log = () => {};'
@@ -497,6 +480,6 @@ def test_the_web_page_of_the_clients_page_talks_to_the_bot(
         try:
             assert page.stdout
             said = [page.stdout.readline() for _ in range(2)]
-            assert said == [f"{alice}: hello\n", "bot: You said: hello\n"]
+            assert said == [f"{alice}: hello\n", "bot: you said: hello\n"]
         finally:
             page.kill()

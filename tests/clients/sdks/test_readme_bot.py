@@ -30,12 +30,10 @@ def test_the_bot_is_short() -> None:
     assert len(code) <= 15
 
 
-def test_the_commands_let_the_bot_of_the_quickstart_stream(tmp_path: Path) -> None:
-    folder = tmp_path / "zmqim-data/run"
-    folder.mkdir(parents=True)
-    (folder / "topology.toml").write_text(shipped("quickstart.toml").read_text())
-    commands = re.findall(r"^\$ (.* bot\.toml)$", PAGE.read_text(), re.MULTILINE)
-    subprocess.run(["sh", "-ec", "\n".join(commands)], cwd=tmp_path, check=True)
+def test_the_added_line_lets_the_bot_of_the_quickstart_stream(tmp_path: Path) -> None:
+    table = PAGE.read_text().partition("```toml\n")[2].partition("```")[0]
+    quickstart = shipped("quickstart.toml").read_text()
+    (tmp_path / "bot.toml").write_text(re.sub(r"^\[me].*\n", table, quickstart, flags=re.MULTILINE))
     assert load(tmp_path / "bot.toml").me.stream_uids == ("echo",)
 
 
