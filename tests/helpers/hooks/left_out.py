@@ -41,6 +41,7 @@ def apply(items: list[pytest.Item]) -> None:
         "needs_faketime": (clock_can_be_set, "needs libfaketime: sudo make test-all"),
         "needs_node": (node_is_here, "needs Node.js with npm: sudo make test-all"),
         "needs_promtool": (promtool_is_here, "needs promtool: sudo make test-all"),
+        "needs_restic": (restic_is_here, "needs restic, rsync and jq: sudo make test-all"),
         "needs_chromium": (chromium.is_here, "needs Chromium: sudo make test-all"),
         "needs_seaweedfs": (seaweedfs.is_here, "needs SeaweedFS: make test-all, with micromamba"),
         "needs_receivers": (receivers.are_here, "needs Java and Node.js: sudo make test-all"),
@@ -114,6 +115,11 @@ def fuse_is_here() -> bool:
 def promtool_is_here() -> bool:
     """Return True if the program is installed that checks the rules of Prometheus."""
     return shutil.which("promtool") is not None
+
+
+def restic_is_here() -> bool:
+    """Return True if the programs are installed that send a backup away and bring it back."""
+    return all(map(shutil.which, ("restic", "rsync", "jq")))
 
 
 def node_is_here() -> bool:
