@@ -45,7 +45,8 @@ def run(arguments: Mapping[str, Any]) -> int:
             if why and arguments["--ready"]:
                 raise ZmqimError(f"{name} is not ready: {why}.")
         elif arguments["--ready"]:
-            raise ZmqimError(f"{name} is {process['condition']}. {process['error']}".strip())
+            why = process["error"] or process.get("end", "")
+            raise ZmqimError(f"{name} is {process['condition']}. {why}".strip())
     return EXIT_OK
 
 

@@ -10,6 +10,10 @@ zmqim/node/supervising/supervisor.py performs in order. The rules:
 - **Crash loop.** After five crashes in a row *before it was ready*, a process has failed and stays
   down. A kill from outside does not count. Once the cluster has served, a full or failing disk does
   not count either.
+- **Probation.** A process can also crash soon after it reported that it is ready. After three such
+  crashes in a row, its next report counts only when it has run twice as long as last time, and at
+  least 5 s. Before the cluster has served, one such crash is enough, and a crash on probation
+  counts for the crash loop. Later it does not, so that a bad request cannot keep a process down.
 - **Refusal.** A process that refuses to run has failed at once, for example because its data is
   damaged. If no other process of its kind is left before the cluster has served, everything stops.
 - **Serving.** The cluster serves when all processes are ready, except failed ones, and there is one
@@ -51,6 +55,13 @@ LOOK_AGAIN_MS = 1_000
 """Interval at which a storage that must restart looks whether the other storages are back."""
 CATCH_UP_MS = 10_000
 """Time that a storage gets after its return, before another storage restarts for new settings."""
+QUICK_CRASHES_MAX = 3
+"""Maximum number of crashes in a row, each within STEADY_MS after the process reported that it is
+ready. When reached: the process is on probation."""
+STEADY_MS = 60_000
+"""Time after which a process that serves no longer counts as crashing."""
+PROBATION_MS_MIN = 5_000
+"""Minimum time that a process on probation must run before it counts as ready."""
 STOP_ORDER = (Role.GATEWAY, Role.ROUTER, Role.STORAGE)
 REFUSALS = frozenset({EXIT_USAGE, EXIT_DATA_DAMAGED, EXIT_REFUSED})
 """Exit codes after which a restart would not help."""
@@ -86,6 +97,12 @@ class FindDownStorages(NamedTuple):
 
 class GiveUp(NamedTuple):
     """This process is in a crash loop and is not restarted. Show the last lines of its log."""
+
+    name: NodeName
+
+
+class Recovered(NamedTuple):
+    """This process has passed its probation, and counts as ready again."""
 
     name: NodeName
 
@@ -126,6 +143,7 @@ Effect = (
     | Kill
     | FindDownStorages
     | GiveUp
+    | Recovered
     | Refused
     | Removed
     | StillWaiting
@@ -155,6 +173,12 @@ class _Child:
     condition: Condition = Condition.WAITING
     deaths: int = 0
     """Number of crashes in a row before the process was ready."""
+    crashes: int = 0
+    """Number of crashes in a row soon after the process reported that it is ready."""
+    probation_ms: int = 0
+    """Time from such a report until the process counts as ready; 0 if it is not on probation."""
+    reported_at: int | None = None
+    """Time at which this life reported that it is ready."""
     restart_at: int = 0
     kill_at: int | None = None
     """Time at which a process that was asked to stop is killed, or None."""
@@ -166,6 +190,13 @@ class _Child:
     @property
     def runs(self) -> bool:
         return self.condition in (Condition.STARTING, Condition.READY)
+
+    @property
+    def probation_ends(self) -> int | None:
+        """The time at which this life passes its probation, or None."""
+        if self.condition is not Condition.STARTING or self.reported_at is None:
+            return None
+        return self.reported_at + self.probation_ms
 
 
 class Supervision:
@@ -239,10 +270,15 @@ class Supervision:
     def conditions(self) -> dict[NodeName, Condition]:
         return {name: child.condition for name, child in self._children.items()}
 
+    def keeps_crashing(self, name: NodeName) -> bool:
+        """Return True if this process is on probation."""
+        return name in self._children and self._children[name].probation_ms > 0
+
     def next_wake(self) -> Milliseconds | None:
         """Return the time at which `wake` must be called, or None if nothing is due later."""
         times = [c.restart_at for c in self._children.values() if c.condition is Condition.WAITING]
         times += [c.kill_at for c in self._children.values() if c.kill_at is not None]
+        times += [at for c in self._children.values() if (at := c.probation_ends) is not None]
         times += [at for at in (self._say_at, self._renew_at) if at is not None]
         if self._stopping:
             times = [self._kill_at] if self._kill_at is not None else []
@@ -263,6 +299,8 @@ class Supervision:
             if child.kill_at is not None and now >= child.kill_at:
                 child.kill_at = now + limits.DRAIN_MS_MAX
                 effects.append(Kill(child.name))
+            if child.probation_ends is not None and now >= child.probation_ends:
+                effects += [Recovered(child.name), *self._count_as_ready(now, child)]
         if self._renew_at is not None and now >= self._renew_at:
             self._renew_at = None
             effects += self._renew(now)
@@ -272,10 +310,14 @@ class Supervision:
         child = self._children[name]
         if child.condition is not Condition.STARTING or self._stopping:
             return []
+        child.reported_at = now
+        return [] if child.probation_ms else self._count_as_ready(now, child)
+
+    def _count_as_ready(self, now: Milliseconds, child: _Child) -> list[Effect]:
         child.condition = Condition.READY
         child.pause = child.pause_min
-        child.deaths = 0
-        if name == self._renewed:
+        child.deaths = child.probation_ms = 0
+        if child.name == self._renewed:
             self._renewed = None
         return [*self._maybe_all_ready(), *self._renew(now)]
 
@@ -288,6 +330,7 @@ class Supervision:
             child.condition = Condition.GONE
             return self._next_stage(now)
         child.kill_at = None
+        reported_at, child.reported_at = child.reported_at, None
         if child.leaves:
             self._forget(name)
             if child.returns:
@@ -301,7 +344,9 @@ class Supervision:
                 self._exit_code = self._refusal
                 effects += self.stop(now)
             return effects + self._renew(now)
-        heals = self._served and code == EXIT_DISK
+        if reported_at is not None and code != EXIT_OK and code not in FROM_OUTSIDE:
+            self._note_crash(child, now - reported_at)
+        heals = self._served and (code == EXIT_DISK or reported_at is not None)
         if child.condition is Condition.STARTING and code not in FROM_OUTSIDE and not heals:
             child.deaths += 1
         if child.deaths >= limits.CRASH_LOOP_DEATHS:
@@ -312,12 +357,20 @@ class Supervision:
         child.pause = min(2 * child.pause, limits.RESTART_PAUSE_MS_MAX)
         return []
 
+    def _note_crash(self, child: _Child, ready_ms: int) -> None:
+        """Note the crash of a process that had reported `ready_ms` ago that it is ready."""
+        child.crashes = child.crashes + 1 if ready_ms < STEADY_MS else 0
+        if child.crashes >= (QUICK_CRASHES_MAX if self._served else 1):
+            longest = max(PROBATION_MS_MIN, child.probation_ms, 2 * ready_ms)
+            child.probation_ms = min(longest, STEADY_MS)
+
     def restart(self, now: Milliseconds, name: NodeName) -> list[Effect]:
         """Restart this process, even if it has failed. Do nothing while everything stops."""
         child = self._children[name]
         if self._stopping:
             return []
-        child.deaths, child.pause = 0, child.pause_min
+        # A process on probation stays on it. Otherwise a restart would make it count as ready.
+        child.deaths, child.pause, child.reported_at = 0, child.pause_min, None
         if child.runs:
             child.condition = Condition.STARTING  # The life that now ends must not count as ready.
             if child.kill_at is None:

@@ -49,6 +49,7 @@ from zmqim.node.supervising.supervision import (
     FindDownStorages,
     GiveUp,
     Kill,
+    Recovered,
     Refused,
     Removed,
     Spawn,
@@ -67,6 +68,7 @@ if TYPE_CHECKING:
 LOG_TAIL_LINES = 20
 """Number of log lines that `zmqim up` prints of a process that it gave up."""
 
+KEEPS_CRASHING = "keeps crashing, so it does not count as serving."
 RESTART = "restart"
 RENEW = "renew"
 """The question that asks the supervisor to change to the installed version."""
@@ -323,6 +325,9 @@ class Supervisor:
                     self._find_down_storages(name)
                 case GiveUp(name):
                     self._show_failure(name)
+                case Recovered(name):
+                    self._audience.say(f"{name} no longer crashes.")
+                    self._note_ready(name)
                 case Refused(name, code):
                     self._show_refusal(name, code)
                 case Removed(name):
@@ -426,10 +431,14 @@ class Supervisor:
             child.reports.has_topology = False
             self._follow(name)
         if ready:
-            self._errors.pop(name, None)
-            self._ends.pop(name, None)
-            self._logger.info("ready", name=name)
+            if not self._core.keeps_crashing(name):
+                self._note_ready(name)
             self._perform(self._core.ready(_now(), name))
+
+    def _note_ready(self, name: NodeName) -> None:
+        self._errors.pop(name, None)
+        self._ends.pop(name, None)
+        self._logger.info("ready", name=name)
 
     def _follow(self, name: NodeName) -> None:
         before = self._topology
@@ -544,7 +553,8 @@ class Supervisor:
         self._logger.info("ended", name=name, how=how)
         effects = self._core.ended(_now(), name, code)
         if not self._core.stopping and not effects:
-            self._audience.say(f"{name} {how}; restarting it")
+            again = f". It {KEEPS_CRASHING}" if self._core.keeps_crashing(name) else ""
+            self._audience.say(f"{name} {how}; restarting it{again}")
         self._perform(effects)
 
     def _show_failure(self, name: NodeName) -> None:
@@ -597,7 +607,10 @@ class Supervisor:
         """Return why the last life of a process has ended, or that this life does not end."""
         child = self._children.get(name)
         if child is None or not child.is_stopping:
-            return self._ends.get(name, "")
+            end = self._ends.get(name, "")
+            return (
+                f"it {KEEPS_CRASHING} Last time: {end}" if self._core.keeps_crashing(name) else end
+            )
         return (
             f"its last process (pid {child.process.pid}) was asked to stop, but still runs. If this"
             " stays, the process waits for a disk that does not answer (see `dmesg`)."

@@ -14,6 +14,8 @@ from zmqim.ids import Milliseconds, NodeName
 from zmqim.node.supervising.supervision import (
     CATCH_UP_MS,
     LOOK_AGAIN_MS,
+    PROBATION_MS_MIN,
+    STEADY_MS,
     STILL_WAITING_MS,
     AllGone,
     AllReady,
@@ -21,6 +23,7 @@ from zmqim.node.supervising.supervision import (
     FindDownStorages,
     GiveUp,
     Kill,
+    Recovered,
     Refused,
     Removed,
     Spawn,
@@ -166,9 +169,63 @@ def test_a_hundred_kills_after_ready_are_no_crash_loop() -> None:
     now = 0
     for _ in range(100):
         core.ready(at(now), G)
-        assert core.ended(at(now), G, 1) == []
+        assert core.ended(at(now), G, -signal.SIGKILL) == []
         now += limits.RESTART_PAUSE_MS_MIN
         assert spawned(core, now) == [G]
+        assert not core.keeps_crashing(G)
+
+
+def crash_after(core: Supervision, now: int, ready_ms: int) -> tuple[int, Condition]:
+    """Let `S` report that it is ready, crash `ready_ms` later, and start again. Return the time,
+    and the condition just before the crash."""
+    core.ready(at(now), S)
+    core.wake(at(now + ready_ms))
+    condition = core.conditions()[S]
+    assert core.ended(at(now + ready_ms), S, 1) == []
+    now += ready_ms + limits.RESTART_PAUSE_MS_MAX
+    assert spawned(core, now) == [S]
+    return now, condition
+
+
+@pytest.mark.parametrize("ready_ms", [30, 20_000, STEADY_MS - 1])
+def test_a_process_that_keeps_crashing_is_restarted_but_never_counts_as_ready(
+    ready_ms: int,
+) -> None:
+    core, now, seen = serving(), 1, []
+    for _ in range(20):
+        now, condition = crash_after(core, now, ready_ms)
+        seen.append(condition)
+    assert seen == [Condition.READY] * 3 + [Condition.STARTING] * 17
+    assert core.ready(at(now), S) == []
+    due = core.next_wake()
+    assert due == now + min(max(PROBATION_MS_MIN, 2 * ready_ms), STEADY_MS)
+    assert core.wake(due) == [Recovered(S)]
+    assert core.conditions()[S] is Condition.READY
+
+
+def test_rare_crashes_do_not_add_up() -> None:
+    core, now = serving(), 1
+    for _ in range(10):
+        now, condition = crash_after(core, now, STEADY_MS)
+        assert condition is Condition.READY
+
+
+def test_the_cluster_does_not_begin_to_serve_between_two_crashes() -> None:
+    core = started()
+    now, _ = crash_after(core, 0, 30)
+    assert [core.ready(at(now), name) for name in (R, G, G2)] == [[], [], []]
+    for _ in range(limits.CRASH_LOOP_DEATHS - 1):
+        now, condition = crash_after(core, now, 30)
+        assert condition is Condition.STARTING
+    assert core.ready(at(now), S) == []
+    assert core.ended(at(now + 30), S, 1) == [GiveUp(S)]
+
+
+def test_the_cluster_serves_once_a_crashed_process_has_passed_its_probation() -> None:
+    core = started()
+    now, _ = crash_after(core, 0, 30)
+    assert [core.ready(at(now), name) for name, _ in EVERYONE] == [[]] * 4
+    assert core.wake(at(now + PROBATION_MS_MIN)) == [Recovered(S), AllReady()]
 
 
 def test_deaths_before_ready_count_from_the_last_time_it_was_ready() -> None:
@@ -180,6 +237,7 @@ def test_deaths_before_ready_count_from_the_last_time_it_was_ready() -> None:
             now += 10_000
             assert spawned(core, now) == [R]
         core.ready(at(now), R)
+        now += STEADY_MS
         assert core.ended(at(now), R, 1) == []
         now += 10_000
         assert spawned(core, now) == [R]
