@@ -39,7 +39,7 @@ from zmqim.backup.files.restorer import put_copy
 from zmqim.backup.folder import manifests
 from zmqim.backup.share_lock import share_lock
 from zmqim.commands.output.json_output import print_json
-from zmqim.commands.output.progress import ProgressLine, after_interruption
+from zmqim.commands.output.progress import ProgressLine, after_interruption, say_between
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, AlreadyRunning, UsageError
 from zmqim.files.objects import Listed
 from zmqim.files.store import FileStore
@@ -67,7 +67,7 @@ def run(arguments: Mapping[str, Any]) -> int:
 
 
 async def _run(running: Running, arguments: Mapping[str, Any]) -> int:
-    async with open_store(running.topology(), running.data) as store:
+    async with open_store(running.topology(), running.data, say_between) as store:
         return await (_check if arguments["check"] else _move)(running, store, arguments)
 
 

@@ -14,13 +14,14 @@ from threading import Lock
 from typing import Final, TypeVar
 
 from zmqim.files.errors import StoreDown, StoreFull
-from zmqim.files.objects import CHUNK_BYTES
+from zmqim.files.objects import CHUNK_BYTES, COMMAND_WAIT_SECONDS_MAX, Say
 
 DISK_THREADS_MAX: Final = 4
 """Maximum number of threads that read, and of threads that write, per process. When reached:
 further work waits."""
 DISK_STEP_SECONDS_MAX: Final = 60
-"""Maximum time for one step on the disk. When reached: the upload or download fails."""
+"""Maximum time for one step on the disk. When reached: the upload or download fails, but a command
+waits longer."""
 
 _ResultT = TypeVar("_ResultT")
 
@@ -55,9 +56,10 @@ class OpenFile:
 
 
 class DiskThreads:
-    """Threads for work in `folder`. They start on demand."""
+    """Threads for work in `folder`. They start on demand. A command gives `say`."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, say: Say | None = None) -> None:
+        self._say = say
         self._folder = folder
         self._pool = ThreadPoolExecutor(DISK_THREADS_MAX, "files")
 
@@ -68,13 +70,19 @@ class DiskThreads:
         seconds: float = DISK_STEP_SECONDS_MAX,
     ) -> _ResultT:
         """Return the result of `work`. Raise StoreFull or StoreDown for an error of the disk."""
+        step = asyncio.wrap_future(self._pool.submit(work, *arguments))
         try:
+            if self._say and not (await asyncio.wait([step], timeout=seconds))[0]:
+                self._say(f"Waiting up to {COMMAND_WAIT_SECONDS_MAX} s for {self._folder}.")
+                seconds = COMMAND_WAIT_SECONDS_MAX
             async with asyncio.timeout(seconds):
-                return await asyncio.wrap_future(self._pool.submit(work, *arguments))
+                return await step
         except OSError as error:
             fault = StoreFull if error.errno in (errno.ENOSPC, errno.EDQUOT) else StoreDown
             reason = error.strerror or f"no answer for {seconds} s"
             raise fault(f"The folder {str(self._folder)!r} cannot be used: {reason}.") from None
+        finally:
+            step.cancel()
 
     async def chunks(self, file: OpenFile, start: int, stop: int) -> AsyncIterator[bytes]:
         """Yield a range of a file."""

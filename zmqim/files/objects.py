@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import hashlib
 import re
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from typing import Final, NamedTuple
 
 from zmqim.limits import KB
@@ -13,8 +13,14 @@ from zmqim.limits import KB
 CHUNK_BYTES: Final = 512 * KB
 """Number of bytes that an upload or a download moves at a time."""
 PUT_SECONDS_MAX: Final = 600
-"""Maximum time for storing one object. When reached: the upload fails."""
+"""Maximum time in which a gateway stores one object. When reached: the upload fails."""
+COMMAND_WAIT_SECONDS_MAX: Final = 300
+"""Maximum time for which a command waits for a slow store, per request. When reached: the command
+fails, and keeps the objects that it has copied."""
 KEY: Final = re.compile(r"[0-9a-z][0-9a-z._-]{1,127}")
+
+Say = Callable[[str], None]
+"""A function with which a command tells the operator that it waits for the store."""
 
 
 class Reading(NamedTuple):

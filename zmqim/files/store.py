@@ -16,32 +16,35 @@ from typing import TYPE_CHECKING, Self
 from zmqim.files.disk import DiskThreads, OpenFile
 from zmqim.files.errors import ObjectMissing, StoreDown, StoreError, StoreFull
 from zmqim.files.folder import Folder
-from zmqim.files.objects import PUT_SECONDS_MAX, Listed, Reading, sha256_of, thumbnail_key
+from zmqim.files.objects import PUT_SECONDS_MAX, Listed, Reading, Say, sha256_of, thumbnail_key
 from zmqim.files.spool import Spool
 from zmqim.topology import Topology
 
 if TYPE_CHECKING:
-    from zmqim.files.bucket import Bucket
+    from zmqim.files.s3.bucket import Bucket
 
 
 class FileStore:
     """The objects of the cluster of `topology`. Each method may raise a `StoreError`."""
 
-    def __init__(self, topology: Topology, data: Path, secret: bytes = b"") -> None:
-        """`data` is the data folder, and `secret` has the keys of the bucket."""
+    def __init__(
+        self, topology: Topology, data: Path, secret: bytes = b"", say: Say | None = None
+    ) -> None:
+        """`data` is the data folder, and `secret` has the keys of the bucket. With `say`, each
+        request waits for minutes if the store is slow."""
         settings = topology.files
         assert settings is not None, "the topology has no [files]"
         self.folder = folder_of(topology, data)
         self.bucket: Bucket | None = None
         if settings.bucket:
-            from zmqim.files import bucket  # noqa: PLC0415 - its libraries take time and memory
+            from zmqim.files.s3 import bucket  # noqa: PLC0415 - its libraries take time and memory
 
-            self.bucket = bucket.Bucket(settings, self.folder.path.name, secret)
+            self.bucket = bucket.Bucket(settings, self.folder.path.name, secret, say)
         self.on_failure: Callable[[StoreError], None] = lambda _error: None
         """Gets each StoreFull and StoreDown, except those of `probe`."""
         self._bucket_fault = ""
-        self.readers = DiskThreads(self.folder.path)
-        self._writers = DiskThreads(self.folder.path)
+        self.readers = DiskThreads(self.folder.path, say)
+        self._writers = DiskThreads(self.folder.path, say)
 
     async def __aenter__(self) -> Self:
         return self
@@ -153,7 +156,7 @@ class FileStore:
 
     async def probe(self, name: str) -> None:
         """Raise an error unless an upload can succeed. `name` keeps the processes apart."""
-        self._writers.release(await self._writers.run(self.folder.new_file, 0))
+        await self.probe_folder()
         if self.bucket:
             try:
                 await self.bucket.probe(name)
@@ -161,6 +164,10 @@ class FileStore:
                 self._bucket_fault = error.what
                 raise
             self._bucket_fault = ""
+
+    async def probe_folder(self) -> None:
+        """Raise an error unless the folder takes a new spool."""
+        self._writers.release(await self._writers.run(self.folder.new_file, 0))
 
     async def close(self) -> None:
         if self.bucket:

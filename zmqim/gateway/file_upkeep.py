@@ -8,6 +8,7 @@ from pathlib import Path
 
 from zmqim.files.errors import StoreDown
 from zmqim.files.health import StoreHealth
+from zmqim.files.objects import Say
 from zmqim.files.store import FileStore
 from zmqim.gateway.clean_up.cleaner import CLEAN_QUESTION, Cleaner
 from zmqim.gateway.plugin import GatewayPort
@@ -16,10 +17,11 @@ from zmqim.topology import Topology
 from zmqim.topology.pending import Pending
 
 
-def open_store(topology: Topology, data: Path) -> FileStore:
-    """Return the store of a topology with `[files]`. Raise UsageError if its keys are missing."""
+def open_store(topology: Topology, data: Path, say: Say | None = None) -> FileStore:
+    """Return the store of a topology with `[files]`. Raise UsageError if its keys are missing.
+    A command gives `say`, and then waits for a slow store."""
     assert topology.files is not None, "the topology has no [files]"
-    return FileStore(topology, data, secret_of(topology.files))
+    return FileStore(topology, data, secret_of(topology.files), say)
 
 
 async def watch_store(store: FileStore, port: GatewayPort) -> None:

@@ -45,6 +45,8 @@ class FileSettings:
     region: str = "us-east-1"
     prefix: str = "zmqim"
     virtual_hosted: bool = False
+    versions_expire: bool = False
+    """True if the operator has given the bucket a rule that deletes old versions."""
     secret_file: str = ""
     secret_env: str = ""
 
@@ -93,6 +95,7 @@ def read_files(table: Table, hosts: int, read_url: Callable[[Table, str], str]) 
         region=table.text("region", usual.region),
         prefix=table.text("prefix", usual.prefix).strip("/"),
         virtual_hosted=table.flag("virtual_hosted", False),
+        versions_expire=table.flag("versions_expire", False),
         secret_file=table.text("secret_file", ""),
         secret_env=table.text("secret_env", ""),
     )
@@ -120,7 +123,7 @@ def _check_folder(table: Table, settings: FileSettings, hosts: int) -> None:
 
 def _check_bucket(table: Table, settings: FileSettings) -> None:
     if not settings.bucket:
-        if given := [key for key in _BUCKET_KEYS if key in table]:
+        if given := [key for key in (*_BUCKET_KEYS, "versions_expire") if key in table]:
             table.fault("", f"bucket is missing: {given[0]} is a key for S3")
         return
     for key, pattern in (("bucket", _NAME), ("region", _NAME), ("prefix", f"{_NAME}(/{_NAME})*")):

@@ -15,8 +15,8 @@ def topology_with(table, cluster="test", free_bytes=0):
     return read_learned(f'cluster = "{cluster}"{TOPOLOGY}{limits}{table}')
 
 
-def opened_store(data, table="[files]", cluster="test", free_bytes=0):
-    return open_store(topology_with(table, cluster, free_bytes), data)
+def opened_store(data, table="[files]", cluster="test", free_bytes=0, say=None):
+    return open_store(topology_with(table, cluster, free_bytes), data, say)
 
 
 async def read(store, key, *bounds):

@@ -147,8 +147,8 @@ def test_damage_is_found_and_repaired(original, file_place, new_cluster, tmp_pat
     place = file_place.another()
     copy = new_cluster(text_with(place.table()))
     assert "add --force" in restore(folder, copy, code=6)
-    assert place.objects() == {}
     assert restore(folder, copy, "--force")["files_lost"] == [one]
+    assert place.objects().keys() == whole.keys() - {one}
     copies(folder)[one].unlink()
     again = backup("create", folder, *data)
     assert (again["files_copied"], again["files_shared"]) == (1, count - 1)

@@ -14,8 +14,9 @@ from helpers.real.opened_store import opened_store, read, topology_with
 from tools.ports import free_port
 from zmqim.commands.parts.file_checks import check_new_store
 from zmqim.errors import UsageError
-from zmqim.files import bucket, health
+from zmqim.files import health
 from zmqim.files.errors import ObjectMissing, StoreDown, StoreFull
+from zmqim.files.s3 import bucket
 
 pytestmark = pytest.mark.anyio
 LARGE = Random(1).randbytes(6_000_001)
@@ -142,6 +143,17 @@ async def test_the_causes_of_a_bucket_are_named_without_secrets(seaweed, tmp_pat
         store.bucket.use_secret(right)
         await store.probe("one")
         await store.put_bytes("ab1", b"x")
+
+
+@pytest.mark.needs_seaweedfs
+async def test_each_kind_of_request_is_tried_and_leaves_nothing(seaweed, tmp_path):
+    place = FilePlace(tmp_path, seaweed)
+    async with opened_store(tmp_path, place.table()) as store:
+        assert await store.bucket.examine() is False
+    assert seaweed.client.list(place.prefix).collect() == []
+    async with opened_store(tmp_path, place.table(endpoint=f"{seaweed.endpoint}/chat")) as store:
+        with pytest.raises(StoreDown, match=r"copying fails.*\n.*Remove 'chat' from the endpoint"):
+            await store.bucket.examine()
 
 
 @pytest.mark.needs_seaweedfs

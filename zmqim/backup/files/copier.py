@@ -19,7 +19,7 @@ from zmqim.backup.files.copies import copy_path, mark_path
 from zmqim.backup.owner import Owner
 from zmqim.errors import DeadlinePassed, NotRunning, UsageError
 from zmqim.files.errors import ObjectMissing, StoreError
-from zmqim.files.objects import Expected, Reading, file_id_of
+from zmqim.files.objects import Expected, Reading, Say, file_id_of
 from zmqim.files.store import FileStore
 from zmqim.files.together import for_each
 from zmqim.formats.words import amount
@@ -57,11 +57,17 @@ class CopiedFiles:
 
 
 class Copier:
-    """One round of copying."""
+    """One round of copying. With `say`, it waits for a slow store."""
 
     def __init__(
-        self, running: Running, folder: Path, owner: Owner, progress: Callable[[int], None]
+        self,
+        running: Running,
+        folder: Path,
+        owner: Owner,
+        progress: Callable[[int], None],
+        say: Say | None = None,
     ) -> None:
+        self._say = say
         self._running = running
         self._folder = folder
         self._owner = owner
@@ -93,7 +99,7 @@ class Copier:
             raise UsageError(
                 "The topology no longer has [files]. Put it back, or delete their messages."
             )
-        async with open_store(topology, self._running.data) as store:
+        async with open_store(topology, self._running.data, self._say) as store:
             await for_each(wanted, partial(self._copy, store))
 
     async def _copy(self, store: FileStore, expected: Expected) -> None:

@@ -2,26 +2,33 @@
 
 Two clusters with the same rows must not share their objects, because each deletes those of its own
 recalls. So the new cluster needs an empty place, unless the operator says that the old one is gone.
+
+A restore that fails keeps its objects. Until its end the place has a mark, which names the data
+folder. So the next restore into that folder knows that no cluster uses these objects, and goes on.
 """
 
 from __future__ import annotations
 
 import asyncio
+import hashlib
+import os
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
+from typing import Final
 
 from zmqim.backup.files.copies import copy_path, flaw_of, saved_objects, whole_copy
 from zmqim.backup.folder import Source
-from zmqim.errors import DamagedData, UsageError
-from zmqim.files.errors import StoreError
-from zmqim.files.objects import CHUNK_BYTES, Expected, file_id_of
+from zmqim.errors import DamagedData, UsageError, ZmqimError
+from zmqim.files.objects import CHUNK_BYTES, Expected, Say, file_id_of
 from zmqim.files.store import FileStore
 from zmqim.files.together import for_each
 from zmqim.gateway.file_upkeep import open_store
 from zmqim.store.folder.files import disk_errors
 from zmqim.topology import Topology
+
+_MARK: Final = "unfinished-restore-"
 
 
 class FileRestorer:
@@ -35,9 +42,10 @@ class FileRestorer:
         *,
         reuses: bool = False,
         is_forced: bool = False,
+        say: Say | None = None,
     ) -> None:
         """With `reuses`, the new cluster takes over the objects in its place. With `is_forced`,
-        files without a whole copy are left out."""
+        files without a whole copy are left out. With `say`, the restore waits for a slow store."""
         self.count = 0
         """Number of files in the backup."""
         self.absent: set[str] = set()
@@ -51,37 +59,62 @@ class FileRestorer:
         self._is_forced = is_forced
         self._sizes: dict[str, int] = {}
         """The objects that the place had before."""
-        self._added: list[str] = []
+        self._say = say
+        self._mark = _MARK + hashlib.sha256(os.fsencode(data.resolve())).hexdigest()[:16]
+        self._marks: set[str] = set()
+        """The marks in the place."""
+        self._own: set[str] = set()
+        """The objects that this restore or its earlier runs have stored."""
 
     @contextmanager
     def restoring(self, sources: Sequence[Source]) -> Iterator[None]:
-        """Store the files. If this or the `with` block fails, delete the new objects again."""
-        try:
-            if self._topology.files is None:
-                self.count = sum(one.is_original for _, one in _objects_in(sources))
-            else:
-                asyncio.run(self._restore(sources))
+        """Store the files. Remove the mark when the `with` block has succeeded too."""
+        files = self._topology.files
+        if files is None:
+            self.count = sum(one.is_original for _, one in _objects_in(sources))
             yield
-        except BaseException:
-            if self._added:
-                with suppress(StoreError):
-                    asyncio.run(self._undo())
+            return
+        try:
+            asyncio.run(self._restore(sources))
+            yield
+            asyncio.run(self._remove_marks())
+        except ZmqimError as error:
+            if self._own and (files.bucket or files.has_own_folder):
+                kept = "The copied files stay in the store, and the next run goes on after them."
+                error.hint = f"{error.hint} {kept}".strip()
             raise
 
     async def _restore(self, sources: Sequence[Source]) -> None:
-        async with open_store(self._topology, self._data) as store:
+        async with open_store(self._topology, self._data, self._say) as store:
             async for key, size in store.objects():
-                if not self.reuses:
-                    raise UsageError(
-                        f"{store.title} has files already. Two clusters in one place would delete"
-                        " each other's files. Nothing was restored.",
-                        hint="Give the new cluster another name, or another prefix or folder in"
-                        " [files]. If the old cluster will never run again, add --reuse-files.",
-                    )
-                self._sizes[key] = size
+                if key.startswith(_MARK):
+                    self._marks.add(key)
+                else:
+                    self._sizes[key] = size
+            if not self.reuses:
+                await self._claim(store, sources)
             folders = list(dict.fromkeys(one.folder for one in sources))
             await for_each(_objects_in(sources), partial(self._put, store, folders))
-            await for_each([k for k in self._added if file_id_of(k) in self.absent], store.delete)
+            await for_each([k for k in self._own if file_id_of(k) in self.absent], store.delete)
+
+    async def _claim(self, store: FileStore, sources: Sequence[Source]) -> None:
+        """Mark the place. Raise UsageError if it has objects that a cluster may need."""
+        others = set(self._sizes)
+        if self._marks == {self._mark}:
+            others.difference_update(one.key for _, one in _objects_in(sources))
+        if others:
+            unfinished = " An unfinished restore has left files there." if self._marks else ""
+            raise UsageError(
+                f"{store.title} has files already.{unfinished} Two clusters in one place would"
+                " delete each other's files. Nothing was restored.",
+                hint="Give the new cluster another name, or another prefix or folder in"
+                " [files]. If no other cluster will use these files again, add --reuse-files.",
+            )
+        self._own = set(self._sizes)
+        await for_each(self._marks - {self._mark}, store.delete)
+        if any(_objects_in(sources)):
+            self._marks = {self._mark}
+            await store.put_bytes(self._mark, b"")
 
     async def _put(
         self, store: FileStore, folders: list[Path], item: tuple[Path, Expected]
@@ -91,9 +124,9 @@ class FileRestorer:
         if self._sizes.get(expected.key) == expected.size:
             return
         if path := await asyncio.to_thread(whole_copy, folders, expected):
-            if expected.key not in self._sizes:
-                self._added.append(expected.key)
             await put_copy(store, expected, path)
+            if expected.key not in self._sizes:
+                self._own.add(expected.key)
             self._progress(expected.size)
             return
         flaw = flaw_of(folder, expected)
@@ -108,9 +141,9 @@ class FileRestorer:
             if flaw:
                 self.lost.add(expected.key)
 
-    async def _undo(self) -> None:
-        async with open_store(self._topology, self._data) as store:
-            await for_each(self._added, store.delete)
+    async def _remove_marks(self) -> None:
+        async with open_store(self._topology, self._data, self._say) as store:
+            await for_each(self._marks, store.delete)
 
 
 async def put_copy(store: FileStore, expected: Expected, path: Path) -> None:

@@ -21,6 +21,13 @@ def redraw_line(text: str) -> None:
     print(f"\r{escaped(text)}\x1b[K", end="", file=unescaped(sys.stderr), flush=True)
 
 
+def say_between(sentence: str) -> None:
+    """Print a sentence on stderr. In a terminal it replaces a line of progress."""
+    if sys.stderr.isatty():
+        redraw_line("")
+    print(sentence, file=sys.stderr, flush=True)
+
+
 class ProgressLine:
     """Shows the progress on stderr."""
 

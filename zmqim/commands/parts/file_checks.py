@@ -6,7 +6,9 @@ import asyncio
 import os
 from contextlib import AsyncExitStack, suppress
 from pathlib import Path
+from typing import Final
 
+from zmqim.commands.output.progress import say_between
 from zmqim.errors import UsageError
 from zmqim.files.errors import StoreError
 from zmqim.files.store import folder_of
@@ -14,18 +16,25 @@ from zmqim.gateway.file_upkeep import open_store
 from zmqim.node.machine_checks import Check
 from zmqim.topology import Topology
 
+_EXPIRE_VERSIONS: Final = (
+    "The bucket keeps the bytes of recalled and erased files as old versions. Give it a lifecycle"
+    " rule that deletes noncurrent versions after one day (Backblaze: keep only the last version)."
+    " Then add versions_expire = true to [files]."
+)
+
 
 def check_file_store(topology: Topology, data: Path) -> list[Check]:
-    """Probe the store. This leaves no trace in a data folder, which a restore may need empty."""
+    """Probe the store. The first check says whether it works. This leaves no trace in a data
+    folder, which a restore may need empty."""
     settings = topology.files
     if settings is None:
         return []
     if settings.secret_env and settings.secret_env not in os.environ:
         return [Check("files", f"not checked, because {settings.secret_env} is not set here")]
     try:
-        return [Check("files", asyncio.run(_probe(topology, data)))]
+        return asyncio.run(_probe(topology, data))
     except (StoreError, UsageError) as error:
-        return [Check("files", "uploads are refused", f"{error.what} {error.hint}".strip())]
+        return [Check("files", "the store does not work", f"{error.what} {error.hint}".strip())]
 
 
 def check_new_store(present: Topology, wanted: Topology, data: Path) -> None:
@@ -53,8 +62,8 @@ def check_new_store(present: Topology, wanted: Topology, data: Path) -> None:
 async def _check_bucket_is_copied(present: Topology, wanted: Topology, data: Path) -> None:
     async with AsyncExitStack() as stack:
         try:
-            old = await stack.enter_async_context(open_store(present, data))
-            new = await stack.enter_async_context(open_store(wanted, data))
+            old = await stack.enter_async_context(open_store(present, data, say_between))
+            new = await stack.enter_async_context(open_store(wanted, data, say_between))
         except UsageError:  # This command lacks the keys.
             return
         if await anext(old.objects(), None) and not await anext(new.objects(), None):
@@ -64,11 +73,15 @@ async def _check_bucket_is_copied(present: Topology, wanted: Topology, data: Pat
             )
 
 
-async def _probe(topology: Topology, data: Path) -> str:
-    async with open_store(topology, data) as store:
-        if store.folder.path.is_relative_to(data) and not os.path.exists(store.folder.path):
-            if store.bucket:
-                await store.bucket.probe("command")
-        else:
-            await store.probe("command")
-        return f"uploads go to {store.title}"
+async def _probe(topology: Topology, data: Path) -> list[Check]:
+    assert topology.files is not None, "the topology has no [files]"
+    async with open_store(topology, data, say_between) as store:
+        if not store.folder.path.is_relative_to(data) or os.path.exists(store.folder.path):
+            await store.probe_folder()
+        if store.bucket is None:
+            return [Check("files", f"uploads go to {store.title}")]
+        checks = [Check("files", f"uploads go to {store.title}{store.bucket.route}")]
+        if await store.bucket.examine():
+            change = "" if topology.files.versions_expire else _EXPIRE_VERSIONS
+            checks.append(Check("deleted files", "the bucket keeps old versions", change))
+        return checks
