@@ -7,7 +7,7 @@ a cluster with it, fills the cluster over HTTP, asks the questions below, stops 
 and writes `tests/data/NAME.tar.xz` and `tests/data/NAME.json`: topology, questions and answers.
 `tests/processes/upgrades/test_released_folders.py` opens every such pair. With --backup, the
 data has segments and an erased user, and `tests/data/NAME.backup.tar.xz` has a backup with an
-archived log. The tool needs release 0.3 or later.
+archived log. The tool needs release 0.4 or later.
 """
 
 from __future__ import annotations
@@ -40,6 +40,8 @@ PEOPLE = ("ada", "bob", "cid", "dan", "eve", "robot")
 GROUP, COMMUNITY, TOPIC = 2, 4, 5
 TEAM = {"channel_id": "team", "channel_type": GROUP}
 NEWS = {"channel_id": "village@news", "channel_type": TOPIC}
+DEVICE = {"uid": "zoe", "device_flag": 0, "service": "webhook", "token": "phone", "app": "vendor"}
+"""Nobody writes to this user, so no notification waits for the absent service."""
 DEADLINE_S = 60
 ARCHIVE_S = 20
 """Time in which `backup follow` has surely started, or has archived a change."""
@@ -48,7 +50,7 @@ ARCHIVE_S = 20
 def topology_text(webhook_port: int, storages: int) -> str:
     """Return a topology with one webhook. The ports do not matter, because the data does not have
     them."""
-    ports = iter(free_ports(4 + storages))
+    ports = iter(free_ports(5 + storages))
     replicas = 3 if storages >= 3 else 1
     text = f"""\
 cluster = "released"
@@ -56,6 +58,10 @@ replicas = {replicas}
 partitions = 8
 [limits]
 reserve_file_bytes = 1_048_576
+[files]
+[notifications.webhook]
+url = "http://127.0.0.1:{next(ports)}/notify"
+secret_env = "IM_SECRET"
 [[gateway]]
 name = "gateway-1"
 address = "tcp://127.0.0.1:{next(ports)}"
@@ -206,6 +212,29 @@ def _stream(api: Api) -> None:
             api.post("/message/event", **message, **event)
 
 
+def fill_app(api: Api) -> list[tuple[str, str, object]]:
+    """Write a group with roles, a profile, settings, a mention, a file and a device. Return the
+    questions about them, which contain ids that the cluster has chosen."""
+    api.post("/user/profile_set", uid="gus", name="Gus", extra={"city": "Oslo"})
+    made = api.post("/group/create", owner="gus", name="Hikers", members=["hal", "ivy"])
+    group = {"channel_id": made["channel_id"], "channel_type": GROUP}
+    api.post("/group/set_role", channel_id=made["channel_id"], uids=["hal"], role="admin")
+    api.post("/conversations/settings", uid="hal", **group, notify="mentions", pinned=True)
+    api.post("/notifications/register", **DEVICE)
+    upload = urlencode({**group, "from_uid": "gus", "client_msg_no": "file-1", "name": "a.json"})
+    url = api.post(f"/file/upload?{upload}", content="of the file")["url"]
+    payload = {"type": 8, "url": url, "mention": {"uids": ["hal"]}}
+    api.send("gus", json.dumps(payload), "file-1", header={"red_dot": 1}, **group)
+    api.send("gus", "to a person", "app-1", channel_id="hal", channel_type=1)
+    return [
+        ("GET", url, None),
+        ("POST", "/user/profiles", {"uids": ["gus", "hal"]}),
+        ("POST", "/channel/members", group),
+        ("POST", "/conversation/overview", {"uid": "hal"}),
+        ("POST", "/notifications/devices", {"uid": DEVICE["uid"]}),
+    ]
+
+
 def _change_messages(api: Api) -> None:
     def sent(name: str) -> dict[str, object]:
         message = api.send("ada", f"to be {name}", name, **TEAM)
@@ -322,12 +351,13 @@ def main() -> None:
             key = (data / "secrets" / "api_key").read_text().strip()
             api = Api(found["gateways"][0]["http"], key)
             wait_for(lambda: _is_ready(api), "the cluster serves")
+            about_app = fill_app(api)
             fill(api, application)
             if given.backup:
                 back_up(api, given.zmqim, data, folder / "backups")
                 pack(folder / "backups", DATA / f"{given.name}.backup.tar.xz")
             time.sleep(3)  # Conversations and commands follow a moment later.
-            asked = [(*question, api.call(*question)) for question in questions()]
+            asked = [(*question, api.call(*question)) for question in (*questions(), *about_app)]
             if given.kill:
                 for path in sorted(
                     (data / "run").glob("*.pid"), key=lambda path: path.stem != "supervisor"
