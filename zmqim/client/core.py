@@ -11,12 +11,14 @@
 
 from __future__ import annotations
 
-from collections import OrderedDict
 from dataclasses import dataclass
 from enum import Enum, auto
 from random import Random
 from typing import NamedTuple
 
+from lru import LRU
+
+from zmqim.backoff import growing_pause
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import Reason
 from zmqim.client import events
@@ -173,8 +175,8 @@ class ClientCore:
         self._heard_at = 0
         self._client_seq = 0
         self._outbox: dict[int, _Outgoing] = {}
-        self._recent: OrderedDict[int, bool] = OrderedDict()
-        """The last CLIENT_RECENT_MAX messages by message id, the oldest first. The value is True if
+        self._recent: LRU[int, bool] = LRU(CLIENT_RECENT_MAX)
+        """The last CLIENT_RECENT_MAX messages by message id. The value is True if
         the application has taken the message."""
         self._waiting = 0
         self._packets: list[Packet] = []
@@ -224,7 +226,7 @@ class ClientCore:
             return
         self.state = State.OFFLINE
         self._packets.clear()
-        pause = min(CLIENT_RETRY_MS_MIN << min(self._failures, 10), CLIENT_RETRY_MS_MAX)
+        pause = growing_pause(self._failures, CLIENT_RETRY_MS_MIN, CLIENT_RETRY_MS_MAX)
         self._failures += 1
         self.retry_at = now + pause - int(self._random.random() * pause / 2)
 
@@ -399,8 +401,6 @@ class ClientCore:
             return
         self._waiting += 1
         self._recent[packet.message_id] = False
-        if len(self._recent) > CLIENT_RECENT_MAX:
-            self._recent.popitem(last=False)
         message = Message(
             packet.message_id,
             packet.message_seq,

@@ -9,10 +9,12 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections import OrderedDict, deque
+from collections import deque
 from contextlib import suppress
 from time import monotonic
-from typing import Any, Protocol, Self, TypeVar
+from typing import Any, Protocol, Self
+
+from lru import LRU
 
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.client.http import is_temporary
@@ -37,8 +39,6 @@ _COMMAND_CONTENT = 99
 """The `type` of a command in the JSON payloads of the SDKs."""
 
 Channel = tuple[str, int]
-_Key = TypeVar("_Key")
-_Value = TypeVar("_Value")
 _logger = logging.getLogger("zmqim.client")
 
 
@@ -72,13 +72,13 @@ class Inbox:
         """The last message that the application took, until it is marked as read."""
         self._worker: asyncio.Task[Any] | None = None
         """The task that took this message, until a task asks for the next message."""
-        self._marks: OrderedDict[Channel, int] = OrderedDict()
+        self._marks: LRU[Channel, int] = LRU(INBOX_MEMORY_MAX)
         """The sequence up to which the inbox has marked each channel as read."""
         self._pushed: Message | None = None
         """A pushed message that waits for the earlier messages of its channel."""
         self._has_filled_gap = False
-        self._seen: OrderedDict[int, None] = OrderedDict()
-        self._positions: OrderedDict[Channel, int] = OrderedDict()
+        self._seen: LRU[int, None] = LRU(INBOX_MEMORY_MAX)
+        self._positions: LRU[Channel, int] = LRU(INBOX_MEMORY_MAX)
         """The sequence up to which the inbox has each channel."""
         self._behind: deque[Channel] = deque()
         """The channels whose history the inbox must read."""
@@ -170,7 +170,7 @@ class Inbox:
     async def _mark(self, channel: Channel, sequence: int) -> None:
         if sequence > self._marks.get(channel, 0):
             await self._call("/conversations/clearUnread", channel, message_seq=sequence)
-            _remember(self._marks, channel, sequence)
+            self._marks[channel] = sequence
 
     async def _try_to_mark(self, message: Message) -> None:
         with suppress(ZmqimError, TimeoutError):
@@ -182,7 +182,7 @@ class Inbox:
         if _is_in_history(message) and message.message_id not in self._seen:
             channel, before = _channel_of(message), message.message_seq - 1
             if channel not in self._positions:
-                _remember(self._positions, channel, before and await self._start(channel, before))
+                self._positions[channel] = before and await self._start(channel, before)
             if self._positions[channel] < before and not self._has_filled_gap:
                 self._behind.append(channel)
                 self._has_filled_gap = True
@@ -206,7 +206,7 @@ class Inbox:
         for row in page["conversations"]:
             channel = row["channel_id"], row["channel_type"]
             position = self._positions.get(channel, _position_in(row))
-            _remember(self._positions, channel, position)
+            self._positions[channel] = position
             if row["last_message"] is None or row["last_message"]["message_seq"] > position:
                 self._behind.append(channel)
         self._cursor = page["next_cursor"]
@@ -232,9 +232,9 @@ class Inbox:
 
     def _accept(self, message: Message) -> None:
         channel = _channel_of(message)
-        _remember(self._positions, channel, max(self._positions[channel], message.message_seq))
+        self._positions[channel] = max(self._positions[channel], message.message_seq)
         if message.message_id not in self._seen:
-            _remember(self._seen, message.message_id, None)
+            self._seen[message.message_id] = None
             if self._is_wanted(message) and not self._client.open_streams.hold(message):
                 self._ready.append(message)
 
@@ -273,10 +273,3 @@ def _position_in(conversation: dict[str, Any]) -> int:
     a bot answers the first of three questions, `read_seq` is 4."""
     read = conversation.get("marked_seq", conversation["read_seq"])
     return int(max(read, conversation["deleted_to_seq"]))
-
-
-def _remember(memory: OrderedDict[_Key, _Value], key: _Key, value: _Value) -> None:
-    memory[key] = value
-    memory.move_to_end(key)
-    if len(memory) > INBOX_MEMORY_MAX:
-        memory.popitem(last=False)

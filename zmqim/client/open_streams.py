@@ -10,6 +10,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from time import monotonic
 
+from zmqim.backoff import growing_pause
 from zmqim.client.events import event_of
 from zmqim.client.http import is_temporary
 from zmqim.client.messages import Message
@@ -31,7 +32,7 @@ class _Held:
     message: Message
     grown_at: float
     read_at: float = 0
-    pause: float = 1
+    reads: int = 0
 
 
 class OpenStreams:
@@ -61,7 +62,8 @@ class OpenStreams:
         held = min(self._held.values(), key=lambda one: one.read_at, default=None)
         if held is None or held.read_at > now:
             return None
-        held.read_at, held.pause = now + held.pause, min(2 * held.pause, _LONGEST_PAUSE_SECONDS)
+        held.read_at = now + growing_pause(held.reads, 1, _LONGEST_PAUSE_SECONDS)
+        held.reads += 1
         try:
             present = await self._read(held.message)
         except ZmqimError as error:

@@ -13,6 +13,7 @@ from collections import OrderedDict
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
+from zmqim.backoff import growing_pause
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.channels import named_in
 from zmqim.chat.encoding import encode
@@ -121,7 +122,7 @@ class MemberRead:
 
     __slots__ = (
         "_after",
-        "_pause",
+        "_retries",
         "_uids",
         "_version",
         "_wanted",
@@ -138,7 +139,7 @@ class MemberRead:
         """Request number of the current query, or 0 if there is none."""
         self.due = Milliseconds(0)
         """Time of the next query or retry."""
-        self._pause = NOT_LEADER_RETRY_MS
+        self._retries = 0
         self._wanted = version
         self._version: int | None = None
         self._uids: dict[str, None] = {}
@@ -171,8 +172,9 @@ class MemberRead:
             # person always gets the messages.
             self._uids.update(dict.fromkeys(named_in(*self.channel)))
             return Snapshot(self._wanted, self._uids)
-        self.due = Milliseconds(now + self._pause)
-        self._pause = min(2 * self._pause, LEADER_RETRY_MS_MAX)
+        pause = growing_pause(self._retries, NOT_LEADER_RETRY_MS, LEADER_RETRY_MS_MAX)
+        self.due = Milliseconds(now + pause)
+        self._retries += 1
         return None
 
 

@@ -22,6 +22,10 @@ from pathlib import Path
 from threading import Lock, Thread, get_native_id
 from typing import Final, NamedTuple
 
+from lru import LRU
+
+from zmqim.backoff import growing_pause
+
 PAUSE_S_MIN: Final = 0.1
 """First pause between two look-ups of a name. The pause doubles while callers ask for more."""
 PAUSE_S_MAX: Final = 4.0
@@ -50,7 +54,7 @@ class _Name:
     host: str
     answer: Answer
     look_up: Future[None] = field(default_factory=Future)
-    pause: float = PAUSE_S_MIN
+    look_ups: int = 0
     due: float = 0.0
     """Earliest time of the next look-up."""
 
@@ -72,7 +76,7 @@ class Resolver:
     def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
         self._clock = clock
         self._lock = Lock()
-        self._names: dict[str, _Name] = {}
+        self._names: LRU[str, _Name] = LRU(NAMES_MAX)
         self._queue: deque[_Name] = deque()
         self._threads = 0
         self._folder: Path | None = None
@@ -85,7 +89,7 @@ class Resolver:
     def share_in(self, folder: Path) -> None:
         """Read from `folder`, and also save the answers there."""
         self._folder, self._writes = folder, True
-        for name in list(self._names.values()):
+        for name in self._names.values():
             self._save(name.host, name.answer.addresses)
 
     def answer(self, host: str) -> Answer:
@@ -102,7 +106,7 @@ class Resolver:
             if name.look_up.running() or overdue < 0:
                 return name.look_up
             if overdue > PAUSE_S_MAX:  # Nobody has needed the name for a while.
-                name.pause = PAUSE_S_MIN
+                name.look_ups = 0
             name.look_up = Future()
             name.look_up.set_running_or_notify_cancel()  # Now no caller can cancel it for all.
             self._queue.append(name)
@@ -114,8 +118,6 @@ class Resolver:
 
     def _name(self, host: str) -> _Name:
         if host not in self._names:
-            if len(self._names) >= NAMES_MAX:
-                del self._names[next(iter(self._names))]
             self._names[host] = _Name(host, Answer(self._saved(host)))
         return self._names[host]
 
@@ -131,8 +133,8 @@ class Resolver:
             if not name.answer.fault:
                 self._save(name.host, name.answer.addresses)
             with self._lock:
-                name.due = self._clock() + name.pause
-                name.pause = min(2 * name.pause, PAUSE_S_MAX)
+                name.due = self._clock() + growing_pause(name.look_ups, PAUSE_S_MIN, PAUSE_S_MAX)
+                name.look_ups += 1
                 name.look_up.set_result(None)
 
     def _path(self, host: str) -> Path | None:

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
+from lru import LRU
+
 from zmqim.chat.channels import peer_of, shown_sender
 from zmqim.chat.codes import ChannelType
 from zmqim.gateway.outbound.receipt_values import ABSENT, ACKNOWLEDGED, WAITING, ReceiptWanted
@@ -32,18 +34,14 @@ class Receipts:
 
     def __init__(self, sessions: Sessions) -> None:
         self._sessions = sessions
-        self._ended: dict[tuple[str, int], _Ended] = {}
+        self._ended: LRU[tuple[str, int], _Ended] = LRU(ENDED_SESSIONS_MAX)
 
     def remember(self, session: Session) -> None:
         """Keep the cursors of a session that ends, because an app often closes after a RECVACK."""
         outbound = session.outbound
         if outbound.window or not 0 < len(outbound.cursors) <= ENDED_CURSORS_MAX:
             return
-        key = session.uid, session.device_flag
-        self._ended.pop(key, None)
-        self._ended[key] = _Ended(session.device_id, outbound)
-        if len(self._ended) > ENDED_SESSIONS_MAX:
-            del self._ended[next(iter(self._ended))]
+        self._ended[session.uid, session.device_flag] = _Ended(session.device_id, outbound)
 
     def state_of(self, now: int, wanted: ReceiptWanted) -> int:
         """Return ABSENT, WAITING or ACKNOWLEDGED."""

@@ -1,13 +1,13 @@
 """Tells storages that their large answers have arrived, so that they send the next ones.
 
-A confirmation is a `Probe` with the number of the answered request. A storage of 0.3 answers it
-like any probe, and the gateway ignores that answer.
+A confirmation is a `Probe` with the number of the answered request.
 """
 
 from __future__ import annotations
 
-from collections import OrderedDict
 from typing import Final
+
+from lru import LRU
 
 from zmqim.bus.messages import Item, ItemKind
 from zmqim.chat.encoding import encode
@@ -26,13 +26,11 @@ class Confirmations:
 
     def __init__(self, routers: Routers) -> None:
         self._routers = routers
-        self._keys: OrderedDict[int, bytes] = OrderedDict()
+        self._keys: LRU[int, bytes] = LRU(ENDED_READS_MAX)
 
     def expect(self, item: Item) -> None:
         """Remember the route key of a read whose answer may need a confirmation."""
         self._keys[item.request] = item.key
-        if len(self._keys) > ENDED_READS_MAX:
-            self._keys.popitem(last=False)
 
     def confirm(self, router: NodeName, request: int) -> None:
         """Confirm an answer through the router that has brought the answer."""

@@ -16,6 +16,7 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from zmqim import limits
+from zmqim.backoff import growing_pause
 from zmqim.bus.messages import Item, ItemKind, OutcomeCode
 from zmqim.chat.results import UserRow, decode_result
 from zmqim.chat.tickets import (
@@ -81,8 +82,8 @@ class PendingRequest:
         "deadline",
         "item",
         "partition",
-        "pause",
         "proposed",
+        "refusals",
         "renewals",
         "retries_busy",
         "retry_at",
@@ -109,7 +110,7 @@ class PendingRequest:
         self.answer = answer
         self.argument = argument
         self.retries_busy = False
-        self.pause = limits.NOT_LEADER_RETRY_MS
+        self.refusals = 0
         self.timeout_ms = limits.REQUEST_RETRY_MS
         self.retry_at = 0
         self.router: NodeName | None = None
@@ -200,8 +201,8 @@ class Requests:
     def _retry_later(self, now: int, pending: PendingRequest, longest: int) -> None:
         pending.router = None
         pending.tries += 1
-        pause = min(pending.pause, longest)
-        pending.pause = 2 * pause
+        pause = growing_pause(pending.refusals, limits.NOT_LEADER_RETRY_MS, longest)
+        pending.refusals += 1
         pending.retry_at = now + pause
         self._wheel.add(min(pending.retry_at, pending.deadline), self._due, pending.item.request)
 
@@ -213,7 +214,11 @@ class Requests:
         if pending.router is not None and now >= pending.retry_at:
             pending.proposed = True
             pending.tries += 1
-            pending.timeout_ms = min(2 * pending.timeout_ms, limits.REQUEST_RETRY_MS_MAX)
+            pending.timeout_ms = growing_pause(
+                pending.tries - pending.refusals,
+                limits.REQUEST_RETRY_MS,
+                limits.REQUEST_RETRY_MS_MAX,
+            )
         if now >= pending.deadline:
             if pending.router is not None:
                 pending.proposed = True

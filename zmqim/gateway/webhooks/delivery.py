@@ -18,6 +18,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from typing import TYPE_CHECKING, Protocol
 
+from zmqim.backoff import growing_pause
 from zmqim.errors import DiskError
 from zmqim.gateway.webhooks.batch import Batch, EncodedBatch, Item
 from zmqim.gateway.webhooks.calls.http_post import Taken, Verdict
@@ -72,12 +73,13 @@ class _Tries:
 
     def renew(self) -> None:
         self.left = self._count
-        self._pause_ms = WEBHOOK_RETRY_MS_MIN
+        self._pauses = 0
         self._taken_at_refusal: int | None = None
 
     def next_pause(self) -> float:
         """Return the seconds before the next try."""
-        pause_ms, self._pause_ms = self._pause_ms, min(2 * self._pause_ms, WEBHOOK_RETRY_MS_MAX)
+        pause_ms = growing_pause(self._pauses, WEBHOOK_RETRY_MS_MIN, WEBHOOK_RETRY_MS_MAX)
+        self._pauses += 1
         return pause_ms / 1000
 
     def note_refusal(self, taken_before: int, taken_after: int) -> bool:

@@ -92,7 +92,7 @@ def progress(core: StorageCore, endpoint: Endpoint) -> dict[str, object]:
     return {
         "version": endpoint.topology.version,
         "refusal": registry.refusal,  # For commands of earlier versions.
-        "refusals": dict(registry.refusals),
+        "refusals": dict(registry.refusals.items()),
         "moves_left": None if registry.group is None else registry.group.state.moves_left,
         "moves_version": 0 if published is None else published.layout.version,
         "waits": {str(number): why for number, why in sorted(registry.waits.items())},

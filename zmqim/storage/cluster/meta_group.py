@@ -10,6 +10,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from hashlib import blake2b
 
+from lru import LRU
+
 from zmqim.bus.effects import Peer, Send
 from zmqim.bus.replication import (
     BootCode,
@@ -181,7 +183,7 @@ class Registry:
         """By group: a sentence that says what the next change of the group waits for."""
         self.removed: list[tuple[int, int]] = []
         """(partition, replica id) of each replica here that was removed from its group."""
-        self.refusals: dict[str, str] = {}
+        self.refusals: LRU[str, str] = LRU(REFUSALS_MAX)
         """By `proposal_id`: why the meta group refused a layout that was proposed here."""
         self._last_proposed = ""
 
@@ -299,8 +301,6 @@ class Registry:
                 self._proposal = None
         if which:
             self.refusals[which] = refused.text
-            if len(self.refusals) > REFUSALS_MAX:
-                del self.refusals[next(iter(self.refusals))]
 
     # ---- the turn --------------------------------------------------------------------------------
 

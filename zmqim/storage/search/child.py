@@ -13,6 +13,8 @@ from queue import Empty, SimpleQueue
 from threading import Event, Thread
 from typing import TYPE_CHECKING, Final
 
+from zmqim.backoff import growing_pause
+
 if TYPE_CHECKING:
     from structlog.typing import FilteringBoundLogger
 
@@ -38,7 +40,7 @@ class IndexerProcess:
         self._requests: SimpleQueue[bytes] = SimpleQueue()
         self._answers: SimpleQueue[bytes | None] = SimpleQueue()
         self._closed = Event()
-        self._pause = PAUSE_SECONDS_MIN
+        self._restarts = 0
         self._process: subprocess.Popen[bytes] | None = None
         self._thread = Thread(target=self._run, name="indexer", daemon=True)
         self._thread.start()
@@ -78,9 +80,11 @@ class IndexerProcess:
                 return
             self.problem = f"the indexer has ended ({reason}), and starts again"
             self._logger.warning(f"search: {self.problem}")
-            if self._closed.wait(self._pause):
+            if self._closed.wait(
+                growing_pause(self._restarts, PAUSE_SECONDS_MIN, PAUSE_SECONDS_MAX)
+            ):
                 return
-            self._pause = min(2 * self._pause, PAUSE_SECONDS_MAX)
+            self._restarts += 1
 
     def _run_once(self) -> str:
         """Run an indexer to its end, and return the reason for the end."""
@@ -116,4 +120,4 @@ class IndexerProcess:
             connection.send_bytes(answer)
             count += 1
             if count == HEALTHY_REQUESTS:
-                self._pause = PAUSE_SECONDS_MIN
+                self._restarts = 0

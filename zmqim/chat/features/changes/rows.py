@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 import msgspec
+from lru import LRU
 from msgspec.structs import replace
 
 from zmqim.chat.encoding import encode
@@ -61,10 +62,9 @@ class Changes:
     """The changes of the messages in one partition. No method reads a message."""
 
     def __init__(self, rows: DeclaredRows, cached_max: int) -> None:
-        """Cache at most `cached_max` counters. When reached: the cache is emptied."""
+        """Cache at most `cached_max` counters."""
         self._rows = rows
-        self._cached_max = cached_max
-        self._counters: dict[bytes, CounterRow] = {}
+        self._counters: LRU[bytes, CounterRow] = LRU(cached_max)
         self.epoch = _number_in(rows.get(EPOCH, ()))
         self.erasures = _number_in(rows.get(ERASURE, (0,)))
 
@@ -73,8 +73,6 @@ class Changes:
     def counter(self, chan16: bytes) -> CounterRow:
         found = self._counters.get(chan16)
         if found is None:
-            if len(self._counters) >= self._cached_max:
-                self._counters.clear()
             body = self._rows.get(COUNTER, (chan16,))
             found = self._counters[chan16] = _NO_CHANGES if body is None else _decode_counter(body)
         return found

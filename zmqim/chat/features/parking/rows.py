@@ -10,6 +10,7 @@ from __future__ import annotations
 from typing import Final
 
 import msgspec
+from lru import LRU
 
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import ConversationRow
@@ -34,11 +35,10 @@ class Parking:
     """The lists of all users in one partition."""
 
     def __init__(self, rows: DeclaredRows, conversations: Conversations, cached_max: int) -> None:
-        """Cache the starts of at most `cached_max` queues. When reached: the cache is emptied."""
+        """Cache the starts of at most `cached_max` queues."""
         self._rows = rows
         self._conversations = conversations
-        self._cached_max = cached_max
-        self._starts: dict[str, int] = {}
+        self._starts: LRU[str, int] = LRU(cached_max)
         """By uid: a stamp below which the queue has no list, or 0 for an empty queue. A scan from
         an earlier key would make LevelDB step over all deleted rows."""
 
@@ -83,8 +83,6 @@ class Parking:
         start = self._starts.get(uid, 1)
         if start:
             places = self._places(uid, 1, start, "")
-            if len(self._starts) >= self._cached_max:
-                self._starts.clear()
             start = self._starts[uid] = places[0][0] if places else 0
         return start
 

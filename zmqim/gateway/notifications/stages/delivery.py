@@ -6,12 +6,14 @@ A device has one call at a time, so its badges arrive in the order of their coun
 from __future__ import annotations
 
 import asyncio
-from collections import OrderedDict
 from collections.abc import Iterator
 from contextlib import nullcontext
 from functools import partial
 from typing import Final
 
+from lru import LRU
+
+from zmqim.backoff import growing_pause
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.devices.model import DeviceList, DeviceListQuery, DeviceRow
 from zmqim.gateway.notifications.debts import EVERY_PARTITION, Debt, Target, device_of, target_of
@@ -65,7 +67,7 @@ class Delivery:
         self._tools = tools
         self._planner = Planner(tools)
         self._lanes: dict[str, _Lane] = {}
-        self._badges: OrderedDict[Target, tuple[int, int]] = OrderedDict()
+        self._badges: LRU[Target, tuple[int, int]] = LRU(KNOWN_BADGES_MAX)
         """The last badge of each device, with the serial of its registration."""
 
     def __contains__(self, target: Target) -> bool:
@@ -151,7 +153,9 @@ class Delivery:
             return
         debt, pause = plan.debt, RETRY_SECONDS / 2
         if answer is not None:
-            pause = max(min(2**debt.failures, RETRY_SECONDS_MAX), answer.retry_after_ms / 1_000)
+            pause = max(
+                growing_pause(debt.failures, 1, RETRY_SECONDS_MAX), answer.retry_after_ms / 1_000
+            )
         recounts, failures = not plan.is_counted, 0 if answer is None else debt.failures + 1
         rest = Debt(debt.taken_at, runs, recounts, plan.later_gaps, debt.is_bulk, failures)
         age = asyncio.get_running_loop().time() - debt.taken_at
@@ -171,7 +175,7 @@ class Delivery:
         that asks for a retry, if there is one."""
         tools, target, loop = self._tools, plan.target, asyncio.get_running_loop()
         while loop.time() < until:
-            self._remember_badge(target, (plan.badge, row.serial))
+            self._badges[target] = (plan.badge, row.serial)
             if plan.due:
                 due = plan.due[0]
                 what = plan.notification(due, with_content=tools.settings.content)
@@ -188,9 +192,3 @@ class Delivery:
                 return None
         plan.is_counted = False
         return None
-
-    def _remember_badge(self, target: Target, badge: tuple[int, int]) -> None:
-        self._badges[target] = badge
-        self._badges.move_to_end(target)
-        if len(self._badges) > KNOWN_BADGES_MAX:
-            self._badges.popitem(last=False)
