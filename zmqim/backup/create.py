@@ -277,18 +277,12 @@ class _Backup:
                     waiting.append(storage)
         for storage in waiting:
             with suppress(NotRunning, DeadlinePassed):
-                while not (state := self._snapshot_of(storage))["is_open"]:
+                while not (state := self._ask(storage, "snapshot"))["is_open"]:
                     if time.monotonic() > deadline:
                         break
                     time.sleep(_LOOK_SECONDS)
                 opened[storage] = {facts["id"]: facts for facts in state["partitions"]}
         return opened
-
-    def _snapshot_of(self, storage: str) -> dict[str, Any]:
-        """Ask for the snapshot, as a command that checks the log version of the rows."""
-        answer = self._ask(storage, "snapshot")
-        # A storage of 0.3 knows only the earlier question.
-        return self._ask(storage, "state") if "error" in answer else answer
 
     def _end(self, storages: Iterable[str]) -> None:
         for storage in storages:
@@ -339,13 +333,10 @@ class _Backup:
                     " waited for too long.",
                     hint="Run `zmqim backup create` again. It goes on with what is there.",
                 )
-            # A storage of an earlier version does not give the place.
-            place = [held.facts["applied"], page]
-            if answer.get("place", place) != place:
+            if answer["place"] != [held.facts["applied"], page]:
                 raise ZmqimError(
                     f"Another backup has read partition {number} of {storage} at the same time.",
-                    hint="Restart each `zmqim backup follow` that runs an earlier version. Then run"
-                    " `zmqim backup create` again.",
+                    hint="Run `zmqim backup create` again.",
                 )
             packed = b64decode(answer["rows"])
             yield _decode_rows(packed)

@@ -390,8 +390,8 @@ class LayoutRefused(Body, frozen=True):
 
     version: int
     text: str
-    proposal: str = ""
-    """The id of the refused proposal (`proposal_id`). Earlier versions of zmqim send none."""
+    proposal: str
+    """The id of the refused proposal (`proposal_id`)."""
 
 
 class ReplicaQuery(Body, frozen=True):

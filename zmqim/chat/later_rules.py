@@ -26,7 +26,7 @@ LATER_RULES_VERSION: Final = 3
 GUARD: Final = b"\x93\x7e"
 """The first bytes of a guard. No operation may take the tag 126."""
 _PLAIN_GUARD: Final = GUARD + encode(False)
-"""Has no effect. Gateways of 0.3 and in other languages may send it."""
+"""Has no effect. Gateways in other languages may send it."""
 _FRIENDS_GUARD: Final = GUARD + encode(True)
 _PERSON: Final = int(ChannelType.PERSON)
 _FRIENDS_ONLY: Final = int(Stranger.FRIENDS_ONLY)

@@ -6,7 +6,6 @@ code as a last field, if the `Reason` alone does not tell the case.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 from typing import Final
 
@@ -39,7 +38,6 @@ CODED_UNDER_WAY: Final[CodedRejected] = CodedRejected(
     UNDER_WAY.reason, UNDER_WAY.text, CHANGE_UNDER_WAY
 )
 
-_UNKNOWN_TAG_OF_0_3: Final = re.compile(rb"not (an operation|a query): .* at `\$\[0\]`")
 _decode_rejected: Final = msgspec.msgpack.Decoder(CodedRejected).decode
 _decode_tagged: Final = msgspec.msgpack.Decoder(_Tagged).decode
 
@@ -61,8 +59,6 @@ def undecodable(body: bytes, known: Iterable[type[Value]], sentence: str) -> Wir
 
 def is_unknown_tag(result: bytes) -> bool:
     """Return True if the result of a BAD_REQUEST has the code UNKNOWN_TAG."""
-    if _UNKNOWN_TAG_OF_0_3.fullmatch(result):
-        return True  # A leader of 0.3 sends no code.
     return result.partition(b":")[0] == UNKNOWN_TAG.encode()
 
 
@@ -70,5 +66,5 @@ def code_of_rejected(result: bytes) -> str:
     """Return the code of an encoded `Rejected`, or an empty string."""
     rejected = _decode_rejected(result)
     if not rejected.code and rejected.text == UNDER_WAY.text:
-        return CHANGE_UNDER_WAY  # The log version of 0.3 has no codes.
+        return CHANGE_UNDER_WAY  # Results of log version 3 have no codes.
     return rejected.code

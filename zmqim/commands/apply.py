@@ -258,33 +258,21 @@ def _proposer(bus: BusClient, present: int) -> NodeName | None:
 def _propose(running: Running, bus: BusClient, wanted: Topology, *, is_pause: bool = False) -> None:
     """Ask a storage to propose the description, and wait until it is accepted. `is_pause` says that
     the description only pauses or resumes the moves."""
-    supervisor = running.supervisor()
-    if "renewals" not in supervisor and "problem" not in supervisor:
-        raise UsageError(
-            "`zmqim up` on this host runs an earlier version, which cannot change the cluster.",
-            hint="Run `zmqim down` and `zmqim up` on each host, one after the other.",
-        )
     chosen = _proposer(bus, wanted.version - 1)
     deadline = time.monotonic() + ACCEPT_SECONDS
     answer = bus.ask("apply", wanted.text, [chosen]).get(chosen) if chosen else None
     if chosen is None or answer is None:
         raise NotRunning(
             "No storage of the cluster answers this host.",
-            hint="`zmqim status` shows which storages run. If they run an earlier version of zmqim,"
-            " restart them.",
+            hint="`zmqim status` shows which storages run.",
         )
     if "error" in answer:
         raise ZmqimError(str(answer["error"]))
     while running.topology().version < wanted.version:
         changes = bus.ask("changes", names=[chosen]).get(chosen, {})
-        is_late = time.monotonic() > deadline
-        if "proposal" in answer:
-            refusal = changes.get("refusals", {}).get(answer["proposal"])
-        else:  # A storage of an earlier version keeps one refusal, which may be another command's.
-            refusal = changes.get("refusal") if is_late else None
-        if refusal:
+        if refusal := changes.get("refusals", {}).get(answer["proposal"]):
             raise NotAdmitted(f"The cluster refused the change: {refusal}.")
-        if is_late:
+        if time.monotonic() > deadline:
             raise DeadlinePassed(
                 f"The cluster has not accepted the change within {ACCEPT_SECONDS:.0f} s.",
                 hint="`zmqim status` shows the problem. A majority of the meta group must be up.",

@@ -103,7 +103,7 @@ def _new_token(host: str, folder: str) -> str:
     if not answers:
         raise DeadlinePassed(
             "No router or storage of the cluster answers this host.",
-            hint="`zmqim status` shows the problem. Processes of an earlier version must restart.",
+            hint="`zmqim status` shows the problem.",
         )
     _check_host(topology, host, _newest(answers))
     candidates = [one for one in (*topology.routers, *topology.storages) if one.name in answers]

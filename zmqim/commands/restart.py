@@ -188,6 +188,4 @@ def _cause(child: Mapping[str, Any]) -> str:
     """Return the end of the sentence about a process that does not serve in time."""
     if child["error"]:
         return f". {child['error']}"
-    if child.get("end"):  # A supervisor of an earlier version does not report `end`.
-        return f": {child['end']}"
-    return "."
+    return f": {child['end']}" if child["end"] else "."

@@ -353,12 +353,11 @@ def _seal(places: list[Place], arguments: Mapping[str, Any]) -> int:
         )
     for _ in range(SEAL_ROUNDS_MAX):
         states = _seal_once(data, names)
-        # A storage of an earlier version does not report `undone` and `log_kept_for`.
-        undone = dict(sorted(pair for state in states.values() for pair in state.get("undone", [])))
+        undone = dict(sorted(pair for state in states.values() for pair in state["undone"]))
         if set(undone.values()).isdisjoint(names):
             break
     after = sum(_stored_bytes(place) for place in places)
-    readers = sorted({one for state in states.values() for one in state.get("log_kept_for", [])})
+    readers = sorted({one for state in states.values() for one in state["log_kept_for"]})
     if arguments["--json"]:
         facts = {"storages": names, "bytes_before": before, "bytes_after": after}
         not_sealed = [{"partition": number, "leader": name} for number, name in undone.items()]

@@ -169,7 +169,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
 
 
 def _go_on(before: Handover) -> int:
-    """Supervise the processes of an earlier version of `zmqim up`, which this one replaces."""
+    """Supervise the processes that a replaced `zmqim up` has started."""
     running = running_cluster(before.data)
     topology = running.topology()
     path = Path(orjson.loads(running.folder.cluster.read_bytes())["topology"])

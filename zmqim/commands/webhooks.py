@@ -76,7 +76,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     if arguments["forget"]:
         name = arguments["NAME"]
         answer = asyncio.run(access_of(arguments).ask("/webhook/forget", {"name": name}))
-        if answer.get("was_known", True):  # A gateway of an earlier version does not say.
+        if answer["was_known"]:
             print(f"The cluster has forgotten webhook {name}.")
         else:
             print(f"The cluster knows no webhook {name!r}: it is forgotten already, or misspelled.")

@@ -67,7 +67,7 @@ class Running:
                 if isinstance(keys, list):
                     return tuple(keys)
         raise NotRunning(
-            "No process of this host answers, or all of them run an earlier version of zmqim.",
+            "No process of this host answers.",
             hint="`zmqim status` shows them, and `zmqim restart --all` restarts them.",
         )
 

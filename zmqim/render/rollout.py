@@ -4,7 +4,7 @@ The pods must start in parallel, because storages wait for each other. The rolli
 StatefulSet deletes the last pod even while the first one is down, and it ignores the disruption
 budget. So the StatefulSet leaves its updates to this script.
 
-The script asks the pods only questions that zmqim 0.2 can answer too.
+The script asks the pods only questions that the previous release can answer too.
 """
 
 from __future__ import annotations

@@ -420,8 +420,7 @@ class _Shell:
     def _answer_backups(self) -> None:
         add, backup = self._context.control.add, self._core.backup
         add("backup begin", self._begin_backup)
-        add("backup snapshot", partial(self._way_back.describe_backup, checks_version=True))
-        add("backup state", partial(self._way_back.describe_backup, checks_version=False))
+        add("backup snapshot", backup.describe)
         add("backup rows", lambda: backup.keep_rows(now_ms()))
         add("backup files", lambda: backup.keep_files(now_ms()))
         add("backup end", backup.end)

@@ -277,23 +277,6 @@ def test_a_backup_fails_if_a_reader_without_the_lock_takes_a_page(
     assert not list(tmp_path.rglob("*.rows"))
 
 
-def test_a_command_that_asks_as_0_3_does_gets_no_later_rows(
-    cluster: RunningCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    def ask_as_0_3(folder: Path, storage: str, text: str) -> dict[str, Any]:
-        return ask(folder, storage, text.replace("snapshot", "state"))
-
-    running, note = running_cluster(cluster.data), "a backup by zmqim 0.3 or earlier was refused"
-    with monkeypatch.context() as patch:
-        patch.setattr(create, "ask", ask_as_0_3)
-        patch.setattr(create, "OPENING_SECONDS_MAX", 0.5)
-        with pytest.raises(ZmqimError, match="No storage of this host can give"):
-            create.create_backup(running, tmp_path, print, print, with_key=False)
-    assert note in str(cluster.status()["notes"])
-    assert create.create_backup(running, tmp_path, print, print, with_key=False).failed == []
-    assert note not in str(cluster.status()["notes"])
-
-
 def test_a_copy_of_a_stopped_cluster_goes_on_after_it_was_adopted(
     new_cluster: ClusterMaker,
 ) -> None:

@@ -22,7 +22,7 @@ from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.follower import Follower
 from zmqim.backup.log.log_file import LogFile
 from zmqim.chat.operations import EraseUser
-from zmqim.errors import AlreadyRunning, NotRunning, ZmqimError
+from zmqim.errors import AlreadyRunning, NotRunning
 from zmqim.ids import NodeUuid
 from zmqim.meta.record import born
 from zmqim.node.cluster import Running
@@ -76,7 +76,7 @@ def storage(running: Running) -> Iterator[OldStorage]:
     made.close()
 
 
-def test_a_storage_of_an_earlier_version_is_named_and_one_that_starts_is_awaited(
+def test_a_storage_that_starts_is_awaited(
     running: Running, storage: OldStorage, tmp_path: Path
 ) -> None:
     said: list[str] = []
@@ -84,9 +84,6 @@ def test_a_storage_of_an_earlier_version_is_named_and_one_that_starts_is_awaited
     try:
         assert follower.look().until_ms == 0
         assert said == ["No storage answers. The archive goes on when the cluster runs again."]
-        storage.status["partitions"] = []
-        with pytest.raises(ZmqimError, match="An earlier version of zmqim runs as storage-1"):
-            follower.look()
     finally:
         follower.close()
 

@@ -41,7 +41,6 @@ def test_the_sentence_of_a_coded_refusal_does_not_count():
     assert code_of_rejected(encode(Rejected(22, "too many long lists"))) == ""
 
 
-def test_this_version_and_0_3_read_the_refusals_of_each_other():
-    assert is_unknown_tag(b"not a query: Invalid value 99 - at `$[0]`")
+def test_the_refusals_of_log_versions_3_and_4_mean_the_same():
     assert code_of_rejected(encode(UNDER_WAY_OF_0_3)) == CHANGE_UNDER_WAY
     assert decode_result(encode(CODED_UNDER_WAY)) == UNDER_WAY_OF_0_3

@@ -33,10 +33,6 @@ def test_a_replica_that_has_not_applied_the_change_does_not_count() -> None:
     assert moves_in([BEHIND, LEADER], 2) == (24, "waits for its turn")
 
 
-def test_a_storage_of_an_earlier_version_counts_once_it_knows_the_change() -> None:
-    assert moves_in([{"version": 1, "moves_left": 0}, {"version": 2, "moves_left": 5}], 2)[0] == 5
-
-
 @pytest.mark.parametrize("failed", ["gateway-1", "gateway-2"])
 def test_only_a_process_of_the_change_ends_the_command_when_it_fails(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, failed: str

@@ -450,13 +450,13 @@ def test_each_proposal_has_its_own_refusal(trio: Trio) -> None:
     trio.turn(name)
     registry.propose_layout(trio.now, second)
     trio.until(lambda: bool(registry.refusals))
-    assert list(registry.refusals) == [proposal_id(first)]
-    assert (registry.refusal, registry.is_proposing) == ("", True)
+    assert registry.refusals.keys() == [proposal_id(first)]
+    assert registry.is_proposing
     trio.until(lambda: not registry.is_proposing)
-    assert list(registry.refusals) == [proposal_id(first), proposal_id(second)]
-    assert registry.refusal == "the layout does not fit this cluster"
+    assert set(registry.refusals.keys()) == {proposal_id(first), proposal_id(second)}
+    assert registry.refusals[proposal_id(second)] == "the layout does not fit this cluster"
     registry.propose_layout(trio.now, first)
-    assert list(registry.refusals) == [proposal_id(second)]
+    assert registry.refusals.keys() == [proposal_id(second)]
 
 
 def test_a_proposal_for_a_version_that_the_cluster_has_gets_no_refusal(trio: Trio) -> None:
@@ -464,16 +464,17 @@ def test_a_proposal_for_a_version_that_the_cluster_has_gets_no_refusal(trio: Tri
     registry.propose_layout(trio.now, unsound("late", version=1))
     trio.turn(ONE)
     trio.run(500)
-    assert (registry.refusals, registry.is_proposing) == ({}, True)
+    assert (registry.refusals.keys(), registry.is_proposing) == ([], True)
 
 
-def test_a_refusal_of_an_earlier_version_of_zmqim_counts_for_the_last_proposal(trio: Trio) -> None:
+def test_a_storage_keeps_a_bounded_number_of_refusals(trio: Trio) -> None:
     core = trio[ONE].core
     for number in range(REFUSALS_MAX + 1):
-        core.registry.propose_layout(trio.now, unsound(str(number)))
-        core.receive(trio.now, TWO, LayoutRefused(2, f"reason {number}"))
+        proposal = unsound(str(number))
+        core.registry.propose_layout(trio.now, proposal)
+        core.receive(trio.now, TWO, LayoutRefused(2, "a reason", proposal_id(proposal)))
         trio.turn(ONE)
-        assert (core.registry.refusal, core.registry.is_proposing) == (f"reason {number}", False)
+        assert not core.registry.is_proposing
     assert len(core.registry.refusals) == REFUSALS_MAX
 
 

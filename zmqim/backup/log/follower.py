@@ -148,8 +148,6 @@ class Follower:
         """By partition: the time up to which everything was read; 0 if unknown."""
         self._held: set[int] = set()
         """The partitions that the storages of this host had at the last look."""
-        self._old: list[str] = []
-        """The storages of an earlier version."""
         self._end_at = 0.0
         self._backup_look_at = 0.0
         self._maker = ThreadPoolExecutor(1, "backup")
@@ -260,25 +258,12 @@ class Follower:
         self._logs_lock.close()
 
     def _states(self) -> dict[int, Holders]:
-        """Return the storages of each partition. Raise `ZmqimError` if only storages of
-        earlier versions answer."""
+        """Return the storages of each partition."""
         found: dict[int, Holders] = defaultdict(list)
-        old: list[str] = []
         for storage in self._storages:
             answer = self._ask(storage, LOG_QUESTION)
             for partition, *state in answer.get("partitions", ()):
                 found[partition].append((storage, LogState(partition, *state)))
-            # A storage that is just starting does not know the question yet.
-            if "error" in answer and "partitions" in self._ask(storage, "status"):
-                old.append(storage)
-        if old and not found:
-            raise ZmqimError(
-                f"An earlier version of zmqim runs as {', '.join(old)}. It cannot give its log.",
-                hint="Restart the cluster with this version. `zmqim backup create` works before.",
-            )
-        if old and old != self._old:
-            self._say(f"{', '.join(old)} must be restarted with this version to give its log.")
-        self._old = old
         return dict(sorted(found.items()))
 
     def _is_replaced(self) -> bool:

@@ -67,9 +67,7 @@ def moves_in(answers: Iterable[Mapping[str, Any]], version: int) -> tuple[int | 
     """
     moves, waits = [], ""
     for changes in answers:
-        # Earlier versions of zmqim send no `moves_version`.
-        known = changes.get("moves_version", changes.get("version", 0))
-        if changes.get("moves_left") is not None and known >= version:
+        if changes.get("moves_left") is not None and changes["moves_version"] >= version:
             moves.append(int(changes["moves_left"]))
         waits = waits or next(iter(changes.get("waits", {}).values()), "")
     return min(moves, default=None), waits

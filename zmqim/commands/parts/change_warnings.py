@@ -45,7 +45,6 @@ def about_webhooks(
 
     `problems` come from the gateways of this host, and `answers` from the storages of all hosts.
     """
-    # A storage of an earlier version does not know the question.
     waited = [answer.get("waited_ms", {}) for answer in answers]
     for name in webhooks:
         age_ms = max([one.get(name, 0) for one in waited], default=0)

@@ -215,9 +215,8 @@ async def overview(
         await pauses.before(len(view) // BYTES_PER_WORK)
         head = decode_head(view)
         is_new_group = kind == _GROUP and not (head.last_sequence or row.deleted)
-        if head.card is None:  # The channel's leader runs 0.3.
-            answer.unresolved.append(ChannelKey(name, kind))
-        elif head.card.role and (is_new_group or is_listed(row, head)):
+        assert head.card is not None
+        if head.card.role and (is_new_group or is_listed(row, head)):
             own = settings.get((kind, row.channel_id), DEFAULT_SETTINGS)
             answer.conversations.append(_shown(name, row, head, head.card.profile or profile, own))
     return answer

@@ -125,8 +125,7 @@ class ReadPositions:
         ]
         found: dict[str, Position] = {}
         for portion, answer in await self._ask(queries):
-            floors = answer.floors or answer.sequences
-            for uid, read, floor in zip(portion, answer.sequences, floors, strict=True):
+            for uid, read, floor in zip(portion, answer.sequences, answer.floors, strict=True):
                 found[uid] = Position(read, floor < sequence)
         # Only the channel knows who has written after the message, and who cannot see it.
         named = named_in(channel_type, channel_id)
@@ -165,5 +164,5 @@ def _unavailable() -> Problem:
         503,
         "unavailable",
         "the read positions of some members are not available now",
-        hint="try again; during an upgrade, wait until all storages run the new version",
+        hint="try again",
     )

@@ -160,7 +160,6 @@ async def _search(
         if message := found_message(row, uid, phrases, data.highlights):
             messages.append(message)
     lost = len(hits) - len(messages)
-    lacks_streams = any(one.is_complete and not one.has_streams for one in found)
     return SearchAnswer(
         total=sum(one.total for one in found) - lost,
         page=page,
@@ -168,7 +167,7 @@ async def _search(
         cost=round((time.monotonic() - began) * 1_000),
         incomplete=lost > 0 or sum(one.is_complete for one in found) < len(answers),
         messages=messages,
-        not_searched=["streams"] if lacks_streams else [],
+        not_searched=[],
     )
 
 

@@ -86,6 +86,6 @@ class SearchAnswer(Struct):
         list[str],
         about(
             "The content that this search leaves out: `live_channels` and `topics` that are not "
-            "among the user's conversations, and `streams` while a storage runs version 0.3."
+            "among the user's conversations."
         ),
     ]

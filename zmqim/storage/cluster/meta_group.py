@@ -227,11 +227,6 @@ class Registry:
         return self._proposal is not None
 
     @property
-    def refusal(self) -> str:
-        """The reason why the meta group refused the last layout that was proposed here."""
-        return self.refusals.get(self._last_proposed, "")
-
-    @property
     def feature_level(self) -> int:
         """The cluster's feature level, as the replica on this storage has applied it; 0 if there is
         no replica."""
@@ -294,13 +289,9 @@ class Registry:
 
     def _note_refusal(self, refused: LayoutRefused) -> None:
         """Keep a refusal for the command that waits for it, and stop repeating its proposal."""
-        which, proposal = refused.proposal, self._proposal
-        if proposal is not None and proposal.layout.version == refused.version:
-            which = which or self._last_proposed
-            if which == self._last_proposed:
-                self._proposal = None
-        if which:
-            self.refusals[which] = refused.text
+        if refused.proposal == self._last_proposed:
+            self._proposal = None
+        self.refusals[refused.proposal] = refused.text
 
     # ---- the turn --------------------------------------------------------------------------------
 

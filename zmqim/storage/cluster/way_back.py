@@ -1,27 +1,20 @@
 """The way back to the previous release after an upgrade (docs/operate/upgrade.md).
 
 An operator keeps the way open with a file in the data folder. Once a partition has a later log
-version, the storage marks its rows, so that earlier releases refuse to open them. Their backup
-commands then get no rows either.
+version, the storage marks its rows, so that earlier releases refuse to open them.
 """
 
 from __future__ import annotations
 
 import os
 from pathlib import Path
-from typing import Final
 
-from zmqim.releases import CURRENT, PREVIOUS, V0_3
+from zmqim.releases import CURRENT, PREVIOUS
 from zmqim.storage.core import StorageCore
 from zmqim.storage.requests.rule_gate import release_of_rows
 from zmqim.store.folder.names import ROWS_NAME
 from zmqim.store.leveldb.database import mark_of, raise_mark
 from zmqim.store.release_checks import keep_file
-
-_OLD_BACKUP: Final = (
-    f"a backup by zmqim {V0_3.name} or earlier was refused: run `zmqim backup create` with version"
-    f" {CURRENT.name}, and restart `zmqim backup follow`"
-)
 
 
 class WayBack:
@@ -34,7 +27,6 @@ class WayBack:
         self._rows = folder / ROWS_NAME
         self._mark = mark_of(self._rows)
         self._is_kept = False
-        self._has_refused_backup = False
         self.look()
 
     def look(self) -> None:
@@ -53,20 +45,8 @@ class WayBack:
             raise_mark(self._rows, mark)
             self._mark = mark
 
-    def describe_backup(self, *, checks_version: bool) -> dict[str, object]:
-        """Describe the open snapshot to a backup command.
-
-        Commands up to 0.3 do not check the log version of the rows. They would give later rows
-        their own format, and restore only the rows that they know. So they get no partition.
-        """
-        self._has_refused_backup = not checks_version and self._mark > V0_3.disk_mark
-        described = self._core.backup.describe()
-        return described | {"partitions": []} if self._has_refused_backup else described
-
     def notes(self) -> list[str]:
         """Return sentences for `zmqim status`."""
-        if self._has_refused_backup:
-            return [_OLD_BACKUP]
         if not self._is_kept:
             return []
         keeps = f"{self._keep_file} keeps the rules of {PREVIOUS.name}"

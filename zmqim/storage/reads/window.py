@@ -21,7 +21,8 @@ reached: the large reads of this gateway wait."""
 CONFIRMATION_MS_MAX: Final = 1_000
 """Maximum time for the confirmation of a large answer. When reached: the answer counts as lost."""
 PACED_BYTES_PER_MS: Final = 64 * KB
-"""Rate of large answers to a process that confirms none, such as a router or a gateway of 0.3."""
+"""Rate of large answers to a process that confirms none, such as a router or a gateway in
+another language."""
 
 
 class AnswerWindow:

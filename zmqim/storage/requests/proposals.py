@@ -313,9 +313,6 @@ class Proposals:
             look_ahead = LOOK_AHEAD_OF.get(type(operation))
             if look_ahead is not None and len(replica.raft.config.voters) == 1:
                 look_ahead(replica.state, operation)
-            if self.rule_gate.drops(replica, operation):
-                self.answer_with(source, item, _DONE, encode(Done(replica.raft.applied)))
-                return
             if not self.rule_gate.admits(replica, operation):
                 self._refuse_write(replica, source, item, OutcomeCode.UNAVAILABLE)
                 return

@@ -14,7 +14,6 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
 from zmqim.chat.encoding import Operation, encode
-from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.deletions.model import DeleteMessages, DropHashes
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.later_rules import LATER_RULES_VERSION, needs_later_rules
@@ -75,12 +74,6 @@ class RuleGate:
             if self._version_of(replica) > before:
                 raised.append(replica)
         return raised
-
-    def drops(self, replica: Partition, operation: Operation) -> bool:
-        """Return True for an event that the partition cannot log before the end of the upgrade. A
-        refusal would stall the sender's outbox until then, and devices can miss events anyway."""
-        version = max(self._version_of(replica), self._assured)
-        return isinstance(operation, Announce) and version < OPERATIONS[Announce].log_version
 
     def admits(self, replica: Partition, operation: Operation) -> bool:
         """Return True if the leader may log this kind of operation, and False if the sender should

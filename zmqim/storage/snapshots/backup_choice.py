@@ -62,5 +62,5 @@ def choose_snapshots(
 
 
 def _flaws(facts: Mapping[str, Any]) -> tuple[bool, bool]:
-    """Return the flaws of a replica, the worst first. Earlier versions do not report them."""
-    return facts.get("is_damaged", False), facts.get("has_gaps", False)
+    """Return the flaws of a replica, the worst first."""
+    return facts["is_damaged"], facts["has_gaps"]

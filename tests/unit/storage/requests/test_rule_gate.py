@@ -10,7 +10,6 @@ from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.bus.replication import NodeHeartbeatEcho
 from zmqim.chat.codes import Reason
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.later_rules import guarded
 from zmqim.chat.operations import AddMembers, SendMessage
 from zmqim.chat.results import Done, Rejected, Sent
@@ -170,16 +169,3 @@ def test_the_version_rises_although_its_first_entry_is_lost_with_a_leader():
     trio.run(5_000)
     assert versions(trio) == [CURRENT.log_version] * 3
     assert len(trio.digests()) == 1
-
-
-@pytest.mark.parametrize("release", [PREVIOUS, CURRENT])
-def test_an_event_does_not_wait_for_the_end_of_an_upgrade(release):
-    trio = started()
-    gate = trio[ONE].core.proposals.rule_gate
-    gate.outdated, gate.unheard = lambda level: [], list
-    trio[ONE].core.multi_raft.log_version_max = release.log_version
-    assert versions(trio) == [release.log_version] * 3
-    last = trio[ONE].last()
-    event = Announce(2, "g", "ann", "conversation.updated", b"{}")
-    assert outcome_of(trio, event, friends_only=False).code == OutcomeCode.DONE
-    assert (trio[ONE].last() > last) == (release is CURRENT)

@@ -32,7 +32,7 @@ class ChannelsQuery(Query, tag=71, frozen=True):
     rows: int
     channel_type: int = 0
     member: str = ""
-    """Keep only the channels in which this user is or was a member. Version 0.3 keeps all."""
+    """Keep only the channels in which this user is or was a member."""
 
 
 class Listed(Value, frozen=True):

@@ -50,7 +50,7 @@ class OwnerRow(msgspec.Struct, array_like=True, frozen=True):
 
 
 class PrepareErasure(Operation, tag=89, frozen=True):
-    """Change no row. Gateways of 0.3 send this operation before an erasure."""
+    """Change no row. Logs of 0.3 have this operation before an erasure."""
 
 
 class BeginErasure(Operation, tag=86, frozen=True):

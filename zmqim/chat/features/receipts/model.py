@@ -34,7 +34,7 @@ class Positions(Result, tag=100, frozen=True):
     sequences: list[int]
     floors: list[int] = msgspec.field(default_factory=list)
     """For each uid: no message up to this sequence is unread, as far as this partition knows
-    (`zmqim.chat.features.conversations.unread`). Version 0.3 sends no floors."""
+    (`zmqim.chat.features.conversations.unread`)."""
     hidden: list[int] = msgspec.field(default_factory=list)
     """With `in_channel`, for each uid: the last sequence that was for an erased owner."""
 

@@ -67,7 +67,7 @@ class Hits(Result, tag=110, frozen=True):
     total: int
     is_complete: bool
     has_streams: bool = False
-    """True if the index has the text of streams. An index of version 0.3 has not."""
+    """Always True in a complete answer. Fallback for 0.4: its gateways read this field."""
 
 
 NOT_SEARCHED: Final = Hits([], 0, False)

@@ -137,8 +137,7 @@ class UserRow(Result, tag=4, frozen=True):
     who has neither, the index of this read."""
     allow_stranger: bool = True
     login_no: int = 0
-    """The number for a login with this answer. A later answer has a higher number. Storages of
-    earlier builds send 0."""
+    """The number for a login with this answer. A later answer has a higher number."""
     logout_ms: int = 0
     """Time of the last `LogOut` of the device flag, in milliseconds since 1970."""
     owner: int = 0
@@ -175,7 +174,6 @@ FEATURE: Final = Feature(
             Content.NONE,
             no_check,
             log_version=4,
-            has_fallback=True,
             may_be_late=True,
         ),
         OperationKind(SetUser, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=0),
