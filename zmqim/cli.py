@@ -65,6 +65,7 @@ from zmqim.commands.output.unread_output import dropping_unread_output
 from zmqim.errors import EXIT_DISK, EXIT_INTERRUPTED, EXIT_OK, EXIT_USAGE, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.limits import BACKGROUND_NICENESS
+from zmqim.system.paths import check_local
 from zmqim.version import version_text
 
 COMMANDS = (
@@ -97,6 +98,17 @@ _ENDLESS = ("up", "top", "chat", "tail")
 """Commands that print until they are stopped, and must notice that nobody reads their output."""
 _PORTABLE = ("chat", "send", "tail", "check", "render")
 """Commands that need no cluster on this machine, so that another Unix may run them."""
+_BACKUP_FOLDERS = ("DIR", "--also", "--repair-from")
+_OTHER_PATHS = (
+    "--data",
+    "--out",
+    "--folder",
+    "--notes",
+    "--topology",
+    "FILE",
+    "FOLDER",
+    "TOPOLOGY",
+)
 _HIDDEN = "\0"
 """Hides a dash from docopt. No word of a command line can have this character."""
 _OPTION = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
@@ -220,6 +232,7 @@ def _dispatch(words: list[str]) -> int:
             hint="Use a Python that has the module sqlite3.",
         ) from None
     arguments = _arguments(command.__doc__ or "", words)
+    _check_paths(arguments)
     is_endless = found["COMMAND"] in _ENDLESS or arguments.get("up")
     unread = nullcontext() if is_endless else dropping_unread_output()
     with unread, escaping_output():
@@ -238,6 +251,16 @@ def _check_system(command: str) -> None:
         f"`zmqim {command}` runs only on Linux, and this system is {name}.",
         hint="Run zmqim in Docker, in a virtual machine, or in WSL 2.",
     )
+
+
+def _check_paths(arguments: dict[str, Any]) -> None:
+    """Raise UsageError for an address in the place of a path. A folder of backups is refused even
+    if it exists, because zmqim 0.4 made such folders, and they are not where they seem to be."""
+    for key in (*_BACKUP_FOLDERS, *_OTHER_PATHS):
+        given = arguments.get(key)
+        for name in given if isinstance(given, list) else [given]:
+            if isinstance(name, str) and (key in _BACKUP_FOLDERS or not os.path.exists(name)):
+                check_local(name)
 
 
 def _arguments(doc: str, words: list[str]) -> dict[str, Any]:

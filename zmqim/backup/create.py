@@ -4,7 +4,7 @@
    acknowledged entries (`zmqim.backup.acknowledged`), all storages open new snapshots.
 2. For each partition one storage sends its rows.
 3. The segments and uploaded files that the folder does not have yet are copied.
-4. The manifest is written.
+4. The secrets are written if the operator wants them, and then the manifest.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ from zmqim.backup.files.copier import CopiedFiles, Copier
 from zmqim.backup.files.copies import saved_objects
 from zmqim.backup.folder import (
     ROWS,
+    SECRETS_SUFFIX,
     SEGMENTS,
     SUFFIX,
     TIME_FORMAT,
@@ -42,6 +43,8 @@ from zmqim.backup.folder import (
 from zmqim.backup.locks import Waiting, lock_files, lock_for_backup, lock_storages
 from zmqim.backup.owner import Owner, owner_of_backups
 from zmqim.backup.rows_file import Row, RowsWriter
+from zmqim.backup.secrets.collector import Collected
+from zmqim.backup.secrets.saved import SavedSecrets, write_secrets
 from zmqim.backup.segment_file import copy_segment
 from zmqim.chat.features.partition.model import VERSION
 from zmqim.chat.features.partition.rows import version_in
@@ -100,7 +103,13 @@ class Created(NamedTuple):
 
 
 def create_backup(
-    running: Running, folder: Path, progress: Progress, waiting: Waiting, *, with_key: bool
+    running: Running,
+    folder: Path,
+    progress: Progress,
+    waiting: Waiting,
+    *,
+    with_key: bool,
+    secrets: Collected | None = None,
 ) -> Created:
     """Make a backup of the running cluster in `folder`."""
     topology = running.topology()
@@ -112,7 +121,21 @@ def create_backup(
         with lock_storages(running.folder, waiting):
             # `zmqim apply` may have changed the topology while this command waited.
             backup = _Backup(running, running.topology(), folder, progress, owner)
-            return backup.make(with_key=with_key)
+            return backup.make(secrets, with_key=with_key)
+
+
+def save_only_secrets(
+    running: Running, folder: Path, waiting: Waiting, secrets: Collected
+) -> SavedSecrets:
+    """Write the secrets of a host without storages into `folder`."""
+    check_place(running, folder, running.topology())
+    owner = owner_of_backups(folder, running.folder)
+    create_folder(folder)
+    with lock_for_backup(folder, running.host, waiting):
+        moment = datetime.now(UTC)
+        saved = secrets.as_saved(running, name_of(moment, running.host), moment, "")
+        owner.give(*lock_files(folder, running.host), write_secrets(folder, saved))
+    return saved
 
 
 def check_place(running: Running, folder: Path, topology: Topology) -> None:
@@ -175,7 +198,7 @@ class _Backup:
         self._kept_at = 0.0
         """Time when the storages in `_used` were last asked to keep their snapshots or files."""
 
-    def make(self, *, with_key: bool) -> Created:
+    def make(self, secrets: Collected | None, *, with_key: bool) -> Created:
         """Make the backup. If this fails, the next backup uses the segments that were copied."""
         name = ""
         try:
@@ -211,12 +234,17 @@ class _Backup:
             self._end(self._storages)
             copier = Copier(self._running, self._folder, self._owner, self._progress)
             files = copier.copy(saved_objects(self._folder, partitions))
+            if secrets:
+                saved = secrets.as_saved(self._running, name, moment, manifest.birth)
+                self._owner.give(write_secrets(self._folder, saved))
             write_manifest(self._folder, manifest)
             self._owner.give(self._folder / (name + SUFFIX))
         except BaseException:
             # A manifest must never lose its rows.
             if name and not (self._folder / (name + SUFFIX)).exists():
                 rmtree(self._folder / ROWS / name, ignore_errors=True)
+                with suppress(OSError):
+                    (self._folder / (name + SECRETS_SUFFIX)).unlink()
             raise
         finally:
             self._end(self._storages)

@@ -1,6 +1,7 @@
 """The folder of backups, and the manifest of each backup.
 
     <name>.backup.json                       manifest: what the backup holds
+    <name>.secrets.json                      on request, the secrets (`zmqim.backup.secrets`)
     rows/<name>/0017.rows                    the rows of partition 17 (`zmqim.backup.rows_file`)
     segments/0017/000012-9f86….segment       old messages, shared by all backups of the folder
     log/20261221-103000.log                  a part of the archived log (`zmqim.backup.log`)
@@ -40,6 +41,7 @@ from zmqim.store.folder.names import TEMPORARY_SUFFIX
 FORMAT: Final = CURRENT.backup_format
 """The highest format. A backup gets the lowest format that its log versions allow."""
 SUFFIX: Final = ".backup.json"
+SECRETS_SUFFIX: Final = ".secrets.json"
 ROWS: Final = "rows"
 SEGMENTS: Final = "segments"
 FILES: Final = "files"
@@ -172,7 +174,7 @@ def check_folder(folder: Path) -> None:
     """Raise `UsageError` if the folder has somebody's files, and was never used for backups."""
     with disk_errors(folder):
         names = sorted(entry.name for entry in folder.iterdir()) if folder.exists() else []
-    if READERS_LOCK in names or manifest_paths(folder):
+    if READERS_LOCK in names or manifest_paths(folder) or secrets_paths(folder):
         return
     names = [name for name in names if not _LITTER.fullmatch(name)]
     endings = SUFFIX, LOCKS, SUFFIX + TEMPORARY_SUFFIX  # A crash can leave a temporary manifest.
@@ -205,6 +207,11 @@ def own_files(folder: Path, name: str, suffix: str, start: bytes) -> list[Path]:
 def manifest_paths(folder: Path) -> list[Path]:
     """Return the manifests in a folder."""
     return own_files(folder, NAME, SUFFIX, rb'\{\s*"format"')
+
+
+def secrets_paths(folder: Path) -> list[Path]:
+    """Return the files with secrets in a folder."""
+    return own_files(folder, NAME, SECRETS_SUFFIX, rb'\{\s*"format"')
 
 
 def remove_rows(folder: Path, name: str) -> int:
@@ -256,11 +263,11 @@ def read_manifest(path: Path) -> Manifest:
 def manifests(folder: Path) -> tuple[list[Manifest], list[DamagedData]]:
     """Return the backups in a folder, the newest first, and an error for each damaged manifest.
 
-    Raise `UsageError` if the folder has no backup.
+    Raise `UsageError` if the folder has no backup, and no secrets of a host without storages.
     """
     paths = manifest_paths(folder) if folder.is_dir() else []
-    if not paths:
-        unfinished = (folder / ROWS).is_dir() or (folder / SEGMENTS).is_dir()
+    unfinished = (folder / ROWS).is_dir() or (folder / SEGMENTS).is_dir()
+    if not paths and (unfinished or not secrets_paths(folder)):
         raise UsageError(
             f"{folder} has no finished backup." if unfinished else f"{folder} has no backup.",
             hint="`zmqim backup create DIR` makes one, and goes on with an unfinished one.",
@@ -344,6 +351,11 @@ def backup_set(folders: Sequence[Path], name: str = "") -> BackupSet:
         # Names begin with the time.
         if name_in(error) > newest and name in ("", name_in(error)):
             raise error
+    if not mains and not name:
+        raise UsageError(
+            f"{folders[0]} has only secrets.",
+            hint="Name the folder of a host with storages first, and this folder with --also.",
+        )
     if not mains:
         raise UsageError(
             f"{folders[0]} has no backup {name!r}.",

@@ -14,6 +14,7 @@ from zmqim.backup.files.copies import remove_copies
 from zmqim.backup.folder import (
     LOG,
     NAME,
+    SECRETS_SUFFIX,
     SEGMENTS,
     SUFFIX,
     Manifest,
@@ -21,11 +22,13 @@ from zmqim.backup.folder import (
     manifests,
     name_in,
     remove_rows,
+    secrets_paths,
     unfinished_backups,
 )
 from zmqim.backup.locks import Waiting, lock_for_removal, lock_of_follower
 from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.log_file import LogFile
+from zmqim.backup.secrets.saved import unneeded_secrets
 from zmqim.backup.share_lock import share_lock
 from zmqim.errors import AlreadyRunning, DamagedData, TopologyError, UsageError
 from zmqim.store.folder.files import disk_errors, sync_folder
@@ -110,6 +113,8 @@ def remove_backups(
     All segments and log files stay while another backup has a damaged manifest, because that backup
     may need them. Wait while a backup is being made or read.
 
+    The secrets of a backup go with it, but `keep` leaves the newest secrets of each host.
+
     Also remove the unfinished files of killed commands, because these files have messages too.
     """
     with lock_for_removal(folder, waiting):
@@ -122,7 +127,9 @@ def remove_backups(
         last = {name: held for name, held in last_copies(found).items() if name in chosen}
         if keep is not None:
             chosen = [name for name in chosen if name not in last]
-        unknown = sorted(set(chosen) - {one.name for one in found} - set(map(name_in, damaged)))
+        known = {one.name for one in found} | set(map(name_in, damaged))
+        with_secrets = {path.name.removesuffix(SECRETS_SUFFIX) for path in secrets_paths(folder)}
+        unknown = sorted(set(chosen) - known - with_secrets)
         if unknown:
             raise UsageError(
                 f"{folder} has no backup {unknown[0]!r}.",
@@ -132,10 +139,14 @@ def remove_backups(
         kept = [one for one in found if one.name not in chosen]
         with disk_errors(folder):
             for name in chosen:
-                (folder / (name + SUFFIX)).unlink()
+                (folder / (name + SUFFIX)).unlink(missing_ok=True)
             sync_folder(folder)
             size = _remove_unfinished_log(folder)
-            for path in folder.glob(f"[!.]*{SUFFIX}{TEMPORARY_SUFFIX}"):  # It can have the API key.
+            ended = chosen if keep is None else unneeded_secrets(folder, known - set(chosen))
+            paths = [folder / (name + SECRETS_SUFFIX) for name in with_secrets.intersection(ended)]
+            for suffix in (SUFFIX, SECRETS_SUFFIX):  # Both can have the API key.
+                paths += folder.glob(f"[!.]*{suffix}{TEMPORARY_SUFFIX}")
+            for path in paths:
                 size += path.stat().st_size
                 path.unlink()
             for name in {*chosen, *unfinished_backups(folder)}:

@@ -1,17 +1,20 @@
 """Back up a running cluster, check backups, and restore them into a new cluster.
 
 Usage:
-  zmqim backup create DIR [--with-key] [--json] [--data FOLDER]
-  zmqim backup follow DIR [--every N] [--json] [--data FOLDER]
+  zmqim backup create DIR [--with-secrets] [--with-key] [--force] [--json] [--data FOLDER]
+  zmqim backup follow DIR [--every N] [--force] [--json] [--data FOLDER]
   zmqim backup list DIR [--also DIR]... [--json]
   zmqim backup verify DIR [--name NAME] [--also DIR]... [--json]
-  zmqim backup restore DIR TOPOLOGY --data FOLDER [--name NAME | --at TIME] [--also DIR]...
+  zmqim backup restore DIR [TOPOLOGY] --data FOLDER [--name NAME | --at TIME] [--also DIR]...
                        [--force] [--reuse-files] [--json]
   zmqim backup remove DIR (--keep N | NAME...) [--json]
   zmqim backup adopt --data FOLDER [--force]
 
 Options:
-  --with-key     Store the key of the HTTP API too. Whoever reads the backup can then use the API.
+  --with-secrets
+                 Store all keys and secrets of this host too. Whoever reads the backup can then
+                 act as the cluster.
+  --with-key     Store only the keys of the HTTP API too. Whoever reads the backup can use the API.
   --name NAME    The backup to check or restore; the newest one if you leave it out.
   --at TIME      The moment to restore, for example "2026-12-21 10:30" or 2026-12-21T10:30:00Z.
                  Without a zone it is a local time of this machine. "latest" is the last moment.
@@ -25,6 +28,7 @@ Options:
                  adopt: a copy of a whole data folder.
   --force        restore: go on without the messages in damaged segments. They count as deleted.
                  Also go on without uploaded files that are missing or damaged.
+                 create, follow: accept that a disk is no longer mounted at DIR.
                  adopt: take the copy although the original seems to run, or ran when it was copied.
   --reuse-files  Take over the uploaded files in the bucket or folder that [files] names. The old
                  cluster must never run again.
@@ -41,6 +45,10 @@ Options:
                  [name], "bytes", "of_gone_hosts": [name], "in_doubt": [name], "last_copies":
                  {name: [partition]}}. About uploaded files, create adds "files_copied",
                  "files_shared" and "files_problem", and restore "files" and "files_lost": [id].
+                 create also has "same_disk", "secrets": [name] and "secrets_problems"; verify
+                 "secrets": [name] and "secrets_missing": [name]; restore "topology" and "secrets":
+                 [{"name", "state", "place", "hosts", "copies", "loss"}]. "state" is restored,
+                 set_aside (bring a copy to its place), kept (not in the backup) or missing.
   -h --help      Show this.
 
 `create` works while clients chat. Old messages are in files that are called segments. All backups
@@ -57,15 +65,18 @@ of several hosts, run it on each host that has storages. A second `follow` on a 
 Backups have the uploaded files too, and share them like segments. If some files cannot be copied,
 `create` still makes the backup, and ends with exit code 1.
 
-A backup is not encrypted: everybody who can read DIR can read all messages.
+DIR is a folder on this machine, and is not encrypted: everybody who can read DIR can read all
+messages. Copy DIR to another machine with restic or rclone.
 
 `verify` needs no cluster. It checks the files that `restore` would take, and the archived log. Its
 exit code is 6 if something is damaged or missing. It warns of partitions from an older backup.
 
 `restore` writes the data folder of a new cluster. TOPOLOGY may have other storages, replicas,
-partitions and hosts than the old one. Then `zmqim up TOPOLOGY --data FOLDER` starts the cluster.
+partitions and hosts than the old one. The default is the topology in the backup. `restore` puts the
+newest secrets back, names each missing secret, and prints the command that starts the cluster.
 If two backups may be the newest because a clock was wrong, `restore` names both and needs --name.
 
+`remove --keep` leaves the newest secrets of each host.
 `remove` also removes the segments and the parts of the archived log that no other backup needs. If
 another backup has a damaged manifest, these all stay, and the exit code is 6. Then remove the
 damaged backup by its name. `remove` waits for each `create`, `verify` and `restore` in DIR, and

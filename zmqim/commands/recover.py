@@ -37,6 +37,7 @@ from typing import Any
 from rich.table import Table
 
 from zmqim.backup.restoring.adopt import answering
+from zmqim.backup.restoring.former_layouts import note_former_layouts
 from zmqim.backup.restoring.gaps import sentence_of_lost
 from zmqim.backup.restoring.recover import Recovered, Remains, damaged_blocks, recover, remains_of
 from zmqim.commands.output.progress import ProgressLine, after_interruption
@@ -57,7 +58,8 @@ def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     os.umask(0o077)
     data = DataFolder(arguments["--data"])
-    topology = _topology(arguments["TOPOLOGY"], data)
+    given = _topology(arguments["TOPOLOGY"], data)
+    topology = without_layout(given)
     last = load(data.topology, key_needed=False) if data.topology.exists() else None
     is_json = arguments["--json"]
     if is_json and not (arguments["--yes"] or arguments["--dry-run"]):
@@ -87,6 +89,7 @@ def run(arguments: Mapping[str, Any]) -> int:
                     recovered = recover(remains, topology, data, line.add, allows_losses=is_forced)
             finally:
                 line.clear()
+            note_former_layouts([one.text for one in (given, last) if one], topology, data.path)
         if is_json:
             print(json.dumps(_facts(remains, topology, data, recovered)))
         elif recovered is not None:
@@ -96,13 +99,13 @@ def run(arguments: Mapping[str, Any]) -> int:
 
 def _topology(name: str | None, data: DataFolder) -> Topology:
     if name:
-        return without_layout(load(find(name), key_needed=False))
+        return load(find(name), key_needed=False)
     if not data.topology.exists():
         raise UsageError(
             f"{str(data.path)!r} does not have the topology of its last start.",
             hint="Is --data right? Otherwise name the topology: `zmqim recover TOPOLOGY`.",
         )
-    return without_layout(load(data.topology, key_needed=False))
+    return load(data.topology, key_needed=False)
 
 
 def _check_cluster(remains: Remains, topology: Topology) -> None:
@@ -238,5 +241,5 @@ def _tell(recovered: Recovered, topology: Topology, data: DataFolder, given: str
     )
     for lost in recovered.lost:
         print(sentence_of_lost(lost))
-    print_first_start(topology, given or "TOPOLOGY", data.path)
+    print_first_start(topology, given or str(data.topology), data.path)
     print(f"The old data is in {recovered.aside}. Remove it when all is well.")

@@ -29,6 +29,7 @@ from shlex import quote
 
 import orjson
 
+from zmqim.backup.restoring.former_layouts import has_former_layout, is_unstarted
 from zmqim.bus.keys import NO_KEY
 from zmqim.bus.messages import Role
 from zmqim.commands.output.printer import Printer
@@ -225,6 +226,7 @@ def present_topology(wanted: Topology, data: DataFolder) -> Topology:
     host it counts if it has the same processes and is not the file from before the last change.
     This host may also get another name or address.
     """
+    wanted = _without_former_layout(wanted, data)
     if not data.topology.exists():
         return wanted
     try:
@@ -234,7 +236,7 @@ def present_topology(wanted: Topology, data: DataFolder) -> Topology:
     if last.cluster_id != wanted.cluster_id or last.partitions != wanted.partitions:
         return wanted
     born = _birth_hash(data, last)
-    if born not in (None, birth_hash_of(last)):
+    if born not in (None, birth_hash_of(last)) or (last.layout and _is_new(last, data)):
         return wanted  # `zmqim recover` has made the cluster anew.
     if last.layout is None:
         is_same = born in (None, birth_hash_of(wanted))
@@ -252,6 +254,23 @@ def present_topology(wanted: Topology, data: DataFolder) -> Topology:
         return last  # The file is from the time before the host got its name.
     layout = with_moved_host(last, wanted) if has_moved else last.layout
     return read(joined(wanted.text, layout), data.topology)
+
+
+def _without_former_layout(wanted: Topology, data: DataFolder) -> Topology:
+    """Return `wanted` without its layout, if that layout is from before a restore or a recovery."""
+    plain = without_layout(wanted)
+    if wanted.layout is None or has_former_layout(wanted, data.path):
+        return plain
+    born = _birth_hash(data, wanted)
+    is_former = born != wanted.layout.birth or _is_new(wanted, data)
+    return plain if is_former and born == birth_hash_of(plain) else wanted
+
+
+def _is_new(topology: Topology, data: DataFolder) -> bool:
+    """Return True if a restore or a recovery made the storages here, and none has started."""
+    folders = [data.path / one.name for one in topology.storages]
+    found = [is_unstarted(folder) for folder in folders if os.path.exists(folder)]
+    return bool(found) and all(found)
 
 
 def _learn_from_cluster(topology: Topology, host: str, data: DataFolder) -> tuple[Topology, str]:

@@ -6,7 +6,7 @@
     <data>/run/            lock, cluster.json, topology.toml, <process>.pid, <process>.sock,
                            <process>.toml (a newer topology that the process has learned),
                            addresses/ (the last addresses of host names),
-                           follow.lock (`zmqim.backup.locks`)
+                           follow.lock (`zmqim.backup.locks`), backup_mounts.json
 
 The supervisor holds the lock, and each of its children inherits it. So no second `up` can start on
 the same data while a process of an earlier run is alive.
@@ -56,6 +56,10 @@ class DataFolder:
         """The last addresses of host names (`zmqim.system.resolver`)."""
         self.left = self.path / "storages.left"
         """The data of storages that `zmqim apply` has removed."""
+        self.restored_topology = self.path / "topology.toml"
+        """The topology of a restore, if the operator has no file that fits."""
+        self.restored_secrets = self.path / "secrets.restored"
+        """The secrets that a restore could not put into their places."""
         self.restoring = self.path / ".restoring"
         """Exists while `zmqim backup restore` fills the data folder."""
         self.recovering = self.path / ".recovering"

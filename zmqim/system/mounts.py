@@ -50,6 +50,20 @@ def own_mounts() -> list[Mount]:
     return mounts_in(table, is_container=any(map(os.path.exists, _CONTAINER_MARKS)))
 
 
+def fstab_points() -> list[Path]:
+    """Return the mount points that /etc/fstab names."""
+    try:
+        return points_in(os.fsdecode(Path("/etc/fstab").read_bytes()))
+    except OSError:
+        return []
+
+
+def points_in(fstab: str) -> list[Path]:
+    """Return the mount points in the text of an `fstab` file."""
+    points = re.findall(r"(?m)^[ \t]*[^#\s]\S*[ \t]+(/\S*)", fstab)
+    return [real_path(Path(_unescaped(point))) for point in points]
+
+
 def mounts_in(table: str, *, is_container: bool = False) -> list[Mount]:
     """Return the mounts in the text of a `mountinfo` file."""
     mounts = []

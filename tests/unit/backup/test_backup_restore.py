@@ -32,6 +32,9 @@ from zmqim.backup.restoring import restore as restore_module
 from zmqim.backup.restoring.gaps import Lost
 from zmqim.backup.restoring.new_storages import NewStorages
 from zmqim.backup.restoring.restore import restore, write_storages
+from zmqim.backup.secrets import restorer
+from zmqim.backup.secrets.restorer import SecretRestorer
+from zmqim.backup.secrets.saved import values_for
 from zmqim.backup.verify import check_backup
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import EventType, Reason
@@ -532,10 +535,12 @@ def test_a_restore_that_fails_at_the_key_can_be_repeated(
     if was_killed:
         data.restoring.mkdir(parents=True)
         data.create_secrets()
+    saved = values_for(backup_set([tmp_path]).main, [], is_named=False)
+    finish = SecretRestorer(topology, data, saved).put_back
     with monkeypatch.context() as patch:
-        patch.setattr(restore_module, "write_whole", fail)
+        patch.setattr(restorer, "write_whole", fail)
         with pytest.raises(DiskError):
-            restore(backup_set([tmp_path]), topology, data, lambda size: None)
+            restore(backup_set([tmp_path]), topology, data, lambda size: None, finish=finish)
     assert (data.path.exists(), data.secrets.exists()) == (was_killed, was_killed)
-    restore(backup_set([tmp_path]), topology, data, lambda size: None)
+    restore(backup_set([tmp_path]), topology, data, lambda size: None, finish=finish)
     assert data.api_key.read_text() == "k" * 16 + "\n"

@@ -33,6 +33,7 @@ from zmqim.backup.create import (
     sentence_of_missing,
     storages_of,
 )
+from zmqim.backup.destination import device_of
 from zmqim.backup.files.archiver import FileArchiver
 from zmqim.backup.folder import LOG, manifests
 from zmqim.backup.locks import lock_logs, lock_of_follower
@@ -51,6 +52,7 @@ from zmqim.backup.share_lock import share_lock
 from zmqim.errors import (
     AlreadyRunning,
     DeadlinePassed,
+    DiskError,
     NotRunning,
     UsageError,
     ZmqimError,
@@ -124,6 +126,7 @@ class Follower:
         self._logs_lock = ExitStack()
         self._owner = owner_of_backups(folder, self._running.folder)
         create_folder(folder / LOG)
+        self._device = device_of(folder)
         host = self._running.host
         self._ending = f"-{host}{SUFFIX}" if host else SUFFIX
         try:
@@ -202,8 +205,13 @@ class Follower:
     def look(self) -> Progress:
         """Read the new entries, and end the file if it is time.
 
-        Raise `ZmqimError` if the storages cannot give their logs, or if the disk is full.
+        Raise `ZmqimError` if the storages cannot give their logs, or if the disk is full or gone.
         """
+        if device_of(self._folder) != self._device:
+            raise DiskError(
+                f"{self._folder} is on another disk than at the start: its mount has changed.",
+                hint="Mount the disk, and start `zmqim backup follow` again.",
+            )
         states = self._states()
         if not states:
             # `zmqim apply` may have replaced all storages. During a restore there is no topology.

@@ -18,15 +18,16 @@ from zmqim.backup.folder import BackupSet, Source
 from zmqim.backup.owner import give_storages
 from zmqim.backup.restoring.agreement import Agreement
 from zmqim.backup.restoring.distribution import Distribution
+from zmqim.backup.restoring.former_layouts import is_unstarted
 from zmqim.backup.restoring.gaps import Lost
 from zmqim.backup.restoring.new_storages import NewStorages
 from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError
 from zmqim.ids import HLC_COUNTER_BITS
-from zmqim.node.folders import DataFolder, write_whole
+from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import ranges
 from zmqim.storage.snapshots.backup import SETTLED_MS
 from zmqim.store.folder.files import create_folder, disk_errors, locked_folder, sync_folder
-from zmqim.store.folder.names import NODE_NAME, RESTORED_NAME
+from zmqim.store.folder.names import NODE_NAME
 from zmqim.store.stopped.entries import entries_of
 from zmqim.topology import Topology
 from zmqim.topology.file_settings import FOLDER_DEFAULT
@@ -53,11 +54,13 @@ def restore(
     replay: Replay | None = None,
     lost: list[Lost] | None = None,
     files: FileRestorer | None = None,
+    finish: Callable[[], None] = lambda: None,
 ) -> Restored:
     """Write the data folder of each storage of the topology, below `data`.
 
     With `replay`, restore the backup that `replay` returns. With a list `lost`, messages in damaged
-    segments are added to the list instead of raising `DamagedData`.
+    segments are added to the list instead of raising `DamagedData`. `finish` writes the secrets,
+    while `zmqim up` still refuses the folder.
     """
     if found.missing:
         raise DamagedData(
@@ -76,7 +79,8 @@ def restore(
             if not files.reuses:
                 saved = {one.manifest.topology for one in found.sources}
                 note_original_place(saved, topology, place)
-            move_in(topology, data, found.main.api_key)
+            move_in(topology, data)
+            finish()
     return restored
 
 
@@ -90,7 +94,8 @@ def restoring_into(data: DataFolder) -> Iterator[Path]:
     create_folder(data.path)
     with locked_folder(data.path):
         _check_target(data)  # Another restore may have ended since the first check.
-        had_secrets = data.secrets.exists()
+        own = (data.secrets, data.restored_secrets, data.restored_topology)
+        absent = [path for path in own if not path.exists()]
         create_folder(place)
         try:
             _remove_remains(data)
@@ -98,7 +103,7 @@ def restoring_into(data: DataFolder) -> Iterator[Path]:
         except BaseException:
             # If the disk refuses this too, the next restore removes the rest.
             with suppress(OSError, DiskError):
-                _undo(data, had_secrets=had_secrets)
+                _undo(data, absent)
                 if is_new:
                     data.path.rmdir()
             raise
@@ -128,11 +133,14 @@ def _check_target(data: DataFolder) -> None:
         )
 
 
-def _undo(data: DataFolder, *, had_secrets: bool) -> None:
-    """Remove everything that a failed restore wrote. Keys that were there before stay."""
+def _undo(data: DataFolder, absent: Sequence[Path]) -> None:
+    """Remove everything that a failed restore wrote. `absent` has the paths for keys and for the
+    topology that did not exist before."""
     _remove_remains(data)
-    if not had_secrets and data.secrets.exists():
-        rmtree(data.secrets)
+    for path in absent:
+        if path.is_dir():
+            rmtree(path)
+        path.unlink(missing_ok=True)
     # Only ``.restoring`` lets the next restore use a folder that is not empty.
     if entries_of(data.path) == [data.restoring]:
         rmtree(data.restoring)
@@ -155,7 +163,7 @@ def move_unstarted(data: DataFolder, place: Path) -> None:
     Remove them only there, because nobody could recognise a half removed folder as a new one.
     """
     for path in entries_of(data.path):
-        if (path / RESTORED_NAME).exists() and not (path / NODE_NAME).exists():
+        if is_unstarted(path):
             create_folder(place)
             path.rename(place / path.name)
 
@@ -198,16 +206,11 @@ def write_storages(
     return Restored(messages, given.channels)
 
 
-def move_in(topology: Topology, data: DataFolder, api_key: str | None = None) -> None:
+def move_in(topology: Topology, data: DataFolder) -> None:
     """Move the finished storages from ``.restoring`` into the data folder."""
     for storage in topology.storages:
         with disk_errors(data.path):
             (data.restoring / storage.name).rename(data.path / storage.name)
-    if api_key and not topology.api_key_file:
-        create_folder(data.secrets)
-        with disk_errors(data.secrets):
-            data.secrets.chmod(0o700)
-        write_whole(data.api_key, api_key.encode() + b"\n")
     with disk_errors(data.path):
         give_storages(data, [storage.name for storage in topology.storages])
         sync_folder(data.path)

@@ -8,6 +8,7 @@ from typing import Final
 NODE_NAME: Final = "NODE"
 RESTORED_NAME: Final = "RESTORED"
 ORIGINAL_FILES_NAME: Final = "ORIGINAL_FILES"
+FORMER_LAYOUTS_NAME: Final = "FORMER_LAYOUTS"
 BIRTH_NAME: Final = "BIRTH"
 LOCK_NAME: Final = "node.lock"
 JOURNAL_NAME: Final = "raft"
@@ -31,6 +32,7 @@ NOT_DATA: Final = frozenset(
         QUARANTINE_NAME,
         SEARCH_NAME,
         ORIGINAL_FILES_NAME,
+        FORMER_LAYOUTS_NAME,
         "lost+found",
     }
 )

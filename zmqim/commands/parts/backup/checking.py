@@ -12,12 +12,14 @@ from rich.table import Table
 from zmqim.backup.folder import (
     FILES,
     BackupSet,
+    Manifest,
     all_manifests,
     rival_of,
 )
 from zmqim.backup.log.archive import Archive, LogReader
 from zmqim.backup.log.moment import text_of
-from zmqim.backup.verify import check_backup, check_log
+from zmqim.backup.secrets.saved import SavedValues, is_missing, read_secrets, values_for
+from zmqim.backup.verify import Damage, check_backup, check_log
 from zmqim.commands.output.progress import ProgressLine
 from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts.backup.choice import (
@@ -30,10 +32,12 @@ from zmqim.commands.parts.backup.choice import (
     warn_of_outdated,
     warn_of_rival,
 )
-from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK
+from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, TopologyError
 from zmqim.formats.words import amount
 from zmqim.ring.partitions import ranges
 from zmqim.store.segments import SUFFIX
+from zmqim.topology import read_learned
+from zmqim.topology.secrets import Secret, secrets_in
 
 _NEW_COPY = (
     "Move the damaged files in `{}` out of the backup folder, and run `zmqim backup create`"
@@ -98,8 +102,12 @@ def run_verify(arguments: Mapping[str, Any]) -> int:
         log_damages = check_log(folders_of(arguments), line.add)
     finally:
         line.clear()
+    files, damaged = read_secrets(folders_of(arguments))
+    other_damages = [*log_damages, *[Damage(None, one.path, str(one)) for one in damaged]]
+    saved = values_for(found.main, files, is_named=bool(arguments["--name"]))
+    absent = _absent_secrets(found.main, saved)
     is_whole = not (checked.damages or found.missing)
-    code = EXIT_OK if is_whole and not log_damages else EXIT_DATA_DAMAGED
+    code = EXIT_OK if is_whole and not other_damages else EXIT_DATA_DAMAGED
     if arguments["--json"]:
         facts = {
             "name": found.main.name,
@@ -109,11 +117,15 @@ def run_verify(arguments: Mapping[str, Any]) -> int:
             "missing": found.missing,
             "outdated": found.outdated(),
             "other_backups": facts_of_others(found),
-            "damaged": [damage._asdict() for damage in (*checked.damages, *log_damages)],
+            "damaged": [damage._asdict() for damage in (*checked.damages, *other_damages)],
+            "secrets": [
+                name for name, values in saved.items() if any(one.content for one in values)
+            ],
+            "secrets_missing": [one.name for one in absent],
         }
         print(json.dumps(facts))
         return code
-    for damage in (*checked.damages, *log_damages):
+    for damage in (*checked.damages, *other_damages):
         place = "" if damage.partition is None else f"partition {damage.partition}: "
         print(place + damage.what)
     if any(damage.file.endswith(SUFFIX) for damage in checked.damages):
@@ -123,6 +135,11 @@ def run_verify(arguments: Mapping[str, Any]) -> int:
     if found.missing:
         print(_sentence_of_gaps(found))
     print_others(found)
+    if absent:
+        print(
+            f"Secrets that no backup has: {', '.join(one.title for one in absent)}. Keep them"
+            " elsewhere, or run `zmqim backup create --with-secrets` on each host."
+        )
     print(
         f"Backup {found.main.name}: {amount(checked.messages, 'message')} in"
         f" {amount(checked.channels, 'channel')},"
@@ -132,6 +149,15 @@ def run_verify(arguments: Mapping[str, Any]) -> int:
         state = "NOT whole" if log_damages else "whole"
         print(f"Archived log: {log.count:,} files, {state}.")
     return code
+
+
+def _absent_secrets(main: Manifest, saved: SavedValues) -> list[Secret]:
+    """Return the secrets of the backup's topology that a restore would lack."""
+    try:
+        wanted = secrets_in(read_learned(main.topology))
+    except TopologyError:
+        return []  # Another version of zmqim wrote the topology.
+    return [one for one in wanted if is_missing(one, saved)]
 
 
 def _sentence_of_gaps(found: BackupSet) -> str:

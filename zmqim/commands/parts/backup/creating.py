@@ -5,16 +5,20 @@ from __future__ import annotations
 import json
 import os
 import signal
+import sys
 from collections.abc import Mapping
+from pathlib import Path
 from threading import Event
 from time import time
 from types import FrameType
 from typing import Any
 
-from zmqim.backup.create import create_backup, sentence_of_missing
+from zmqim.backup.create import create_backup, save_only_secrets, sentence_of_missing
+from zmqim.backup.destination import check_mount, is_on_disk_of, is_short_lived
 from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.follower import Follower, Progress
 from zmqim.backup.log.moment import text_of
+from zmqim.backup.secrets.collector import Collected, collect_all, collect_api_keys
 from zmqim.commands.output.progress import ProgressLine, StatusLine, after_interruption
 from zmqim.commands.parts.backup.choice import (
     MEGABYTE,
@@ -23,8 +27,9 @@ from zmqim.commands.parts.backup.choice import (
 )
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.formats.words import amount
-from zmqim.node.cluster import running_cluster
+from zmqim.node.cluster import Running, running_cluster
 from zmqim.system.paths import absolute_path
+from zmqim.topology import Storage
 
 _ONLY_BACKUPS = (
     "You can restore the cluster as it was at the time of a backup, but not as it was between two"
@@ -42,20 +47,27 @@ def run_create(arguments: Mapping[str, Any]) -> int:
     """Make a backup, and return the exit code."""
     folder = absolute_path(arguments["DIR"])
     os.umask(0o077)  # A backup has everybody's messages.
+    running = running_cluster(arguments["--data"])
+    check_mount(folder, running.folder, is_forced=arguments["--force"])
+    secrets = _collect(running, arguments)
+    here = running.topology().processes(running.host)
+    if secrets and secrets.is_all and not any(isinstance(one, Storage) for one in here):
+        return _create_only_secrets(running, folder, secrets, is_json=arguments["--json"])
     line = ProgressLine("copied")
     with after_interruption(_NOT_MADE):
         try:
             made = create_backup(
-                running_cluster(arguments["--data"]),
+                running,
                 folder,
                 line.add,
                 saying_once(WAITING),
                 with_key=arguments["--with-key"],
+                secrets=secrets,
             )
         finally:
             line.clear()
     manifest, files = made.manifest, made.files
-    code = EXIT_FAILED if made.failed or files.problem else EXIT_OK
+    code = EXIT_FAILED if made.failed or files.problem or _lacks_secrets(secrets) else EXIT_OK
     if arguments["--json"]:
         facts = {
             "name": manifest.name,
@@ -69,6 +81,7 @@ def run_create(arguments: Mapping[str, Any]) -> int:
             "files_copied": files.copied,
             "files_shared": files.shared,
             "files_problem": files.problem,
+            **_facts_of_folder(folder, running, secrets),
         }
         print(json.dumps(facts))
         return code
@@ -84,14 +97,66 @@ def run_create(arguments: Mapping[str, Any]) -> int:
         print(f"Copied {files.copied:,} of {count}, with {files.bytes / MEGABYTE:,.1f} MB.")
     if files.problem:
         print(files.problem)
-    if arguments["--with-key"]:
+    if arguments["--with-key"] and not arguments["--with-secrets"]:
         print("Warning: the backup has the key of the HTTP API. Whoever reads it can use the API.")
+    _print_folder(folder, running, secrets)
     missing = sentence_of_missing(manifest, made.failed)
     if missing:
         print(missing)
     if not log_paths(folder):
         print(f"{_ONLY_BACKUPS} For this, run `zmqim backup follow`.")
     return code
+
+
+def _collect(running: Running, arguments: Mapping[str, Any]) -> Collected | None:
+    if arguments["--with-secrets"]:
+        return collect_all(running)
+    return collect_api_keys(running) if arguments["--with-key"] else None
+
+
+def _create_only_secrets(
+    running: Running, folder: Path, secrets: Collected, *, is_json: bool
+) -> int:
+    saved = save_only_secrets(running, folder, saying_once(WAITING), secrets)
+    if is_json:
+        facts = {"name": saved.name, "time": saved.time, "partitions": 0}
+        print(json.dumps(facts | _facts_of_folder(folder, running, secrets)))
+    else:
+        print(f"Backup {saved.name} has only secrets, because this host has no storage.")
+        _print_folder(folder, running, secrets)
+    return EXIT_FAILED if _lacks_secrets(secrets) else EXIT_OK
+
+
+def _lacks_secrets(secrets: Collected | None) -> bool:
+    return bool(secrets and secrets.is_all and secrets.faults)
+
+
+def _facts_of_folder(
+    folder: Path, running: Running, secrets: Collected | None
+) -> dict[str, object]:
+    return {
+        "same_disk": is_on_disk_of(folder, running.folder),
+        "secrets": secrets.names if secrets else [],
+        "secrets_problems": secrets.faults if secrets else [],
+    }
+
+
+def _print_folder(folder: Path, running: Running, secrets: Collected | None) -> None:
+    """Print which secrets the folder has got, and whether it outlives the data."""
+    if secrets and secrets.is_all:
+        print(f"Secrets in the backup: {', '.join(secrets.names)}. Protect the folder.")
+    for fault in secrets.faults if secrets else ():
+        print(f"Not backed up: {fault}")
+    if sentence := _sentence_of_disk(folder, running):
+        print(sentence)
+
+
+def _sentence_of_disk(folder: Path, running: Running) -> str:
+    if is_short_lived(folder, running.folder):
+        return f"Warning: {folder} is in memory or in a container, so its files do not last."
+    if is_on_disk_of(folder, running.folder):
+        return f"{folder} is on the disk of the data. Copy it elsewhere with restic or rclone."
+    return ""
 
 
 def run_follow(arguments: Mapping[str, Any]) -> int:
@@ -114,7 +179,11 @@ def run_follow(arguments: Mapping[str, Any]) -> int:
         stopping.set()
         signal.signal(signal.SIGINT, signal.default_int_handler)
 
+    running = running_cluster(arguments["--data"])
+    check_mount(folder, running.folder, is_forced=arguments["--force"])
     follower = Follower(lambda: running_cluster(arguments["--data"]), folder, int(every), say)
+    if sentence := _sentence_of_disk(folder, running):
+        print(sentence, file=sys.stderr, flush=True)
     signal.signal(signal.SIGINT, stop)
     signal.signal(signal.SIGTERM, stop)
     try:

@@ -18,6 +18,7 @@ from zmqim.backup.log.archive import Archive, Base
 from zmqim.backup.log.moment import parse_moment, text_of
 from zmqim.backup.log.replay import NextTimes, backup_at, backup_at_end, end_of
 from zmqim.backup.restoring.adopt import adopt
+from zmqim.backup.restoring.former_layouts import note_former_layouts
 from zmqim.backup.restoring.gaps import Lost, sentence_of_lost
 from zmqim.backup.restoring.restore import Replay, restore
 from zmqim.commands.output.progress import ProgressLine, after_interruption
@@ -31,15 +32,21 @@ from zmqim.commands.parts.backup.choice import (
     warn_of_outdated,
     warn_of_rival,
 )
+from zmqim.commands.parts.backup.restored_secrets import (
+    copies_for_hosts,
+    facts_of_secret,
+    print_secrets,
+    secret_restorer,
+)
 from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.first_start import print_first_start
 from zmqim.errors import EXIT_OK, DamagedData, UsageError
 from zmqim.formats.words import amount, listed
 from zmqim.limits import CLOCK_JUMP_MS
-from zmqim.node.folders import DataFolder
+from zmqim.node.folders import DataFolder, write_whole
 from zmqim.ring.partitions import ranges
 from zmqim.store.segments import SUFFIX
-from zmqim.topology import Topology, find, load, without_layout
+from zmqim.topology import Topology, find, load, read, without_layout
 
 _NO_GOOD_COPY = (
     "Put a good copy of this file in its place: a storage or another folder of backups may have a"
@@ -52,7 +59,8 @@ _LATEST = "latest"
 def run_restore(arguments: Mapping[str, Any]) -> int:
     """Write the data folder of a new cluster, and return the exit code."""
     os.umask(0o077)
-    topology = without_layout(load(find(arguments["TOPOLOGY"]), key_needed=False))
+    file = arguments["TOPOLOGY"]
+    given = load(find(file), key_needed=False) if file else None
     data = DataFolder(arguments["--data"])
     check_paths(data.path)
     for folder in folders_of(arguments):
@@ -65,12 +73,29 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
     next_times: NextTimes = {}
     found, replay, moment = _chosen_moment(arguments, line, next_times)
     lost: list[Lost] | None = [] if arguments["--force"] else None
-    files = FileRestorer(
-        topology, data.path, line.add, reuses=arguments["--reuse-files"], is_forced=lost is not None
+    described = given or read(
+        found.main.topology, f"{found.main.name}'s topology", key_needed=False
     )
+    topology = without_layout(described)
+    if given is None or given.layout:
+        file = str(data.restored_topology)
+    secrets = secret_restorer(arguments, found, topology, data)
+
+    def finish() -> None:
+        old = [described.text, *{one.manifest.topology for one in found.sources}]
+        note_former_layouts(old, topology, data.path)
+        if file != arguments["TOPOLOGY"]:
+            write_whole(data.restored_topology, topology.text.encode())
+        secrets.put_back()
+
     try:
-        with after_interruption("Nothing was restored. You can run the command again."):
-            restored = restore(found, topology, data, line.add, replay, lost, files)
+        with (
+            after_interruption("Nothing was restored. You can run the command again."),
+            secrets.topology_for_files() as for_files,
+        ):
+            reuses, is_forced = arguments["--reuse-files"], arguments["--force"]
+            files = FileRestorer(for_files, data.path, line.add, reuses=reuses, is_forced=is_forced)
+            restored = restore(found, topology, data, line.add, replay, lost, files, finish)
     except DamagedData as fault:
         if not fault.path.endswith(SUFFIX):
             raise
@@ -100,6 +125,8 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
             "ahead": ahead,
             "files": restored_files,
             "files_lost": sorted(files.lost),
+            "topology": file,
+            "secrets": [facts_of_secret(one, data) for one in secrets.results],
         }
         print(json.dumps(facts))
         return EXIT_OK
@@ -113,7 +140,13 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
         print(sentence_of_lost(one_lost))
     if restored_files:
         print(f"The new cluster has {amount(restored_files, 'uploaded file')}.")
-    print_first_start(topology, arguments["TOPOLOGY"], data.path)
+    print_secrets(secrets.results, data)
+    if not arguments["TOPOLOGY"]:
+        print(f"The topology of the backup is in {file}.")
+    copies = copies_for_hosts(secrets.results, topology, data)
+    if file != arguments["TOPOLOGY"]:
+        copies.append((data.restored_topology, ()))
+    print_first_start(topology, file, data.path, copies)
     return EXIT_OK
 
 

@@ -1,0 +1,105 @@
+"""Tells whether a folder for backups is on the disk that the operator means.
+
+If a disk or a share is not mounted, its mount point is a plain folder. A backup into it would
+succeed, and be lost together with the data. So a folder is refused if it is below a mount point
+that is not mounted. /etc/fstab names such points, and ``run/backup_mounts.json`` has the points
+that held earlier backups.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from contextlib import suppress
+from enum import StrEnum
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from zmqim.errors import UsageError, ZmqimError
+from zmqim.node.folders import DataFolder, write_whole
+from zmqim.store.folder.files import disk_errors
+from zmqim.system.mounts import Mount, fstab_points, mount_of, own_mounts, real_path
+
+MOUNTS_MAX: Final = 100
+"""Maximum number of mount points that a host remembers. When reached: it forgets the oldest."""
+_NOTES: Final = "backup_mounts.json"
+
+
+class _Seen(StrEnum):
+    """The state of a mount point at the last backup."""
+
+    OTHER_DISK = "other disk"
+    SAME_DISK = "same disk"
+    GONE = "gone"
+    """The operator has confirmed with --force that nothing is mounted there."""
+
+
+def check_mount(folder: Path, data: DataFolder, *, is_forced: bool = False) -> None:
+    """Raise `UsageError` if the disk of the folder is not mounted. Otherwise remember the mount."""
+    is_same = is_on_disk_of(folder, data)  # First, because a look starts an automount.
+    mounts = own_mounts()
+    if not mounts:
+        return
+    before = _read_notes(data)
+    notes, point = dict(before), mount_of(folder, mounts).point
+    missing = _missing_mounts(folder, data, mounts, notes)
+    if is_same and notes.get(str(point)) is _Seen.OTHER_DISK:
+        # A container sees a mount, although the share behind it is not mounted on the host.
+        missing[point] = "earlier backups went to another disk there"
+    if missing and not is_forced:
+        place, why = next(iter(missing.items()))
+        raise UsageError(
+            f"The disk at {place} is not mounted, but {why}. Nothing was written to {folder}.",
+            hint="Mount the disk. If the backups belong on this disk now, run the command once with"
+            " --force.",
+        )
+    notes |= dict.fromkeys(map(str, missing), _Seen.GONE)
+    if not real_path(data.path).is_relative_to(point):
+        notes[str(point)] = _Seen.SAME_DISK if is_same else _Seen.OTHER_DISK
+    if notes != before:
+        with suppress(ZmqimError):  # A backup must also work with a full or read-only data folder.
+            newest = dict(list(notes.items())[-MOUNTS_MAX:])
+            write_whole(data.run / _NOTES, msgspec.json.encode(newest))
+
+
+def is_on_disk_of(folder: Path, data: DataFolder) -> bool:
+    """Return True if the folder is in the same file system as the data."""
+    return device_of(folder) == device_of(data.path)
+
+
+def is_short_lived(folder: Path, data: DataFolder) -> bool:
+    """Return True if the folder is in memory or in a container, and the data lasts longer."""
+    mounts = own_mounts()
+    return mount_of(folder, mounts).lifetime < mount_of(data.path, mounts).lifetime
+
+
+def device_of(folder: Path) -> int:
+    """Return the file system that has the folder, or that would have it."""
+    real = real_path(folder)
+    with disk_errors(folder):
+        return next(one for one in (real, *real.parents) if os.path.exists(one)).stat().st_dev
+
+
+def _missing_mounts(
+    folder: Path, data: DataFolder, mounts: Sequence[Mount], notes: dict[str, _Seen]
+) -> dict[Path, str]:
+    """Return the points above the folder at which a mount is missing, each with the evidence."""
+    expected = dict.fromkeys(fstab_points(), "/etc/fstab names it")
+    expected |= dict.fromkeys(map(Path, notes), "earlier backups went there")
+    mounted = mount_of(folder, mounts).point
+    return {
+        point: why
+        for point, why in expected.items()
+        if real_path(folder).is_relative_to(point)
+        and not mounted.is_relative_to(point)
+        and not real_path(data.path).is_relative_to(point)
+        and notes.get(str(point)) is not _Seen.GONE
+    }
+
+
+def _read_notes(data: DataFolder) -> dict[str, _Seen]:
+    with suppress(OSError, msgspec.MsgspecError, UnicodeError):
+        return msgspec.json.decode((data.run / _NOTES).read_bytes(), type=dict[str, _Seen])
+    return {}

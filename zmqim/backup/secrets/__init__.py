@@ -1,0 +1,1 @@
+"""The secrets in a folder of backups."""

@@ -1,0 +1,173 @@
+"""Puts the secrets of a backup where the topology of the new cluster wants them.
+
+A file outside of the data folder is never replaced, because another cluster may use it. A secret
+that cannot go to its place goes into ``secrets.restored/`` of the data folder.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import replace
+from datetime import timedelta
+from enum import StrEnum
+from pathlib import Path
+from typing import Final, NamedTuple
+
+import msgspec
+
+from zmqim.backup.owner import Owner
+from zmqim.backup.secrets.saved import SavedValue, SavedValues, is_missing
+from zmqim.errors import UsageError, ZmqimError
+from zmqim.http_api.named_keys import NamedKey, text_of
+from zmqim.node.folders import DataFolder, write_whole
+from zmqim.store.folder.files import create_folder
+from zmqim.topology import Topology
+from zmqim.topology.secrets import BUCKET_KEYS, NAMED_KEYS, Secret, secrets_in
+
+STALE_AFTER: Final = timedelta(days=1)
+"""Age, against the best value of a shared secret, from which the value of another host does not
+count. That host has left the cluster, or makes no more backups."""
+
+
+class SecretState(StrEnum):
+    """What a restore did with a secret."""
+
+    RESTORED = "restored"
+    """Its place has the value of the backup."""
+    SET_ASIDE = "set_aside"
+    """The operator must bring a copy to its place."""
+    KEPT = "kept"
+    """The backup lacks the secret, but its place has a value."""
+    MISSING = "missing"
+
+
+class RestoredSecret(NamedTuple):
+    """The result for one secret."""
+
+    secret: Secret
+    state: SecretState
+    why: str = ""
+    """The reason for the copies."""
+    copies: tuple[Path, ...] = ()
+
+
+class SecretRestorer:
+    """The secrets of one restore."""
+
+    def __init__(
+        self, topology: Topology, data: DataFolder, saved: SavedValues, refusal: str = ""
+    ) -> None:
+        """With a `refusal`, this is the reason why nothing may be written outside of `data`."""
+        self._topology = topology
+        self._data = data
+        self._saved = saved
+        self._refusal = refusal
+        self.results: list[RestoredSecret] = []
+
+    @contextmanager
+    def topology_for_files(self) -> Iterator[Topology]:
+        """Yield the topology with which the restore reaches the bucket. If this machine lacks the
+        keys of the bucket, a file in memory has those of the backup."""
+        topology = self._topology
+        keys = next((one for one in secrets_in(topology) if one.kind is BUCKET_KEYS), None)
+        values = self._values_of(keys) if keys and not self._present(keys) else []
+        if topology.files is None or not values:
+            yield topology
+            return
+        with open(os.memfd_create("bucket keys"), "wb", buffering=0) as file:
+            file.write(values[0].content)
+            path = f"/proc/self/fd/{file.fileno()}"
+            yield replace(topology, files=replace(topology.files, secret_file=path, secret_env=""))
+
+    def put_back(self) -> None:
+        """Write the secrets, and fill `results`."""
+        if len(self._topology.hosts) > 1:
+            self._data.create_secrets()  # The operator copies this folder to the other hosts.
+        for secret in secrets_in(self._topology):
+            if values := self._values_of(secret):
+                self.results.append(self._put(secret, values))
+            elif self._present(secret):
+                self.results.append(RestoredSecret(secret, SecretState.KEPT))
+            elif secret.is_required or is_missing(secret, self._saved):
+                self.results.append(RestoredSecret(secret, SecretState.MISSING))
+
+    def _values_of(self, secret: Secret) -> list[SavedValue]:
+        values = self._saved.get(secret.name, [])
+        if secret.kind.is_shared:
+            values = [one for one in values if abs(one.at - values[0].at) <= STALE_AFTER]
+        else:
+            values = [one for one in values if one.host in secret.hosts] or values
+        values = [one for one in values if one.content.strip()]
+        return _merged_keys(values) if secret.kind is NAMED_KEYS else values
+
+    def _present(self, secret: Secret) -> bytes:
+        """Return the value that this machine has."""
+        with suppress(UsageError):
+            return secret.content(self._data.path).strip()
+        return b""
+
+    def _put(self, secret: Secret, values: list[SavedValue]) -> RestoredSecret:
+        content = values[0].content
+        hosts_differ = any(one.content.strip() != content.strip() for one in values)
+        if hosts_differ and not secret.kind.is_shared and len(secret.hosts) > 1:
+            copies = tuple([self._set_aside(secret, one.content, one.host) for one in values])
+            return RestoredSecret(secret, SecretState.SET_ASIDE, "each host has its own", copies)
+        why = self._write(secret, content)
+        state = SecretState.SET_ASIDE if why else SecretState.RESTORED
+        if hosts_differ:
+            why = why or f"the hosts had different values, and this is the one of {values[0].host}"
+            copies = tuple([self._set_aside(secret, one.content, one.host) for one in values])
+        else:
+            copies = (self._set_aside(secret, content),) if why else ()
+        return RestoredSecret(secret, state, why, copies)
+
+    def _write(self, secret: Secret, content: bytes) -> str:
+        """Write a secret to its place. Return the reason if the place does not have it then."""
+        path = secret.path(self._data.path)
+        if path is not None and secret.is_in_data:
+            self._data.create_secrets()
+            write_whole(path, content)
+        elif path is not None and not os.path.lexists(path):
+            if self._refusal:
+                return self._refusal
+            try:
+                self._write_outside(path, content)
+            except ZmqimError as error:
+                return error.what.removesuffix(".")
+        if (present := self._present(secret)) == content.strip():
+            return ""
+        if present:
+            return "that place has another value"
+        return "it is not set here" if path is None else "that file is empty or unreadable"
+
+    def _write_outside(self, path: Path, content: bytes) -> None:
+        base = next(one for one in path.parents if os.path.exists(one))
+        create_folder(path.parent)
+        write_whole(path, content)
+        Owner(base, self._data.path).give(path)
+
+    def _set_aside(self, secret: Secret, content: bytes, host: str = "") -> Path:
+        folder = self._data.restored_secrets / _file_name(host)
+        path = folder / _file_name(secret.name if secret.path(folder) else secret.variable)
+        create_folder(folder)
+        write_whole(path, content)
+        Owner(self._data.path, self._data.path).give(path)
+        return path
+
+
+def _file_name(name: str) -> str:
+    return re.sub(r"[^\w.-]+", "-", name).lstrip(".")
+
+
+def _merged_keys(values: Sequence[SavedValue]) -> list[SavedValue]:
+    """Return one file with the named keys of all hosts. An operator may have added a key on only
+    one host."""
+    if len(values) > 1:
+        with suppress(msgspec.MsgspecError, UnicodeError):
+            files = [msgspec.json.decode(one.content, type=list[NamedKey]) for one in values]
+            keys = {key.sha256: key for file in files for key in file}
+            return [values[0]._replace(content=text_of(list(keys.values())))]
+    return list(values)

@@ -1,0 +1,89 @@
+"""The secrets in `zmqim backup restore`: which ones it takes, and what it tells the operator."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from shlex import quote
+from typing import Any
+
+from zmqim.backup.folder import BackupSet, manifest_paths
+from zmqim.backup.secrets.restorer import RestoredSecret, SecretRestorer, SecretState
+from zmqim.backup.secrets.saved import read_secrets, values_for
+from zmqim.commands.parts.backup.choice import folders_of
+from zmqim.node.folders import DataFolder
+from zmqim.topology import Topology
+from zmqim.topology.secrets import API_KEY, BUS_KEY
+
+_NEW_KEY = {API_KEY: "keys new", BUS_KEY: "keys bus new"}
+_FOREIGN_BACKUP = (
+    "root writes there only if you name TOPOLOGY, because another user owns the backup"
+)
+
+
+def secret_restorer(
+    arguments: Mapping[str, Any], found: BackupSet, topology: Topology, data: DataFolder
+) -> SecretRestorer:
+    """Return the restorer for the secrets of the backup `found`. Warn of damaged secrets."""
+    folders = folders_of(arguments)
+    files, damaged = read_secrets(folders)
+    for error in damaged:
+        print(f"Warning: {error.what} The restore goes on without it.", file=sys.stderr)
+    saved = values_for(found.main, files, is_named=bool(arguments["--name"]))
+    # The owner of a backup chooses the paths in its topology, and the bytes of its secrets.
+    is_foreign = (
+        os.geteuid() == 0
+        and not arguments["TOPOLOGY"]
+        and any(path.stat().st_uid for one in folders for path in (one, *manifest_paths(one)))
+    )
+    return SecretRestorer(topology, data, saved, _FOREIGN_BACKUP if is_foreign else "")
+
+
+def facts_of_secret(result: RestoredSecret, data: DataFolder) -> dict[str, object]:
+    """Return what became of a secret, for --json."""
+    secret = result.secret
+    return {
+        "name": secret.name,
+        "state": result.state,
+        "place": secret.place(data.path),
+        "hosts": secret.hosts,
+        "copies": [str(path) for path in result.copies],
+        "loss": secret.kind.loss,
+    }
+
+
+def print_secrets(results: Sequence[RestoredSecret], data: DataFolder) -> None:
+    """Print the restored secrets, and a line for each secret that needs the operator."""
+    if restored := [one.secret for one in results if one.state is SecretState.RESTORED]:
+        print("Restored secrets:")
+    for secret in restored:
+        print(f"  {secret.kind.title}: {secret.place(data.path)}")
+    if unfinished := [one for one in results if one.copies]:
+        print(f"Bring these secrets to their places, and then remove {data.restored_secrets}:")
+    for secret, _, why, copies in unfinished:
+        print(f"  {secret.kind.title}: {secret.place(data.path)} ({why})")
+        for path in copies:
+            print(f"    the backup's value is in {path}")
+    if missing := [one.secret for one in results if one.state is SecretState.MISSING]:
+        print("The backup lacks these secrets. Put the old ones in their places, or else:")
+    for secret in missing:
+        print(f"  {secret.kind.title}, {secret.place(data.path)}: {secret.kind.loss}")
+        if secret.is_required and secret.is_in_data:
+            words = f"{_NEW_KEY[secret.kind]} --data {quote(str(data.path))}"
+            print(f"    `zmqim up` needs one; `zmqim {words}` makes a new one")
+        elif secret.is_required:
+            print("    `zmqim up` needs one")
+
+
+def copies_for_hosts(
+    results: Sequence[RestoredSecret], topology: Topology, data: DataFolder
+) -> list[tuple[Path, Sequence[str]]]:
+    """Return the secrets on this machine that the hosts need, as `print_first_start` takes them."""
+    found: dict[Path, Sequence[str]] = {data.secrets: ()}
+    for secret, state, _, _ in results:
+        path = secret.path(data.path)
+        if path and not secret.is_in_data and state is SecretState.RESTORED:
+            found[path] = secret.hosts if len(secret.hosts) < len(topology.hosts) else ()
+    return list(found.items())
