@@ -14,6 +14,6 @@ def anyio_backend():
 @pytest.fixture
 def s3(tmp_path, monkeypatch):
     """A server whose clients make no pauses between their retries."""
-    monkeypatch.setattr("zmqim.files.s3.retries.pause_seconds", lambda _failures: 0)
+    monkeypatch.setattr("zmqim.files.s3.retries.FIRST_PAUSE_SECONDS", 0)
     with closing(FaultyS3(tmp_path)) as server:
         yield server

@@ -14,11 +14,15 @@ from typing import Final, TypeVar
 
 from obstore.exceptions import BaseError
 
+from zmqim.backoff import growing_pause
 from zmqim.files.objects import COMMAND_WAIT_SECONDS_MAX, Say
 from zmqim.files.s3.failures import RequestFailed, failure_in_obstore
 
 QUICK_RETRIES_MAX: Final = 2
 """Maximum number of retries per request of a gateway. When reached: the request fails."""
+FIRST_PAUSE_SECONDS: Final = 0.2
+PAUSE_SECONDS_MAX: Final = 10.0
+"""Maximum pause between two attempts. When reached: the pauses stop growing."""
 NOTICE_SECONDS: Final = 15
 """Time between two sentences with which a command says that it waits."""
 
@@ -61,7 +65,7 @@ class Retries:
                 raise failure
             if is_silent or failures > QUICK_RETRIES_MAX:
                 self._wait_longer(failure, monotonic() - failed_at)
-            await asyncio.sleep(pause_seconds(failures))
+            await asyncio.sleep(growing_pause(failures - 1, FIRST_PAUSE_SECONDS, PAUSE_SECONDS_MAX))
 
     def _wait_longer(self, failure: RequestFailed, waited: float) -> None:
         """Say that a command waits. Raise the failure if nobody waits longer."""
@@ -73,7 +77,3 @@ class Retries:
         if monotonic() >= self._notice_at:
             self._notice_at = monotonic() + NOTICE_SECONDS
             self._say(f"Waiting up to {left:.0f} s for {self._title}: {failure.reason}.")
-
-
-def pause_seconds(failures: int) -> float:
-    return 0.2
