@@ -27,6 +27,14 @@ groups:
           summary: "{{ $value }} partitions have no leader"
           description: "Nothing can be read or written there. Start the storages that are down, and check the network between the hosts."
 
+      - alert: ZmqimPartitionStopped
+        expr: zmqim_storage_replicas_stopped > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} cannot apply a log entry in {{ $value }} partitions"
+          description: "`zmqim status` names the entry. docs/operate/damage.md says what to do."
+
       - alert: ZmqimReplicaMissing
         expr: sum(zmqim_partitions_underreplicated) > 0
         for: 10m

@@ -67,6 +67,11 @@ class OutcomeCode(IntEnum):
     """Not proposed or read, because the item is invalid. `result` is a sentence that says why."""
 
 
+STOPPED = b"stopped"
+"""The `result` of UNAVAILABLE if no replica of the partition can apply the next log entry. A retry
+does not help before an operator has acted."""
+
+
 class Body(msgspec.Struct, array_like=True, frozen=True, gc=False):
     """Base of all messages: an immutable msgpack array."""
 

@@ -14,7 +14,8 @@ Options:
   --json        For programs: {"processes": [{"name", "role", "pid", "state", "host", "version"}],
                 "feature_level": the level of the cluster,
                 "partitions": [{"id", "leader", "term", "voters": [{"name", "match_lag", "state"}],
-                "learners", "replicas_wanted", "serving", "fully_replicated", "known_by"}],
+                "learners", "replicas_wanted", "serving", "fully_replicated", "known_by",
+                "stopped": [{"name", "entry", "operation", "error"}]}],
                 "storages": [{"name", "leads", "leads_away", "follows", "learns", "lag_max"}],
                 "problems": ["…"], "notes": ["…"], "details": {process: its own report}}.
   -h --help     Show this.

@@ -70,7 +70,8 @@ class MetaState:
         self, partition: int, install: int, view: RowView, digest_entries: int = DIGEST_ENTRIES
     ) -> None:
         self.keys = MetaKeys(partition, install)
-        self._view = view
+        self.view = view
+        self._opened_with = partition, install
         self.applied = read_applied(self.keys.applied, view)
         self.notes = DigestNotes(digest_entries)
         self.cluster: ClusterRow | None = None
@@ -89,6 +90,11 @@ class MetaState:
         self._load()
 
     # ---- what every state machine has ------------------------------------------------------------
+
+    def reopened(self) -> MetaState:
+        """Return a new state from the rows in the view."""
+        partition, install = self._opened_with
+        return MetaState(partition, install, self.view, self.notes.every)
 
     def apply(
         self, index: int, term: int, hlc: int, payload: bytes, operation: MetaOperation | None
@@ -113,11 +119,11 @@ class MetaState:
 
     def put_config(self, index: int, config: bytes) -> None:
         """Store the meta group's own configuration, which came with the entry at `index`."""
-        self._view.put(self.keys.config, _INDEX.pack(index) + config)
+        self.view.put(self.keys.config, _INDEX.pack(index) + config)
 
     def config(self) -> tuple[int, bytes] | None:
         """Return (index, encoded configuration), or None for the configuration of the birth."""
-        body = self._view.get(self.keys.config)
+        body = self.view.get(self.keys.config)
         if body is None:
             return None
         (index,) = _INDEX.unpack_from(body)
@@ -128,7 +134,7 @@ class MetaState:
 
         Call this at the end of a turn that applied entries.
         """
-        self._view.put(self.keys.applied, self.applied.encode())
+        self.view.put(self.keys.applied, self.applied.encode())
         self._note()
 
     def _note(self) -> None:
@@ -348,7 +354,7 @@ class MetaState:
             replica = cluster.replica_last + 1
             self._put_cluster(msgspec.structs.replace(cluster, replica_last=replica))
             self.allocations[partition, node_uuid] = replica
-            self._view.put(self.keys.allocation(partition, node_uuid), encode(replica))
+            self.view.put(self.keys.allocation(partition, node_uuid), encode(replica))
         return Allocated(replica)
 
     def _moved(self, cluster: ClusterRow, moved: PartitionMoved) -> MetaResult:
@@ -442,13 +448,13 @@ class MetaState:
         self._put_ring(ring, ring.to_json(), self.ring.hash)
         self._put_cluster(msgspec.structs.replace(cluster, ring_version=ring.version))
         self.layout = row
-        self._view.put(self.keys.layout, encode(row))
+        self.view.put(self.keys.layout, encode(row))
         return _CHANGED
 
     # ---- rows ------------------------------------------------------------------------------------
 
     def _load(self) -> None:
-        view, keys = self._view, self.keys
+        view, keys = self.view, self.keys
         body = view.get(keys.cluster)
         if body is None:
             return
@@ -476,24 +482,24 @@ class MetaState:
 
     def _put_cluster(self, cluster: ClusterRow) -> None:
         self.cluster = cluster
-        self._view.put(self.keys.cluster, encode(cluster))
+        self.view.put(self.keys.cluster, encode(cluster))
 
     def _put_node(self, node: NodeRow) -> None:
         self._know(node)
-        self._view.put(self.keys.node(node.node_uuid), encode(node))
+        self.view.put(self.keys.node(node.node_uuid), encode(node))
 
     def _put_group(self, partition: int, group: GroupRow) -> None:
         self.groups[partition] = group
-        self._view.put(self.keys.group(partition), encode(group))
+        self.view.put(self.keys.group(partition), encode(group))
 
     def _put_ring(self, ring: RingDocument, document: bytes, previous: bytes) -> None:
         self.ring = ring
         row = RingRow(document, ring.hash, previous)
-        self._view.put(self.keys.ring(ring.version), encode(row))
+        self.view.put(self.keys.ring(ring.version), encode(row))
 
     def _drop_allocation(self, partition: int, node_uuid: bytes) -> None:
         del self.allocations[partition, node_uuid]
-        self._view.delete(self.keys.allocation(partition, node_uuid))
+        self.view.delete(self.keys.allocation(partition, node_uuid))
 
 
 def _names_of(ring: RingDocument) -> set[str]:

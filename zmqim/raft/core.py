@@ -77,6 +77,10 @@ class RaftCore:
         """True if this replica leads and has applied the NO-OP of its term."""
         self.is_damaged = is_damaged
         self.is_rowless = is_rowless
+        self.is_stopped = False
+        """True if this replica cannot apply its next entry. It tells its leader that it has no
+        rows, so that it gets a snapshot and no leadership. But it keeps its rows, because all
+        other replicas may stop at the same entry."""
         self.has_forgotten = False
         """True if this replica lacks entries that it once acknowledged. This happens when an older
         copy of the data folder was put back."""
@@ -194,7 +198,7 @@ class RaftCore:
 
     def hand_over(self, now: int, replica: int) -> bool:
         """Let `replica` lead as soon as it has every entry. Return False if it cannot take over."""
-        may_hand = self.serving or self.is_rowless
+        may_hand = self.serving or self.is_rowless or self.is_stopped
         if self.lead is None or not may_hand or not self.lead.hand_over(now, replica):
             return False
         self._late += self.lead.handing()
@@ -341,10 +345,17 @@ class RaftCore:
         configs = self._configs
         while len(configs) > 1 and configs[1][0] <= last:
             del configs[0]
-        if self.lead is not None and not self.is_rowless:
+        if self.lead is not None and not (self.is_rowless or self.is_stopped):
             self.serving = log.applied >= self.lead.term_first
             if self.serving and not self.is_voter and len(configs) == 1:
                 self._follow(self.term, 0)  # This replica was removed, and that is committed.
+
+    def stop_applying(self) -> None:
+        """Note that the next entry cannot be applied. Only a snapshot ends this."""
+        self.is_stopped = True
+        self.serving = False
+        if self.lead is None and self.leader:
+            self._late.append(self._accepts(self.leader, self.commit))
 
     def can_install(self, index: int, term: int) -> bool:
         """Return True if this replica can use a snapshot as of the entry with this
@@ -369,6 +380,7 @@ class RaftCore:
         if not self.has_rows:
             self.log.apply_again(index)
             self.is_damaged = self.is_rowless = False
+        self.is_stopped = False
         is_new = self.log.restart_at(index, end)
         self.commit = max(self.commit, index)
         self._configs = [(conf_id, config)]
@@ -405,7 +417,11 @@ class RaftCore:
 
     def _accepts(self, leader: int, match: int) -> AppendResult:
         """Return the answer that this replica holds everything up to `match`."""
-        return AppendResult(*self._to(leader), True, match, 0, False, self.is_rowless)
+        return AppendResult(*self._to(leader), True, match, 0, False, self._needs_rows)
+
+    @property
+    def _needs_rows(self) -> bool:
+        return self.is_rowless or self.is_stopped
 
     def _take_term(self, term: int, voted_for: int) -> None:
         """Set term and vote. A term only rises, and a vote given in a term stays."""
@@ -522,7 +538,7 @@ class RaftCore:
         # be the same here and there.
         if prev > self.commit and not self.log.holds(prev, (append.prev_term, append.prev_chain)):
             self._late.append(
-                AppendResult(*self._to(source), False, self.commit, prev, False, self.is_rowless)
+                AppendResult(*self._to(source), False, self.commit, prev, False, self._needs_rows)
             )
             return
         match = prev
@@ -540,7 +556,7 @@ class RaftCore:
     def _offered(self, offer: SnapshotOffer) -> None:
         if offer.term >= self.term:
             self._hear_leader(offer.source, offer.term)
-            if self.has_rows and self.commit >= offer.index:
+            if self.has_rows and not self.is_stopped and self.commit >= offer.index:
                 # The leader has missed an earlier answer.
                 self._late.append(AppendResult(*self._to(offer.source), True, self.commit))
 

@@ -53,14 +53,15 @@ def away(
 
 
 def to_rows(led: Iterable[RaftCore], peers: Peers) -> Iterator[tuple[RaftCore, int]]:
-    """Yield (group, next leader) for each group that is led here without its rows.
+    """Yield (group, next leader) for each group that is led here without its rows, or by a
+    replica that has stopped applying entries.
 
     The next leader is 0 if no voter can take over yet. Groups that are being handed over are left
     out.
     """
     for core in led:
         lead = core.lead
-        if core.is_rowless and lead is not None and not lead.handing_to:
+        if (core.is_rowless or core.is_stopped) and lead is not None and not lead.handing_to:
             heirs = [replica for replica in peers.reached(core) if lead.may_inherit(replica)]
             yield core, max(heirs, key=lambda one: lead.progress[one].match, default=0)
 

@@ -57,6 +57,10 @@ class RowView:
         self.changes: dict[bytes, bytes | None] = {}
         self._keys: list[bytes] = []
         """Sorted keys of the older changes. `scan` adds the keys of newer changes."""
+        self._marked = 0
+        """Number of changes at the last `mark`."""
+        self._overwritten: dict[bytes, bytes | None] = {}
+        """The earlier content of the changes that were overwritten since the last `mark`."""
         self._unused: set[bytes] = set()
         self.work = 0
         """Number of rows that were read since a reader last set this number."""
@@ -95,10 +99,31 @@ class RowView:
         return self._stored_get(key)
 
     def put(self, key: bytes, body: bytes) -> None:
-        self.changes[key] = body
+        # A wrong type must fail in its rule, and not in the write of all partitions' rows.
+        assert isinstance(body, bytes)
+        self._change(key, body)
 
     def delete(self, key: bytes) -> None:
-        self.changes[key] = None
+        self._change(key, None)
+
+    def _change(self, key: bytes, body: bytes | None) -> None:
+        assert isinstance(key, bytes)
+        changes = self.changes
+        if key in changes and key not in self._overwritten:
+            self._overwritten[key] = changes[key]
+        changes[key] = body
+
+    def mark(self) -> None:
+        """Remember the present changes, for `undo`."""
+        self._marked = len(self.changes)
+        self._overwritten.clear()
+
+    def undo(self) -> None:
+        """Take back all changes since the last `mark`."""
+        self.changes.update(self._overwritten)
+        while len(self.changes) > self._marked:
+            self.changes.popitem()
+        self._keys.clear()
 
     def scan(
         self, start: bytes, stop: bytes, *, reverse: bool = False, limit: int | None = None
@@ -134,6 +159,7 @@ class RowView:
                 self._unused.remove(prefix)
         self.changes.clear()
         self._keys.clear()
+        self.mark()
 
     def _scan_stored(
         self, start: bytes, stop: bytes, reverse: bool, limit: int | None
@@ -146,7 +172,7 @@ class RowView:
     def _sorted_keys(self) -> list[bytes]:
         keys = self._keys
         count = len(self.changes) - len(keys)
-        if count:  # New keys are at the end of `changes`, and none leaves before `forget`.
+        if count:  # New keys are at the end of `changes`, and `_keys` is empty if any left.
             new = list(islice(reversed(self.changes), count))
             if count <= INSERTED_MAX:
                 for key in new:

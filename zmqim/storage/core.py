@@ -60,7 +60,7 @@ from zmqim.ring.document import RingDocument, StorageLike, ring_of
 from zmqim.segments.segment import Segment
 from zmqim.segments.source import NO_SEGMENTS, SegmentSource
 from zmqim.storage.cluster.meta_group import MetaGroup, Registry, boot_request
-from zmqim.storage.cluster.status import GroupStatus, status_of
+from zmqim.storage.cluster.status import GroupStatus, error_sentence, status_of
 from zmqim.storage.effects import Effect, WriteJournal, WriteState
 from zmqim.storage.follower_backlog import FollowerBacklog
 from zmqim.storage.outbound.dispatcher import Dispatcher
@@ -203,6 +203,7 @@ class StorageCore:
         self.proposals = Proposals(
             ring.partitions, self.partitions, self.multi_raft, journal, gate, self._view, sizes
         )
+        self.rule_errors = self.proposals.reader.rule_errors
         self.dispatcher = Dispatcher(journal, ring.placement)
         self._inbox: list[tuple[NodeName, Replicated]] = []
         self._incoming: list[tuple[NodeName, list[RoutedItem]]] = []
@@ -343,11 +344,11 @@ class StorageCore:
     def serving(self) -> bool:
         """True if this storage can serve or redirect the requests to its partitions.
 
-        Partitions that wait for damaged data do not count.
+        Partitions that cannot apply their next entry do not count.
         """
         return all(
             replica.raft.serving
-            or replica.fault is not None
+            or replica.is_stuck
             or (replica.raft.lead is None and replica.raft.leader)
             for replica in self.partitions.values()
         )
@@ -376,15 +377,21 @@ class StorageCore:
         found = {**self._counters, **self.proposals.counters, **self.multi_raft.counters}
         reads = self.proposals.reads
         found |= {**reads.counters, "reads": self.proposals.reader.count, "read_work": reads.work}
+        found["rule_errors"] = self.rule_errors.count
         found |= self.snapshot_sender.counters | self.snapshot_receiver.counters
         return found | self.comparison.counters | self.sealer.counters | self.mender.counters
 
     def statuses(self, now: int) -> list[GroupStatus]:
-        meta, wanted_of = self.registry.number, self.registry.wanted_of
-        return [
-            status_of(self.multi_raft, now, n, "meta" if n == meta else n, wanted_of(n))
-            for n in sorted(self.multi_raft.cores)
-        ]
+        found = []
+        for number in sorted(self.multi_raft.cores):
+            replica, wanted = self.held_replicas.replica(number), self.registry.wanted_of(number)
+            assert replica is not None
+            status = status_of(self.multi_raft, now, number, self._id_of(replica), wanted)
+            if replica.stop is not None:
+                entry, operation, error = replica.stop
+                status["stop"] = {"entry": entry, "operation": operation, "error": error}
+            found.append(status)
+        return found
 
     def log_ends(self) -> dict[int, tuple[int, int]]:
         """Return (term, index) of the last entry of each log, on disk or not."""
@@ -485,8 +492,9 @@ class StorageCore:
     def _apply(self, turn: _Turn) -> None:
         now, wall_ms = turn.now, turn.wall_ms
         for replica in turn.meta.values():
-            if replica.raft.commit > replica.raft.applied:
-                replica.apply()
+            if replica.raft.commit > replica.raft.applied and not replica.is_stuck:
+                replica.apply_committed(sys.maxsize)
+                self._report_error(replica)
                 self.registry.applied(now, wall_ms)
         self._apply_partitions(turn)
         turn.replicas.update(turn.partitions)
@@ -667,10 +675,11 @@ class StorageCore:
         is_news = replica.raft.commit > replica.raft.applied
         if is_news:
             size = replica.apply_some(bytes_max)
+            self._report_error(replica)
             applied = replica.state.applied
             replica.timeline.note(now, applied.index, applied.last_message_id)
-            if replica.fault is not None:
-                self._stop_applying(now, wall_ms, replica, replica.fault)
+            if replica.fault is not None or replica.stop is not None:
+                self._stop_applying(now, wall_ms, replica)
                 return size
             self.long_changes.note(now, replica)
             if replica.has_moved:
@@ -690,12 +699,25 @@ class StorageCore:
         self.dispatcher.note_change(replica)
         return size
 
-    def _stop_applying(
-        self, now: int, wall_ms: int, replica: Partition, fault: SegmentDamaged
-    ) -> None:
-        """Refuse all requests to the partition, because an entry needs a damaged part
-        of a segment."""
-        self.damages.append(fault)
+    def _report_error(self, replica: Replica) -> None:
+        """Report the exception that a rule has raised in this turn, if there is one."""
+        error = replica.error
+        if error is None:
+            return
+        replica.error = None
+        self.multi_raft.touched.add(replica.partition)  # The leader must hear of a stop.
+        self.sealer.look_again()  # The replica has a new state.
+        self.rule_errors.note_entry(
+            error_sentence(self._id_of(replica), replica.stop, error), error
+        )
+
+    def _id_of(self, replica: Replica) -> int | str:
+        return "meta" if replica.partition == self.registry.number else replica.partition
+
+    def _stop_applying(self, now: int, wall_ms: int, replica: Partition) -> None:
+        """Refuse all requests to the partition, because it cannot apply its next entry."""
+        if replica.fault is not None:
+            self.damages.append(replica.fault)
         self.proposals.answer(replica, now, wall_ms)
         self.proposals.give_up(replica)
         self.multi_raft.hand_away(now, replica.partition)

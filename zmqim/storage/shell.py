@@ -208,6 +208,7 @@ class _Shell:
         self._loop_lag_ms = 0
         self._mismatches = 0
         self._event_log = EventLog()
+        core.rule_errors.report = lambda text, error: context.logger.error(text, exc_info=error)
         self._way_back = WayBack(core, context.data, context.folder)
         self._answer_backups()
         endpoint.answers["apply"] = self._propose
@@ -401,7 +402,7 @@ class _Shell:
 
     def _sizes(self) -> dict[str, float]:
         """Return the gauges for Prometheus. `_gauges` has those of `zmqim status`."""
-        room = self._stores.room
+        room, replicas = self._stores.room, self._core.multi_raft.cores.values()
         sizes = self._gauges()
         del sizes["sync_p99_us"]  # The histogram says more.
         if self._search is not None:
@@ -412,6 +413,7 @@ class _Shell:
             "reads_waiting": len(self._core.proposals.reads.waiting),
             "unconfirmed_answer_bytes": self._core.proposals.reads.window.size,
             "damages": self._auditor.damages,
+            "replicas_stopped": sum([one.is_stopped for one in replicas]),
             "disk_size_bytes": room.size_bytes,
             "disk_free_warn_bytes": room.warn_bytes,
             "disk_free_min_bytes": room.min_bytes,

@@ -29,10 +29,12 @@ from zmqim.chat.machine.rows.keys import PREFIX_BYTES
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.schema.catalog import backup_tags
 from zmqim.chat.schema.row_kinds import Backup
+from zmqim.errors import ZmqimError
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.raft.peers import NEVER
 from zmqim.replicated.view import RowView
 from zmqim.segments.segment import BlockCache
+from zmqim.storage.rule_errors import text_of
 from zmqim.storage.snapshots.backup import SETTLED_MS, gap_row
 from zmqim.storage.snapshots.backup_state import BackupLoader, apply_archived
 from zmqim.store.folder.names import ROWS_NAME
@@ -134,7 +136,16 @@ class _Replay:
                 _write(store, view)
             progress(self._old.rows.bytes)
             state = loader.finish(bytes.fromhex(self._old.state), self._partitions)
-            self._apply(state, store, progress)
+            try:
+                self._apply(state, store, progress)
+            except Exception as error:
+                if isinstance(error, ZmqimError | OSError):
+                    raise
+                raise ZmqimError(
+                    f"Partition {self._old.id} cannot apply its archived log up to entry"
+                    f" {state.applied.index}, because of a bug in zmqim ({text_of(error)}).",
+                    hint="Restore an earlier moment, and please report this.",
+                ) from error
             return self._written(state, loader)
 
     def _apply(self, state: ChatState, store: RowStore, progress: Progress) -> None:

@@ -252,17 +252,25 @@ class StoppedStorage:
                 view.delete(held)
 
     def _apply_all(self, partition: Partition, view: RowView) -> None:
-        """Apply the whole log. Leave out entries that belong to messages in damaged blocks."""
-        raft, state, number = partition.raft, partition.state, partition.partition
+        """Apply the whole log. Leave out entries that belong to messages in damaged blocks, and
+        entries whose rules raise."""
+        raft, number = partition.raft, partition.partition
         raft.commit = raft.last
         partition.apply()
         left_out = 0
-        while partition.fault is not None and _is_about_a_block(partition, partition.fault):
+        while partition.stop or (partition.fault and _is_about_a_block(partition, partition.fault)):
             entry = raft.committed()[0]
-            state.skip(entry.index, entry.term, entry.hlc)
+            partition.state.skip(entry.index, entry.term, entry.hlc)
             raft.applied_committed(entry.index)
-            partition.fault = None
-            left_out += 1
+            if stop := partition.stop:
+                self.faults.append(
+                    f"In partition {number}, log entry {stop.entry} ({stop.operation}) raised"
+                    f" {stop.error}. It is left out."
+                )
+                self.damaged.add(number)
+            else:
+                left_out += 1
+            partition.fault = partition.stop = None
             partition.apply()
         if left_out:
             self.faults.append(
@@ -270,7 +278,7 @@ class StoppedStorage:
                 " continue messages in damaged blocks of segments."
             )
         if partition.fault is not None:
-            applied = state.applied
+            applied = partition.state.applied
             self.faults.append(
                 f"{partition.fault.what} So the last {raft.last - applied.index:,} entries in the"
                 f" log of partition {number} cannot be used: its messages and changes after"

@@ -103,9 +103,20 @@ class ChatState(Tables):
         super().__init__(partition, partitions, install, view, heads_max, segments, EXTRAS)
         self.notes = DigestNotes(digest_entries)
         self._digest_entries = digest_entries
+        self._opened_with = install, heads_max, segments
         self._requests = RequestMemory(self.keys, view)
         self.outbox_added = False
         """True if entries added rows to the outbox since the storage last cleared this flag."""
+
+    def reopened(self) -> ChatState:
+        """Return a new state from the rows in the view, without the caches of this state."""
+        install, heads_max, segments = self._opened_with
+        number, count, every = self.partition, self.partitions, self._digest_entries
+        state = ChatState(number, count, install, self.view, heads_max, every, segments)
+        # No row has these facts. Without `replaced`, files would go while stored rows name them.
+        state.sealed.replaced = self.sealed.replaced
+        state.sealed.damaged = self.sealed.damaged
+        return state
 
     def apply(
         self,

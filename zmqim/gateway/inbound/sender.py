@@ -8,9 +8,9 @@ accepts the whole batch or nothing.
 After SEND_DEADLINE_MS the gateway closes the session without a SENDACK, because an SDK repeats only
 unanswered SENDs.
 
-If the leader refuses a SEND because the leader is busy or its disk is full, the gateway also
-refuses the SENDs that wait in the lane. Otherwise they would overtake the refused message, which
-the client may send again.
+If the leader refuses a SEND because the leader is busy, full or stopped, the gateway also refuses
+the SENDs that wait in the lane. Otherwise they would overtake the refused message, which the client
+may send again.
 
 If two users never exchanged a message, the partition answers `Strangers`. Then the gateway reads
 whether the receiver accepts messages of strangers, and sends the SENDs again with this answer
@@ -53,6 +53,7 @@ from zmqim.gateway.requests.requests import (
     UNKNOWN,
     Numbers,
     Requests,
+    is_stopped,
     longest_pause,
     user_row,
 )
@@ -347,14 +348,14 @@ class Sender:
             else:
                 reason = done.reason if isinstance(done, Rejected) else Reason.SYSTEM_ERROR
                 self._finish(now, waiting, 0, 0, reason)
-        elif waiting.doubtful and code in (BUSY, DISK_FULL):
+        elif waiting.doubtful and (code in (BUSY, DISK_FULL) or is_stopped(code, result)):
             waiting.proposed = False
             self._retry(now, waiting.lane, code)
         elif code == BUSY:
             self._counters.count("requests_turned_away")
             self._finish(now, waiting, 0, 0, Reason.RATE_LIMITED)
             self._refuse_queue(now, waiting.lane, Reason.RATE_LIMITED)
-        elif code == DISK_FULL:
+        elif code == DISK_FULL or is_stopped(code, result):
             self._finish(now, waiting, 0, 0, Reason.SYSTEM_ERROR)
             self._refuse_queue(now, waiting.lane, Reason.SYSTEM_ERROR)
         elif code == BAD_REQUEST:

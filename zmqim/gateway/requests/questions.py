@@ -10,7 +10,7 @@ from zmqim.chat.queries import Probe
 from zmqim.gateway.effects import Answered, Effect, OnlineFound
 from zmqim.gateway.requests.contact import Contact
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.gateway.requests.requests import DONE, Numbers, Requests
+from zmqim.gateway.requests.requests import DONE, Numbers, Requests, is_stopped
 from zmqim.gateway.requests.routers import Routers
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import NodeName
@@ -99,10 +99,12 @@ class Questions:
             now, ItemKind.READ, key, body, deadline_ms, self._probed, probe, retries_busy=True
         )
 
-    def _probed(self, now: int, probe: tuple[int, bytes, bytes], code: int, _: bytes) -> None:
+    def _probed(self, now: int, probe: tuple[int, bytes, bytes], code: int, result: bytes) -> None:
         self._probes_asked -= 1
-        if code == DONE:
+        # A stopped partition must not keep the gateway from serving all others.
+        if code == DONE or is_stopped(code, result):
             self._unprobed.pop(probe[0], None)
+        if code == DONE:
             del self._silent_since[probe[0]]
         else:
             self._wheel.add(now + limits.NOT_LEADER_RETRY_MS, self._probe, probe)

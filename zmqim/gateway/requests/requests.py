@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.backoff import growing_pause
-from zmqim.bus.messages import Item, ItemKind, OutcomeCode
+from zmqim.bus.messages import STOPPED, Item, ItemKind, OutcomeCode
 from zmqim.chat.results import UserRow, decode_result
 from zmqim.chat.tickets import (
     NO_TICKET,
@@ -59,6 +59,11 @@ def longest_pause(code: int) -> int:
     return limits.LEADER_RETRY_MS_MAX if code in _LEADERLESS else limits.REQUEST_RETRY_MS
 
 
+def is_stopped(code: int, result: bytes) -> bool:
+    """Return True if this answer says that the partition has stopped."""
+    return code == UNAVAILABLE and result == STOPPED
+
+
 class Numbers:
     """Request numbers, unique in this life of the gateway."""
 
@@ -83,6 +88,7 @@ class PendingRequest:
         "item",
         "partition",
         "proposed",
+        "reason",
         "refusals",
         "renewals",
         "retries_busy",
@@ -118,6 +124,8 @@ class PendingRequest:
         self.proposed = False
         """True if a leader may have accepted the request."""
         self.ticket: Ticket | None = None
+        self.reason = b""
+        """STOPPED if the last answer said so."""
         self.renewals = 0
 
 
@@ -223,7 +231,7 @@ class Requests:
             if pending.router is not None:
                 pending.proposed = True
             maybe = pending.proposed and pending.item.kind != ItemKind.READ
-            self._finish(now, pending, UNKNOWN if maybe else UNAVAILABLE, b"")
+            self._finish(now, pending, UNKNOWN if maybe else UNAVAILABLE, pending.reason)
         elif now >= pending.retry_at:
             self._launch(now, pending)
 
@@ -251,10 +259,11 @@ class Requests:
             self._keep(pending.partition, ticket)
         if ticket is not None and code != DONE:
             self._renew(now, pending, ticket)
-        elif self._is_definite(pending, code):
+        elif self._is_definite(pending, BUSY if is_stopped(code, result) else code):
             self._finish(now, pending, code, result)
         elif pending.router is not None:
             pending.proposed = pending.proposed or code == UNKNOWN
+            pending.reason = result if is_stopped(code, result) else b""
             self._retry_later(now, pending, longest_pause(code))
 
     def _keep(self, partition: int, ticket: Ticket) -> None:

@@ -16,7 +16,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import MembersPage, decode_result
 from zmqim.errors import WireError
-from zmqim.gateway.requests.requests import DONE, Requests
+from zmqim.gateway.requests.requests import DONE, Requests, is_stopped
 from zmqim.gateway.wheel import Wheel
 
 SYSTEM_UIDS_READ_MS = 5_000
@@ -65,6 +65,8 @@ class SystemUids:
     def _answered(self, now: int, _: object, code: int, result: bytes) -> None:
         page = _page_of(result) if code == DONE else None
         if page is None:
+            # If their partition has stopped, the gateway serves without the stored system uids.
+            self.known = self.known or is_stopped(code, result)
             self._wheel.add(now + limits.REQUEST_RETRY_MS, self.read, None)
             return
         self._gathered += page.uids

@@ -16,7 +16,7 @@ from typing import Final, TypeVar
 from msgspec.structs import replace
 
 from zmqim import limits
-from zmqim.bus.messages import ItemKind, OutcomeCode
+from zmqim.bus.messages import STOPPED, ItemKind, OutcomeCode
 from zmqim.chat.channels import (
     canonical_channel_id,
     fault_of_name,
@@ -298,6 +298,9 @@ def _done(answer: Answer, hint: str, ending: str = "") -> bytes:
         if is_unknown_tag(answer.result):
             raise StorageTooOld
         raise bad_request(answer.result.decode(errors="replace"))
+    if answer.code == OutcomeCode.UNAVAILABLE and answer.result == STOPPED:
+        msg = f"a partition has stopped, because it cannot apply a log entry{ending}"
+        raise Problem(503, "unavailable", msg, hint="try again later; see `zmqim status`")
     raise _not_done(answer.code, hint, ending)
 
 

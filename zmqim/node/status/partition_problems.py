@@ -47,6 +47,7 @@ class Surroundings:
 def problems(partitions: Sequence[Partition], around: Surroundings) -> list[str]:
     """Return a sentence for each problem of the partitions."""
     return [
+        *_stopped(partitions),
         *_without_leader(partitions, around),
         *_silent_leaders(partitions, around),
         *_not_serving(partitions),
@@ -77,6 +78,28 @@ def notes(partitions: Sequence[Partition], around: Surroundings) -> list[str]:
     return found + _unknown(partitions)
 
 
+def _stopped(partitions: Sequence[Partition]) -> list[str]:
+    stopped = [one for one in partitions if one.stopped]
+    sentences = []
+    for one in stopped[:NAMED_MAX]:
+        first = min(one.stopped, key=lambda replica: replica.entry)
+        if one.serving:
+            outlook = f"{one.leader} goes on, and sends its rows."
+        elif one.id == META:
+            outlook = "The topology cannot change."
+        else:
+            outlook = "Nothing can be read or written there."
+        sentences.append(
+            f"{named([one.id])} has stopped on {listed([each.name for each in one.stopped])}: log"
+            f" entry {first.entry} ({first.operation}) raised {first.error}. {outlook} See"
+            ' "A stopped partition" in docs/operate/damage.md.'
+        )
+    if rest := [one.id for one in stopped[NAMED_MAX:]]:
+        has = "has" if len(rest) == 1 else "have"
+        sentences.append(f"{named(rest)} {has} stopped too: `zmqim status --json` has the entries.")
+    return sentences
+
+
 def _without_leader(partitions: Sequence[Partition], around: Surroundings) -> list[str]:
     alone = [one for one in partitions if one.source is Source.FOLLOWERS and one.leader is None]
     if not alone:
@@ -102,7 +125,7 @@ def _silent_leaders(partitions: Sequence[Partition], around: Surroundings) -> li
 def _not_serving(partitions: Sequence[Partition]) -> list[str]:
     by_leader: dict[str, list[int | str]] = {}
     for one in partitions:
-        if one.source is Source.LEADER and not one.serving:
+        if one.source is Source.LEADER and not one.serving and not one.stopped:
             by_leader.setdefault(str(one.leader), []).append(one.id)
     return [
         f"{leader} leads {named(ids)} but does not serve {_it(ids)} yet."

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass, replace
 from enum import StrEnum
 from typing import Any
 
@@ -54,6 +54,16 @@ class Replica:
 
 
 @dataclass(frozen=True, slots=True)
+class StoppedReplica:
+    """A replica that cannot apply its next log entry, because the entry's rule raises."""
+
+    name: str
+    entry: int
+    operation: str
+    error: str
+
+
+@dataclass(frozen=True, slots=True)
 class Partition:
     """Everything that this host knows about one partition, or about the meta group."""
 
@@ -67,6 +77,7 @@ class Partition:
     wanted: int | None = None
     serving: bool = False
     damaged: AbstractSet[str] = frozenset()
+    stopped: tuple[StoppedReplica, ...] = ()
 
     @property
     def fully_replicated(self) -> bool | None:
@@ -90,6 +101,7 @@ class Partition:
             "serving": self.serving,
             "fully_replicated": self.fully_replicated,
             "known_by": str(self.source),
+            "stopped": [asdict(one) for one in self.stopped],
         }
 
 
@@ -112,11 +124,34 @@ def partitions_of(
     if answering and not told:
         return ()
     ids: list[int | str] = [*range(count), *([META] if META in told else [])]
-    return tuple(_partition(one, told.get(one, []), ended) for one in ids)
+    return tuple(
+        _with_stops(_partition(one, told.get(one, []), ended), told.get(one, [])) for one in ids
+    )
 
 
 _Told = tuple[str, Mapping[str, Any]]
 """A storage, and its report about its own replica."""
+
+
+def _with_stops(partition: Partition, told: Sequence[_Told]) -> Partition:
+    """Mark the stopped replicas. Their leader cannot tell them from damaged ones."""
+    stopped = tuple(StoppedReplica(name, **one["stop"]) for name, one in told if "stop" in one)
+    if not stopped:
+        return partition
+    names = {one.name for one in stopped}
+
+    def marked(replicas: Iterable[Replica]) -> tuple[Replica, ...]:
+        return tuple(
+            replace(one, state="stopped") if one.name in names else one for one in replicas
+        )
+
+    return replace(
+        partition,
+        voters=marked(partition.voters),
+        learners=marked(partition.learners),
+        damaged=partition.damaged - names,
+        stopped=stopped,
+    )
 
 
 def _partition(number: int | str, told: Sequence[_Told], ended: AbstractSet[str]) -> Partition:

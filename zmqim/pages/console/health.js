@@ -74,7 +74,8 @@ function showVerdict(verdict, problems, status) {
 
 /** Return one partition as a small box. Its colour says whether it serves and has all copies. */
 function partition(one) {
-  const kind = one.leader === null ? "bad" : one.fully_replicated === false ? "warn" : "";
+  const isStopped = one.stopped?.length && !one.serving;
+  const kind = one.leader === null || isStopped ? "bad" : one.fully_replicated === false ? "warn" : "";
   const replicas = one.voters.map((replica) => replica.name).join(", ");
   const title = `${say("leader")}: ${one.leader ?? say("none")}\n${say("copies")}: ${replicas || "?"}`;
   return element("li", { class: kind, title }, String(one.id));

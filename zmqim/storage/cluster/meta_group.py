@@ -51,7 +51,7 @@ from zmqim.meta.rows import LayoutRow
 from zmqim.meta.state import MetaState
 from zmqim.raft.config import GroupConfig, StepKind, StepRefused
 from zmqim.raft.core import RaftCore
-from zmqim.raft.entry import CONFIG, OPERATION
+from zmqim.raft.entry import CONFIG, OPERATION, Entry
 from zmqim.raft.groups import MultiRaft
 from zmqim.raft.replica_meta import ReplicaMeta
 from zmqim.ring.document import RingDocument, StorageLike
@@ -90,24 +90,28 @@ class MetaGroup(Replica):
         self.state = machine
         super().restart(machine, meta, is_new=is_new)
 
-    def apply(self) -> None:
+    def apply_entries(self, entries: list[Entry], bytes_max: int) -> int:
+        """Apply all entries, because the log of the meta group grows slowly."""
         raft, state = self.raft, self.state
-        if not raft.has_rows:
-            raft.applied_committed()
-            self.note_config()
-            return
-        for entry in raft.committed():
+        results: dict[int, MetaResult] = {}
+        for entry in entries:
             if entry.kind == OPERATION:
                 result, _ = state.apply(entry.index, entry.term, entry.hlc, entry.payload, None)
                 if raft.lead is not None:
-                    self.results[entry.index] = decode_result(result)
+                    results[entry.index] = decode_result(result)
                 continue
             state.skip(entry.index, entry.term, entry.hlc)
             if entry.kind == CONFIG:
                 state.put_config(entry.index, entry.payload)
-        raft.applied_committed()
-        self.note_config()
         state.flush()
+        self.results.update(results)
+        return sum([len(entry.payload) for entry in entries])
+
+    def reopen(self) -> None:
+        self.state = self.state.reopened()
+
+    def decode(self, payload: bytes) -> object:
+        return decode_operation(payload)
 
 
 def boot_request(me: Peer, storages: Sequence[StorageLike], start: bytes) -> BootRequest:

@@ -12,6 +12,8 @@ from zmqim.raft.peers import Peers
 from zmqim.raft.progress import Sending
 from zmqim.raft.state import Role
 from zmqim.ring.partitions import ranges
+from zmqim.storage.partition.replica import Stop
+from zmqim.storage.rule_errors import text_of
 
 _SENDING: Final = {
     Sending.PROBING: "probing",
@@ -40,6 +42,8 @@ class GroupStatus(TypedDict, total=False):
     commit: int
     applied: int
     conf_id: int
+    stop: dict[str, int | str]
+    """The `entry` that the replica cannot apply, its `operation`, and the `error`."""
     serving: bool
     replicas_wanted: int
     voters: list[ReplicaStatus]
@@ -71,6 +75,20 @@ def status_of(
             _replica(multi_raft, now, core, place.replica) for place in core.config.learners
         ]
     return status
+
+
+def error_sentence(group: int | str, stop: Stop | None, error: Exception) -> str:
+    """Return the log line about an exception from applying the entries of a group."""
+    name = "The meta group" if group == "meta" else f"Partition {group}"
+    if stop is None:
+        return (
+            f"{name} applied its log entries only at the second attempt, because of a bug in zmqim"
+            f" ({text_of(error)}). Please report this."
+        )
+    return (
+        f"{name} has stopped on this storage, because log entry {stop.entry} ({stop.operation})"
+        f' raised {stop.error}. See "A stopped partition" in docs/operate/damage.md.'
+    )
 
 
 def clock_problems(peers: Peers, now: int, wall_ms: int) -> list[str]:

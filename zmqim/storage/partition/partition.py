@@ -15,9 +15,10 @@ from zmqim.bus.messages import NoticeItem, RoutedItem
 from zmqim.bus.replication import SEGMENTS_LOG_VERSION
 from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.followers.changes import ChangedMessages, events_in
+from zmqim.chat.features.partition.model import OutboxRow
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.state import ChatState
-from zmqim.chat.operations import Operation, SendMessage
+from zmqim.chat.operations import Operation, SendMessage, decode_logged
 from zmqim.chat.queries import FollowQuery, Query
 from zmqim.chat.results import FollowedPage, MessageRow
 from zmqim.chat.schema.catalog import OPERATIONS
@@ -60,10 +61,10 @@ class Duties:
 
     __slots__ = ("is_clock_late", "notices", "outbox", "outbox_asked", "outbox_logged")
 
-    def __init__(self, partition: int, state: ChatState) -> None:
-        applied = state.applied
+    def __init__(self, replica: Partition) -> None:
+        partition, applied = replica.partition, replica.state.applied
         self.notices = NoticeQueue(partition, applied.notified, applied.index)
-        self.outbox = Outbox(partition, state.outbox_after, applied.outbox_last)
+        self.outbox = Outbox(partition, replica.outbox_after, applied.outbox_last)
         self.outbox_logged = self.outbox.delivered
         self.outbox_asked: list[tuple[int, int, NodeName, RoutedItem]] = []
         """(number, deadline, router, item) of each OutboxQuery without an answer."""
@@ -76,6 +77,7 @@ class Partition(Replica):
 
     __slots__ = (
         "_last_notice",
+        "_new_notices",
         "archived",
         "duties",
         "fault",
@@ -107,6 +109,7 @@ class Partition(Replica):
         """Earliest time for the next Notified or OutboxDone entry."""
         self._last_notice = state.applied.index
         """Index after which no applied entry made a notice."""
+        self._new_notices: list[NoticeItem] = []
         self.archived: int | None = None
         """Last entry that `zmqim backup follow` has on its disk. None if no such command runs."""
 
@@ -137,31 +140,45 @@ class Partition(Replica):
 
     @property
     def is_stuck(self) -> bool:
-        return self.fault is not None
+        return self.fault is not None or self.stop is not None
 
     def apply(self) -> None:
-        """Apply the committed entries. Stop before an entry that needs damaged data,
-        and set `fault`."""
+        """Apply the committed entries. Set `fault` before an entry that needs damaged data, and
+        `stop` before an entry whose rule raises."""
         self.apply_some(sys.maxsize)
 
     def apply_some(self, bytes_max: int) -> int:
         """Apply committed entries of about `bytes_max` together, and return their size. Otherwise
         the same as `apply`."""
-        raft, state = self.raft, self.state
-        if not raft.has_rows:
-            raft.applied_committed()
-            self.note_config()
-            return 0
-        operations, results = self.operations, self.results
+        deletions = self.state.deletions.count
+        size = self.apply_committed(bytes_max)
+        state, duties, notices = self.state, self.duties, self._new_notices
+        if notices:
+            self._new_notices = []
+            self._last_notice = notices[-1].index
+        if duties is None:
+            if self.raft.serving:
+                self.duties = Duties(self)
+        else:
+            if notices:
+                duties.notices.add(notices)
+            if state.deletions.count > deletions:
+                duties.notices.note_deletion()
+            if state.outbox_added:
+                duties.outbox.grow(state.applied.outbox_last)
+        state.outbox_added = False
+        return size
+
+    def apply_entries(self, entries: list[Entry], bytes_max: int) -> int:
+        state, operations, results = self.state, self.operations, self.results
         notices: list[NoticeItem] = []
         # Followers send no notices. A new leader sends none for entries before its own NO-OP.
         is_quiet = self.duties is None
         applied = state.applied
         first = applied.index, applied.term, applied.hlc
         previous: Entry | None = None
-        deletions = state.deletions.count
         size = 0
-        for entry in raft.committed():
+        for entry in entries:
             if size >= bytes_max:
                 break
             index, payload = entry.index, entry.payload
@@ -172,7 +189,7 @@ class Partition(Replica):
                     state.put_config(index, payload)
                 previous = entry
                 continue
-            operation = operations.pop(index, None) if operations else None
+            operation = operations.get(index) if operations else None
             try:
                 result, notice = state.apply(
                     index, entry.term, entry.hlc, payload, operation, quiet=is_quiet
@@ -184,27 +201,26 @@ class Partition(Replica):
                 break
             previous = entry
             if operation is not None:
+                del operations[index]
                 results[index] = result
                 self.uncommitted -= len(payload)
+            elif results and index in results:
+                results[index] = result  # The first attempt was undone.
             if notice is not None:
-                self._last_notice = index
                 notices.append(NoticeItem(index, notice))
-        raft.applied_committed(applied.index)
-        self.note_config()
         state.flush()
-        duties = self.duties
-        if duties is None:
-            if raft.serving:
-                self.duties = Duties(self.partition, state)
-        else:
-            if notices:
-                duties.notices.add(notices)
-            if state.deletions.count > deletions:
-                duties.notices.note_deletion()
-            if state.outbox_added:
-                duties.outbox.grow(state.applied.outbox_last)
-        state.outbox_added = False
+        self._new_notices += notices
         return size
+
+    def reopen(self) -> None:
+        self.state = self.state.reopened()
+        self.fault = None
+
+    def decode(self, payload: bytes) -> object:
+        return decode_logged(payload)
+
+    def outbox_after(self, number: int, limit: int) -> list[tuple[int, OutboxRow]]:
+        return self.state.outbox_after(number, limit)
 
     def give_up(self) -> deque[Waiting]:
         """End the duties of a leader, and return the requests that waited."""

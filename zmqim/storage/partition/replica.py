@@ -2,21 +2,30 @@
 
 There are two kinds of replicas. A partition (`zmqim.storage.partition.partition`) applies entries
 to the chat state, and the meta group (`zmqim.storage.cluster.meta_group`) to the registry.
+
+If a rule raises, the replica takes back the rows of the whole batch, opens its state anew, and
+applies the entries one by one. It *stops* before the entry that raises again. A stopped replica
+still stores entries and votes. It goes on with a snapshot from a replica that could apply the
+entry, or tries the entry again when its storage restarts.
 """
 
 from __future__ import annotations
 
-from typing import Protocol
+import sys
+from typing import NamedTuple, Protocol
 
 import msgspec
 
+from zmqim.errors import WireError
 from zmqim.raft.config import Configs
 from zmqim.raft.core import RaftCore
-from zmqim.raft.entry import decode_entry
+from zmqim.raft.entry import OPERATION, Entry, decode_entry
 from zmqim.raft.replica_meta import ReplicaMeta
 from zmqim.replicated.applied import Applied
 from zmqim.replicated.digest import DigestNotes
+from zmqim.replicated.view import RowView
 from zmqim.storage.partition.log_size import LogSize
+from zmqim.storage.rule_errors import DISK_FAULTS, text_of
 from zmqim.store.interface import JournalReader
 
 
@@ -24,6 +33,7 @@ class Machine(Protocol):
     """The part of a state machine that the storage uses to open replicas and to send snapshots."""
 
     applied: Applied
+    view: RowView
     notes: DigestNotes
     """Digests at fixed positions of the log."""
 
@@ -33,6 +43,14 @@ class Machine(Protocol):
         ...
 
 
+class Stop(NamedTuple):
+    """The log entry that a replica cannot apply, and the exception that its rule raised."""
+
+    entry: int
+    operation: str
+    error: str
+
+
 class Replica:
     """The replica of one group on this storage."""
 
@@ -40,12 +58,14 @@ class Replica:
         "_was_member",
         "conf_id",
         "durable",
+        "error",
         "has_moved",
         "is_removed",
         "meta",
         "partition",
         "raft",
         "size",
+        "stop",
     )
 
     def __init__(self, partition: int, raft: RaftCore, meta: ReplicaMeta) -> None:
@@ -62,6 +82,9 @@ class Replica:
         """The conf id as of the last applied entry."""
         self.has_moved = False
         """True if the last applied entries changed the configuration."""
+        self.stop: Stop | None = None
+        self.error: Exception | None = None
+        """The last exception of a rule, until the storage has reported it."""
         self._was_member: bool | None = None
         """True if the last applied configuration contains this replica; None if that is
         not known yet."""
@@ -70,12 +93,75 @@ class Replica:
     def machine(self) -> Machine:
         raise NotImplementedError
 
-    def apply(self) -> None:
+    @property
+    def is_stuck(self) -> bool:
+        """True if this replica cannot apply its next entry."""
+        return self.stop is not None
+
+    def apply_committed(self, bytes_max: int) -> int:
+        """Apply committed entries of about `bytes_max` together, and return their size."""
+        raft = self.raft
+        if not raft.has_rows:
+            raft.applied_committed()
+            self.note_config()
+            return 0
+        entries = raft.committed()
+        size = self._apply_or_undo(entries, bytes_max)
+        if size < 0:
+            size = self._apply_one_by_one(entries, bytes_max)
+        raft.applied_committed(self.machine.applied.index)
+        self.note_config()
+        return size
+
+    def _apply_or_undo(self, entries: list[Entry], bytes_max: int) -> int:
+        """Return the size of the applied entries, or -1 if a rule raised and nothing changed."""
+        view = self.machine.view
+        view.mark()
+        try:
+            return self.apply_entries(entries, bytes_max)
+        except DISK_FAULTS:
+            raise
+        except Exception as error:  # noqa: BLE001 - a rule's bug must not end the storage
+            self.error = error
+        view.undo()
+        self.reopen()
+        return -1
+
+    def _apply_one_by_one(self, entries: list[Entry], bytes_max: int) -> int:
+        size = 0
+        for entry in entries:
+            if size >= bytes_max or self.is_stuck:
+                break
+            size += len(entry.payload)
+            if self._apply_or_undo([entry], sys.maxsize) < 0:
+                assert self.error is not None
+                self.stop = Stop(entry.index, self._operation_in(entry), text_of(self.error))
+                self.raft.stop_applying()
+        return size
+
+    def _operation_in(self, entry: Entry) -> str:
+        try:
+            return type(self.decode(entry.payload)).__name__
+        except (WireError, msgspec.DecodeError):
+            return "unknown" if entry.kind == OPERATION else "no operation"
+
+    def apply_entries(self, entries: list[Entry], bytes_max: int) -> int:
+        """Apply the first entries, of about `bytes_max` together, and put all changed rows into the
+        view. Return the size of these entries."""
+        raise NotImplementedError
+
+    def reopen(self) -> None:
+        """Replace the state machine with a new one on the same view."""
+        raise NotImplementedError
+
+    def decode(self, payload: bytes) -> object:
+        """Return the operation in the payload of an entry."""
         raise NotImplementedError
 
     def restart(self, machine: Machine, meta: ReplicaMeta, *, is_new: bool) -> None:
         """Continue with the rows of a snapshot. With `is_new`, nothing of the old log was kept."""
         self.meta = meta
+        self.stop = None
         self.durable = machine.applied.index
         if is_new:
             self.size = LogSize()

@@ -19,7 +19,7 @@ def file_rows(partitions: Mapping[int, Partition], text: str, wall_ms: int) -> d
     if len(words) != 3 or not words[0].isdecimal() or len(text) > 100:
         return {"error": "invalid question"}
     replica = partitions.get(int(words[0]))
-    if replica is None or not replica.raft.has_rows or replica.fault is not None:
+    if replica is None or not replica.raft.has_rows or replica.is_stuck:
         return {"error": "no such replica"}
     query: Query = FileQuery(words[2])
     if words[1] == "every":

@@ -19,12 +19,14 @@ from zmqim.chat.machine.reading import answer
 from zmqim.chat.schema.catalog import QUERIES
 from zmqim.errors import SegmentDamaged
 from zmqim.limits import PULL_BYTES_MAX
+from zmqim.replicated.view import TooMuchWork
 from zmqim.storage.outbound.gaps import answer_gateway
 from zmqim.storage.partition.news import read_news
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.reads.read import Read
 from zmqim.storage.reads.slices import in_slices
 from zmqim.storage.requests.login_numbers import LoginNumbers
+from zmqim.storage.rule_errors import DISK_FAULTS, RuleErrors
 from zmqim.store.interface import JournalReader
 
 
@@ -44,6 +46,7 @@ class Reader:
         self.now = self.wall_ms = 0
         self.count = 0
         self.damages: list[SegmentDamaged] = []
+        self.rule_errors = RuleErrors()
         self.touched: dict[int, Partition] = {}
         """Partitions that need an entry with a new stamp."""
         self._partitions = partitions
@@ -77,10 +80,12 @@ class Reader:
         yield pages.result()
 
     def _whole(self, replica: Partition | None, query: Query) -> bytes:
-        try:
-            return b"" if replica is None else encode(self._ask(replica, query))
-        except _Unreadable:
+        if replica is None:
             return b""
+        try:
+            return encode(self._ask(replica, query))
+        except Exception as error:  # noqa: BLE001 - a rule's bug must not end the storage
+            return self._refusal(replica, error)
 
     def _slices(self, replica: Partition | None, query: Query, rows: int) -> Iterator[bytes | None]:
         page = b""
@@ -91,13 +96,21 @@ class Reader:
                         yield None
                     else:
                         page = encode(result)
-            except _Unreadable:
-                page = b""
+            except Exception as error:  # noqa: BLE001 - a rule's bug must not end the storage
+                page = self._refusal(replica, error)
         yield page
+
+    def _refusal(self, replica: Partition, error: Exception) -> bytes:
+        """Return the answer to a read that raised, or raise an error that is not the rule's."""
+        if isinstance(error, (TooMuchWork, *DISK_FAULTS)):
+            raise error
+        if not isinstance(error, _Unreadable):
+            self.rule_errors.note_request(self.now, replica.partition, error)
+        return b""
 
     def _ask(self, replica: Partition, query: Query) -> Result:
         is_held = self._partitions.get(replica.partition) is replica
-        if not is_held or replica.raft.lead is None or replica.fault is not None:
+        if not is_held or replica.raft.lead is None or replica.is_stuck:
             raise _Unreadable
         declared = QUERIES[type(query)]
         try:

@@ -16,7 +16,7 @@ from typing import Final, cast
 
 from msgspec.structs import replace
 
-from zmqim.bus.messages import ItemKind, NoticeItem, Outcome, OutcomeCode, RoutedItem
+from zmqim.bus.messages import STOPPED, ItemKind, NoticeItem, Outcome, OutcomeCode, RoutedItem
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Operation, encode
 from zmqim.chat.features.messages.rows import TransientIds
@@ -56,6 +56,7 @@ from zmqim.storage.requests.items import check_change, check_message, check_quer
 from zmqim.storage.requests.repeats import NO_ORIGIN, Repeats
 from zmqim.storage.requests.route_keys import check_route
 from zmqim.storage.requests.rule_gate import RuleGate
+from zmqim.storage.rule_errors import DISK_FAULTS
 from zmqim.storage.sizes import Sizes
 from zmqim.store.interface import JournalReader
 from zmqim.telemetry.durations import Durations
@@ -125,8 +126,8 @@ class Proposals:
         applied. They also refuse all later writes of the turn, so that the order of
         messages does not change."""
         self._blocked: set[int] = set()
-        """Partitions that refused a write in this turn because of a damaged segment. They also
-        refuse all later writes of the turn."""
+        """Partitions that refused a write in this turn because of a damaged segment or a bug. They
+        also refuse all later writes of the turn."""
         self._without_room: Container[int] = ()
         """Partitions in which no majority has room. More writes would fill the disks of the
         followers, and without these followers nobody could read either."""
@@ -156,11 +157,12 @@ class Proposals:
         if replica is None or not replica.raft.accepts:
             self._refuse_not_leader(source, item, replica)
             return
-        if replica.fault is not None or (item.kind == _WRITE and item.partition in self._blocked):
+        if replica.is_stuck or (item.kind == _WRITE and item.partition in self._blocked):
             self.refuse(source, item, OutcomeCode.UNAVAILABLE)
             return
         friends_only = self._friends_only
         ticket: Ticket | None = None
+        last = replica.raft.last
         if item.body.startswith(_WRAPPED):
             ticket, body = split_ticket(item.body)
             body, is_asked = unguarded(body)
@@ -183,6 +185,19 @@ class Proposals:
                 if item.kind == _WRITE:
                     self._blocked.add(item.partition)
                 self.refuse(source, item, OutcomeCode.UNAVAILABLE)
+        except Exception as error:
+            if isinstance(error, DISK_FAULTS) or replica.raft.last != last:
+                raise
+            if item.kind == _WRITE:
+                self._blocked.add(item.partition)
+            self._refuse_for_bug(now, source, item, error)
+
+    def _refuse_for_bug(
+        self, now: int, source: NodeName, item: RoutedItem, error: Exception
+    ) -> None:
+        """Refuse an item for which a rule raised before anything was logged."""
+        self.reader.rule_errors.note_request(now, item.partition, error)
+        self.refuse(source, item, OutcomeCode.UNAVAILABLE)
 
     def _start_transient(
         self,
@@ -390,7 +405,13 @@ class Proposals:
                 result = asked + results.pop(index)
                 self.durations.add(now - since)
             elif isinstance(asked, SendMessage):
-                result = self._check_transient(replica, wall_ms, asked, item.body)
+                try:
+                    result = self._check_transient(replica, wall_ms, asked, item.body)
+                except DISK_FAULTS:
+                    raise
+                except Exception as error:  # noqa: BLE001 - a bug must not end the storage
+                    self._refuse_for_bug(now, source, item, error)
+                    continue
             elif isinstance(asked, SearchQuery) and self.has_index:
                 self.searches.append(Read(source, item, asked, [replica], since))
                 continue
@@ -499,7 +520,16 @@ class Proposals:
         if not 0 <= item.partition < self._partition_count:
             self.refuse(source, item, OutcomeCode.BAD_REQUEST, f"no partition {item.partition}")
         elif replica is not None and replica.raft.lead is not None:
-            self.refuse(source, item, OutcomeCode.UNAVAILABLE)
+            why = STOPPED.decode() if self._has_stopped(replica) else ""
+            self.refuse(source, item, OutcomeCode.UNAVAILABLE, why)
         else:
             leader = self._multi_raft.leader_of(item.partition)
             self.refuse(source, item, OutcomeCode.NOT_LEADER, leader)
+
+    def _has_stopped(self, replica: Partition) -> bool:
+        """Return True if this leader has stopped, and reaches no voter that could go on."""
+        raft, lead = replica.raft, replica.raft.lead
+        if lead is None or not raft.is_stopped:
+            return False
+        others = self._multi_raft.peers.reached(raft)
+        return not any(raft.config.is_voter(n) and lead.progress[n].has_rows for n in others)

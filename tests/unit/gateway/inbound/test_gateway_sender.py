@@ -16,6 +16,7 @@ from helpers.cores.gateway_rig import (
 from zmqim import limits
 from zmqim.bus.effects import Peer, Send
 from zmqim.bus.messages import (
+    STOPPED,
     Answer,
     Answers,
     Item,
@@ -412,6 +413,16 @@ class TestRetries:
 
 
 class TestDefiniteRefusals:
+    @pytest.mark.parametrize(("wait_ms", "reasons"), [(0, [15]), (1_020, [])])
+    def test_a_stopped_partition_refuses_a_send_unless_an_earlier_try_may_be_in_its_log(
+        self, rig: Rig, wait_ms: int, reasons: list[int]
+    ) -> None:
+        rig.send(1, "bob", b"1", 1)
+        rig.turn()
+        rig.advance(wait_ms)
+        rig.receive(Answers([Answer(rig.asked[-1].request, OutcomeCode.UNAVAILABLE, STOPPED)]))
+        assert [ack.reason for ack in to_client(rig.turn(), 1)] == reasons  # type: ignore[union-attr]
+
     @pytest.mark.promise("P9")
     @pytest.mark.parametrize(
         ("code", "reason"), [(OutcomeCode.BUSY, 22), (OutcomeCode.DISK_FULL, 15)]

@@ -8,6 +8,9 @@ from helpers.cores.gateway_rig import Rig, messages, queries, submitted
 from zmqim import limits
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import (
+    STOPPED,
+    Answer,
+    Answers,
     ItemKind,
     LeaderMoved,
     OnlineAnswer,
@@ -50,6 +53,13 @@ def test_a_definite_refusal_is_handed_on(rig: Rig, code: OutcomeCode) -> None:
     rig.answer(rig.asked[0], None, code)
     assert rig.turn() == [Answered(31, code, b"")]
     assert rig.core.in_flight == 0
+
+
+def test_the_refusal_of_a_stopped_partition_is_handed_on_at_once(rig: Rig) -> None:
+    ask(rig)
+    rig.turn()
+    rig.receive(Answers([Answer(rig.asked[0].request, OutcomeCode.UNAVAILABLE, STOPPED)]))
+    assert rig.turn() == [Answered(31, OutcomeCode.UNAVAILABLE, STOPPED)]
 
 
 def test_the_result_is_handed_on(rig: Rig) -> None:

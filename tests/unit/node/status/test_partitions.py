@@ -38,6 +38,7 @@ def test_a_whole_partition_is_shown_as_the_issue_demands() -> None:
         "serving": True,
         "fully_replicated": True,
         "known_by": "leader",
+        "stopped": [],
     }
 
 

@@ -1,0 +1,58 @@
+"""Exceptions that the rules of a state machine raise. Each one is a bug of zmqim.
+
+A rule that raises must not end the storage. Each start would apply the same entry again, and all
+other partitions would be down too. So the storage undoes the entry and stops only this replica
+(`zmqim.storage.partition.replica`). A rule that only reads fails only its request.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+from zmqim.errors import DamagedData, DiskError
+
+DISK_FAULTS: Final = (DamagedData, DiskError)
+"""Errors that pass through a rule, but come from the disk. The storage has other ways out of
+these."""
+ERROR_CHARACTERS_MAX: Final = 200
+"""Maximum length of the text about one exception. When reached: the rest is only in the log."""
+LOG_PAUSE_MS: Final = 10_000
+"""Minimum time between two log lines about failed requests, because clients retry."""
+
+
+def text_of(error: Exception) -> str:
+    """Return the class and the message of an exception, in one short line."""
+    words = f"{type(error).__name__}: {error}".removesuffix(": ").split()
+    return " ".join(words)[:ERROR_CHARACTERS_MAX]
+
+
+def _raise(sentence: str, error: Exception) -> None:
+    raise error
+
+
+class RuleErrors:
+    """Counts and reports the exceptions of rules on one storage."""
+
+    def __init__(self) -> None:
+        self.count = 0
+        self.report: Callable[[str, Exception], None] = _raise
+        """Takes a sentence and its exception. The shell writes both to the log. Without a shell the
+        exception is raised again, so that no test and no simulation overlooks a bug."""
+        self._quiet_until = 0
+
+    def note_entry(self, sentence: str, error: Exception) -> None:
+        """Report an exception from applying a log entry."""
+        self.count += 1
+        self.report(sentence, error)
+
+    def note_request(self, now: int, partition: int, error: Exception) -> None:
+        """Report an exception from a request that has changed nothing."""
+        self.count += 1
+        if now >= self._quiet_until:
+            self._quiet_until = now + LOG_PAUSE_MS
+            self.report(
+                f"Partition {partition} refused a request because of a bug in zmqim"
+                f" ({text_of(error)}). Please report this.",
+                error,
+            )
