@@ -20,6 +20,9 @@ EXIT_REFUSED = 8
 EXIT_DISK = 9
 EXIT_INTERRUPTED = 130
 
+COPY_HINT = "All hosts need the same one: if another host has it, copy its file or variable."
+"""The first sentence of each hint about a secret that hosts share."""
+
 
 class ZmqimError(Exception):
     """An error that the operator can fix. `what` says what is affected, and `hint` what to do

@@ -111,6 +111,8 @@ class ProcessContext:
     """Returns the keys that encrypt the bus."""
     secrets: Callable[[], Mapping[str, object]] = dict
     """Returns the secrets that `zmqim join` brings to a new host."""
+    fingerprints: Callable[[], dict[str, bytes]] = dict
+    """Returns the fingerprints of the secrets that this host must share with the other hosts."""
     cluster_status: Callable[[], Mapping[str, object]] = dict
     """Returns what `zmqim status --json` prints. It blocks, so call it in a thread."""
     reads_files: bool = False

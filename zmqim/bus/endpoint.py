@@ -611,6 +611,10 @@ class Endpoint:
         usual = sorted(self._lags)[LAGS_KEPT // 2] if len(self._lags) == LAGS_KEPT else 0
         self._load = msgspec.structs.replace(load, loop_lag_p50_ms=usual)
 
+    def set_fingerprints(self, fingerprints: dict[str, bytes]) -> None:
+        """Take the fingerprints of this host's secrets for the next heartbeats."""
+        self._membership.fingerprints = fingerprints
+
     def problems(self) -> list[str]:
         """Return sentences about problems with links and members, for the operator."""
         return [
@@ -639,6 +643,7 @@ class Endpoint:
                 for one in self.processes()
             ],
             "feature_level": self._membership.cluster_level,
+            "secrets_differ": self._membership.differing_secrets(),
             "strangers": sorted(strangers),
             "refused": {name: why for name, why in refused.items() if name not in strangers},
             "unreached": {

@@ -263,7 +263,8 @@ class Heartbeat(Body, frozen=True):
     Its topic is ``hb.`` and a letter for the role. `ring_version` is the version of the cluster's
     description, and `level` the highest feature level that the process knows. `cluster_level` is
     the level that the meta group has set, as far as the process has heard. `build` is the build of
-    zmqim that the process runs. Only the routers of large clusters send a `census`.
+    zmqim that the process runs. Only the routers of large clusters send a `census`. Only the
+    gateways of a cluster with several hosts send `fingerprints` (`zmqim.gossip.fingerprints`).
     """
 
     name: str
@@ -284,6 +285,7 @@ class Heartbeat(Body, frozen=True):
     cluster_level: int = 0
     build: str = ""
     census: list[Census] = []
+    fingerprints: dict[str, bytes] = {}
 
 
 # ---- items and notices --------------------------------------------------------------------------

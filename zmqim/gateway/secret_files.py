@@ -14,7 +14,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Final, Generic, Protocol, TypeVar
 
-from zmqim.errors import UsageError
+from zmqim.errors import COPY_HINT, UsageError
 from zmqim.formats.saved_text import as_seen, read_secret_file
 from zmqim.system.paths import absolute_path
 from zmqim.topology.file_settings import FileSettings
@@ -137,7 +137,7 @@ def secret_of(settings: SecretPlace) -> bytes:
         raise UsageError(
             f"The secret of {settings.title} needs {WEBHOOK_SECRET_CHARACTERS_MIN} characters or "
             f"more, but {source} {found}.",
-            hint="Create one with `openssl rand -base64 32`. The application needs it too, to "
-            "check signatures.",
+            hint=f"{COPY_HINT} Otherwise create one with `openssl rand -base64 32`. The application"
+            " needs it too, for the signatures.",
         )
     return secret.encode()

@@ -498,6 +498,7 @@ class Shell:
             )
         )
         self._lag_ms = 0
+        self._endpoint.set_fingerprints(self.context.fingerprints())
         if now >= self._probe_at:
             self._probe_at = Milliseconds(now + self._probe_pause_ms)
             self._core.probe_leaders(now)

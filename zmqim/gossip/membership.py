@@ -37,6 +37,7 @@ from zmqim.bus.messages import (
 )
 from zmqim.gossip.census import Roster, Version
 from zmqim.gossip.detector import Arrivals, LocalHealth
+from zmqim.gossip.fingerprints import differing_secrets
 from zmqim.gossip.table import precedence
 from zmqim.ids import NodeName, NodeUuid
 from zmqim.layout import FEATURE_LEVEL
@@ -130,6 +131,7 @@ class _Life:
         "arrivals",
         "build",
         "census",
+        "fingerprints",
         "heard_counter",
         "level",
         "load",
@@ -157,6 +159,7 @@ class _Life:
         self.build = ""
         self.load = Load()
         self.census: list[Census] = []
+        self.fingerprints: dict[str, bytes] = {}
 
     @property
     def was_heard_last(self) -> bool:
@@ -207,6 +210,8 @@ class Membership:
         self.cluster_level = 0
         """Highest feature level that the meta group has set, as far as this process knows."""
         self.health = LocalHealth()
+        self.fingerprints: dict[str, bytes] = {}
+        """The fingerprints of this host's secrets, for the next heartbeats."""
         self._build = build
         self._me = me
         self._ring_version = ring_version
@@ -307,6 +312,7 @@ class Membership:
         life.level = heartbeat.level
         life.build = heartbeat.build
         life.load = heartbeat.load
+        life.fingerprints = heartbeat.fingerprints
         if life.census != heartbeat.census:
             life.census = heartbeat.census
             self._view_is_stale = True
@@ -459,6 +465,14 @@ class Membership:
         """Return the load of each process by name, as its last heartbeat told it."""
         found = {life.member.name: life.load for life in self._present_lives()}
         return {**found, self._me.name: self._load}
+
+    def differing_secrets(self) -> dict[str, list[list[str]]]:
+        """Return each secret of which live processes have different values, with the hosts of each
+        value."""
+        live = [one for one in self._present_lives() if one.member.state <= MemberState.SUSPECT]
+        told = [(life.member.host, life.fingerprints) for life in live]
+        told.append((self._me.host, self.fingerprints))
+        return differing_secrets([one for one in told if one[1]])
 
     def problems(self) -> list[str]:
         """Return sentences for the operator about processes that must not run as they do."""
@@ -638,6 +652,7 @@ class Membership:
             cluster_level=self.cluster_level,
             build=self._build,
             census=self._census() if self._takes_census else [],
+            fingerprints=self.fingerprints,
         )
 
     def _census(self) -> list[Census]:

@@ -18,7 +18,7 @@ from shlex import quote
 from typing import Final
 
 from zmqim.bus.keys import NO_KEY
-from zmqim.errors import DeadlinePassed, NotRunning, UsageError
+from zmqim.errors import COPY_HINT, DeadlinePassed, NotRunning, UsageError
 from zmqim.formats.saved_text import as_seen, read_saved_text
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder, random_text, write_whole
@@ -152,7 +152,8 @@ def _checked(text: str, source: str, topology: Topology) -> tuple[str, ...]:
         raise UsageError(
             f"The bus key of {source} has {short[0] if short else 0} characters, fewer than "
             f"{BUS_KEY_CHARACTERS_MIN}.",
-            hint="Create a safe key with `zmqim keys bus new` or `openssl rand -hex 32`.",
+            hint=f"{COPY_HINT} Otherwise create a safe key with `zmqim keys bus new` or"
+            " `openssl rand -hex 32`.",
         )
     if NO_KEY in keys and topology.needs_bus_key:
         raise UsageError(

@@ -138,6 +138,7 @@ def _run(
         api_key_notes=partial(api_key_notes, api_key_path(topology, data), key, me.name),
         bus_keys=bus_keys,
         secrets=partial(secrets_of, data, bus_keys),
+        fingerprints=_fingerprints(topology, me, data, key, bus_keys),
         cluster_status=partial(_cluster_status, data),
         reads_files=reads_files,
         keep_topology=LearnedTopology(data.learned(me.name), reports, logger).keep,
@@ -150,6 +151,17 @@ def _run(
     finally:
         control.close()
         gc.freeze()  # Python's last search for garbage would keep a core busy for 100 ms.
+
+
+def _fingerprints(
+    topology: Topology, me: Process, data: DataFolder, api_key: str, bus_keys: BusKeys
+) -> Callable[[], dict[str, bytes]]:
+    """Return the reader of the fingerprints that this process puts into its heartbeats."""
+    if me.role is not Role.GATEWAY or len(topology.hosts) < 2:
+        return dict
+    from zmqim.node.shared_secrets import SharedSecrets  # Routers and storages need no HTTP API.
+
+    return SharedSecrets(topology, me.host, data.path, api_key, bus_keys)
 
 
 def _cluster_status(data: DataFolder) -> Mapping[str, object]:

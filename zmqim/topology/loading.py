@@ -7,7 +7,7 @@ import re
 from importlib.metadata import entry_points
 from pathlib import Path
 
-from zmqim.errors import UsageError
+from zmqim.errors import COPY_HINT, UsageError
 from zmqim.formats.saved_text import as_seen, read_saved_text
 from zmqim.layout import parted
 from zmqim.topology.parser import API_KEY_VARIABLE, SHIPPED_SCHEMES, parse
@@ -74,8 +74,8 @@ def check_api_key(key: str, source: str) -> None:
         raise UsageError(
             f"The API key of {source} has {len(key)} characters, fewer than "
             f"{API_KEY_CHARACTERS_MIN}.",
-            hint="The key gives access to everything. Create a safe one with "
-            "`openssl rand -base64 32`.",
+            hint=f"The key gives access to everything. {COPY_HINT} Otherwise create a safe one with"
+            " `openssl rand -base64 32`.",
         )
     if "\n" in key:
         raise UsageError(

@@ -63,7 +63,7 @@ def fields_of(kind: type[msgspec.Struct]) -> str:
         if field.default is not msgspec.NODEFAULT:
             word += f" = {_literal(field.default)}"
         elif field.default_factory is not msgspec.NODEFAULT:
-            word += " = []"
+            word += f" = {field.default_factory()}"
         words.append(word)
     return ", ".join(words) or "—"
 

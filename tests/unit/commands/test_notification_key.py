@@ -26,6 +26,4 @@ def test_the_command_makes_a_key_and_never_replaces_it(tmp_path, topology, capsy
 def test_the_doctor_names_a_missing_key(tmp_path, topology, capsys):
     (tmp_path / "site.toml").write_text(topology.text)
     assert main(["doctor", f"{tmp_path}/site.toml", "--data", f"{tmp_path}/data"]) == 1
-    assert (
-        "is empty or missing. Create one with `zmqim notifications key" in capsys.readouterr().out
-    )
+    assert "copy its file or variable. Otherwise create one with `zmqim" in capsys.readouterr().out

@@ -19,6 +19,7 @@ from zmqim.node.status.memory_problems import memory_problems
 from zmqim.node.status.partition_problems import Surroundings
 from zmqim.node.status.partitions import partitions_of, shares_of
 from zmqim.node.status.reach_problems import host_problems, reach_problems, silent_hosts
+from zmqim.node.status.secret_problems import secret_problems
 from zmqim.node.supervising.supervision import Condition
 from zmqim.ring.document import ring_of
 from zmqim.topology import Topology
@@ -86,6 +87,7 @@ def merged(
     explained |= {row["name"] for row in rows if row["state"] not in ("alive", "suspect")}
     problems += reach_problems(answers, "unreached", explained)
     problems += memory_problems(everywhere)
+    problems += secret_problems(topology, everywhere)
     problems += _told(everywhere, "problems")
     if host and not answers and all(row["host"] != host for row in rows):
         problems = [HOST_HAS_LEFT]

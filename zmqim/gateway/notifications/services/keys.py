@@ -18,14 +18,14 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_private_key,
 )
 
-from zmqim.errors import UsageError
+from zmqim.errors import COPY_HINT, UsageError
 from zmqim.formats.base64_text import base64_bytes, base64_url
 from zmqim.gateway.secret_files import secret_of
 from zmqim.topology.notification_settings import NotificationSettings, ServiceSettings
 
 _SCALAR_SIZE = 32
 _HINTS = {
-    "webpush": "Create one with `zmqim notifications key FILE`.",
+    "webpush": f"{COPY_HINT} Otherwise create one with `zmqim notifications key FILE`.",
     "apns": "Use the file AuthKey_….p8 from your Apple developer account.",
     "fcm": "Use the JSON file of a service account from the Firebase console.",
 }
