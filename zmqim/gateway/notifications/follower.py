@@ -1,4 +1,4 @@
-"""Follows the log of one partition, with a stored position as a webhook has."""
+"""Follows the log of one partition for the notifier."""
 
 from __future__ import annotations
 
@@ -6,13 +6,12 @@ import asyncio
 from collections import deque
 from typing import Final
 
-from zmqim.chat.features.followers.model import Follow, FollowerMoved
 from zmqim.chat.features.news.model import NOTIFIER, NewsPage, NewsQuery, Run
 from zmqim.gateway.notifications.debts import Debt, Name, joined
 from zmqim.gateway.notifications.stages.audience import BULK_MEMBERS_MIN, Audience
 from zmqim.gateway.notifications.stages.delivery import EVERY_LANE, OWED, Delivery
 from zmqim.gateway.notifications.tools import Tools
-from zmqim.gateway.webhooks.follower import WEBHOOK_IDLE_ENTRIES_MAX
+from zmqim.gateway.partitions.log_cursor import LogCursor
 
 BACKLOG_PAGES_MAX: Final = 4_096
 """Maximum number of pages of a partition that the notifier reads before it notifies. When reached:
@@ -23,20 +22,18 @@ _STEPS_KEPT: Final = 4_096
 
 
 class Follower:
-    """The notifier's place in one partition."""
+    """The notifier's position in one partition."""
 
     def __init__(
         self, partition: int, tools: Tools, audience: Audience, delivery: Delivery
     ) -> None:
         self._is_storing = False
         self._partition = partition
-        self._key = tools.reads.keys[partition]
+        self._cursor = LogCursor(tools.port, NOTIFIER, tools.reads.keys[partition])
         self._tools = tools
         self._audience = audience
         self._delivery = delivery
-        self._upto = -1
         self._last_ms = 0
-        self._stored = 0
         self._settled = 0
         """The log index up to which no debt needs the log."""
         self._wanted = 0
@@ -49,7 +46,7 @@ class Follower:
         runs: dict[Name, Run] = {}
         channels: dict[Name, None] = {}
         uids: dict[str, None] = {}
-        before = self._upto
+        before = self._cursor.upto
         for _ in range(BACKLOG_PAGES_MAX):
             page = await self._next_page()
             if page is None:
@@ -68,19 +65,19 @@ class Follower:
         recount = Debt(now, recounts=True, is_bulk=len(uids) > BULK_MEMBERS_MIN)
         for uid in uids:
             self._audience.users.add(uid, recount)
-        if self._upto > before:
-            self._steps.append((now, self._upto))
+        if self._cursor.upto > before:
+            self._steps.append((now, self._cursor.upto))
 
     async def _next_page(self) -> NewsPage | None:
-        reads, sweeps = self._tools.reads, self._delivery.sweeps
-        page = await reads.page(self._key, NewsQuery(self._upto, reads.counts_all), NewsPage)
-        if page is not None and page.position < 0 and self._upto < 0:
+        cursor, reads, sweeps = self._cursor, self._tools.reads, self._delivery.sweeps
+        page = await reads.page(cursor.key, NewsQuery(cursor.upto, reads.counts_all), NewsPage)
+        if page is not None and page.position < 0 and cursor.upto < 0:
             # A process died after it had told only some partitions to keep their logs.
-            await reads.write(self._key, Follow(NOTIFIER))
+            await cursor.register()
         if page is None or page.position < 0:
             return None
         now = asyncio.get_running_loop().time()
-        if page.position > self._upto:
+        if page.position > cursor.upto:
             # Another notifier was here. It may have sent badges, and left debts in device rows.
             self._delivery.forget_badges()
             for partition in reads.keys:
@@ -90,9 +87,9 @@ class Follower:
             gap = Debt(now, gaps={self._partition: max(self._last_ms, 1)})
             for partition in reads.keys:
                 sweeps.add((partition, EVERY_LANE), gap)
-        self._upto, self._stored = page.upto, max(self._stored, page.position)
+        cursor.advance(page.upto, page.position)
         self._last_ms = max(self._last_ms, page.last_ms)
-        if page.should_move or page.upto - page.position >= WEBHOOK_IDLE_ENTRIES_MAX:
+        if page.should_move or cursor.holds_log(page.upto):
             self._wanted = page.upto
         return page
 
@@ -100,11 +97,10 @@ class Follower:
         """Take the `taken_at` of the oldest debt. Return True if the position should move."""
         while self._steps and self._steps[0][0] < oldest:
             self._settled = self._steps.popleft()[1]
-        return self._stored < min(self._settled, self._wanted) and not self._is_storing
+        return self._cursor.stored < min(self._settled, self._wanted) and not self._is_storing
 
     async def store(self) -> None:
         """Store the position in the partition's log."""
-        upto, self._is_storing = self._settled, True
-        if await self._tools.reads.write(self._key, FollowerMoved(NOTIFIER, upto)):
-            self._stored = max(self._stored, upto)
+        self._is_storing = True
+        await self._cursor.store(self._settled)
         self._is_storing = False

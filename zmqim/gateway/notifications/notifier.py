@@ -19,7 +19,7 @@ from zmqim.gateway.notifications.services.values import Notification
 from zmqim.gateway.notifications.shift import Shift
 from zmqim.gateway.notifications.stages.plans import Planner
 from zmqim.gateway.notifications.tools import Tools
-from zmqim.gateway.webhooks.follower import BEHIND_THE_LOG
+from zmqim.gateway.partitions.log_cursor import BEHIND_THE_LOG
 
 LOOK_SECONDS: Final = 0.5
 """Interval at which a process looks whether it should notify. A notifier that steps down has this

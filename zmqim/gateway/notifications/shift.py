@@ -20,7 +20,7 @@ from zmqim.gateway.notifications.stages.acknowledgements import Acknowledgements
 from zmqim.gateway.notifications.stages.audience import Audience
 from zmqim.gateway.notifications.stages.delivery import Delivery
 from zmqim.gateway.notifications.tools import Tools
-from zmqim.gateway.webhooks.follower import poll_pause_ms, wait_for_poll
+from zmqim.gateway.partitions.log_cursor import poll_pause_ms, wait_for_poll
 from zmqim.limits import WEBHOOK_BOOK_MS
 
 MARK_SECONDS = 5.0

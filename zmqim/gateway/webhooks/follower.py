@@ -20,12 +20,17 @@ import asyncio
 from collections.abc import Sequence
 from functools import partial
 from time import monotonic
-from typing import Final
 
-from zmqim.chat.operations import Follow, FollowerMoved
+from zmqim.backoff import growing_pause
 from zmqim.chat.queries import FollowQuery
 from zmqim.chat.results import FollowedPage, MessageRow, Rejected
-from zmqim.gateway.partitions.asking import try_read, try_write
+from zmqim.gateway.partitions.asking import try_read
+from zmqim.gateway.partitions.log_cursor import (
+    BEHIND_THE_LOG,
+    LogCursor,
+    poll_pause_ms,
+    wait_for_poll,
+)
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.gateway.webhooks.delivery import Delivery
@@ -48,31 +53,18 @@ from zmqim.topology.webhook_settings import (
     WebhookSettings,
 )
 
-WEBHOOK_POLLS_PER_SECOND_MAX = 250
-"""Maximum number of requests for new messages per second, webhook and gateway. When reached: each
-partition is asked less often."""
 WEBHOOK_ASIDE_MAX = 1_000
 """Maximum number of refused events per webhook that are retried while the webhook continues with
 later events. When reached: another refused event gets one more try, and then becomes a dead
 letter."""
-WEBHOOK_IDLE_ENTRIES_MAX = 1_024
-"""Number of log entries without a message after which the webhook's position is stored all the
-same, so that the log can be cut."""
-
-BEHIND_THE_LOG: Final = 1 << 60
-"""A log index after which no log has entries. A page from there has only the stored position."""
 
 
-class Cursor:
+class Cursor(LogCursor):
     """The webhook's position in one partition, while the partition belongs to this gateway."""
 
-    __slots__ = ("aside", "booked_at", "is_dirty", "key", "partition", "upto")
-
-    def __init__(self, partition: int, key: bytes) -> None:
+    def __init__(self, port: GatewayPort, name: str, partition: int, key: bytes) -> None:
+        super().__init__(port, name, key)
         self.partition = partition
-        self.key = key
-        self.upto = -1
-        """The log index from which the next page continues; -1 for the stored position."""
         self.is_dirty = False
         """True if the application has got events that come after the stored position, or if the
         log no longer reaches back to this position."""
@@ -104,7 +96,7 @@ class WebhookFollower:
         self._sharing = sharing
         self._delivery = delivery
         keys = keys_of_partitions(partitions)
-        self._cursors = [Cursor(partition, keys[partition]) for partition in range(partitions)]
+        self._cursors = [Cursor(port, settings.name, one, keys[one]) for one in range(partitions)]
         self._unfollowed = set(range(partitions))
         self._working = asyncio.Semaphore(WEBHOOK_POSTS_MAX)
         self._is_stopping = False
@@ -154,13 +146,13 @@ class WebhookFollower:
         """Register a new webhook in a partition at once, without waiting for a turn or a poll. The
         webhook never reports the messages from before its registration."""
         query = FollowQuery(self._settings.name, BEHIND_THE_LOG, 1)
-        pause_ms = WEBHOOK_POLL_MS
+        retries = 0
         while self.is_mine(cursor.partition) and not self._is_stopping:
             page = await try_read(self._port, cursor.key, query, FollowedPage)
             if page is not None and (page.position >= 0 or await self._begin(cursor)):
                 return
-            await asyncio.sleep(pause_ms / 1_000)
-            pause_ms = min(2 * pause_ms, self._pause_ms())
+            await asyncio.sleep(growing_pause(retries, WEBHOOK_POLL_MS, self._pause_ms()) / 1_000)
+            retries += 1
 
     async def step(self, cursor: Cursor, now: int) -> bool:
         """Deliver the next page of a partition. Return True if more messages are there already."""
@@ -181,12 +173,12 @@ class WebhookFollower:
             await self._tell(cursor, page)
         except Unanswered:
             return False
-        cursor.upto = page.upto
+        cursor.advance(page.upto, page.position)
         cursor.is_dirty |= bool(
             page.messages or page.changed or page.events or page.lost_upto or page.is_cut
         )
-        ahead = cursor.settled - page.position
-        is_worth_it = (cursor.is_dirty and ahead > 0) or ahead >= WEBHOOK_IDLE_ENTRIES_MAX
+        settled = cursor.settled
+        is_worth_it = (cursor.is_dirty and settled > page.position) or cursor.holds_log(settled)
         if is_worth_it and now - cursor.booked_at >= WEBHOOK_BOOK_MS:
             cursor.booked_at = now
             await self._book(cursor)
@@ -194,7 +186,7 @@ class WebhookFollower:
 
     async def _begin(self, cursor: Cursor) -> bool:
         """Register the webhook as a follower of the partition. Return False if no answer comes."""
-        result = await try_write(self._port, cursor.key, Follow(self._settings.name))
+        result = await cursor.register()
         if isinstance(result, Rejected):
             name = self._settings.name
             self._port.report(f"webhook {name}, following", f"webhook {name}: {result.text}")
@@ -240,8 +232,7 @@ class WebhookFollower:
     async def _book(self, cursor: Cursor) -> None:
         """Store the webhook's position in the partition's log."""
         upto = cursor.settled
-        moved = FollowerMoved(self._settings.name, upto)
-        if await try_write(self._port, cursor.key, moved) is not None:
+        if await cursor.store(upto):
             cursor.is_dirty = cursor.is_dirty and cursor.upto > upto
 
     def _let_go(self, cursor: Cursor) -> None:
@@ -265,14 +256,3 @@ class WebhookFollower:
 
     def _pause_ms(self) -> int:
         return poll_pause_ms(len(self._cursors))
-
-
-def poll_pause_ms(partitions: int) -> int:
-    """Return the interval at which a follower asks each quiet partition."""
-    return max(WEBHOOK_POLL_MS, partitions * 1_000 // WEBHOOK_POLLS_PER_SECOND_MAX)
-
-
-async def wait_for_poll(pause_ms: int) -> None:
-    """Wake all tasks at the same moments, so that their requests share frames and turns."""
-    now_ms = asyncio.get_running_loop().time() * 1_000
-    await asyncio.sleep((pause_ms - now_ms % pause_ms) / 1_000)

@@ -14,8 +14,8 @@ from zmqim.chat.features.devices.model import (
 )
 from zmqim.chat.features.followers.model import Follow, FollowedPage, FollowQuery
 from zmqim.chat.features.news.model import NOTIFIER
+from zmqim.gateway.partitions.log_cursor import BEHIND_THE_LOG
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.gateway.webhooks.follower import BEHIND_THE_LOG
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.requests import PartitionCalls
 

@@ -17,10 +17,10 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.operations import AddMembers, Follow, FollowerMoved, SendMessage, Unfollow
 from zmqim.chat.queries import FollowQuery, MembersQuery, decode_query
 from zmqim.errors import DeadlinePassed
+from zmqim.gateway.partitions.log_cursor import IDLE_ENTRIES_MAX
 from zmqim.gateway.plugin import Answer, GatewayPort, TransientSent
 from zmqim.gateway.webhooks.calls.http_post import judge
 from zmqim.gateway.webhooks.delivery import Delivery
-from zmqim.gateway.webhooks.follower import WEBHOOK_IDLE_ENTRIES_MAX
 from zmqim.gateway.webhooks.recipients import WEBHOOK_OFFLINE_UIDS_MAX
 from zmqim.gateway.webhooks.transients import WEBHOOK_TRANSIENTS_MAX, Transients
 from zmqim.ids import NodeName
@@ -96,7 +96,7 @@ def test_an_idle_partition_is_not_moved_by_its_own_moves() -> None:
     for _ in range(20):
         gateway.step(ms=WEBHOOK_BOOK_MS)
     assert len(gateway.written) == count
-    for number in range(WEBHOOK_IDLE_ENTRIES_MAX):
+    for number in range(IDLE_ENTRIES_MAX):
         gateway.world.add("g", f"u{number}")
     gateway.step(ms=WEBHOOK_BOOK_MS)
     gateway.step(ms=WEBHOOK_BOOK_MS)

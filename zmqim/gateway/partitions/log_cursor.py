@@ -1,0 +1,67 @@
+"""Follows the log of a partition from a position that the partition stores.
+
+The webhooks and the notifier are such followers. The partition keeps its log after the stored
+position, so another gateway can go on from there after a crash.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Final
+
+from zmqim.chat.encoding import Result
+from zmqim.chat.features.followers.model import Follow, FollowerMoved
+from zmqim.gateway.partitions.asking import AnyCaller, try_write
+from zmqim.limits import WEBHOOK_POLL_MS
+
+POLLS_PER_SECOND_MAX: Final = 250
+"""Maximum number of requests for new entries per second, follower and gateway. When reached: each
+partition is asked less often."""
+IDLE_ENTRIES_MAX: Final = 1_024
+"""Maximum number of log entries without news for a follower after its stored position. When
+reached: the follower stores its position all the same, so that the log can be cut."""
+BEHIND_THE_LOG: Final = 1 << 60
+"""A log index after which no log has entries. A page from there has only the stored position."""
+
+
+class LogCursor:
+    """The position of the follower `name` in the partition of `key`."""
+
+    def __init__(self, caller: AnyCaller, name: str, key: bytes) -> None:
+        self.key = key
+        self.upto = -1
+        """The log index from which the next page continues; -1 for the stored position."""
+        self.stored = 0
+        """The stored position, as far as this cursor knows."""
+        self._caller = caller
+        self._name = name
+
+    async def register(self) -> Result | None:
+        """Let the partition keep its log from now on. Return None if no answer comes."""
+        return await try_write(self._caller, self.key, Follow(self._name))
+
+    def advance(self, upto: int, stored: int) -> None:
+        """Move behind a page that ends at `upto` and names the stored position."""
+        self.upto, self.stored = upto, max(self.stored, stored)
+
+    def holds_log(self, index: int) -> bool:
+        """Return True if the position should move to `index` even without news."""
+        return index - self.stored >= IDLE_ENTRIES_MAX
+
+    async def store(self, index: int) -> bool:
+        """Store the position in the partition's log. Return False if no answer comes."""
+        if await try_write(self._caller, self.key, FollowerMoved(self._name, index)) is None:
+            return False
+        self.stored = max(self.stored, index)
+        return True
+
+
+def poll_pause_ms(partitions: int) -> int:
+    """Return the interval at which a follower asks each quiet partition."""
+    return max(WEBHOOK_POLL_MS, partitions * 1_000 // POLLS_PER_SECOND_MAX)
+
+
+async def wait_for_poll(pause_ms: int) -> None:
+    """Wake all tasks at the same moments, so that their requests share frames and turns."""
+    now_ms = asyncio.get_running_loop().time() * 1_000
+    await asyncio.sleep((pause_ms - now_ms % pause_ms) / 1_000)
