@@ -1,6 +1,7 @@
 # The image of zmqim: `docker build -t zmqim .`, then `docker run --network host -v
 # zmqim-data:/srv/zmqim-data zmqim`. docs/operate/deploy.md says how to run it in production.
 # `--target wukongim` builds an image for WuKongIM's compose files: docs/start/move-from-wukongim.md.
+# `--target backup` adds restic and the script for nightly backups: docs/operate/backup.md.
 
 FROM debian:12-slim AS build
 RUN apt-get update -qq \
@@ -43,8 +44,7 @@ EXPOSE 5001 5100 5200 5300
 ENTRYPOINT ["zmqim", "wukongim", "up"]
 CMD []
 
-# The last stage is the default target.
-FROM installed
+FROM installed AS server
 ENV PATH=/opt/zmqim/bin:/usr/local/bin:/usr/bin:/bin
 WORKDIR /srv
 USER 10001:10001
@@ -52,3 +52,14 @@ VOLUME /srv/zmqim-data
 HEALTHCHECK --interval=15s --timeout=20s --start-period=60s CMD ["zmqim", "probe", "--ready"]
 ENTRYPOINT ["zmqim"]
 CMD ["up"]
+
+FROM server AS backup
+USER root
+RUN apt-get update -qq \
+ && apt-get install -y -qq --no-install-recommends restic \
+ && rm -rf /var/lib/apt/lists/*
+COPY deploy/backup/zmqim-backup /usr/local/bin/
+USER 10001:10001
+
+# The last stage is the default target.
+FROM server

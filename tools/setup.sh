@@ -5,7 +5,8 @@
 #   compiler  a C compiler for `make compiled`
 #   docs      Sphinx, for `make docs`
 #   all       what only `make test-all` needs: Node.js, Chromium, iptables, FUSE, libfaketime,
-#             promtool, SeaweedFS, receivers of notifications, and the schemas of files for deploying
+#             promtool, SeaweedFS, restic, receivers of notifications, and the schemas of files for
+#             deploying
 # As root the script installs the Debian packages that are missing. Another user gets the line that
 # installs them.
 set -euo pipefail
@@ -94,6 +95,9 @@ look() {
             need prometheus command -v promtool
             need libfaketime compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1'
             need systemd command -v systemd-analyze
+            need restic command -v restic
+            need rsync command -v rsync
+            need jq command -v jq
             need debootstrap command -v debootstrap
             ;;
     esac

@@ -1,0 +1,59 @@
+# Runs zmqim-backup every night in each pod of the cluster `shop`. Put in your cluster's name, and
+# list each of its pods twice: in the Role, and as a container. docs/operate/backup.md has the rest.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: shop-backup
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: shop-backup
+rules:
+  - apiGroups: [""]
+    resources: [pods, pods/exec]
+    resourceNames: [shop-0, shop-1, shop-2]
+    verbs: [get, create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: shop-backup
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: shop-backup}
+subjects:
+  - {kind: ServiceAccount, name: shop-backup}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: shop-backup
+spec:
+  schedule: "0 4 * * *"
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 1
+      activeDeadlineSeconds: 82800
+      template:
+        spec:
+          serviceAccountName: shop-backup
+          restartPolicy: Never
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 10001
+            seccompProfile: {type: RuntimeDefault}
+          # A backup needs the control sockets of its pod. The pod's /tmp is on the disk of the node.
+          containers:
+            - &kubectl
+              name: shop-0
+              image: registry.k8s.io/kubectl:v1.34.0
+              command: [kubectl, exec, shop-0, --, zmqim-backup, /srv/zmqim-data, /tmp/backups]
+              securityContext:
+                allowPrivilegeEscalation: false
+                capabilities: {drop: [ALL]}
+            - <<: *kubectl
+              name: shop-1
+              command: [kubectl, exec, shop-1, --, zmqim-backup, /srv/zmqim-data, /tmp/backups]
+            - <<: *kubectl
+              name: shop-2
+              command: [kubectl, exec, shop-2, --, zmqim-backup, /srv/zmqim-data, /tmp/backups]

@@ -1,0 +1,217 @@
+"""The files in deploy/backup send a backup to restic, from cron, systemd and Kubernetes."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import yaml
+from helpers.clients.http_calls import Api
+from helpers.real.log_archive import backup, following, moment, wait_until
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.repository import ROOT
+
+from zmqim.render.kubernetes import DATA, files_for_kubernetes
+from zmqim.render.systemd import PROGRAM
+from zmqim.topology import read, shipped
+
+RECIPE = ROOT / "deploy/backup"
+MANIFESTS = {
+    one["kind"]: one for one in yaml.safe_load_all((RECIPE / "kubernetes.yaml").read_text())
+}
+CONTAINERS = MANIFESTS["CronJob"]["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"]
+SECRET = "a text that only the backup may know"
+
+
+class Host:
+    """A cluster in the place of /srv/zmqim, and a repository of restic."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.folder = cluster.folder / "backups"
+        self.repository = cluster.folder / "repository"
+        self.programs = cluster.folder / "programs"
+        self.programs.mkdir()
+        self.variables = {"RESTIC_REPOSITORY": str(self.repository), "RESTIC_PASSWORD": "secret"}
+        path = f"{self.programs}:{RECIPE}:{Path(sys.executable).parent}:{os.environ['PATH']}"
+        self.environment = {"PATH": path, "HOME": str(cluster.folder), **self.variables}
+        self.command = ["zmqim-backup", str(cluster.data), str(self.folder)]
+        self.run("restic", "init")
+
+    def run(self, *words, code=0, environment=None):
+        done = subprocess.run(
+            words, env=environment or self.environment, capture_output=True, text=True, check=False
+        )
+        assert done.returncode == code, done.stdout + done.stderr
+        return done.stdout + done.stderr
+
+    def restored(self, target):
+        self.run("restic", "restore", "latest", "--target", str(target))
+        return target
+
+    def upload(self, name):
+        api = Api(self.cluster.http, self.cluster.api_key)
+        query = f"from_uid=ann&channel_id=bob&channel_type=1&client_msg_no={name}"
+        assert api.call("POST", f"/file/upload?{query}", raw=SECRET.encode())[0] == 200
+        api.sent("ann", "bob", name, client_msg_no=name)
+
+    def before(self, program, words, script):
+        """Let the recipe run a script before each call of a program that has these words."""
+        real = shutil.which(program, path=self.environment["PATH"])
+        wrapper = self.programs / program
+        wrapper.write_text(f'#!/bin/sh\ncase "$*" in {words}) {script};; esac\nexec {real} "$@"\n')
+        wrapper.chmod(0o755)
+
+
+@pytest.fixture(scope="module")
+def running(tmp_path_factory):
+    cluster = RunningCluster(tmp_path_factory.mktemp("restic"), topology_text() + "\n[files]\n")
+    cluster.data = cluster.folder / "zmqim-data"
+    try:
+        yield Host(cluster.up())
+    finally:
+        cluster.close()
+
+
+@pytest.fixture
+def host(running):
+    yield running
+    for wrapper in running.programs.iterdir():
+        wrapper.unlink()
+
+
+@pytest.mark.needs_restic
+def test_the_lines_for_cron_send_an_encrypted_backup_with_its_secrets(host, tmp_path):
+    home = host.cluster.folder
+    (home / ".venv").symlink_to(sys.prefix)
+    (home / "deploy").symlink_to(RECIPE.parent)
+    (home / "restic.env").write_text("".join(f"{k}={v}\n" for k, v in host.variables.items()))
+    host.upload("cron")
+    page = (ROOT / "docs/operate/backup.md").read_text()
+    page = page.replace(" /backup/zmqim", f" {host.folder}").replace("/srv/zmqim", str(home))
+    nightly, weekly = re.findall(r"(?m)^(?:[\d*]+ +){5}(.*)", page)
+    of_cron = {"PATH": "/usr/bin:/bin", "HOME": str(home)}
+    host.run("sh", "-c", nightly, environment=of_cron)
+    assert "no errors were found" in host.run("sh", "-c", weekly, environment=of_cron)
+
+    stored = b"".join(path.read_bytes() for path in host.repository.rglob("*") if path.is_file())
+    assert SECRET.encode() not in stored
+    assert host.cluster.api_key.encode() not in stored
+    backup("restore", host.restored(tmp_path / "copy"), "--data", tmp_path / "data")
+    assert (tmp_path / "data/secrets/api_key").read_text().strip() == host.cluster.api_key
+
+
+@pytest.mark.needs_restic
+def test_the_copy_is_whole_although_follow_writes_meanwhile(host, tmp_path):
+    """The recipe stops before each of its passes and before restic, while a file is archived."""
+    stopped = tmp_path / "stopped"
+    stop = f"touch {stopped}; while [ -e {stopped} ]; do sleep 0.1; done"
+    host.before("find", "*", stop)
+    host.before("restic", "*backup*", stop)
+    with following(host.cluster, host.folder):
+        wait_until(host.folder, moment())
+        with subprocess.Popen(host.command, env=host.environment) as recipe:
+            try:
+                for number in range(3):
+                    wait_for(stopped.exists, 60, "the recipe stops")
+                    host.upload(f"follow-{number}")
+                    wait_until(host.folder, moment())
+                    stopped.unlink()
+                assert recipe.wait(120) == 0
+            finally:
+                recipe.kill()
+                stopped.unlink(missing_ok=True)
+    (host.programs / "restic").unlink()
+    copy = host.restored(tmp_path / "copy")
+    assert backup("verify", copy)["damaged"] == []
+    facts = backup("restore", copy, "--data", tmp_path / "data", "--at", "latest")
+    assert facts["messages"] == backup("verify", copy)["messages"] + 1
+    assert facts["files"] == facts["messages"]
+
+
+@pytest.mark.needs_restic
+def test_the_command_of_the_cron_job_waits_while_another_host_uses_the_repository(host):
+    words = CONTAINERS[0]["command"][4:]
+    places = {DATA: str(host.cluster.data), "/tmp/backups": str(host.folder)}
+    host.before("sleep", "*", "set -- 0")
+    other = ["restic", "backup", "--quiet", "--stdin", "--host", "other"]
+    with subprocess.Popen(other, env=host.environment, stdin=subprocess.PIPE) as holder:
+        wait_for(lambda: any((host.repository / "locks").iterdir()), 60, "a lock")
+        command = [places.get(word, word) for word in words]
+        with subprocess.Popen(
+            command, env=host.environment, stdout=subprocess.PIPE, text=True
+        ) as recipe:
+            assert any("locked. Waiting" in line for line in recipe.stdout)
+            holder.communicate(b"its backup")
+            assert "is in the repository" in recipe.communicate()[0]
+    assert (holder.returncode, recipe.returncode) == (0, 0)
+    assert len(backup("list", host.folder)) <= 2
+
+
+@pytest.mark.needs_restic
+def test_a_missing_repository_or_cluster_fails_the_recipe(host, tmp_path):
+    gone = host.environment | {"RESTIC_REPOSITORY": str(tmp_path / "mount")}
+    assert "Is there a repository" in host.run(*host.command, code=1, environment=gone)
+    host.run("zmqim-backup", str(tmp_path / "data"), str(host.folder), code=3)
+    assert list(tmp_path.iterdir()) == []
+    assert not (host.folder / ".restic/copy").exists()
+
+
+@pytest.mark.needs_restic
+def test_messages_leave_although_a_file_is_lost_and_no_snapshot_is_forgotten(host):
+    def snapshots():
+        return len(json.loads(host.run("restic", "snapshots", "--json")))
+
+    files = host.cluster.data / "files"
+    known = set(files.rglob("*"))
+    host.upload("lost")
+    new = {path: path.read_bytes() for path in set(files.rglob("*")) - known if path.is_file()}
+    count = snapshots()
+    for path in new:
+        path.unlink()
+    try:
+        assert "Not backed up: 1 uploaded file" in host.run(*host.command, code=1)
+    finally:
+        for path, content in new.items():
+            path.write_bytes(content)
+    assert snapshots() == count + 1
+
+
+def test_the_cron_job_may_enter_exactly_the_pods_of_a_rendered_cluster():
+    text = shipped("three-hosts.toml").read_text().replace('"three-hosts"', '"shop"')
+    files = files_for_kubernetes(read(text, "shop", key_needed=False), "zmqim")
+    pods = [host.name for host in read(files["topology.toml"], "pods", key_needed=False).hosts]
+    assert MANIFESTS["Role"]["rules"][0]["resourceNames"] == pods
+    assert [one["command"] for one in CONTAINERS] == [
+        ["kubectl", "exec", pod, "--", "zmqim-backup", DATA, "/tmp/backups"] for pod in pods
+    ]
+
+
+@pytest.mark.needs_schemas
+def test_the_manifests_fit_the_schemas_of_kubernetes():
+    from kubernetes_validate import validate
+
+    assert list(MANIFESTS) == ["ServiceAccount", "Role", "RoleBinding", "CronJob"]
+    for manifest in MANIFESTS.values():
+        validate(manifest, "1.34", strict=True)
+
+
+@pytest.mark.needs_schemas
+def test_systemd_finds_no_fault_in_the_units(tmp_path):
+    units = tmp_path / "usr/lib/systemd/system"
+    shutil.copytree("/usr/lib/systemd/system", units, symlinks=True)
+    (tmp_path / "lib").symlink_to("usr/lib")
+    for program in (PROGRAM, "/usr/local/bin/zmqim-backup"):
+        (tmp_path / program[1:]).parent.mkdir(parents=True)
+        (tmp_path / program[1:]).touch(mode=0o755)
+    names = [Path(shutil.copy(path, units)).name for path in RECIPE.glob("zmqim-*.*")]
+    assert len(names) == 3
+    command = ["systemd-analyze", "verify", "--man=no", f"--root={tmp_path}", *names]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stdout + done.stderr) == (0, "")
