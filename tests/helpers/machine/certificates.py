@@ -35,13 +35,18 @@ class Authority:
         self.path.write_bytes(self._pem)
 
     def issue(
-        self, name: str, life: timedelta = 90 * DAY, age: timedelta = DAY, password: bytes = b""
+        self,
+        name: str,
+        life: timedelta = 90 * DAY,
+        age: timedelta = DAY,
+        password: bytes = b"",
+        domains: tuple[str, ...] = ("localhost",),
     ) -> tuple[Path, Path]:
         """Write a certificate and its key into a folder `name`, and return both paths. The
         certificate began `age` ago."""
         key = ec.generate_private_key(ec.SECP256R1())
         addresses = [
-            x509.DNSName("localhost"),
+            *map(x509.DNSName, domains),
             x509.IPAddress(ipaddress.ip_address("127.0.0.1")),
         ]
         certificate = (

@@ -70,15 +70,13 @@ def reader(tmp_path_factory):
         cluster.close()
 
 
-def test_a_first_message_is_unread_and_survives_the_nightly_backup(reader):
+def test_a_first_message_is_unread_and_survives_a_backup(reader):
     assert json.loads(reader.follow("build/http")) == {"status": 200}
     assert json.loads(reader.follow("build/messages"))["data"]["message_seq"] == 1
     [chat] = wait_for(lambda: json.loads(reader.follow("build/conversations")), 30, "a chat")
     assert chat["unread"] == 1
 
-    nightly, weekly = re.findall(r"^(?:[\d*]+ +){5}(.*)", reader.page("operate/backup"), re.M)
-    reader.run(nightly)
-    reader.run(weekly)
+    assert "whole" in reader.follow("operate/backup")
     assert "1 message" in reader.follow("operate/restore")
 
 
