@@ -1,5 +1,7 @@
 """All kinds of requests to a bucket follow the same rules for retries and proxies."""
 
+import os
+import subprocess
 from base64 import b64encode
 from random import Random
 from threading import Event
@@ -14,7 +16,7 @@ from zmqim.errors import UsageError
 from zmqim.files.disk import DiskThreads
 from zmqim.files.errors import ObjectMissing, StoreDown
 from zmqim.files.s3 import bucket, retries
-from zmqim.files.s3.environment import proxy_for
+from zmqim.files.s3.environment import hidden_variables, proxy_for
 
 pytestmark = pytest.mark.anyio
 LARGE = Random(1).randbytes(3_000_000)
@@ -157,6 +159,16 @@ async def test_all_requests_take_the_same_way(s3, tmp_path, monkeypatch, variabl
     for _, headers in s3.requests:
         assert headers.get("proxy-authorization", "Basic ") == f"Basic {b64encode(login).decode()}"
         assert not headers.get("authorization", "").startswith("Basic")
+
+
+def test_variables_are_hidden_from_libraries_but_not_from_other_threads(monkeypatch):
+    def seen():
+        return subprocess.run(["printenv", "AWS_REGION"], capture_output=True, check=False).stdout
+
+    monkeypatch.setenv("AWS_REGION", "other")
+    with hidden_variables():
+        assert (seen(), os.environ["AWS_REGION"]) == (b"", "other")
+    assert seen() == b"other\n"
 
 
 @pytest.mark.parametrize(

@@ -10,9 +10,14 @@ import os
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from ipaddress import ip_address, ip_network
+from threading import Lock
+from typing import Final
 from urllib.request import getproxies_environment
 
 from yarl import URL
+
+_ENVIRONMENT: Final = Lock()
+"""`zmqim backup follow` opens the bucket in two threads, which share the environment."""
 
 
 def proxy_for(endpoint: str) -> URL | None:
@@ -33,11 +38,14 @@ def proxy_for(endpoint: str) -> URL | None:
 def hidden_variables() -> Iterator[None]:
     """Hide the variables from which obstore would take an endpoint, a session token or a proxy."""
     names = [one for one in os.environ if one.startswith("AWS_") or one.lower().endswith("_proxy")]
-    hidden = {name: os.environ.pop(name) for name in names}
-    try:
-        yield
-    finally:
-        os.environ.update(hidden)
+    with _ENVIRONMENT:
+        for name in names:
+            os.unsetenv(name)  # This leaves `os.environ` whole, which other threads may read.
+        try:
+            yield
+        finally:
+            for name in names:
+                os.putenv(name, os.environ[name])
 
 
 def _names(exception: str, server: URL) -> bool:
