@@ -110,8 +110,9 @@ def create_backup(
     *,
     with_key: bool,
     secrets: Collected | None = None,
+    say: Callable[[str], None] | None = None,
 ) -> Created:
-    """Make a backup of the running cluster in `folder`."""
+    """Make a backup of the running cluster in `folder`. With `say`, wait for a slow file store."""
     topology = running.topology()
     check_place(running, folder, topology)
     owner, host = owner_of_backups(folder, running.folder), running.host or topology.cluster
@@ -121,7 +122,7 @@ def create_backup(
         with lock_storages(running.folder, waiting):
             # `zmqim apply` may have changed the topology while this command waited.
             backup = _Backup(running, running.topology(), folder, progress, owner)
-            return backup.make(secrets, with_key=with_key)
+            return backup.make(secrets, say, with_key=with_key)
 
 
 def save_only_secrets(
@@ -198,7 +199,9 @@ class _Backup:
         self._kept_at = 0.0
         """Time when the storages in `_used` were last asked to keep their snapshots or files."""
 
-    def make(self, secrets: Collected | None, *, with_key: bool) -> Created:
+    def make(
+        self, secrets: Collected | None, say: Callable[[str], None] | None, *, with_key: bool
+    ) -> Created:
         """Make the backup. If this fails, the next backup uses the segments that were copied."""
         name = ""
         try:
@@ -232,7 +235,7 @@ class _Backup:
             ]
             manifest = self._manifest(name, moment, partitions, with_key=with_key)
             self._end(self._storages)
-            copier = Copier(self._running, self._folder, self._owner, self._progress)
+            copier = Copier(self._running, self._folder, self._owner, self._progress, say)
             files = copier.copy(saved_objects(self._folder, partitions))
             if secrets:
                 saved = secrets.as_saved(self._running, name, moment, manifest.birth)

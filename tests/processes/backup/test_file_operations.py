@@ -9,6 +9,7 @@ from urllib.request import urlopen
 
 import pytest
 from helpers.clients.http_calls import Api
+from helpers.real.faulty_s3 import SLOW_DOWN, FaultyS3
 from helpers.real.file_stores import FilePlace
 from helpers.real.log_archive import backup, following, moment, wait_until
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
@@ -174,6 +175,22 @@ def test_a_restored_moment_has_its_files(original, file_place, new_cluster, tmp_
     backup("create", folder, "--data", original.data)
     backup("remove", folder, "--keep", "1")
     assert copies(folder).keys() == file_place.objects().keys()
+
+
+def test_each_command_waits_for_a_store_that_slows_down(new_cluster, tmp_path):
+    with closing(FaultyS3(tmp_path)) as s3:
+        cluster = new_cluster(text_with(s3.table())).up()
+        copy = new_cluster(text_with(s3.table(more='prefix = "copy"\n')))
+        send_file(cluster, "one", b"text")
+        for words in (
+            ("backup", "create", tmp_path / "backups", "--data", cluster.data),
+            ("files", "check", "--data", cluster.data),
+            ("backup", "restore", tmp_path / "backups", copy.topology, "--data", copy.data),
+        ):
+            left = iter([SLOW_DOWN] * 3)
+            s3.fault = lambda _kind, key, left=left: None if "probe" in key else next(left, None)
+            done = zmqim(*map(str, words))
+            assert (done.returncode, "Waiting up to" in done.stderr) == (0, True), done
 
 
 @pytest.mark.needs_seaweedfs

@@ -428,6 +428,7 @@ class Follower:
                     lambda _: self._check_stop(),
                     self._check_stop,
                     with_key=False,
+                    say=self._say_waiting,
                 )
 
     def _lacks_backup(self) -> bool:
@@ -441,6 +442,10 @@ class Follower:
                 if one.state:
                     newest[one.id] = max(newest.get(one.id, 0), one.applied)
         return any(newest.get(one, -1) < first - 1 for one, first in self._firsts.items())
+
+    def _say_waiting(self, sentence: str) -> None:
+        self._check_stop()
+        self._say(sentence)
 
     def _check_stop(self) -> None:
         """End the backup if this `Follower` must stop."""

@@ -19,7 +19,7 @@ from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.follower import Follower, Progress
 from zmqim.backup.log.moment import text_of
 from zmqim.backup.secrets.collector import Collected, collect_all, collect_api_keys
-from zmqim.commands.output.progress import ProgressLine, StatusLine, after_interruption
+from zmqim.commands.output.progress import ProgressLine, StatusLine, after_interruption, say_between
 from zmqim.commands.parts.backup.choice import (
     MEGABYTE,
     WAITING,
@@ -63,6 +63,7 @@ def run_create(arguments: Mapping[str, Any]) -> int:
                 saying_once(WAITING),
                 with_key=arguments["--with-key"],
                 secrets=secrets,
+                say=say_between,
             )
         finally:
             line.clear()

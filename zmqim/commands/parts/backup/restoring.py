@@ -21,7 +21,7 @@ from zmqim.backup.restoring.adopt import adopt
 from zmqim.backup.restoring.former_layouts import note_former_layouts
 from zmqim.backup.restoring.gaps import Lost, sentence_of_lost
 from zmqim.backup.restoring.restore import Replay, restore
-from zmqim.commands.output.progress import ProgressLine, after_interruption
+from zmqim.commands.output.progress import ProgressLine, after_interruption, say_between
 from zmqim.commands.parts.backup.choice import (
     chosen_backup,
     facts_of_others,
@@ -94,7 +94,9 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
             secrets.topology_for_files() as for_files,
         ):
             reuses, is_forced = arguments["--reuse-files"], arguments["--force"]
-            files = FileRestorer(for_files, data.path, line.add, reuses=reuses, is_forced=is_forced)
+            files = FileRestorer(
+                for_files, data.path, line.add, reuses=reuses, is_forced=is_forced, say=say_between
+            )
             restored = restore(found, topology, data, line.add, replay, lost, files, finish)
     except DamagedData as fault:
         if not fault.path.endswith(SUFFIX):
