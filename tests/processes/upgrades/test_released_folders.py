@@ -138,6 +138,8 @@ def test_every_question_has_the_answer_that_the_released_version_gave(opened: Op
     for method, path, body, was in opened.answers:
         status, now = opened.api.call(method, path, body)
         assert status == 200, (path, body, now)
+        if path.startswith("/me/files/"):  # The stored file is JSON, but comes as a download.
+            now = json.loads(now)
         if path == "/message/eventsync" and body["client_msg_no"] == "stream-open":
             drop_timeout(now["data"])
         assert differences(was, now) == [], (path, body)

@@ -121,8 +121,9 @@ def test_processes_change_to_this_version_and_back_while_people_chat(
     target = str(cluster.topology), "--data", str(tmp_path / "restored")
     refused = zmqim("backup", "restore", finished, *target)
     assert f"has format {CURRENT.backup_format}" in refused.stderr
-    assert attempt(cluster, "restart", "storage-1").returncode != 0
-    assert "was made by another version of zmqim" in cluster.output()
+    refused = attempt(cluster, "restart", "storage-1")
+    assert refused.returncode != 0
+    assert f"has disk mark {CURRENT.disk_mark}" in refused.stderr
 
 
 @pytest.mark.slow
