@@ -64,7 +64,6 @@ from zmqim.gateway.plugin import (
 from zmqim.gateway.plugin_calls import PluginCalls
 from zmqim.gateway.plugin_port import port_for
 from zmqim.gateway.plugin_search import make_listener
-from zmqim.gateway.requests.asking_user import ASKING_USER
 from zmqim.gateway.turned_away import NOTES, PROBLEMS, TurnedAway
 from zmqim.gateway.webhooks.before_send import hook_of
 from zmqim.gateway.webhooks.calls.datasource import follow_datasource
@@ -602,8 +601,13 @@ class Shell:
             self._want_turn()
 
     def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Awaitable[Answer]:
+        return self.ask_as("", kind, key, body, deadline_ms)
+
+    def ask_as(
+        self, uid: str, kind: int, key: bytes, body: bytes, deadline_ms: int
+    ) -> Awaitable[Answer]:
         token, future = self._token()
-        request = self._core.ask(_now(), token, kind, key, body, deadline_ms, ASKING_USER.get())
+        request = self._core.ask(_now(), token, kind, key, body, deadline_ms, uid)
         self._want_turn()
         if kind == ItemKind.TRANSIENT and self._transient_watchers:
             future.add_done_callback(partial(self._transient_answered, body))

@@ -7,22 +7,18 @@ from collections.abc import Callable
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.cluster.load_history import LoadHistory
 from zmqim.http_api.cluster.sealed import WithSealedCalls
-from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.dispatcher import Dispatcher
 from zmqim.http_api.files.addresses import Signer
 from zmqim.http_api.files.downloads.access import PrivateAccess
 from zmqim.http_api.files.downloads.server import WithDownloads
 from zmqim.http_api.files.uploads.places import UploadPlaces
-from zmqim.http_api.me.dispatcher import WithUserCalls
-from zmqim.http_api.messages.changes.epoch import WithContentEpoch
+from zmqim.http_api.me.guard import Guard
 from zmqim.http_api.messages.streams.senders import StreamSenders
 from zmqim.http_api.pages import WithPages, read_client, read_pages
+from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.http_api.partitions.json_cache import JsonCache
-from zmqim.http_api.partitions.requests import PartitionCalls
 from zmqim.http_api.routes import ROUTES
-from zmqim.http_api.wire.exchange import (
-    Application,
-)
+from zmqim.http_api.wire.exchange import Application
 from zmqim.http_api.workers.siblings import Siblings
 from zmqim.http_api.workers.whole_gateway import WholeGateway
 
@@ -42,45 +38,37 @@ def make_app(
     """Return the application for one HTTP listener of a gateway.
 
     The calls under /bench/v1 work only if `bench_is_on`. Callers need the API key if `needs_key`,
-    except for `OPEN_PATHS`. WuKongIM's own calls also take the key that `wukongim_key` returns,
+    as each call declares. WuKongIM's own calls also take the key that `wukongim_key` returns,
     unless it is empty. With None, they need no key. The calls under /me/ exist if `serves_users`,
     and nothing else exists unless `serves_backends`. Each listener serves the addresses of files.
     """
-    partitions = PartitionCalls(port, port.context.topology.chat)
-    directory = Directory(partitions, port.context.topology.partitions)
+    topology = port.context.topology
+    backends = Shared(port, topology.partitions, topology.chat)
     siblings = siblings or Siblings(port)
     json_cache = JsonCache()
     json_cache.gaps.share_with(siblings)
     signer = Signer(port)
-    dependencies = {
-        "partitions": partitions,
-        "directory": directory,
+    given = {
         "json_cache": json_cache,
         "stream_senders": StreamSenders(siblings),
         "gateway": WholeGateway(port, siblings, load_history or LoadHistory()),
         "port": port,
-        "user": None,
         "signer": signer,
         "uploads": UploadPlaces(),
     }
-
-    def with_downloads(app: Application) -> Application:
-        return WithDownloads(app, partitions, PrivateAccess(app, signer, checks_keys=needs_key))
-
-    if not serves_backends:
-        for_users = WithUserCalls(None, port, ROUTES, dependencies, siblings)
-        return WithPages(with_downloads(for_users), read_client())
-    calls = Dispatcher(
-        port,
-        ROUTES,
-        dependencies,
+    serves_users = serves_users or not serves_backends
+    app: Application = Dispatcher(
+        backends,
+        ROUTES if serves_backends else (),
+        given,
+        Guard(port, ROUTES, given, siblings) if serves_users else None,
         bench_is_on=bench_is_on,
         needs_key=needs_key,
         wukongim_key=wukongim_key,
     )
-    app: Application = WithSealedCalls(WithContentEpoch(calls, partitions), port)
-    if serves_users:
-        app = WithUserCalls(app, port, ROUTES, dependencies, siblings)
-    app = with_downloads(app)
-    files = (read_pages() if has_pages else {}) | (read_client() if serves_users else {})
+    if serves_backends:
+        app = WithSealedCalls(app, port)
+    app = WithDownloads(app, Caller(backends), PrivateAccess(app, signer, checks_keys=needs_key))
+    files = read_pages() if has_pages and serves_backends else {}
+    files = files | (read_client() if serves_users else {})
     return WithPages(app, files) if files else app

@@ -1,87 +1,66 @@
-"""Serves the calls: finds the handler, checks the API key, reads the input, encodes the answer."""
+"""Serves all calls: finds the handler, admits a backend or a user, and encodes the answer."""
 
 from __future__ import annotations
 
 import asyncio
 import hmac
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from contextlib import nullcontext
-from typing import Final, NamedTuple
-
-import msgspec
+from typing import Final
 
 from zmqim.errors import DeadlinePassed
-from zmqim.gateway.listeners.client_address import TrustedProxies
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.calls.body import BodyReader
-from zmqim.http_api.calls.dependencies import INCOMING, ORIGIN
+from zmqim.http_api.calls.call import Call, client_of, response_of
 from zmqim.http_api.calls.problems import Problem, stopped, stopped_reading
-from zmqim.http_api.calls.query import values_of
-from zmqim.http_api.calls.route import BENCH_PATH, BODY, OPEN_PATHS, Reply, Route
-from zmqim.http_api.calls.signature import signature_of
-from zmqim.http_api.document.openapi import DOCUMENT_PATHS, Document
-from zmqim.http_api.files.uploads.incoming import IncomingFile
+from zmqim.http_api.calls.route import BENCH_PATH, Route
+from zmqim.http_api.document.openapi import DOCUMENT_PATHS, OPENAPI_HEADERS, Document
+from zmqim.http_api.me.guard import Guard
+from zmqim.http_api.me.own_calls import PREFIX
+from zmqim.http_api.me.rates import TooManyRequests
 from zmqim.http_api.named_keys import NamedKeys, shown_key
 from zmqim.http_api.not_built import instead_of
-from zmqim.http_api.partitions.read_memory import CallMemory, ReadMemory
+from zmqim.http_api.partitions.caller import Caller, Shared
+from zmqim.http_api.partitions.memory import Holding
 from zmqim.http_api.scopes import Scope
-from zmqim.http_api.wire.exchange import (
-    JSON_HEADERS,
-    Headers,
-    Request,
-    Response,
-    refusal,
-)
+from zmqim.http_api.wire.exchange import JSON_HEADERS, Headers, Request, Response, refusal
 
-_encode: Final = msgspec.json.Encoder().encode
-
-
-class _Call(NamedTuple):
-    """A call, ready to be served."""
-
-    route: Route
-    scope: Scope
-    body: BodyReader | None
-    query: type[msgspec.Struct] | None
-    given: Mapping[str, object]
-    """Arguments of the handler beside the body and the query, by name."""
-    needs_origin: bool
-    takes_file: bool
-
-
-def _call_of(route: Route, dependencies: Mapping[str, object]) -> _Call:
-    types = signature_of(route.fn)
-    body = None if types.body is None else BodyReader(types.body)
-    given = {name: dependencies[name] for name in types.given if name not in (ORIGIN, INCOMING)}
-    return _Call(
-        route, route.scope, body, types.query, given, ORIGIN in types.given, types.takes_file
-    )
+_NO_STORE: Final = (b"cache-control", b"no-store")
+_EXPOSED: Final = b"access-control-expose-headers"
+_EPOCH: Final = b"x-wk-content-epoch"
 
 
 class Dispatcher:
-    """The application with all calls and their OpenAPI document."""
+    """The application with all calls and their OpenAPI documents."""
 
     def __init__(
         self,
-        port: GatewayPort,
+        backends: Shared,
         routes: Sequence[Route],
-        dependencies: Mapping[str, object],
+        given: Mapping[str, object],
+        guard: Guard | None,
         *,
         bench_is_on: bool,
         needs_key: bool,
         wukongim_key: Callable[[], bytes] | None,
     ) -> None:
-        self._port = port
-        self._calls = {(one.method, one.path): _call_of(one, dependencies) for one in routes}
+        """`routes` are the calls of backends, if any. Without a `guard`, users have no calls."""
+        self._backends = backends
+        self._port = port = backends.port
+        self._calls = {(one.method, one.path): Call(one, given) for one in routes}
+        self._guard = guard
         self._document = Document(routes)
         self._bench_is_on = bench_is_on
         self._key = port.context.api_key.encode() if needs_key else None
         self._wukongim_key = wukongim_key
         self._named_keys = NamedKeys(port)
-        self._memory = ReadMemory()
 
     async def __call__(self, request: Request) -> Response:
         """Serve one request."""
+        if self._guard is not None and request.path.startswith(f"{PREFIX}/"):
+            serving = self._serve_user(self._guard, request)
+            response = await response_or_refusal(self._port, request, serving)
+            return response._replace(headers=[*response.headers, _NO_STORE])
+        if not self._calls:
+            return refusal(_not_for_users())
         method = "GET" if request.method == "HEAD" else request.method
         path = request.path
         if (method, path) not in self._calls:  # Proxies and clients send paths like ``//route/``.
@@ -93,13 +72,29 @@ class Dispatcher:
             )
             return await response_or_refusal(self._port, request, serving)
         except asyncio.CancelledError:  # The listener cancels a call only when the gateway stops.
-            return refusal(stopped_reading() if call and call.scope is Scope.READ else stopped())
+            is_read = call and call.route.scope is Scope.READ
+            return refusal(stopped_reading() if is_read else stopped())
 
-    async def _serve(self, call: _Call, request: Request) -> Response:
-        route = call.route
+    async def _serve_user(self, guard: Guard, request: Request) -> Response:
+        name = (request.method, request.path.removeprefix(PREFIX))
+        if name == ("GET", "/docs/openapi.json"):
+            return Response(200, OPENAPI_HEADERS, guard.document)
+        call = guard.calls.get(name)
+        if call is None:
+            raise _not_for_users()
+        try:
+            return _with_epoch(await guard.serve(call, request), call.route, guard.users)
+        except asyncio.CancelledError:
+            return refusal(stopped())
+        except TooManyRequests as problem:
+            wait = [(b"retry-after", b"%d" % problem.seconds), (_EXPOSED, b"retry-after")]
+            return refusal(problem)._replace(headers=[*JSON_HEADERS, *wait])
+
+    async def _serve(self, call: Call, request: Request) -> Response:
+        route, backends = call.route, self._backends
         wukongim_key = None if self._wukongim_key is None else self._wukongim_key()
-        if not (route.of_wukongim and has_key(request.headers, wukongim_key)):
-            self._check_key(request.headers, route.path, call.scope)
+        if route.needs_key and not (route.of_wukongim and has_key(request.headers, wukongim_key)):
+            self._check_key(request.headers, route.scope)
         if not self._bench_is_on and route.path.startswith(BENCH_PATH):
             raise Problem(
                 404,
@@ -108,15 +103,14 @@ class Dispatcher:
                 hint="write the HTTP listener of the gateway in the topology as "
                 '{ url = "http://…", bench = true }, then `zmqim down` and `zmqim up`',
             )
-        values = {} if call.query is None else values_of(request.query, call.query)
-        if call.body is not None:
-            values[BODY] = call.body.value_of(await request.body.take(), request.headers)
-        elif call.takes_file:
-            values[INCOMING] = IncomingFile(request)
-        if call.needs_origin:
-            values[ORIGIN] = request.origin
-        with CallMemory(self._memory) if call.scope is Scope.READ else nullcontext():
-            return response_of(await route.fn(**values, **call.given))
+        values = await call.read(request)
+        holding = Holding(backends.memory) if route.scope is Scope.READ else None
+        try:
+            answer = await call.run(Caller(backends, holding=holding), request, values)
+            return _with_epoch(response_of(answer), route, backends)
+        finally:
+            if holding is not None:
+                backends.memory.release(holding)
 
     async def _without_call(self, method: str, path: str, request: Request) -> Response:
         """Answer a request for the document, or for the methods of a path. Raise `Problem` for any
@@ -136,9 +130,9 @@ class Dispatcher:
         )
         return refused._replace(headers=[*refused.headers, allow])
 
-    def _check_key(self, headers: Headers, path: str, needed: Scope) -> None:
+    def _check_key(self, headers: Headers, needed: Scope) -> None:
         """Raise `Problem` if a request lacks the API key, and has no named key with this scope."""
-        if has_key(headers, self._key) or path in OPEN_PATHS:
+        if has_key(headers, self._key):
             return
         named = self._named_keys.find(headers)
         if named is None:
@@ -156,6 +150,13 @@ class Dispatcher:
                 f"this call needs the scope {needed}, which the API key {named.name!r} lacks",
                 hint="use another key: `zmqim keys add NAME --scope SCOPES` makes one",
             )
+
+
+def _with_epoch(response: Response, route: Route, shared: Shared) -> Response:
+    if not route.shows_content:
+        return response
+    epoch = b"%d" % (shared.content_epoch or 0)
+    return response._replace(headers=[*response.headers, (_EPOCH, epoch), (_EXPOSED, _EPOCH)])
 
 
 async def response_or_refusal(
@@ -188,18 +189,15 @@ def _problem_of(port: GatewayPort, request: Request, error: Exception) -> Proble
     return Problem(500, "internal", "a fault in the server", hint="see the gateway's log")
 
 
-def client_of(port: GatewayPort, request: Request) -> str:
-    """Return the address of the caller, also behind trusted proxies."""
-    headers = [(name.decode("latin-1"), value.decode("latin-1")) for name, value in request.headers]
-    trusted = TrustedProxies(port.context.topology.trusted_proxies)
-    return str(trusted.client_of(request.origin.peer, headers)[0])
-
-
 def has_key(headers: Headers, key: bytes | None) -> bool:
     """Return True if the headers have the API key, or if `key` is None."""
     if key is None:
         return True
     return bool(key) and hmac.compare_digest(shown_key(headers), key)
+
+
+def _not_for_users() -> Problem:
+    return Problem(404, "not_found", "users have no such call", hint="docs/build/me.md lists them")
 
 
 def _not_found(path: str) -> Problem:
@@ -209,17 +207,6 @@ def _not_found(path: str) -> Problem:
     msg = f"zmqim does not have this call of WuKongIM: {instead}"
     hint = "docs/reference/compatibility.md lists all calls of WuKongIM and what zmqim has instead"
     return Problem(404, "not_built", msg, hint=hint)
-
-
-def response_of(answer: object) -> Response:
-    """Return the response for the result of a handler."""
-    if not isinstance(answer, Reply):
-        return Response(200, JSON_HEADERS, _encode(answer))
-    content, kind = answer.content, answer.media_type
-    if kind.startswith("text/"):
-        kind += "; charset=utf-8"
-    body = content if isinstance(content, bytes) else _encode(content)
-    return Response(answer.status, [(b"content-type", kind.encode())], body)
 
 
 def _forget_frames(error: BaseException | None) -> None:

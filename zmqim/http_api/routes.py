@@ -1,16 +1,16 @@
-"""All calls of the HTTP API. A new module with calls needs one line here, and a test fails if the
-line is missing."""
+"""Finds all calls that backends have. A module in a folder of this package only declares them."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from importlib import import_module
+from pathlib import Path
 from typing import Final
 
 from zmqim.http_api.calls.route import Route
 from zmqim.http_api.calls.signature import signature_of
 
-MODULES: Final = (
+_PAGE_ORDER: Final = (
     "users.handlers",
     "users.profiles",
     "users.system_uids",
@@ -46,7 +46,9 @@ MODULES: Final = (
     "cluster.dead_letters",
     "server.bench",
 )
-"""The modules that declare calls, in the order of the page /docs."""
+"""The page /docs shows the calls of these modules first."""
+_SKIPPED: Final = ("me.own_calls", "files.uploads.form")
+"""The calls that only users have, and a module whose import is slow."""
 
 
 def routes_in(module: str) -> Iterator[Route]:
@@ -61,4 +63,10 @@ def routes_in(module: str) -> Iterator[Route]:
                 yield one
 
 
-ROUTES: Final = tuple(route for module in MODULES for route in routes_in(module))
+def _modules() -> list[str]:
+    folder = Path(__file__).parent
+    found = [".".join(one.relative_to(folder).parts)[:-3] for one in folder.glob("*/**/[a-z]*.py")]
+    return [*_PAGE_ORDER, *sorted(set(found).difference(_PAGE_ORDER, _SKIPPED))]
+
+
+ROUTES: Final = tuple(route for module in _modules() for route in routes_in(module))

@@ -22,8 +22,6 @@ class Right(StrEnum):
 
     OWN = "own"
     """The call is about the user's own data. A channel in the request needs HISTORY."""
-    COMMANDS = "commands"
-    """As OWN, but the call also sees the user's temporary channels."""
     HISTORY = "history"
     """The user is or was a member."""
     MEMBER = "member"

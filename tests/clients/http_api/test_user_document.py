@@ -30,7 +30,7 @@ def calls_of(document):
 
 @pytest.mark.quick
 def test_the_document_has_exactly_the_served_calls(document):
-    served = {*MeRig(serves_backends=False).app._app._calls, ("POST", "/login")}
+    served = set(MeRig(serves_backends=False).app._app._app._guard.calls)
     served |= {("GET", "/files/{file_id}"), ("GET", "/files/{file_id}/thumbnail")}
     assert {(method, path[3:]) for method, path, _ in calls_of(document)} == served
     assert '"login_uid"' not in json.dumps(document)

@@ -137,6 +137,9 @@ class HttpPort:
             return Answer(OutcomeCode.BAD_REQUEST, str(error).encode())
         return Answer(OutcomeCode.DONE, encode(result))
 
+    def ask_as(self, uid: str, *request: Any) -> Any:
+        return self.ask(*request)
+
     def _result(self, kind: int, body: bytes) -> Result:
         if kind == ItemKind.READ:
             query = decode_query(body)

@@ -235,7 +235,7 @@ def test_a_planted_mistake_is_found(storage, scenario):
 def test_a_gateway_that_changes_a_list_part_by_part_is_found(scenario, monkeypatch):
     monkeypatch.setattr("zmqim.http_api.partitions.set_changes._begin", _begin_in_parts)
     monkeypatch.setattr(
-        "zmqim.http_api.partitions.requests.ChannelQueues.turn", lambda *_: nullcontext()
+        "zmqim.http_api.partitions.caller.ChannelQueues.turn", lambda *_: nullcontext()
     )
     test_a_planted_mistake_is_found(StorageCore, scenario)
 
@@ -261,7 +261,7 @@ def add_crowds(cluster, count):
 
 
 def test_many_long_lists_do_not_compete_and_let_a_ban_pass(monkeypatch):
-    monkeypatch.setattr("zmqim.http_api.partitions.requests.CHANGES_AWAITED_MAX", 3)
+    monkeypatch.setattr("zmqim.http_api.partitions.caller.CHANGES_AWAITED_MAX", 3)
     with closing(ServedCluster(Cores())) as cluster:
         calls = add_crowds(cluster, 20)
         cluster.end(calls[0])

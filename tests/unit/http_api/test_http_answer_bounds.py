@@ -6,7 +6,7 @@ import pytest
 from helpers.cores.http_rig import HttpRig
 
 from zmqim.http_api.calls import answer_room
-from zmqim.http_api.partitions import bundles, read_memory
+from zmqim.http_api.partitions import bundles, memory
 
 PEERS = [f"peer{number}" for number in range(5)]
 CHANNELS = [{"channel_id": uid, "channel_type": 1} for uid in PEERS]
@@ -84,26 +84,29 @@ def test_conversations_that_the_client_has_do_not_block_its_sync(rig, monkeypatc
 
 
 @pytest.mark.parametrize("path", ["/conversation/sync", "/channel/messagesyncbatch"])
-def test_a_call_without_memory_gets_its_whole_answer_in_the_large_place(path, monkeypatch):
+def test_a_call_without_memory_gets_its_whole_answer_in_the_large_slot(path, monkeypatch):
     with HttpRig() as rig:
         send_eight_to_each(rig)
-        monkeypatch.setattr(read_memory, "SHARED_BYTES_MAX", 10_000)
-        monkeypatch.setattr(read_memory, "SMALL_CALL_BYTES", 0)
+        monkeypatch.setattr(memory, "SHARED_BYTES_MAX", 10_000)
+        monkeypatch.setattr(memory, "SMALL_CALL_BYTES", 0)
         for _ in range(2):
             answer = rig.done(path, {**ASKED, "login_uid": "ada", "items": CHANNELS})
             assert str(answer).count("A" * 1_200) == 40
 
 
 def test_large_calls_of_backends_take_turns_and_small_calls_pass(monkeypatch):
-    monkeypatch.setattr(read_memory, "PLACE_SECONDS_MAX", 0)
-    shared, size = read_memory.ReadMemory(), read_memory.SHARED_BYTES_MAX
-
-    async def calls():
-        first, second, third = (read_memory.CallMemory(shared) for _ in range(3))
-        with first, second, third:
-            assert [first.keeps(size), second.keeps(size), third.keeps(1)] == [True, False, True]
-            assert [await one.wait_for_place() for one in (second, third)] == [True, False]
-            assert second.keeps(size)
-
-    asyncio.run(calls())
-    assert (shared.size, shared.large_place.locked()) == (0, False)
+    monkeypatch.setattr(memory, "SLOT_SECONDS_MAX", 0)
+    shared, size = memory.AnswerMemory(), memory.SHARED_BYTES_MAX
+    first, second, third, fourth, small = calls = [memory.Holding(shared) for _ in range(5)]
+    assert [one.keeps(size) for one in calls[:4]] == [True, True, False, False]
+    assert small.keeps(1)
+    assert not asyncio.run(third.wait_for_large_slot())
+    shared.release(first)
+    assert not fourth.may_go_on.is_set()
+    shared.release(second)
+    assert asyncio.run(fourth.wait_for_large_slot())
+    assert [third.keeps(2 * size), fourth.keeps(2 * size)] == [False, True]
+    for one in (third, fourth, small):
+        shared.release(one)
+    assert first.keeps(size), "a read can outlast its call"
+    assert (shared.held, shared.large) == ({}, None)

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from helpers.clients.http_examples import EXAMPLES, SCOPES
+from helpers.clients.http_examples import EXAMPLES, OPEN_PATHS, SCOPES
 from helpers.cores.http_rig import KEY, HttpRig
 from helpers.real.running_cluster import wait_for
 from helpers.repository import ROOT
@@ -19,7 +19,6 @@ from zmqim.cli import main
 from zmqim.commands.parts.browser_link import new_link
 from zmqim.errors import UsageError
 from zmqim.http_api import named_keys
-from zmqim.http_api.calls.route import OPEN_PATHS
 from zmqim.http_api.named_keys import PROBLEM_SOURCE, file_in, read_keys, text_of
 from zmqim.http_api.scopes import Scope
 from zmqim.node.folders import DataFolder

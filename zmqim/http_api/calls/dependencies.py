@@ -6,16 +6,17 @@ from __future__ import annotations
 from typing import Annotated, Final
 
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.files.addresses import Signer
 from zmqim.http_api.files.uploads.incoming import IncomingFile
 from zmqim.http_api.files.uploads.places import UploadPlaces
 from zmqim.http_api.messages.streams.senders import StreamSenders
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.json_cache import JsonCache
-from zmqim.http_api.partitions.requests import PartitionCalls
 from zmqim.http_api.wire.exchange import Origin
 from zmqim.http_api.workers.whole_gateway import WholeGateway
 
+CALLER: Final = "caller"
+"""Name of a parameter of the type `GivenCaller`."""
 ORIGIN: Final = "origin"
 """Name of a parameter of the type `GivenOrigin`."""
 INCOMING: Final = "incoming"
@@ -26,10 +27,8 @@ class Given:
     """Marks a parameter that is no part of the request."""
 
 
-GivenPartitions = Annotated[PartitionCalls, Given]
-"""Sends operations and queries to partitions."""
-GivenDirectory = Annotated[Directory, Given]
-"""Reads and changes conversations."""
+GivenCaller = Annotated[Caller, Given]
+"""The backend or the user who makes the call. It reads and writes partitions."""
 GivenJsonCache = Annotated[JsonCache, Given]
 """Keeps the JSON of messages and conversations."""
 GivenStreamSenders = Annotated[StreamSenders, Given]

@@ -92,6 +92,12 @@ def refused(reason: int, text: str = "", hint: str | None = None) -> Problem:
     return Problem(400, code, text or sentence_of(reason), hint=hint, reason=reason)
 
 
+def forbidden(reason: int) -> Problem:
+    """Return the refusal for a user whose message would get this `Reason`."""
+    code, _ = REFUSALS.get(reason, (OTHER, ""))
+    return Problem(403, code, sentence_of(reason), reason=reason)
+
+
 def bad_request(msg: str, hint: str = "") -> Problem:
     """Return the problem for a request that is not valid."""
     return Problem(400, "bad_request", msg, hint=hint)

@@ -1,7 +1,7 @@
 """The declaration of an HTTP call:
 
     @post("/message/send", scope=Scope.SEND, tag="messages", example=Example(request, answer, says))
-    async def send_message(data: SendRequest, partitions: GivenPartitions) -> SendAnswer:
+    async def send_message(data: SendRequest, caller: GivenCaller) -> SendAnswer:
 
 The dispatcher and the OpenAPI document read this declaration, the type hints and the docstring of
 the handler. A field of a request or an answer gets its description with `calls.shapes.about`.
@@ -11,8 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
-from functools import partial
-from typing import Any, Final, Generic, NamedTuple, TypeVar
+from typing import Any, Concatenate, Final, Generic, NamedTuple, ParamSpec, TypeVar
 
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ChannelFields
 from zmqim.http_api.document.example import Example
@@ -21,13 +20,11 @@ from zmqim.topology.user_settings import UserFeature
 
 BODY: Final = "data"
 """Name of the parameter that takes the body."""
-OPEN_PATHS: Final = frozenset({"/health", "/healthz", "/readyz", "/docs", "/docs/openapi.json"})
-"""Paths that need no API key."""
-
 BENCH_PATH: Final = "/bench/v1/"
 """Beginning of the paths of the calls for WuKongIM's load driver."""
 
 ContentT = TypeVar("ContentT")
+_Fields = ParamSpec("_Fields")
 Handler = Callable[..., Awaitable[Any]]
 
 
@@ -44,18 +41,25 @@ class Route:
     """The section of the page /docs."""
     example: Example
     """The tests run each example against a cluster."""
-    may_lack: bool
+    task: str = ""
+    """The name on the page /docs, and after a bar further words for its search. Without a name, the
+    page shows the first clause of the handler's docstring."""
+    may_lack: bool = False
     """True if the call is about something that may not exist, so that it can answer 404."""
-    may_conflict: bool
+    may_conflict: bool = False
     """True if the present state can rule out the change, so that the call can answer 409."""
-    is_local: bool
+    is_local: bool = False
     """True if the gateway asks no other process, so that the call never answers 503."""
-    of_wukongim: bool
+    needs_key: bool = True
+    shows_content: bool = False
+    """True if the answer has the header with the content epoch. A restore raises the epoch, because
+    the versions of messages can then be lower than those that devices have."""
+    of_wukongim: bool = False
     """True if WuKongIM has this call too. Only then do a listener's `wukongim_key` settings
     apply."""
-    for_users: Right | None
+    for_users: Right | None = None
     """The right that a user needs for this call under /me/. None: only backends have the call."""
-    channels: ChannelFields
+    channels: ChannelFields = NO_CHANNEL
     """The fields that name the channels in which a user needs this right."""
     feature: UserFeature | None = None
     """The word in `[me] features` without which users lack the call."""
@@ -69,41 +73,20 @@ class Reply(NamedTuple, Generic[ContentT]):
     media_type: str = "application/json"
 
 
-def _declared(
-    method: str,
-    path: str,
-    *,
-    scope: Scope,
-    tag: str,
-    example: Example,
-    may_lack: bool = False,
-    may_conflict: bool = False,
-    is_local: bool = False,
-    of_wukongim: bool = False,
-    for_users: Right | None = None,
-    channels: ChannelFields | None = None,
-    feature: UserFeature | None = None,
-) -> Callable[[Handler], Route]:
-    if for_users and channels is None:
-        raise TypeError(f"users have the call {path}, so it must declare its `channels`")
-    return lambda handler: Route(
-        method,
-        path,
-        handler,
-        scope,
-        tag,
-        example,
-        may_lack,
-        may_conflict,
-        is_local,
-        of_wukongim,
-        for_users,
-        channels or NO_CHANNEL,
-        feature,
-    )
+def _decorator(
+    method: str, make: Callable[Concatenate[str, str, Handler, _Fields], Route]
+) -> Callable[Concatenate[str, _Fields], Callable[[Handler], Route]]:
+    def declare(
+        path: str, /, *values: _Fields.args, **fields: _Fields.kwargs
+    ) -> Callable[[Handler], Route]:
+        if fields.get("for_users") and "channels" not in fields:
+            raise TypeError(f"users have the call {path}, so it must declare its `channels`")
+        return lambda handler: make(method, path, handler, *values, **fields)
+
+    return declare
 
 
-get: Final = partial(_declared, "GET")
+get: Final = _decorator("GET", Route)
 """Declares a GET. The query has all parameters that are not `Given`."""
-post: Final = partial(_declared, "POST")
-"""Declares a POST."""
+post: Final = _decorator("POST", Route)
+"""Declares a POST. The keywords of both are the fields of `Route`."""

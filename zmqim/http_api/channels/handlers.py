@@ -12,7 +12,7 @@ from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband, 
 from zmqim.chat.operations import SetUser, UpsertChannel
 from zmqim.chat.queries import ListQuery, OutboxQuery
 from zmqim.chat.results import Done
-from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import Route, get, post
 from zmqim.http_api.calls.shapes import ChannelId, Ok, TypeOfChannel
@@ -26,13 +26,8 @@ from zmqim.http_api.channels.shapes import (
 )
 from zmqim.http_api.document.example import DONE, TEAM, Example
 from zmqim.http_api.partitions.batches import read_list, request_id
-from zmqim.http_api.partitions.requests import (
-    PartitionCalls,
-    check_group,
-    check_members,
-    check_uid,
-    check_uids,
-)
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import check_group, check_members, check_uid, check_uids
 from zmqim.http_api.partitions.set_changes import add_members, change_set, remove_members
 from zmqim.http_api.scopes import Scope
 
@@ -57,17 +52,18 @@ def upsert_of(data: ChannelRequest) -> UpsertChannel:
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="channels",
+    task="Create a group or channel | new room 创建群",
     example=Example(
         {**TEAM, "subscribers": ["demo-alice", "demo-bob"]},
         DONE,
         "The channel has these flags and members.",
     ),
 )
-async def create_channel(data: ChannelCreateRequest, partitions: GivenPartitions) -> Ok:
+async def create_channel(data: ChannelCreateRequest, caller: GivenCaller) -> Ok:
     """Create a channel or set its flags, and add members. For a user (channel_type 1) the call does
     the same as /channel/info, and subscribers are refused."""
     if data.channel_type == ChannelType.PERSON and not data.subscribers:
-        return await _change_info(data, partitions)
+        return await _change_info(data, caller)
     adds = bool(data.subscribers or data.reset)
     check = check_members if adds else check_group
     key = check(data.channel_type, data.channel_id)
@@ -76,9 +72,9 @@ async def create_channel(data: ChannelCreateRequest, partitions: GivenPartitions
         name = data.channel_type, data.channel_id
         action = ListAction.SET if data.reset else ListAction.ADD
         change = ChangeSet(*name, MEMBERS, action, data.subscribers, flags=upsert_of(data))
-        await change_set(partitions, key, change)
+        await change_set(caller, key, change)
     else:
-        await partitions.write(key, upsert_of(data))
+        await caller.write(key, upsert_of(data))
     return Ok()
 
 
@@ -87,15 +83,16 @@ async def create_channel(data: ChannelCreateRequest, partitions: GivenPartitions
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="channels",
+    task="Ban or configure a channel or user | group flags unban",
     example=Example({**TEAM, "send_ban": 0}, DONE, "The channel has these flags."),
 )
-async def channel_info(data: ChannelRequest, partitions: GivenPartitions) -> Ok:
+async def channel_info(data: ChannelRequest, caller: GivenCaller) -> Ok:
     """Set the flags of a channel. Flags that the request leaves out get their default values. For a
     user (channel_type 1), set the bans of that user."""
-    return await _change_info(data, partitions)
+    return await _change_info(data, caller)
 
 
-async def _change_info(data: ChannelRequest, partitions: PartitionCalls) -> Ok:
+async def _change_info(data: ChannelRequest, caller: Caller) -> Ok:
     if data.channel_type == ChannelType.PERSON:
         check_uid(data.channel_id)
         operation = SetUser(
@@ -105,9 +102,9 @@ async def _change_info(data: ChannelRequest, partitions: PartitionCalls) -> Ok:
             bool(data.allow_stranger),
             request_id(),
         )
-        await partitions.write(route_key_of_user(data.channel_id), operation)
+        await caller.write(route_key_of_user(data.channel_id), operation)
         return Ok()
-    await partitions.write(check_group(data.channel_type, data.channel_id), upsert_of(data))
+    await caller.write(check_group(data.channel_type, data.channel_id), upsert_of(data))
     return Ok()
 
 
@@ -116,15 +113,16 @@ async def _change_info(data: ChannelRequest, partitions: PartitionCalls) -> Ok:
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="channels",
+    task="Disband a group | close 解散",
     example=Example(
         {"channel_id": "demo-closed-team", "channel_type": 2}, DONE, "The channel is disbanded."
     ),
 )
-async def delete_channel(data: ChannelKey, partitions: GivenPartitions) -> Ok:
+async def delete_channel(data: ChannelKey, caller: GivenCaller) -> Ok:
     """Disband a channel. Clients can no longer send to it, and the history stays readable. To open
     the channel again, call /channel or /channel/info with disband 0."""
     key = check_group(data.channel_type, data.channel_id)
-    await partitions.write(key, Disband(data.channel_type, data.channel_id, request_id()))
+    await caller.write(key, Disband(data.channel_type, data.channel_id, request_id()))
     return Ok()
 
 
@@ -133,16 +131,17 @@ async def delete_channel(data: ChannelKey, partitions: GivenPartitions) -> Ok:
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="channels",
+    task="Add members | group join invite user",
     example=Example({**TEAM, "subscribers": ["demo-carol"]}, DONE, "The users are members."),
 )
-async def add_subscribers(data: SubscribersRequest, partitions: GivenPartitions) -> Ok:
+async def add_subscribers(data: SubscribersRequest, caller: GivenCaller) -> Ok:
     """Add members, and create the channel if it does not exist."""
     if data.temp_subscriber:
         raise bad_request("temporary subscribers are not supported", "use a channel of type 8")
     key = check_members(data.channel_type, data.channel_id)
     check_uids(data.subscribers)
     await add_members(
-        partitions, key, data.channel_type, data.channel_id, data.subscribers, bool(data.reset)
+        caller, key, data.channel_type, data.channel_id, data.subscribers, bool(data.reset)
     )
     return Ok()
 
@@ -152,15 +151,16 @@ async def add_subscribers(data: SubscribersRequest, partitions: GivenPartitions)
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="channels",
+    task="Remove members | group leave kick user",
     example=Example(
         {**TEAM, "subscribers": ["demo-carol"]}, DONE, "The users are no longer members."
     ),
 )
-async def remove_subscribers(data: SubscribersRequest, partitions: GivenPartitions) -> Ok:
+async def remove_subscribers(data: SubscribersRequest, caller: GivenCaller) -> Ok:
     """Remove members. They get no messages that are sent after the removal."""
     key = check_members(data.channel_type, data.channel_id)
     check_uids(data.subscribers)
-    await remove_members(partitions, key, data.channel_type, data.channel_id, data.subscribers)
+    await remove_members(caller, key, data.channel_type, data.channel_id, data.subscribers)
     return Ok()
 
 
@@ -169,20 +169,21 @@ async def remove_subscribers(data: SubscribersRequest, partitions: GivenPartitio
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="channels",
+    task="Remove all members | group",
     example=Example(
         {"channel_id": "demo-old-team", "channel_type": 2}, DONE, "The channel has no members."
     ),
 )
-async def remove_all_subscribers(data: ChannelKey, partitions: GivenPartitions) -> Ok:
+async def remove_all_subscribers(data: ChannelKey, caller: GivenCaller) -> Ok:
     """Remove all members."""
     key = check_members(data.channel_type, data.channel_id)
     change = ChangeSet(data.channel_type, data.channel_id, MEMBERS, ListAction.REMOVE_ALL, [])
-    await change_set(partitions, key, change)
+    await change_set(caller, key, change)
     return Ok()
 
 
 async def _change_list(
-    partitions: PartitionCalls,
+    caller: Caller,
     which: ListName,
     action: ListAction,
     channel_type: int,
@@ -191,11 +192,11 @@ async def _change_list(
 ) -> Ok:
     key = _list_key(channel_type, channel_id)
     check_uids(uids)
-    await change_set(partitions, key, ChangeSet(channel_type, channel_id, which, action, [*uids]))
+    await change_set(caller, key, ChangeSet(channel_type, channel_id, which, action, [*uids]))
     # The lists of a user also apply in the partitions of this user's person channels. A repeated
     # call may change nothing, and must wait for the changes of the first call.
     if channel_type == ChannelType.PERSON:
-        await wait_for_outbox(partitions, key)
+        await wait_for_outbox(caller, key)
     return Ok()
 
 
@@ -206,10 +207,10 @@ def _list_key(channel_type: int, channel_id: str) -> bytes:
     return check_group(channel_type, channel_id)
 
 
-async def wait_for_outbox(partitions: PartitionCalls, key: bytes) -> None:
+async def wait_for_outbox(caller: Caller, key: bytes) -> None:
     """Wait until the changes in a partition have reached all others, or raise `Problem`."""
     try:
-        await partitions.read(key, OutboxQuery(0), Done)
+        await caller.read(key, OutboxQuery(0), Done)
     except Problem as problem:
         raise Problem(
             503,
@@ -219,25 +220,25 @@ async def wait_for_outbox(partitions: PartitionCalls, key: bytes) -> None:
         ) from problem
 
 
-def _list_changes(which: ListName, name: str) -> list[Route]:
-    async def add(data: ListRequest, partitions: GivenPartitions) -> Ok:
+def _list_changes(which: ListName, name: str, *tasks: str) -> list[Route]:
+    async def add(data: ListRequest, caller: GivenCaller) -> Ok:
         return await _change_list(
-            partitions, which, ListAction.ADD, data.channel_type, data.channel_id, data.uids
+            caller, which, ListAction.ADD, data.channel_type, data.channel_id, data.uids
         )
 
-    async def replace(data: ListRequest, partitions: GivenPartitions) -> Ok:
+    async def replace(data: ListRequest, caller: GivenCaller) -> Ok:
         return await _change_list(
-            partitions, which, ListAction.SET, data.channel_type, data.channel_id, data.uids
+            caller, which, ListAction.SET, data.channel_type, data.channel_id, data.uids
         )
 
-    async def remove(data: ListRequest, partitions: GivenPartitions) -> Ok:
+    async def remove(data: ListRequest, caller: GivenCaller) -> Ok:
         return await _change_list(
-            partitions, which, ListAction.REMOVE, data.channel_type, data.channel_id, data.uids
+            caller, which, ListAction.REMOVE, data.channel_type, data.channel_id, data.uids
         )
 
-    async def remove_all(data: ChannelKey, partitions: GivenPartitions) -> Ok:
+    async def remove_all(data: ChannelKey, caller: GivenCaller) -> Ok:
         return await _change_list(
-            partitions, which, ListAction.REMOVE_ALL, data.channel_type, data.channel_id, []
+            caller, which, ListAction.REMOVE_ALL, data.channel_type, data.channel_id, []
         )
 
     with_bob = {**TEAM, "uids": ["demo-bob"]}
@@ -248,7 +249,7 @@ def _list_changes(which: ListName, name: str) -> list[Route]:
         "remove_all": (remove_all, "Empty", f"The {name} is empty."),
     }
     handlers: list[Route] = []
-    for suffix, (call, words, result) in calls.items():
+    for (suffix, (call, words, result)), task in zip(calls.items(), tasks, strict=True):
         call.__name__ = f"{name}_{suffix}"
         call.__doc__ = (
             f"{words} the {name} of a channel or user. For a user, set channel_type to 1 and "
@@ -260,6 +261,7 @@ def _list_changes(which: ListName, name: str) -> list[Route]:
             scope=Scope.MANAGE,
             of_wukongim=True,
             tag="lists",
+            task=task,
             example=example,
         )
         handlers.append(route(call))
@@ -267,8 +269,22 @@ def _list_changes(which: ListName, name: str) -> list[Route]:
 
 
 LIST_CHANGES: Final = (
-    *_list_changes(ListName.DENY, "blacklist"),
-    *_list_changes(ListName.ALLOW, "whitelist"),
+    *_list_changes(
+        ListName.DENY,
+        "blacklist",
+        "Block users | block deny mute member group 黑名单",
+        "Replace the blacklist",
+        "Unblock users | unmute block deny mute member group 黑名单",
+        "Empty the blacklist",
+    ),
+    *_list_changes(
+        ListName.ALLOW,
+        "whitelist",
+        "Add users to the whitelist | allow friends",
+        "Replace the whitelist",
+        "Remove users from the whitelist | friends",
+        "Empty the whitelist",
+    ),
 )
 """The calls that change blacklists and whitelists."""
 
@@ -278,16 +294,17 @@ LIST_CHANGES: Final = (
     scope=Scope.READ,
     of_wukongim=True,
     tag="lists",
+    task="Read the whitelist | friends",
     example=Example(
         TEAM, [{"id": 1, "uid": "demo-bob"}], "The users on the whitelist, in byte order."
     ),
 )
 async def whitelist(
-    channel_id: ChannelId, channel_type: TypeOfChannel, partitions: GivenPartitions
+    channel_id: ChannelId, channel_type: TypeOfChannel, caller: GivenCaller
 ) -> list[ListRow]:
     """Return the whitelist of a channel or user, in byte order. For a user, set channel_type to 1
     and channel_id to the uid."""
     key = _list_key(channel_type, channel_id)
-    await partitions.wait_for_change(key, WorkQuery(channel_type, channel_id))
-    uids = await read_list(partitions, key, ListQuery(channel_type, channel_id, ListName.ALLOW))
+    await caller.wait_for_change(key, WorkQuery(channel_type, channel_id))
+    uids = await read_list(caller, key, ListQuery(channel_type, channel_id, ListName.ALLOW))
     return [ListRow(number, uid) for number, uid in enumerate(uids, 1)]

@@ -11,18 +11,14 @@ from zmqim.chat.channels import route_key_of_head
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.features.send_bans.model import ANY_VERSION, SendBan, SendBanQuery, SetSendBan
 from zmqim.formats.json_reader import JsonObject
-from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Flag, Text, TypeNumber, TypeOfChannel, about
 from zmqim.http_api.document.example import TEAM, Example
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import (
-    PartitionCalls,
-    channel_read_by,
-    check_group,
-    check_uid,
-)
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid
 from zmqim.http_api.scopes import Scope
 
 _PERSON: Final = int(ChannelType.PERSON)
@@ -100,12 +96,13 @@ class ChannelBanAnswer(Struct):
     scope=Scope.READ,
     of_wukongim=True,
     tag="users",
+    task="See whether a user is muted",
     example=Example(_ALICE, _OF_ALICE, "The user's send ban."),
 )
-async def user_send_ban(uid: Uid, partitions: GivenPartitions) -> UserBanAnswer:
+async def user_send_ban(uid: Uid, caller: GivenCaller) -> UserBanAnswer:
     """Return whether a user is banned from sending."""
     check_uid(uid)
-    return UserBanAnswer(UserBan(uid, *await _read(partitions, _PERSON, uid)))
+    return UserBanAnswer(UserBan(uid, *await _read(caller, _PERSON, uid)))
 
 
 @post(
@@ -114,12 +111,13 @@ async def user_send_ban(uid: Uid, partitions: GivenPartitions) -> UserBanAnswer:
     may_conflict=True,
     of_wukongim=True,
     tag="users",
+    task="Mute a user | mute unmute silence 禁言",
     example=Example({**_ALICE, "send_ban": 0}, _OF_ALICE, "The user has this send ban."),
 )
-async def set_user_send_ban(data: UserBanRequest, partitions: GivenPartitions) -> UserBanAnswer:
+async def set_user_send_ban(data: UserBanRequest, caller: GivenCaller) -> UserBanAnswer:
     """Ban a user's clients from sending, or end this ban. The user need not have a token yet."""
     check_uid(data.uid)
-    return UserBanAnswer(UserBan(data.uid, *await _set(partitions, _PERSON, data.uid, data)))
+    return UserBanAnswer(UserBan(data.uid, *await _set(caller, _PERSON, data.uid, data)))
 
 
 @get(
@@ -128,14 +126,15 @@ async def set_user_send_ban(data: UserBanRequest, partitions: GivenPartitions) -
     of_wukongim=True,
     tag="channels",
     may_lack=True,
+    task="See whether a channel is muted | group",
     example=Example(TEAM, _OF_TEAM, "The channel's send ban."),
 )
 async def channel_send_ban(
-    channel_id: WholeId, channel_type: TypeOfChannel, partitions: GivenPartitions
+    channel_id: WholeId, channel_type: TypeOfChannel, caller: GivenCaller
 ) -> ChannelBanAnswer:
     """Return whether clients are banned from sending to a channel."""
     name = _canonical(channel_type, channel_id)
-    ban = await _read(partitions, channel_type, name)
+    ban = await _read(caller, channel_type, name)
     return ChannelBanAnswer(ChannelBan(name, channel_type, *ban))
 
 
@@ -146,15 +145,14 @@ async def channel_send_ban(
     of_wukongim=True,
     tag="channels",
     may_lack=True,
+    task="Mute a channel | group mute unmute silence 禁言",
     example=Example({**TEAM, "send_ban": 0}, _OF_TEAM, "The channel has this send ban."),
 )
-async def set_channel_send_ban(
-    data: ChannelBanRequest, partitions: GivenPartitions
-) -> ChannelBanAnswer:
+async def set_channel_send_ban(data: ChannelBanRequest, caller: GivenCaller) -> ChannelBanAnswer:
     """Ban clients from sending to a channel, or end this ban. In a person channel the ban stops
     both users."""
     name = _canonical(data.channel_type, data.channel_id)
-    ban = await _set(partitions, data.channel_type, name, data)
+    ban = await _set(caller, data.channel_type, name, data)
     return ChannelBanAnswer(ChannelBan(name, data.channel_type, *ban))
 
 
@@ -168,13 +166,13 @@ def _canonical(channel_type: int, channel_id: str) -> str:
     return channel_read_by(channel_type, channel_id, "")
 
 
-async def _read(partitions: PartitionCalls, channel_type: int, name: str) -> tuple[int, str]:
+async def _read(caller: Caller, channel_type: int, name: str) -> tuple[int, str]:
     key = route_key_of_head(channel_type, name)
-    return await _shown(partitions.read(key, SendBanQuery(channel_type, name), SendBan))
+    return await _shown(caller.read(key, SendBanQuery(channel_type, name), SendBan))
 
 
 async def _set(
-    partitions: PartitionCalls,
+    caller: Caller,
     channel_type: int,
     name: str,
     data: UserBanRequest | ChannelBanRequest,
@@ -182,7 +180,7 @@ async def _set(
     key = route_key_of_head(channel_type, name)
     expected = ANY_VERSION if data.expected_version is None else int(data.expected_version)
     operation = SetSendBan(channel_type, name, bool(data.send_ban), expected, request_id())
-    return await _shown(partitions.change(key, operation, SendBan))
+    return await _shown(caller.change(key, operation, SendBan))
 
 
 async def _shown(answer: Awaitable[SendBan]) -> tuple[int, str]:

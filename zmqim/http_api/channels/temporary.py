@@ -13,18 +13,15 @@ from zmqim.chat.channels import route_key_of_channel, uid_list_id
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import MembersPage
-from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.channels.shapes import TemporaryRequest
 from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.messages.shapes import SendRequest
-from zmqim.http_api.partitions.requests import (
-    PartitionCalls,
-    check_members,
-    check_uids,
-)
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import check_members, check_uids
 from zmqim.http_api.partitions.set_changes import add_members
 from zmqim.http_api.scopes import Scope
 
@@ -39,17 +36,18 @@ TEMPORARY: Final = int(ChannelType.TEMPORARY)
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="channels",
+    task="Set up a temporary channel",
     example=Example(
         {"channel_id": "demo-today", "uids": ["demo-alice", "demo-bob"]},
         DONE,
         "These users are now the only members.",
     ),
 )
-async def set_temporary_subscribers(data: TemporaryRequest, partitions: GivenPartitions) -> Ok:
+async def set_temporary_subscribers(data: TemporaryRequest, caller: GivenCaller) -> Ok:
     """Make these users the only members of a temporary channel (type 8)."""
     key = check_members(TEMPORARY, data.channel_id)
     check_uids(data.uids)
-    await add_members(partitions, key, TEMPORARY, data.channel_id, data.uids, True)
+    await add_members(caller, key, TEMPORARY, data.channel_id, data.uids, True)
     return Ok()
 
 
@@ -76,16 +74,16 @@ def uids_of(data: SendRequest) -> list[str]:
     return uids
 
 
-async def make_list(partitions: PartitionCalls, uids: Sequence[str]) -> str:
+async def make_list(caller: Caller, uids: Sequence[str]) -> str:
     """Make `uids` the members of their temporary channel, and return its id. Raise `Problem` if
     the channel has other members."""
     channel_id = uid_list_id(uids)
-    page = await _members_of(partitions, channel_id)
+    page = await _members_of(caller, channel_id)
     if "," in "".join(uids) and (page.more or set(page.uids) != set(uids)):
         # The lists ["a,b"] and ["a", "b"] have the same `uid_list_id`. So a list with a comma uses
         # this channel only if the channel already has exactly its members. No uid has a "#".
         channel_id = uid_list_id([uid.replace(",", "#") for uid in uids])
-        page = await _members_of(partitions, channel_id)
+        page = await _members_of(caller, channel_id)
     members = set(page.uids)
     if page.more or not members <= set(uids):
         raise bad_request(
@@ -95,10 +93,10 @@ async def make_list(partitions: PartitionCalls, uids: Sequence[str]) -> str:
     missing = [uid for uid in uids if uid not in members]
     if missing:
         key = route_key_of_channel(TEMPORARY, channel_id)
-        await add_members(partitions, key, TEMPORARY, channel_id, missing, False)
+        await add_members(caller, key, TEMPORARY, channel_id, missing, False)
     return channel_id
 
 
-async def _members_of(partitions: PartitionCalls, channel_id: str) -> MembersPage:
+async def _members_of(caller: Caller, channel_id: str) -> MembersPage:
     key = route_key_of_channel(TEMPORARY, channel_id)
-    return await partitions.members(key, MembersQuery(TEMPORARY, channel_id, "", SEND_UIDS_MAX))
+    return await caller.members(key, MembersQuery(TEMPORARY, channel_id, "", SEND_UIDS_MAX))

@@ -23,6 +23,7 @@ from zmqim.http_api.workers.whole_gateway import SessionsQuery, WholeGateway
     "/cluster/connections",
     scope=Scope.READ,
     tag="cluster",
+    task="List all connections | online",
     example=Example(
         {"uid": "demo-alice", "limit": 50},
         {

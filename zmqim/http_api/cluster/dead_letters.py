@@ -55,6 +55,7 @@ _EXAMPLE_LETTER: Final = {
     _LIST,
     scope=Scope.READ,
     tag="cluster",
+    task="List dead letters | webhooks",
     example=Example(
         {"only_here": 0},
         {
@@ -94,6 +95,7 @@ async def dead_letters(data: LettersRequest, port: GivenPort) -> DeadLettersAnsw
     scope=Scope.MANAGE,
     tag="cluster",
     may_lack=True,
+    task="Send a dead letter again | webhooks",
     example=Example(
         _EXAMPLE_LETTER,
         {"done": 1, "why": ""},

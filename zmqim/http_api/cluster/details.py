@@ -5,11 +5,11 @@ from __future__ import annotations
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.queries import ChannelQuery, MembersQuery, UserQuery
 from zmqim.chat.results import ChannelRow, UserRow
-from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.shapes import ChannelState, MembersRequest, UserKey, UserState
 from zmqim.http_api.document.example import Example
-from zmqim.http_api.partitions.requests import check_group, check_uid
+from zmqim.http_api.partitions.names import check_group, check_uid
 from zmqim.http_api.scopes import Scope
 
 
@@ -17,16 +17,17 @@ from zmqim.http_api.scopes import Scope
     "/cluster/user",
     scope=Scope.READ,
     tag="cluster",
+    task="Read a user's bans",
     example=Example(
         {"uid": "demo-alice"},
         {"uid": "demo-alice", "exists": 1, "ban": 0, "send_ban": 0, "allow_stranger": 1},
         "The bans of the user.",
     ),
 )
-async def user_state(data: UserKey, partitions: GivenPartitions) -> UserState:
+async def user_state(data: UserKey, caller: GivenCaller) -> UserState:
     """Return the bans of a user. /channel/info with channel_type 1 changes them."""
     check_uid(data.uid)
-    row = await partitions.read(route_key_of_user(data.uid), UserQuery(data.uid, 0), UserRow)
+    row = await caller.read(route_key_of_user(data.uid), UserQuery(data.uid, 0), UserRow)
     return UserState(
         data.uid, int(row.exists), int(row.ban), int(row.send_ban), int(row.allow_stranger)
     )
@@ -36,6 +37,7 @@ async def user_state(data: UserKey, partitions: GivenPartitions) -> UserState:
     "/cluster/channel",
     scope=Scope.READ,
     tag="cluster",
+    task="List a channel's members | group subscribers flags",
     example=Example(
         {"channel_id": "demo-team", "channel_type": 2},
         {
@@ -53,13 +55,13 @@ async def user_state(data: UserKey, partitions: GivenPartitions) -> UserState:
         "The channel and its first members.",
     ),
 )
-async def channel_state(data: MembersRequest, partitions: GivenPartitions) -> ChannelState:
+async def channel_state(data: MembersRequest, caller: GivenCaller) -> ChannelState:
     """Return the flags of a channel, and a page of its members in alphabetical order. `more` is 1
     if further members follow."""
     key = check_group(data.channel_type, data.channel_id)
-    row = await partitions.read(key, ChannelQuery(data.channel_type, data.channel_id), ChannelRow)
+    row = await caller.read(key, ChannelQuery(data.channel_type, data.channel_id), ChannelRow)
     query = MembersQuery(data.channel_type, data.channel_id, data.after_uid, data.limit)
-    page = await partitions.members(key, query)
+    page = await caller.members(key, query)
     return ChannelState(
         int(row.exists),
         int(row.large),

@@ -13,12 +13,12 @@ from msgspec import Meta, Struct
 from zmqim.chat.encoding import Query
 from zmqim.chat.features.listings.model import ChannelsQuery, Listed, Listing, UsersQuery
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import get
 from zmqim.http_api.calls.shapes import OptionalText, about
 from zmqim.http_api.document.example import TEAM, Example
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.scopes import Scope
 
 FILTERED_ROWS: Final = 2_048
@@ -87,12 +87,12 @@ class ChannelList(Struct):
     ),
 )
 async def list_users(
-    partitions: GivenPartitions, prefix: Prefix = "", cursor: Cursor = "", limit: PageSize = 50
+    caller: GivenCaller, prefix: Prefix = "", cursor: Cursor = "", limit: PageSize = 50
 ) -> UserList:
     """List users. The list has each user who ever got a login token or a ban, or logged in with a
     JWT, and was not erased."""
-    query = UsersQuery(bytes.fromhex(cursor), _share(partitions, 2 * limit), prefix)
-    rows, next_cursor = await _page(partitions, query, limit)
+    query = UsersQuery(bytes.fromhex(cursor), _share(caller, 2 * limit), prefix)
+    rows, next_cursor = await _page(caller, query, limit)
     users = [ListedUser(row.name, int(row.ban), int(row.send_ban)) for row in rows]
     return UserList(users, next_cursor)
 
@@ -104,6 +104,7 @@ _FLAGS: Final = {"ban": 0, "send_ban": 0, "disband": 0}
     "/cluster/channels",
     scope=Scope.READ,
     tag="cluster",
+    task="List channels | groups",
     example=Example(
         {"channel_type": 2, "limit": 50},
         {
@@ -114,16 +115,16 @@ _FLAGS: Final = {"ban": 0, "send_ban": 0, "disband": 0}
     ),
 )
 async def list_channels(
-    partitions: GivenPartitions,
+    caller: GivenCaller,
     channel_type: TypeFilter = 0,
     cursor: Cursor = "",
     limit: PageSize = 50,
 ) -> ChannelList:
     """List channels. If few channels have the wanted type, a page can be short or empty although
     further pages follow."""
-    share = _share(partitions, FILTERED_ROWS if channel_type else 4 * limit)
+    share = _share(caller, FILTERED_ROWS if channel_type else 4 * limit)
     query = ChannelsQuery(bytes.fromhex(cursor), share, channel_type)
-    rows, next_cursor = await _page(partitions, query, limit)
+    rows, next_cursor = await _page(caller, query, limit)
     return ChannelList([_channel_of(row) for row in rows], next_cursor)
 
 
@@ -132,15 +133,15 @@ def _channel_of(row: Listed) -> ListedChannel:
     return ListedChannel(row.name, row.channel_type, *flags, row.members, row.last_sequence)
 
 
-def _share(partitions: PartitionCalls, rows: int) -> int:
-    return rows // partitions.port.context.topology.partitions + SPARE_ROWS
+def _share(caller: Caller, rows: int) -> int:
+    return rows // caller.partition_count + SPARE_ROWS
 
 
-async def _page(partitions: PartitionCalls, query: Query, limit: int) -> tuple[list[Listed], str]:
+async def _page(caller: Caller, query: Query, limit: int) -> tuple[list[Listed], str]:
     """Return the rows of a page, and the next cursor. Raise `Problem` if a partition is missing."""
-    keys = keys_of_partitions(partitions.port.context.topology.partitions).values()
+    keys = keys_of_partitions(caller.partition_count).values()
     listings = []
-    for answer in await partitions.read_each([(key, query) for key in keys], Listing):
+    for answer in await caller.read_each([(key, query) for key in keys], Listing):
         if isinstance(answer, Problem):
             raise answer
         listings.append(answer)

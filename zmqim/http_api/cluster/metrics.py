@@ -19,6 +19,7 @@ from zmqim.limits import MB
     scope=Scope.READ,
     tag="cluster",
     is_local=True,
+    task="Read the load of each process",
     example=Example(
         None,
         {

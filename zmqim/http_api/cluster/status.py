@@ -38,6 +38,7 @@ _EXAMPLE_STATUS: Final = {
     "/cluster/status",
     scope=Scope.READ,
     tag="cluster",
+    task="Check the cluster | health problems",
     example=Example(None, _EXAMPLE_STATUS, "The status of the cluster."),
 )
 async def cluster_status(port: GivenPort) -> dict[str, Any]:

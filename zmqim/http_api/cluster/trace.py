@@ -22,7 +22,7 @@ from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import MessageRow, MessagesFound
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import GatewayPort, MessageTrace, TracedMessage, TracedSend
-from zmqim.http_api.calls.dependencies import GivenGateway, GivenPartitions, GivenPort
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenGateway, GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.gateways import ask_others
@@ -38,7 +38,8 @@ from zmqim.http_api.document.example import Example
 from zmqim.http_api.messages.expiry import has_expired
 from zmqim.http_api.messages.look_up import next_query
 from zmqim.http_api.notifications.reports import message_reports
-from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.workers.siblings import check_answered
 from zmqim.http_api.workers.whole_gateway import WholeGateway
@@ -59,6 +60,7 @@ _EXAMPLE_NOON: Final = 1767225600000
     scope=Scope.READ,
     tag="cluster",
     is_local=True,
+    task="Trace a message at this gateway",
     example=Example(
         {"client_msg_no": "n-1"},
         {"sends": [], "pushes": [], "pushes_total": 0},
@@ -76,6 +78,7 @@ async def trace_here(data: TraceHereRequest, gateway: GivenGateway) -> MessageTr
     "/cluster/message",
     scope=Scope.READ,
     tag="cluster",
+    task="Trace a message | delivery lost",
     example=Example(
         {"client_msg_no": "n-1", "channel_id": "demo-team", "channel_type": 2},
         {
@@ -125,7 +128,7 @@ async def trace_here(data: TraceHereRequest, gateway: GivenGateway) -> MessageTr
     ),
 )
 async def trace_message(
-    data: TraceRequest, port: GivenPort, gateway: GivenGateway, partitions: GivenPartitions
+    data: TraceRequest, port: GivenPort, gateway: GivenGateway, caller: GivenCaller
 ) -> TraceAnswer:
     """Return the way of one message: who sent it, which storages have it, and which connections got
     it. Name the message by message_id or client_msg_no, and name its channel. Without the channel,
@@ -140,7 +143,7 @@ async def trace_message(
         traces, _ = await _ask_all(port, gateway, wanted)
         for sent in (sent for trace in traces.values() for sent in trace.sends):
             wanted.channel_type, wanted.channel_id = sent.channel_type, sent.channel_id
-    row = await _stored(partitions, wanted) if wanted.channel_id else None
+    row = await _stored(caller, wanted) if wanted.channel_id else None
     if row is not None:
         stored_ms = row.hlc >> HLC_COUNTER_BITS
         wanted.message_id, wanted.sequence = row.message_id, row.sequence
@@ -160,7 +163,7 @@ async def trace_message(
     if row is not None and wanted.channel_type == ChannelType.PERSON:
         await _add_offline(port, wanted, found)
     if row is not None:
-        reports = await message_reports(partitions, row, data.receiver)
+        reports = await message_reports(caller, row, data.receiver)
         found.notifications, found.notifications_note = reports
     return found
 
@@ -175,7 +178,7 @@ async def _ask_all(
     return {gateway.name: here, **traces}, silent + others.silent
 
 
-async def _stored(partitions: PartitionCalls, wanted: TracedMessage) -> MessageRow | None:
+async def _stored(caller: Caller, wanted: TracedMessage) -> MessageRow | None:
     ids = [wanted.message_id] if wanted.message_id else []
     query = MessagesBy(
         wanted.channel_type,
@@ -185,10 +188,10 @@ async def _stored(partitions: PartitionCalls, wanted: TracedMessage) -> MessageR
     )
     key = route_key_of_channel(wanted.channel_type, wanted.channel_id)
     deadline = asyncio.get_running_loop().time() + LOOK_UP_MS_MAX / 1000
-    found = await partitions.read(key, query, MessagesFound)
+    found = await caller.read(key, query, MessagesFound)
     while found.after_uid and not found.messages:
         query = next_query(query, found, deadline)
-        found = await partitions.read(key, query, MessagesFound)
+        found = await caller.read(key, query, MessagesFound)
     return found.messages[0] if found.messages else None
 
 

@@ -19,7 +19,8 @@ from zmqim.chat.views.command_list import Found, NextCommands, commands_wanted, 
 from zmqim.http_api.calls import answer_room
 from zmqim.http_api.calls.answer_room import AnswerTooLarge
 from zmqim.http_api.conversations.directory import FEWER, Directory
-from zmqim.http_api.conversations.parking import UNPARKED_LISTS_MAX
+from zmqim.http_api.conversations.parking import UNPARKED_LISTS_MAX, ListParker
+from zmqim.http_api.partitions.channel_reader import commands_of
 from zmqim.limits import CONVERSATIONS_PAGE_MAX
 
 _GROWTH: Final = 2
@@ -66,7 +67,7 @@ class CommandSearch:
 
     async def _read_queue(self) -> None:
         directory, uid = self._directory, self._uid
-        parker = directory.parker(uid)
+        parker = ListParker(directory.caller, uid)
         query = QueueQuery(uid, self._limit)
         misplaced: list[ConversationRow] = []
         while True:
@@ -106,7 +107,7 @@ class CommandSearch:
         size = len(wanted)
         while wanted:
             try:
-                answers = await self._directory.channels.commands(wanted[:size], count)
+                answers = await commands_of(self._directory.caller, wanted[:size], count)
             except AnswerTooLarge:
                 size, count = max(1, size // FEWER), max(1, count // FEWER)
                 continue

@@ -28,7 +28,7 @@ from zmqim.chat.results import MessageRow
 from zmqim.chat.views.command_list import chosen
 from zmqim.gateway.stored_message import StoredMessage, stored_message
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenDirectory
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
@@ -42,7 +42,8 @@ from zmqim.http_api.conversations.shapes import (
 from zmqim.http_api.document.example import DONE, MESSAGE, TEAM, Example
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import channel_of, check_group, check_uid
+from zmqim.http_api.partitions.channel_reader import commands_of
+from zmqim.http_api.partitions.names import channel_of, check_group, check_uid
 from zmqim.http_api.scopes import Right, Scope
 
 EXPIRED_PAGES_MAX: Final = 16
@@ -60,21 +61,23 @@ _EXAMPLE_IN_TEAM: Final = {**_EXAMPLE_ALICE, **TEAM}
 @post(
     "/message/sync",
     scope=Scope.READ,
-    for_users=Right.COMMANDS,
+    for_users=Right.OWN,
     channels=NO_CHANNEL,
     of_wukongim=True,
     tag="messages",
+    task="Fetch waiting commands | offline cmd",
     example=Example(
         {**_EXAMPLE_ALICE, "limit": 100},
         [{**MESSAGE, "header": {"no_persist": 0, "red_dot": 0, "sync_once": 1}}],
         "The oldest commands that the person has not acknowledged.",
     ),
 )
-async def commands_sync(data: CommandsRequest, directory: GivenDirectory) -> list[StoredMessage]:
+async def commands_sync(data: CommandsRequest, caller: GivenCaller) -> list[StoredMessage]:
     """Return the oldest commands that the person has not acknowledged, at most `limit`. Here,
     `message_seq` is the position among all commands of the person. Pass the `message_seq` of the
     last command to /message/syncack."""
     check_uid(data.uid)
+    directory = Directory(caller, with_temporary=True)
     for _ in range(NOTED_TRIES):
         try:
             return await _oldest(directory, data.uid, data.limit or limits.COMMANDS_SHOWN_MAX)
@@ -87,19 +90,22 @@ async def commands_sync(data: CommandsRequest, directory: GivenDirectory) -> lis
 @post(
     "/message/syncack",
     scope=Scope.MANAGE,
-    for_users=Right.COMMANDS,
+    for_users=Right.OWN,
     channels=NO_CHANNEL,
     of_wukongim=True,
     tag="messages",
+    task="Acknowledge commands",
     example=Example(
         {**_EXAMPLE_ALICE, "last_message_seq": 1}, DONE, "The commands are acknowledged."
     ),
 )
-async def commands_acknowledged(data: CommandsAckRequest, directory: GivenDirectory) -> Ok:
+async def commands_acknowledged(data: CommandsAckRequest, caller: GivenCaller) -> Ok:
     """Acknowledge the commands that /message/sync returned, up to the command with the
     `message_seq` that `last_message_seq` names."""
     check_uid(data.uid)
-    await directory.write(AcknowledgeCommands(data.uid, data.last_message_seq, request_id()))
+    await Directory(caller).write(
+        AcknowledgeCommands(data.uid, data.last_message_seq, request_id())
+    )
     return Ok()
 
 
@@ -108,11 +114,13 @@ async def commands_acknowledged(data: CommandsAckRequest, directory: GivenDirect
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="messages",
+    task="Subscribe to commands",
     example=Example(_EXAMPLE_IN_TEAM, DONE, "The person gets new commands of the channel."),
 )
-async def bind(data: CommandChannelRequest, directory: GivenDirectory) -> Ok:
+async def bind(data: CommandChannelRequest, caller: GivenCaller) -> Ok:
     """Let a person get the commands of a channel without being a member. The person gets commands
     that are sent from now on. A member keeps the commands that are not yet acknowledged."""
+    directory = Directory(caller)
     channel_id = _channel(data)
     last = await directory.last_command(data.channel_type, channel_id)
     if last and await _gets_commands(directory, data.uid, data.channel_type, channel_id, last):
@@ -126,10 +134,12 @@ async def bind(data: CommandChannelRequest, directory: GivenDirectory) -> Ok:
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="messages",
+    task="Unsubscribe from commands",
     example=Example(_EXAMPLE_IN_TEAM, DONE, "The person no longer gets commands of the channel."),
 )
-async def unbind(data: CommandChannelRequest, directory: GivenDirectory) -> Ok:
+async def unbind(data: CommandChannelRequest, caller: GivenCaller) -> Ok:
     """End a subscription that /message/cmd/bind began."""
+    directory = Directory(caller)
     channel_id = _channel(data)
     row = await _conversation(directory, data.uid, data.channel_type, channel_id)
     if row.bound:
@@ -190,7 +200,7 @@ async def _gets_commands(
     if uid in named_in(channel_type, channel_id):
         return True
     wanted = CommandsWanted(channel_type, channel_id, last - 1, uid=uid)
-    if not (await directory.channels.commands([wanted], 1))[0].messages:
+    if not (await commands_of(directory.caller, [wanted], 1))[0].messages:
         return False  # The user was removed, or the commands no longer exist.
     row = await _conversation(directory, uid, channel_type, channel_id)
     if await _wait_for_reports(directory, uid, row):

@@ -14,7 +14,8 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from zmqim import limits
-from zmqim.chat.channels import route_key_of_channel, route_key_of_user
+from zmqim.chat.channels import named_in, route_key_of_channel, route_key_of_user
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.conversations.model import ActiveChannels, ActivityQuery, ConversationRow
 from zmqim.chat.features.parking.model import LIST_TYPE, ListsQuery, QueuePage, QueueQuery
 from zmqim.chat.operations import AcknowledgeCommands, BindCommands, MoveCursor, NoteCommands
@@ -43,12 +44,9 @@ from zmqim.chat.views.conversation_list import corrected_for_named_user, with_de
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.problems import Problem, bad_request
-from zmqim.http_api.calls.slices import Slices
 from zmqim.http_api.conversations.parking import UNPARKED_LISTS_MAX, ListParker
-from zmqim.http_api.conversations.positions import ReadPositions
-from zmqim.http_api.partitions.channel_reader import ChannelReader
-from zmqim.http_api.partitions.requests import PartitionCalls
-from zmqim.http_api.partitions.user_reader import ProfileReader
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.channel_reader import access_of, pages_of
 
 ROWS_READ_MAX: Final = 1_000_000
 """Maximum number of a user's unparked rows per call. Unlike CONVERSATIONS_SHOWN_MAX, this also
@@ -82,16 +80,13 @@ class Heads(NamedTuple):
 
 
 class Directory:
-    """Reads and changes conversations."""
+    """Reads and changes conversations for one caller."""
 
-    def __init__(self, partitions: PartitionCalls, partition_count: int) -> None:
-        self.positions = ReadPositions(partitions, partition_count)
-        self.slices = Slices()
-        self.channels = ChannelReader(partitions, partition_count, self.slices)
-        self.profiles = ProfileReader(partitions, partition_count)
-        self.pause = partitions.pause
-        self._partitions = partitions
-        self._partition_count = partition_count
+    def __init__(self, caller: Caller, *, with_temporary: bool = False) -> None:
+        """A user sees temporary channels only `with_temporary`."""
+        self.caller = caller
+        self.slices = caller.shared.slices
+        self._with_temporary = with_temporary
 
     async def rows(self, uid: str) -> Rows:
         """Return all conversation rows of `uid` except parked lists, and park the lists if there
@@ -99,7 +94,7 @@ class Directory:
         rows: list[ConversationRow] = []
         lists: list[ConversationRow] = []
         unparked: list[ConversationRow] = []
-        parker, has_parked = self.parker(uid), False
+        parker, has_parked = ListParker(self.caller, uid), False
         promise, after, count = _NEVER, b"", 0
         while True:
             query = ConversationsQuery(uid, after, limits.CONVERSATIONS_PAGE_MAX, skips_parked=True)
@@ -138,34 +133,49 @@ class Directory:
         return page._replace(rows=await self.allowed(uid, page.rows))
 
     async def allowed(self, uid: str, rows: list[ConversationRow]) -> list[ConversationRow]:
-        """Return the rows as the caller may see them. A backend sees all rows."""
+        """Return the rows as the caller may see them. A backend sees all rows. For a user who is no
+        member, a conversation from a backend or an import is not `present`."""
+        if self.caller.user is None:
+            return rows
+        rows = [
+            one for one in rows if self._with_temporary or one.channel_type != ChannelType.TEMPORARY
+        ]
+        doubtful = {
+            (one.channel_type, one.channel_id): number
+            for number, one in enumerate(rows)
+            if one.present and uid not in named_in(one.channel_type, one.channel_id)
+        }
+        for channel, access in (await access_of(self.caller, doubtful)).items():
+            if not access.is_member:
+                number = doubtful[channel]
+                rows[number] = replace(rows[number], present=False)
         return rows
 
     async def stored_page(self, query: ConversationsQuery) -> Rows:
         """Return a page, without the check of `allowed`."""
         uid = query.uid
-        page = await self._partitions.read(route_key_of_user(uid), query, ConversationsPage)
+        page = await self.caller.read(route_key_of_user(uid), query, ConversationsPage)
         rows = self.corrected(uid, page.rows)
         return Rows(rows, page.promise, page.next, page.can_park, page.has_queue)
 
     def corrected(self, uid: str, stored: list[ConversationRow]) -> list[ConversationRow]:
         """Return stored rows with the positions that count for `uid`."""
         rows = [corrected_for_named_user(uid, row) for row in stored]
-        if self._partitions.chat.deleting_marks_read:
+        if self.caller.chat.deleting_marks_read:
             rows = [with_deleted_as_read(row) if row.deleted else row for row in rows]
         return rows
 
     async def maybe_changed(self, found: Rows, since: int) -> Rows:
         """Return the rows that may have changed from the stamp `since` on. Return all rows if a
         look at each channel is cheaper, or if a partition cannot tell."""
-        share = len(found.rows) // self._partition_count
+        share = len(found.rows) // self.caller.partition_count
         if not since or share < MANY_IN_PARTITION:
             return found
-        keys = keys_of_partitions(self._partition_count).values()
+        keys = keys_of_partitions(self.caller.partition_count).values()
         queries = [(key, ActivityQuery(since, share)) for key in keys]
         active: set[tuple[int, str]] = set()
         promise = found.promise
-        for answer in await self._partitions.read_each(queries, ActiveChannels):
+        for answer in await self.caller.read_each(queries, ActiveChannels):
             if isinstance(answer, Problem) or answer.channels is None:
                 return found
             active.update(answer.channels)
@@ -178,19 +188,15 @@ class Directory:
         ]
         return Rows(rows, promise)
 
-    def parker(self, uid: str) -> ListParker:
-        """Return the object with which one call parks lists of `uid`."""
-        return ListParker(self._partitions, self.channels, uid)
-
     async def lists(self, uid: str, channel_ids: Sequence[str]) -> list[ConversationRow]:
         """Return the rows of these lists, parked or not."""
         query = ListsQuery(uid, list(channel_ids))
-        page = await self._partitions.read(route_key_of_user(uid), query, ConversationsPage)
+        page = await self.caller.read(route_key_of_user(uid), query, ConversationsPage)
         return await self.allowed(uid, page.rows)
 
     async def queue(self, query: QueueQuery) -> QueuePage:
         """Return a page of the parked lists in which commands wait."""
-        return await self._partitions.read(route_key_of_user(query.uid), query, QueuePage)
+        return await self.caller.read(route_key_of_user(query.uid), query, QueuePage)
 
     async def heads(
         self,
@@ -204,8 +210,9 @@ class Directory:
         the messages do not fit into an answer."""
         views: list[bytes | None] = [None] * len(wanted)
         promise = _NEVER
-        counts_all = not self._partitions.chat.unread_needs_red_dot
-        async for numbers, page in self.channels.pages(
+        counts_all = not self.caller.chat.unread_needs_red_dot
+        async for numbers, page in pages_of(
+            self.caller,
             wanted,
             lambda some: HeadsQuery(uid, some, counts_all, past_removal, with_cards),
             PackedHeads,
@@ -251,32 +258,30 @@ class Directory:
         """Return the sequence of the last command in a channel, or 0 if there is none."""
         key = route_key_of_channel(channel_type, channel_id)
         query = CommandsQuery([CommandsWanted(channel_type, channel_id, 0)], 1)
-        page = await self._partitions.read(key, query, CommandsPage)
+        page = await self.caller.read(key, query, CommandsPage)
         return page.channels[0].last_sequence
 
     async def is_behind(self, uid: str, row: ConversationRow) -> bool:
         """Return True if `uid` has joined or left the channel later than `row` says."""
         key = route_key_of_channel(row.channel_type, row.channel_id)
         query = MembershipQuery(row.channel_type, row.channel_id, uid)
-        return (await self._partitions.read(key, query, Done)).log_index > row.version
+        return (await self.caller.read(key, query, Done)).log_index > row.version
 
     async def wait_for_outbox(self, channel_type: int, channel_id: str) -> None:
         """Wait until earlier changes of a channel's members have reached their conversations."""
         key = route_key_of_channel(channel_type, channel_id)
-        await self._partitions.read(key, OutboxQuery(0), Done)
+        await self.caller.read(key, OutboxQuery(0), Done)
 
     async def pending(self, uid: str) -> PendingCommands:
         """Return the commands that /message/sync has returned to `uid` and that `uid` has not
         acknowledged."""
-        return await self._partitions.read(
-            route_key_of_user(uid), PendingQuery(uid), PendingCommands
-        )
+        return await self.caller.read(route_key_of_user(uid), PendingQuery(uid), PendingCommands)
 
     async def head(self, uid: str, channel_type: int, channel_id: str, leaving: int) -> HeadView:
         """Return the latest state of one channel for the reader `uid`. If `uid` has read up to
         `read_to`, at most `leaving` messages are unread."""
         wanted = HeadWanted(channel_type, channel_id, 0, leaving=leaving)
-        past_removal = self._partitions.chat.removed_members_read_all
+        past_removal = self.caller.chat.removed_members_read_all
         views, _ = await self.all_heads(uid, [wanted], past_removal)
         return decode_head(views[0])
 
@@ -286,10 +291,10 @@ class Directory:
         key = route_key_of_channel(channel_type, channel_id)
         # The range is empty, so the leader reads no message.
         query = MessagesQuery(channel_type, channel_id, uid, start=1, end=1)
-        return (await self._partitions.read(key, query, PackedMessages)).last_sequence
+        return (await self.caller.read(key, query, PackedMessages)).last_sequence
 
     async def write(
         self, change: MoveCursor | NoteCommands | AcknowledgeCommands | BindCommands
     ) -> None:
         """Store a change of a person's conversations or commands."""
-        await self._partitions.write(route_key_of_user(change.uid), change)
+        await self.caller.write(route_key_of_user(change.uid), change)

@@ -33,7 +33,7 @@ from zmqim.gateway.budgets.prices import BYTES_PER_WORK
 from zmqim.gateway.stored_message import channel_shown, stored_message
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.channel_fields import CHANNEL_LIST, NO_CHANNEL, ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenDirectory, GivenJsonCache, GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenJsonCache
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
@@ -41,6 +41,7 @@ from zmqim.http_api.calls.slices import Pauses
 from zmqim.http_api.channels.shapes import ChannelKey
 from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.conversations.known_sequences import known_sequences
+from zmqim.http_api.conversations.positions import announce
 from zmqim.http_api.conversations.shapes import (
     ClearUnreadRequest,
     ConversationAnswer,
@@ -70,7 +71,7 @@ from zmqim.http_api.partitions.json_cache import (
     ShownConversation,
     answer_without_messages,
 )
-from zmqim.http_api.partitions.requests import channel_of, check_uid
+from zmqim.http_api.partitions.names import channel_of, check_uid
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.ids import HLC_COUNTER_BITS
 
@@ -142,6 +143,8 @@ _EXAMPLE_CHANNELS: Final = {**_EXAMPLE_ALICE, "channels": [TEAM]}
     channels=NO_CHANNEL,
     of_wukongim=True,
     tag="conversations",
+    task="Sync a user's conversations | list inbox unread count 会话",
+    shows_content=True,
     example=Example(
         {**_EXAMPLE_ALICE, "version": 0, "msg_count": 1},
         [_EXAMPLE_CONVERSATION],
@@ -149,11 +152,12 @@ _EXAMPLE_CHANNELS: Final = {**_EXAMPLE_ALICE, "channels": [TEAM]}
     ),
 )
 async def conversation_sync(
-    data: ConversationSyncRequest, directory: GivenDirectory, json_cache: GivenJsonCache
+    data: ConversationSyncRequest, caller: GivenCaller, json_cache: GivenJsonCache
 ) -> list[ConversationAnswer]:
     """Return the conversations of a person that changed since `version`, with the unread count and
     the newest messages. In the next call, pass the highest `version` of the answer. An unchanged
     conversation may come again. The conversation with `____system` is left out."""
+    directory = Directory(caller)
     check_uid(data.uid)
     since = _stamp_of(data.version)
     stored = await directory.rows(data.uid)
@@ -208,6 +212,7 @@ async def conversation_sync(
     channels=CHANNEL_LIST,
     of_wukongim=True,
     tag="conversations",
+    task="Look up conversations",
     example=Example(
         {**_EXAMPLE_CHANNELS, "msg_count": 1},
         [_EXAMPLE_CONVERSATION],
@@ -215,22 +220,20 @@ async def conversation_sync(
     ),
 )
 async def sync_by_channels(
-    data: ConversationsByChannelsRequest,
-    partitions: GivenPartitions,
-    directory: GivenDirectory,
-    json_cache: GivenJsonCache,
+    data: ConversationsByChannelsRequest, caller: GivenCaller, json_cache: GivenJsonCache
 ) -> list[ConversationAnswer]:
     """Return one row for each channel in the request, in the same order, even if the channel is not
     among the person's conversations. `recents` is empty if there are no messages that the person
     may read. A person who never was a member gets the messages of a group, so your backend must
     check the membership."""
+    directory = Directory(caller)
     uid = data.uid
     check_uid(uid)
     found, promise, *_ = await directory.rows(uid)
     known = {_channel(one): one for one in found}
     channels = [_channel_or_none(uid, one) for one in data.channels]
     rows = [channel and (known.get(channel) or ConversationRow(*channel)) for channel in channels]
-    reads_all = partitions.chat.removed_members_read_all
+    reads_all = caller.chat.removed_members_read_all
     if reads_all:
         rows = [one and replace(one, deleted=0) for one in rows]
     readable = [one for one in rows if one and (reads_all or not _is_removed(one))]
@@ -239,7 +242,7 @@ async def sync_by_channels(
     head_of = {_channel(one): head for one, head in zip(readable, heads, strict=True)}
     version, wall_ms = version_of(min(promise, heads_promise)), wall_clock_ms()
     answers = []
-    pauses = Pauses(partitions.pause)
+    pauses = Pauses(caller.pause)
     for named, one in zip(data.channels, rows, strict=True):
         if one is None:
             name = (named.channel_id, named.channel_type)
@@ -262,10 +265,12 @@ async def sync_by_channels(
     channels=NO_CHANNEL,
     of_wukongim=True,
     tag="conversations",
+    task="List a user's channels | groups",
     example=Example(_EXAMPLE_ALICE, [TEAM], "The channels of all conversations."),
 )
-async def conversation_channels(data: UidRequest, directory: GivenDirectory) -> list[ChannelKey]:
+async def conversation_channels(data: UidRequest, caller: GivenCaller) -> list[ChannelKey]:
     """Return the channels of a person's conversations, also the one with `____system`."""
+    directory = Directory(caller)
     check_uid(data.uid)
     rows = [one for one in (await directory.rows(data.uid)).rows if one.present]
     heads, _ = await _heads(directory, data.uid, rows, 0)
@@ -284,6 +289,7 @@ async def conversation_channels(data: UidRequest, directory: GivenDirectory) -> 
     channels=CHANNEL_LIST,
     of_wukongim=True,
     tag="conversations",
+    task="Catch up on new messages | offline",
     example=Example(
         {**_EXAMPLE_ALICE, "channels": [{**TEAM, "last_msg_seq": 0}], "msg_count": 15},
         [{**TEAM, "messages": [MESSAGE], "user_last_msg_seq": 0}],
@@ -291,10 +297,7 @@ async def conversation_channels(data: UidRequest, directory: GivenDirectory) -> 
     ),
 )
 async def sync_messages(
-    data: RecentMessagesRequest,
-    partitions: GivenPartitions,
-    json_cache: GivenJsonCache,
-    directory: GivenDirectory,
+    data: RecentMessagesRequest, caller: GivenCaller, json_cache: GivenJsonCache
 ) -> list[RecentMessages]:
     """Return messages of each channel in the request, from `last_msg_seq` on. A channel that the
     person cannot have has no messages. A person who never was a member gets the messages of a
@@ -303,7 +306,7 @@ async def sync_messages(
     check_uid(uid)
     channels = [_channel_or_none(uid, one) for one in data.channels]
     rows = [ConversationRow(*channel) for channel in channels if channel]
-    heads, _ = await _heads(directory, uid, rows, 0)
+    heads, _ = await _heads(Directory(caller), uid, rows, 0)
     head_of = dict(zip(filter(None, channels), heads, strict=True))
     count = _recents_of_each(data.msg_count, len(rows))
     slots = asyncio.Semaphore(limits.HTTP_ASKS_AT_ONCE_MAX)
@@ -316,7 +319,7 @@ async def sync_messages(
         async with slots:
             if room.is_full:  # The call is refused already.
                 raise AnswerTooLarge
-            page, messages = await page_of(partitions, json_cache, uid, item)
+            page, messages = await page_of(caller, json_cache, uid, item)
             room.take(page.size)
         if data.order_by_last:
             messages.reverse()
@@ -334,13 +337,14 @@ async def sync_messages(
     channels=ONE_CHANNEL,
     of_wukongim=True,
     tag="conversations",
+    task="Mark as read",
     example=Example(_EXAMPLE_IN_TEAM, DONE, "No message is unread."),
 )
-async def clear_unread(data: ClearUnreadRequest, directory: GivenDirectory) -> Ok:
+async def clear_unread(data: ClearUnreadRequest, caller: GivenCaller) -> Ok:
     """Mark a conversation as read up to `message_seq`. With `message_seq` 0, mark all of it as
     read."""
     upto = data.message_seq
-    return await _mark_read(directory, data.uid, data.channel_type, data.channel_id, upto)
+    return await _mark_read(Directory(caller), data.uid, data.channel_type, data.channel_id, upto)
 
 
 @post(
@@ -350,15 +354,17 @@ async def clear_unread(data: ClearUnreadRequest, directory: GivenDirectory) -> O
     channels=ONE_CHANNEL,
     of_wukongim=True,
     tag="conversations",
+    task="Mark as unread",
     example=Example(
         {**_EXAMPLE_IN_TEAM, "unread": 1},
         DONE,
         "The conversation has this number of unread messages.",
     ),
 )
-async def set_unread(data: SetUnreadRequest, directory: GivenDirectory) -> Ok:
+async def set_unread(data: SetUnreadRequest, caller: GivenCaller) -> Ok:
     """Set the number of unread messages. If the conversation has fewer unread messages, it shows
     this number until the person reads on."""
+    directory = Directory(caller)
     if not data.unread:
         return await _mark_read(directory, data.uid, data.channel_type, data.channel_id, 0)
     channel_id = _canonical(data.uid, data.channel_type, data.channel_id)
@@ -383,12 +389,14 @@ async def set_unread(data: SetUnreadRequest, directory: GivenDirectory) -> Ok:
     channels=ONE_CHANNEL,
     of_wukongim=True,
     tag="conversations",
+    task="Hide a conversation | archive",
     example=Example(
         _EXAMPLE_IN_TEAM, DONE, "The conversation is hidden until a new message comes."
     ),
 )
-async def delete_conversation(data: DeleteConversationRequest, directory: GivenDirectory) -> Ok:
+async def delete_conversation(data: DeleteConversationRequest, caller: GivenCaller) -> Ok:
     """Hide a conversation until a new message comes. Older messages stay hidden."""
+    directory = Directory(caller)
     channel_id = _canonical(data.uid, data.channel_type, data.channel_id)
     last = await directory.last_readable(data.uid, data.channel_type, channel_id)
     await directory.write(
@@ -407,6 +415,8 @@ async def delete_conversation(data: DeleteConversationRequest, directory: GivenD
     channels=NO_CHANNEL,
     of_wukongim=True,
     tag="conversations",
+    task="List conversations in pages | inbox unread count",
+    shows_content=True,
     example=Example(
         {**_EXAMPLE_ALICE, "limit": 100},
         _EXAMPLE_PAGE,
@@ -414,10 +424,11 @@ async def delete_conversation(data: DeleteConversationRequest, directory: GivenD
     ),
 )
 async def conversation_list(
-    data: ConversationListRequest, directory: GivenDirectory
+    data: ConversationListRequest, caller: GivenCaller
 ) -> ConversationListAnswer | NanosecondListAnswer:
     """Return a page of a person's conversations, or of their changes since an earlier list. Read
     the next page with `next_cursor`, until `done` is true."""
+    directory = Directory(caller)
     check_uid(data.uid)
     start = _Cursor.read(data.cursor, data.completed_coverage)
     page = await directory.page(data.uid, start.after, data.limit or 100, skips_parked=True)
@@ -447,14 +458,17 @@ async def conversation_list(
     channels=CHANNEL_LIST,
     of_wukongim=True,
     tag="conversations",
+    task="Retry unresolved conversations",
+    shows_content=True,
     example=Example(
         _EXAMPLE_CHANNELS, {**_EXAMPLE_PAGE, "coverage": ""}, "The conversations of these channels."
     ),
 )
 async def conversation_retry(
-    data: ConversationRetryRequest, directory: GivenDirectory
+    data: ConversationRetryRequest, caller: GivenCaller
 ) -> ConversationListAnswer:
     """Return the conversations that a page of /conversation/list had in `unresolved`."""
+    directory = Directory(caller)
     check_uid(data.uid)
     wanted = {_channel_of(data.uid, key) for key in data.channels}
     found = (await directory.rows(data.uid)).rows
@@ -470,9 +484,10 @@ async def conversation_retry(
     channels=CHANNEL_LIST,
     of_wukongim=True,
     tag="conversations",
+    task="Add conversations",
     example=Example(_EXAMPLE_CHANNELS, DONE, "The channels are among the person's conversations."),
 )
-async def activate(data: ConversationRetryRequest, directory: GivenDirectory) -> Ok:
+async def activate(data: ConversationRetryRequest, caller: GivenCaller) -> Ok:
     """Add channels to a person's conversations, even if the person is not a member."""
     check_uid(data.uid)
     if len(data.channels) > ACTIVATED_MAX:
@@ -481,7 +496,7 @@ async def activate(data: ConversationRetryRequest, directory: GivenDirectory) ->
             "split them over several calls",
         )
     for channel_type, channel_id in [_channel_of(data.uid, key) for key in data.channels]:
-        await directory.write(
+        await Directory(caller).write(
             MoveCursor(data.uid, channel_type, channel_id, listed=True, request_id=request_id())
         )
     return Ok()
@@ -535,7 +550,7 @@ async def _mark_read(
         )
     )
     if read:
-        await directory.positions.announce(AnnounceRead(channel_type, channel_id, uid, read))
+        await announce(directory.caller, AnnounceRead(channel_type, channel_id, uid, read))
     return Ok()
 
 
@@ -569,7 +584,7 @@ class _ConversationReader:
         filled = [number for number, head in enumerate(heads) if head != _NO_HEAD]
         wall_ms = wall_clock_ms()
         shown = []
-        pauses = Pauses(directory.pause)
+        pauses = Pauses(directory.caller.pause)
         async for numbers in directory.slices.of(filled):
             for number in numbers:
                 row, head = rows[number], heads[number]

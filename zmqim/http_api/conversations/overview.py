@@ -25,7 +25,7 @@ from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.budgets.prices import BYTES_PER_WORK
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.channel_fields import CHANNEL_LIST, ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenDirectory, GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import (
@@ -44,12 +44,10 @@ from zmqim.http_api.document.example import DONE, MESSAGE, TEAM, Example
 from zmqim.http_api.groups.shapes import Role
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import (
-    PartitionCalls,
-    channel_of,
-    check_uid,
-)
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import channel_of, check_uid
 from zmqim.http_api.partitions.rulings import ask_application, commit
+from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.users.profile_fields import (
     Avatar,
@@ -156,22 +154,23 @@ _EXAMPLE_ROW: Final = {
     channels=ONE_CHANNEL,
     may_conflict=True,
     tag="conversations",
+    task="Set how a chat notifies | silence favorite",
     example=Example(
         {"uid": "demo-alice", **TEAM, "notify": "mentions", "pinned": True},
         DONE,
         "The settings are stored.",
     ),
 )
-async def change_settings(data: SettingsRequest, partitions: GivenPartitions) -> Ok:
+async def change_settings(data: SettingsRequest, caller: GivenCaller) -> Ok:
     """Mute or pin a conversation on all devices of a user. A field that the request lacks stays as
     it is. A muted conversation still gets its messages, and counts them."""
     uid = data.uid
     check_uid(uid)
     channel = data.channel_type, channel_of(data.channel_type, data.channel_id, uid)
-    await ask_application(partitions, uid, channel, "/conversations/settings", data)
+    await ask_application(caller, channel, "/conversations/settings", data)
     pinned = None if data.pinned is None else bool(data.pinned)
     change = ChangeSettings(uid, *channel, data.notify, pinned, request_id())
-    await commit(partitions, route_key_of_user(uid), change)
+    await commit(caller, route_key_of_user(uid), change)
     return Ok()
 
 
@@ -181,21 +180,22 @@ async def change_settings(data: SettingsRequest, partitions: GivenPartitions) ->
     for_users=Right.OWN,
     channels=CHANNEL_LIST,
     tag="conversations",
+    task="Draw the list of chats | titles mentions",
+    shows_content=True,
     example=Example(
         {"uid": "demo-alice", "limit": 200},
         {"conversations": [_EXAMPLE_ROW], "unresolved": [], "next_cursor": ""},
         "A page of conversations.",
     ),
 )
-async def overview(
-    data: OverviewRequest, partitions: GivenPartitions, directory: GivenDirectory
-) -> Overview:
+async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
     """Return the conversations of which a user is a member, with titles, avatars, settings, unread
     counts and mentions. A group shows before its first message. A page can be short: read on until
     `next_cursor` is empty."""
+    directory = Directory(caller)
     uid = data.uid
     check_uid(uid)
-    page, settings = await _own_rows(data, partitions, directory)
+    page, settings = await _own_rows(data, caller, directory)
     rows = [one for one in page.rows if one.present and one.channel_type != _TEMPORARY]
     names = [channel_shown(one.channel_type, one.channel_id, uid) for one in rows]
     peers = [
@@ -204,8 +204,10 @@ async def overview(
     heads = await directory.heads(
         uid, [head_wanted(one, 1, WITH_SNAPSHOTS) for one in rows], with_cards=True
     )
-    profiles = await _visible_profiles(partitions, directory, peers)
-    answer, pauses = Overview([], [], page.next.hex()), Pauses(partitions.pause)
+    profiles = dict.fromkeys(peers, NO_PROFILE)
+    if caller.has(UserFeature.PROFILES):
+        profiles = await profiles_of(caller, peers, may_lack=True)
+    answer, pauses = Overview([], [], page.next.hex()), Pauses(caller.pause)
     for row, name, view in zip(rows, names, heads.views, strict=True):
         kind = row.channel_type
         profile = profiles.get(name) if kind in _TYPES_OF_TWO else NO_PROFILE
@@ -223,7 +225,7 @@ async def overview(
 
 
 async def _own_rows(
-    data: OverviewRequest, partitions: PartitionCalls, directory: Directory
+    data: OverviewRequest, caller: Caller, directory: Directory
 ) -> tuple[Rows, dict[tuple[int, str], Settings]]:
     """Return the wanted rows and their settings from the user's partition."""
     uid = data.uid
@@ -235,23 +237,14 @@ async def _own_rows(
         (one.channel_type, channel_of(one.channel_type, one.channel_id, uid))
         for one in data.channels
     }
-    own = await partitions.read(
-        route_key_of_user(uid), SettingsQuery(uid, sorted(named)), SettingsPage
-    )
+    own = await caller.read(route_key_of_user(uid), SettingsQuery(uid, sorted(named)), SettingsPage)
     settings = {(kind, name): one for kind, name, one in own.settings}
     if named:
+        if caller.shared.content_epoch is None:  # No other read of this call has the epoch.
+            await directory.lists(uid, [])
         return Rows(directory.corrected(uid, own.rows), 0), settings
     query = ConversationsQuery(uid, after, data.limit, skips_parked=True)
     return await directory.stored_page(query), settings
-
-
-async def _visible_profiles(
-    partitions: PartitionCalls, directory: Directory, uids: list[str]
-) -> dict[str, Profile]:
-    features = partitions.port.context.topology.me.features
-    if partitions.serves_users and UserFeature.PROFILES not in features:
-        return dict.fromkeys(uids, NO_PROFILE)
-    return await directory.profiles.of(uids, may_lack=True)
 
 
 def _shown(

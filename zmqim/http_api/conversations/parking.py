@@ -5,13 +5,12 @@ Parking only saves later work. If a step fails, the lists stay as they are, and 
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Sequence
 from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.bus.messages import ItemKind, OutcomeCode
+from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import ConversationRow
@@ -24,11 +23,13 @@ from zmqim.chat.features.parking.model import (
     WatchLists,
 )
 from zmqim.chat.queries import OutboxQuery
-from zmqim.chat.results import CommandsOf, decode_result
+from zmqim.chat.results import CommandsOf, Done
 from zmqim.chat.views.command_list import wanted_of
+from zmqim.gateway.partitions.asking import result_of, try_read
+from zmqim.gateway.partitions.grouping import portions
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.channel_reader import ChannelReader
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.channel_reader import commands_of
 
 UNPARKED_LISTS_MAX: Final = 16
 """Maximum number of a user's lists of receivers that each sync reads. When reached: the sync parks
@@ -40,17 +41,16 @@ WAKING_WAIT_MS: Final = 1_000
 reached: the call answers, and a sync shows the message a little later."""
 
 
-async def wait_for_waking(partitions: PartitionCalls, key: bytes) -> None:
+async def wait_for_waking(caller: Caller, key: bytes) -> None:
     """Wait until the next sync of each receiver finds a message that a list has just stored."""
-    await partitions.port.ask(ItemKind.READ, key, encode(OutboxQuery(0)), WAKING_WAIT_MS)
+    await try_read(caller, key, OutboxQuery(0), Done, WAKING_WAIT_MS)
 
 
 class ListParker:
     """Parks lists of one user during one call, until a step fails."""
 
-    def __init__(self, partitions: PartitionCalls, channels: ChannelReader, uid: str) -> None:
-        self._port = partitions.port
-        self._channels = channels
+    def __init__(self, caller: Caller, uid: str) -> None:
+        self._caller = caller
         self._uid = uid
         self._has_failed = False
 
@@ -61,7 +61,7 @@ class ListParker:
             return set()
         wanted = [wanted_of(self._uid, row) for row in rows]
         try:
-            answers = await self._channels.commands(wanted, 1, for_parking=True)
+            answers = await commands_of(self._caller, wanted, 1, for_parking=True)
         except Problem:
             self._has_failed = True
             return set()
@@ -73,35 +73,26 @@ class ListParker:
             if are_queued or seen.channel_id in watched
         ]
         parked: set[str] = set()
-        for some in _portions(lists):
-            parked |= await self._write(
-                [(route_key_of_user(self._uid), ParkLists(self._uid, some))]
-            )
+        for first in range(0, len(lists), LISTS_AT_ONCE_MAX):
+            park = ParkLists(self._uid, lists[first : first + LISTS_AT_ONCE_MAX])
+            parked |= await self._write([(route_key_of_user(self._uid), park)])
         return parked
 
     async def _watch(self, lists: list[SeenList]) -> set[str]:
-        by_partition: dict[int, list[SeenList]] = defaultdict(list)
-        for seen in lists:
-            by_partition[self._channels.place_of(LIST_TYPE, seen.channel_id)].append(seen)
-        writes = [
-            (route_key_of_channel(LIST_TYPE, some[0].channel_id), WatchLists(self._uid, some))
-            for together in by_partition.values()
-            for some in _portions(together)
-        ]
-        return await self._write(writes)
+        parts = portions(lists, _key_of, self._caller.partition_count, LISTS_AT_ONCE_MAX)
+        return await self._write([(key, WatchLists(self._uid, some)) for key, some in parts])
 
     async def _write(self, writes: Sequence[tuple[bytes, WatchLists | ParkLists]]) -> set[str]:
         """Send the operations at the same time, and return the ids of the accepted lists."""
         if self._has_failed:
             return set()
         asked = [
-            self._port.ask(ItemKind.WRITE, key, encode(operation), PARKING_WAIT_MS)
+            self._caller.ask(ItemKind.WRITE, key, encode(operation), PARKING_WAIT_MS)
             for key, operation in writes
         ]
         accepted: set[str] = set()
         for one in asked:
-            answer = await one
-            result = decode_result(answer.result) if answer.code == OutcomeCode.DONE else None
+            result = result_of(self._caller, await one)
             if isinstance(result, AcceptedLists):
                 accepted.update(result.channel_ids)
             else:
@@ -114,6 +105,5 @@ def _seen(row: ConversationRow, answer: CommandsOf) -> SeenList:
     return SeenList(row.channel_id, answer.last_sequence, oldest, row.hlc, row.bound)
 
 
-def _portions(lists: list[SeenList]) -> list[list[SeenList]]:
-    size = LISTS_AT_ONCE_MAX
-    return [lists[first : first + size] for first in range(0, len(lists), size)]
+def _key_of(seen: SeenList) -> bytes:
+    return route_key_of_channel(LIST_TYPE, seen.channel_id)

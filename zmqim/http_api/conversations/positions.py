@@ -6,13 +6,10 @@ any size, and counting the readers costs up to two look-ups for each member.
 
 from __future__ import annotations
 
-import asyncio
 from contextlib import nullcontext
 from typing import Final, NamedTuple
 
-from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import members_channel, named_in, route_key_of_channel, route_key_of_user
-from zmqim.chat.encoding import encode
 from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.receipts.model import (
     POSITIONS_PER_QUERY_MAX,
@@ -21,12 +18,12 @@ from zmqim.chat.features.receipts.model import (
     Positions,
     PositionsQuery,
 )
-from zmqim.chat.results import decode_result
-from zmqim.errors import WireError
+from zmqim.gateway.partitions.asking import try_read
+from zmqim.gateway.partitions.grouping import portions
 from zmqim.http_api.calls.problems import Problem, bad_request
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.ids import Channel
 from zmqim.limits import READ_DEADLINE_MS
-from zmqim.ring.partitions import partition_of
 
 RECEIPT_MEMBERS_MAX: Final = 100_000
 """Maximum number of members of a channel with receipts. When reached: the call is refused."""
@@ -48,115 +45,88 @@ class Position(NamedTuple):
     is_unread: bool
 
 
-class ReadPositions:
-    """The read positions of channels, for the calls of one gateway."""
+async def announce(caller: Caller, read: AnnounceRead) -> None:
+    """Send the event of a stored position. Ignore a failure: the event is only a hint."""
+    channel, skips_left = (read.channel_type, read.channel_id), caller.shared.announcements_to_skip
 
-    def __init__(self, partitions: PartitionCalls, partition_count: int) -> None:
-        self._partitions = partitions
-        self._partition_count = partition_count
-        self._skips_left: dict[tuple[int, str], int] = {}
+    async def send() -> None:
+        key = route_key_of_channel(*channel)
+        result = await try_read(caller, key, read, Announced, ANNOUNCE_DEADLINE_MS)
+        if result is not None and result.is_too_large:
+            if len(skips_left) >= LARGE_CHANNELS_MAX:
+                skips_left.clear()
+            skips_left[channel] = SKIPPED_ANNOUNCEMENTS
 
-    async def announce(self, read: AnnounceRead) -> None:
-        """Send the event of a stored position. Ignore a failure: the event is only a hint."""
-        channel = read.channel_type, read.channel_id
-        if skips := self._skips_left.pop(channel, 0):
-            self._skips_left[channel] = skips - 1
-        else:
-            await self._partitions.hint(self._send_event(channel, read))
-
-    async def _send_event(self, channel: tuple[int, str], read: AnnounceRead) -> None:
-        answer = await self._partitions.port.ask(
-            ItemKind.READ, route_key_of_channel(*channel), encode(read), ANNOUNCE_DEADLINE_MS
-        )
-        try:
-            result = decode_result(answer.result) if answer.code == OutcomeCode.DONE else None
-        except WireError:
-            self._partitions.port.count("wire_errors")
-            return
-        if isinstance(result, Announced) and result.is_too_large:
-            if len(self._skips_left) >= LARGE_CHANNELS_MAX:
-                self._skips_left.clear()
-            self._skips_left[channel] = SKIPPED_ANNOUNCEMENTS
-
-    async def of_members(
-        self, channel_type: int, channel_id: str, sequence: int
-    ) -> dict[str, Position]:
-        """Return the position of each present member towards the message `sequence`, by uid."""
-        # Under /me/, each read has its own deadline, and the gate bounds each wait for a turn.
-        seconds = None if self._partitions.serves_users else READ_DEADLINE_MS / 1_000
-        try:
-            async with asyncio.timeout(seconds):
-                return await self._collect(channel_type, channel_id, sequence)
-        except TimeoutError:
-            raise _unavailable() from None
-
-    async def _collect(
-        self, channel_type: int, channel_id: str, sequence: int
-    ) -> dict[str, Position]:
-        group = members_channel(channel_type, channel_id)
-        found: dict[str, Position] = {}
-        after = ""
-        while True:
-            async with self._partitions.large_round() if after else nullcontext():
-                query = MembersQuery(*group, after, MEMBERS_AT_ONCE_MAX)
-                page = await self._partitions.members(route_key_of_channel(*group), query)
-                if page.count > RECEIPT_MEMBERS_MAX:
-                    raise bad_request(
-                        f"a channel of more than {RECEIPT_MEMBERS_MAX} members has no receipts",
-                        "read the position of one user with /conversation/syncByChannels",
-                    )
-                uids = {*page.uids, *named_in(channel_type, channel_id)}
-                found |= await self._read(channel_type, channel_id, uids, sequence)
-            after = page.next_after
-            if not after:
-                return found
-
-    async def _read(
-        self, channel_type: int, channel_id: str, uids: set[str], sequence: int
-    ) -> dict[str, Position]:
-        by_partition: dict[int, list[str]] = {}
-        for uid in uids:
-            partition = partition_of(route_key_of_user(uid), self._partition_count)
-            by_partition.setdefault(partition, []).append(uid)
-        queries = [
-            (route_key_of_user(portion[0]), PositionsQuery(channel_type, channel_id, portion))
-            for together in by_partition.values()
-            for portion in _portions(together)
-        ]
-        found: dict[str, Position] = {}
-        for portion, answer in await self._ask(queries):
-            for uid, read, floor in zip(portion, answer.sequences, answer.floors, strict=True):
-                found[uid] = Position(read, floor < sequence)
-        # Only the channel knows who has written after the message, and who cannot see it.
-        named = named_in(channel_type, channel_id)
-        doubtful = [uid for uid, one in found.items() if one.is_unread or uid in named]
-        key = route_key_of_channel(channel_type, channel_id)
-        queries = [
-            (key, PositionsQuery(channel_type, channel_id, portion, in_channel=True))
-            for portion in _portions(doubtful)
-        ]
-        for portion, answer in await self._ask(queries) if queries else []:
-            for uid, floor, hidden in zip(portion, answer.floors, answer.hidden, strict=False):
-                read = found[uid].read if hidden < sequence else 0
-                found[uid] = Position(read, found[uid].is_unread and floor < sequence)
-        return found
-
-    async def _ask(
-        self, queries: list[tuple[bytes, PositionsQuery]]
-    ) -> list[tuple[list[str], Positions]]:
-        """Return the uids and the answer of each query."""
-        answers = await self._partitions.read_each(queries, Positions)
-        found = []
-        for (_, query), answer in zip(queries, answers, strict=True):
-            if isinstance(answer, Problem):
-                raise _unavailable()
-            found.append((query.uids, answer))
-        return found
+    if skips := skips_left.pop(channel, 0):
+        skips_left[channel] = skips - 1
+    else:
+        await caller.hint(send())
 
 
-def _portions(uids: list[str]) -> list[list[str]]:
-    size = POSITIONS_PER_QUERY_MAX
-    return [uids[first : first + size] for first in range(0, len(uids), size)]
+async def positions_of_members(
+    caller: Caller, channel: Channel, sequence: int
+) -> dict[str, Position]:
+    """Return the position of each present member towards the message `sequence`, by uid."""
+    try:
+        async with caller.timeout(READ_DEADLINE_MS):
+            return await _collect(caller, channel, sequence)
+    except TimeoutError:
+        raise _unavailable() from None
+
+
+async def _collect(caller: Caller, channel: Channel, sequence: int) -> dict[str, Position]:
+    group = members_channel(*channel)
+    found: dict[str, Position] = {}
+    after = ""
+    while True:
+        async with caller.large_round() if after else nullcontext(caller) as reader:
+            query = MembersQuery(*group, after, MEMBERS_AT_ONCE_MAX)
+            page = await reader.members(route_key_of_channel(*group), query)
+            if page.count > RECEIPT_MEMBERS_MAX:
+                raise bad_request(
+                    f"a channel of more than {RECEIPT_MEMBERS_MAX} members has no receipts",
+                    "read the position of one user with /conversation/syncByChannels",
+                )
+            found |= await _read(reader, channel, {*page.uids, *named_in(*channel)}, sequence)
+        after = page.next_after
+        if not after:
+            return found
+
+
+async def _read(
+    caller: Caller, channel: Channel, uids: set[str], sequence: int
+) -> dict[str, Position]:
+    count, size = caller.partition_count, POSITIONS_PER_QUERY_MAX
+    parts = portions(uids, route_key_of_user, count, size)
+    queries = [(key, PositionsQuery(*channel, some)) for key, some in parts]
+    found: dict[str, Position] = {}
+    for portion, answer in await _ask(caller, queries):
+        for uid, read, floor in zip(portion, answer.sequences, answer.floors, strict=True):
+            found[uid] = Position(read, floor < sequence)
+    # Only the channel knows who has written after the message, and who cannot see it.
+    named, key = named_in(*channel), route_key_of_channel(*channel)
+    doubtful = [uid for uid, one in found.items() if one.is_unread or uid in named]
+    queries = [
+        (key, PositionsQuery(*channel, doubtful[first : first + size], in_channel=True))
+        for first in range(0, len(doubtful), size)
+    ]
+    for portion, answer in await _ask(caller, queries):
+        for uid, floor, hidden in zip(portion, answer.floors, answer.hidden, strict=False):
+            read = found[uid].read if hidden < sequence else 0
+            found[uid] = Position(read, found[uid].is_unread and floor < sequence)
+    return found
+
+
+async def _ask(
+    caller: Caller, queries: list[tuple[bytes, PositionsQuery]]
+) -> list[tuple[list[str], Positions]]:
+    """Return the uids and the answer of each query."""
+    found = []
+    for (_, query), answer in zip(queries, await caller.read_each(queries, Positions), strict=True):
+        if isinstance(answer, Problem):
+            raise _unavailable()
+        found.append((query.uids, answer))
+    return found
 
 
 def _unavailable() -> Problem:

@@ -10,12 +10,13 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesBy, MessagesFound, decode_send
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenDirectory, GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import LoginUid, MessageId, OptionalText, Text, TypeNumber, about
+from zmqim.http_api.conversations.positions import positions_of_members
 from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, Example
-from zmqim.http_api.partitions.requests import channel_read_by
+from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
 
 READERS_PAGE: Final = 100
@@ -55,6 +56,7 @@ class Receipts(Struct):
     channels=ONE_CHANNEL,
     may_lack=True,
     tag="messages",
+    task="See who read a message | seen 已读",
     example=Example(
         {**SEEN_BY_ALICE, "message_id": MESSAGE["message_id"]},
         {
@@ -69,14 +71,12 @@ class Receipts(Struct):
         "The number of readers, and a page of them.",
     ),
 )
-async def message_receipts(
-    data: ReceiptsRequest, partitions: GivenPartitions, directory: GivenDirectory
-) -> Receipts:
+async def message_receipts(data: ReceiptsRequest, caller: GivenCaller) -> Receipts:
     """List who has read a message. Each member has one position in a channel, which
     /conversations/clearUnread moves."""
     channel = data.channel_type, channel_read_by(data.channel_type, data.channel_id, data.login_uid)
     query = MessagesBy(*channel, data.login_uid, message_ids=[data.message_id])
-    found = await partitions.read(route_key_of_channel(*channel), query, MessagesFound)
+    found = await caller.read(route_key_of_channel(*channel), query, MessagesFound)
     message = decode_send(found.messages[0].operation) if found.messages else None
     if message is None or message.flags & DELETED_FLAG:
         raise Problem(
@@ -86,7 +86,7 @@ async def message_receipts(
             hint="check the channel and login_uid; a deleted message has no receipts",
         )
     sequence = found.messages[0].sequence
-    positions = await directory.positions.of_members(*channel, sequence)
+    positions = await positions_of_members(caller, channel, sequence)
     positions.pop(message.from_uid, None)
     readers = [uid for uid, one in positions.items() if one.read >= sequence]
     following = sorted(uid for uid in readers if uid > data.cursor)

@@ -12,7 +12,7 @@ from typing import Any, Final
 import msgspec
 
 import zmqim
-from zmqim.http_api.calls.route import OPEN_PATHS, Route
+from zmqim.http_api.calls.route import Route
 from zmqim.http_api.calls.signature import signature_of
 from zmqim.http_api.document.field_words import FIELD_WORDS
 from zmqim.http_api.document.file_calls import FILE_BODY
@@ -109,7 +109,8 @@ class Document:
         host = header(request.headers, b"host").decode("latin-1")
         if not _HOST.fullmatch(host):  # The page repeats it in each command.
             host = request.origin.listener
-        page = reference_page(self._content, f"{request.origin.scheme}://{host}/", _REFUSALS)
+        address = f"{request.origin.scheme}://{host}/"
+        page = reference_page(self._content, self._routes, address, _REFUSALS)
         # The page has buttons that make calls, so no other site may show it in a frame.
         headers = [(b"content-type", b"text/html; charset=utf-8"), (b"x-frame-options", b"DENY")]
         return Response(200, headers, page.encode())
@@ -251,7 +252,7 @@ def _complete_call(route: Route, call: Json) -> None:
         content = {_JSON: deepcopy(answers["200"]["content"][_JSON])}
         content[_JSON]["example"] = {"status": "error", "message": "no router is linked"}
         answers["500"] = {"description": "The gateway cannot serve now.", "content": content}
-    if path in OPEN_PATHS:
+    if not route.needs_key:
         call["security"] = [{}]
     else:
         scope = route.scope
@@ -270,7 +271,7 @@ def _refusal_statuses(route: Route, call: Json) -> list[str]:
     has_body = "requestBody" in call
     return [
         *(["400"] if has_body or call.get("parameters") else []),
-        *(["401", "403"] if route.path not in OPEN_PATHS else []),
+        *(["401", "403"] if route.needs_key else []),
         *(["404"] if route.may_lack else []),
         *(["408"] if signature_of(route.fn).takes_file else []),
         *(["409"] if route.may_conflict else []),

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from html import escape
 from typing import Any, Final
 
-from zmqim.http_api.document.tasks import task_of
+from zmqim.http_api.calls.route import Route
 from zmqim.http_api.document.user_calls import USER_CALLS, WITH_ACCESS_TOKEN
 from zmqim.http_api.page_files import page_files
 
@@ -52,11 +52,13 @@ _TRIAL_FORM: Final = (
 Json = Mapping[str, Any]
 
 
-def reference_page(document: Json, address: str, errors: Mapping[str, tuple[str, Json]]) -> str:
+def reference_page(
+    document: Json, routes: Sequence[Route], address: str, errors: Mapping[str, tuple[str, Json]]
+) -> str:
     """Return the HTML page for an OpenAPI 3.1 document. `address` is that of the API in examples,
     and `errors` has a sentence and an example for each status."""
     info = document["info"]
-    groups = _calls_by_tag(document)
+    groups = _calls_by_tag(document, routes)
     return "".join(
         [
             "<!doctype html><html lang=en><head><meta charset=utf-8>",
@@ -108,14 +110,23 @@ Call = tuple[str, str, Json]
 """Path, method and description of a call."""
 
 
-def _calls_by_tag(document: Json) -> dict[str, list[Call]]:
+def _calls_by_tag(document: Json, routes: Sequence[Route]) -> dict[str, list[Call]]:
     groups: dict[str, list[Call]] = {tag: [] for tag in _GROUPS}
     groups["me"] = [(path, "POST", call) for path, call in USER_CALLS.items()]
+    tasks = {(one.path, one.method.lower()): one.task for one in routes}
     for path, methods in document["paths"].items():
         for method, call in methods.items():
             tag = (call.get("tags") or ["system"])[0]
-            groups.setdefault(tag, []).append((path, method.upper(), call))
+            groups.setdefault(tag, []).append(
+                (path, method.upper(), {**call, "task": tasks[path, method]})
+            )
     return {tag: calls for tag, calls in groups.items() if calls}
+
+
+def _task_of(call: Json) -> tuple[str, str]:
+    """Return the name of a call and its further words."""
+    name, _, words = (call.get("task") or re.split("[,:;] ", call["summary"])[0]).partition(" | ")
+    return name, words
 
 
 def _heading(tag: str) -> str:
@@ -128,8 +139,7 @@ def _anchor(path: str, method: str) -> str:
 
 def _links(tag: str, calls: list[Call]) -> str:
     links = [
-        f"<a href='#{_anchor(path, method)}' title='{escape(path)}'>"
-        f"{_prose(task_of(method, path, call['summary'])[0])}</a>"
+        f"<a href='#{_anchor(path, method)}' title='{escape(path)}'>{_prose(_task_of(call)[0])}</a>"
         for path, method, call in calls
     ]
     return f"<div data-group><h2>{_heading(tag)}</h2>{''.join(links)}</div>"
@@ -154,7 +164,7 @@ def _call(path: str, method: str, call: Json, document: Json, address: str) -> s
     anchor = _anchor(path, method)
     scope = next(iter(call["security"][0].values()), [""])[0]
     description = call["description"].removesuffix(scope_sentence(scope))
-    task, words = task_of(method, path, call["summary"])
+    task, words = _task_of(call)
     shapes = document["components"]["schemas"]
     bodies = call.get("requestBody", {}).get("content", {}).values()
     rows = [*_parameter_rows(call)]

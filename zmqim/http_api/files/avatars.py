@@ -8,7 +8,7 @@ from msgspec import Meta
 
 from zmqim.chat.features.files.model import group_avatar, user_avatar
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenIncoming, GivenPartitions, GivenUploads
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenIncoming, GivenUploads
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import OptionalText, Text, about
 from zmqim.http_api.document.example import TEAM, Example
@@ -18,7 +18,7 @@ from zmqim.http_api.files.uploads.receiver import Receiver
 from zmqim.http_api.groups.handlers import update_group
 from zmqim.http_api.groups.shapes import ActingUid, UpdateGroupRequest
 from zmqim.http_api.messages.send import sender_of
-from zmqim.http_api.partitions.requests import check_group, check_uid
+from zmqim.http_api.partitions.names import check_group, check_uid
 from zmqim.http_api.partitions.rulings import check_bans
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.users.profiles import ProfileRequest, set_profile
@@ -43,21 +43,21 @@ _STORED: Final = {
     may_lack=True,
     may_conflict=True,
     tag="files",
+    task="Upload a user's avatar | photo 头像",
     example=Example({"uid": "demo-alice"}, _STORED, "The profile has the new avatar."),
 )
 async def set_user_avatar(
     incoming: GivenIncoming,
-    partitions: GivenPartitions,
+    caller: GivenCaller,
     uploads: GivenUploads,
     uid: Annotated[OptionalText, about("The user. A backend must name one.")] = "",
 ) -> StoredFile:
     """Make a picture the avatar of a user. The server keeps a small copy without EXIF data, and
     removes the former avatar."""
     check_uid(uid)
-    if partitions.serves_users:
-        await check_bans(partitions, uid, reaches_others=True)
-    async with Receiver(partitions, uploads, user_avatar(uid)).avatar(incoming) as stored:
-        await set_profile.fn(ProfileRequest(uid, avatar=stored.url), partitions)
+    await check_bans(caller, caller.uid, reaches_others=True)
+    async with Receiver(caller, uploads, user_avatar(uid)).avatar(incoming) as stored:
+        await set_profile.fn(ProfileRequest(uid, avatar=stored.url), caller)
     return stored
 
 
@@ -70,12 +70,13 @@ async def set_user_avatar(
     may_lack=True,
     may_conflict=True,
     tag="files",
+    task="Upload a group's avatar | photo 头像",
     example=Example({"channel_id": TEAM["channel_id"]}, _STORED, "The group has the new avatar."),
 )
 async def set_group_avatar(
     *,
     incoming: GivenIncoming,
-    partitions: GivenPartitions,
+    caller: GivenCaller,
     uploads: GivenUploads,
     channel_id: Annotated[Text, about("The group's id.")],
     channel_type: Annotated[int, Meta(ge=2, le=2, description="Always 2.")] = 2,
@@ -85,9 +86,8 @@ async def set_group_avatar(
     without EXIF data, and removes the former avatar."""
     check_group(channel_type, channel_id)
     to = group_avatar(channel_id, sender_of(login_uid))
-    if login_uid:
-        await check_bans(partitions, login_uid, reaches_others=True)
-    async with Receiver(partitions, uploads, to).avatar(incoming) as stored:
+    await check_bans(caller, login_uid, reaches_others=True)
+    async with Receiver(caller, uploads, to).avatar(incoming) as stored:
         change = UpdateGroupRequest(channel_id=channel_id, login_uid=login_uid, avatar=stored.url)
-        await update_group.fn(change, partitions)
+        await update_group.fn(change, caller)
     return stored

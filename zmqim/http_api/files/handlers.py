@@ -9,8 +9,8 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.files.model import Attachment
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ONE_CHANNEL
 from zmqim.http_api.calls.dependencies import (
+    GivenCaller,
     GivenIncoming,
-    GivenPartitions,
     GivenSigner,
     GivenUploads,
 )
@@ -33,7 +33,7 @@ from zmqim.http_api.files.uploads.receiver import Receiver
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.messages.send import sender_of
 from zmqim.http_api.partitions.files import file_rows
-from zmqim.http_api.partitions.requests import channel_written_by, check_group, check_uid
+from zmqim.http_api.partitions.names import channel_written_by, check_group, check_uid
 from zmqim.http_api.scopes import Right, Scope
 
 _ID: Final = "9c1f4e7a02b85d36c4a9e1f07b3d5a68e21"
@@ -58,12 +58,13 @@ _STORED: Final = {
     may_lack=True,
     may_conflict=True,
     tag="files",
+    task="Upload a file | picture image video voice attachment download 上传",
     example=Example({**_MESSAGE, "name": "cat.jpg"}, _STORED, "The file is durable."),
 )
 async def upload_file(
     *,
     incoming: GivenIncoming,
-    partitions: GivenPartitions,
+    caller: GivenCaller,
     uploads: GivenUploads,
     channel_id: ChannelId,
     channel_type: TypeOfChannel,
@@ -75,7 +76,7 @@ async def upload_file(
     `client_msg_no`, and put `url` into its payload. A GET of `url` returns the file for as long as
     the message exists."""
     to = _attachment_of(channel_type, channel_id, from_uid, client_msg_no)
-    return await Receiver(partitions, uploads, to).store(incoming, name)
+    return await Receiver(caller, uploads, to).store(incoming, name)
 
 
 @post(
@@ -86,19 +87,19 @@ async def upload_file(
     may_lack=True,
     may_conflict=True,
     tag="files",
+    task="Forward a file | picture attachment",
     example=Example(
         {"file_id": "47d0b2c9e6a13f58a7c02e94d1b6f3850a7", **_MESSAGE}, _STORED, "The new file."
     ),
 )
 async def copy_file(
-    data: CopyFileRequest, partitions: GivenPartitions, uploads: GivenUploads
+    data: CopyFileRequest, caller: GivenCaller, uploads: GivenUploads
 ) -> StoredFile:
     """Copy a file for another message, to forward it. The copy has its own `url`, and stays when
     the first message goes. A user can copy only from a message that the user may read."""
     to = _attachment_of(data.channel_type, data.channel_id, data.from_uid, data.client_msg_no)
-    receiver = Receiver(partitions, uploads, to)
-    reader = to.uid if partitions.serves_users else ""
-    source = await file_rows(partitions).look_up(data.file_id, reader)
+    receiver = Receiver(caller, uploads, to)
+    source = await file_rows(caller).look_up(data.file_id, caller.uid)
     if source is None:
         raise file_not_found()
     return await receiver.copy(source)
@@ -111,6 +112,7 @@ async def copy_file(
     channels=NO_CHANNEL,
     may_lack=True,
     tag="files",
+    task="Get short-lived addresses of files | private download",
     example=Example(
         {"file_ids": [_ID], "login_uid": "demo-bob"},
         {"files": [{"file_id": _ID, "url": f"{FILES_PATH}{_ID}?access=…"}], "expires_in": 600},
@@ -118,11 +120,11 @@ async def copy_file(
     ),
 )
 async def sign_files(
-    data: SignFilesRequest, partitions: GivenPartitions, signer: GivenSigner
+    data: SignFilesRequest, caller: GivenCaller, signer: GivenSigner
 ) -> SignedFiles:
     """Return short-lived addresses of files. A browser needs them if the table [files] has
     `private = true`. The answer leaves out each file whose message the user may not read."""
-    settings, rows = settings_of(partitions.port), file_rows(partitions)
+    settings, rows = settings_of(caller.port), file_rows(caller)
     if data.login_uid:
         check_uid(data.login_uid)
     looks = [rows.look_up(one, data.login_uid) for one in dict.fromkeys(data.file_ids)]

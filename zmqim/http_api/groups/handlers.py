@@ -33,9 +33,16 @@ from zmqim.chat.features.groups.model import (
     RolesQuery,
 )
 from zmqim.chat.features.members.model import MembersQuery
-from zmqim.chat.features.profiles.model import NO_PROFILE, ConsentQuery, Ruling, Unwilling
+from zmqim.chat.features.profiles.model import (
+    NAMED_UIDS_MAX,
+    NO_PROFILE,
+    ConsentQuery,
+    Ruling,
+    Unwilling,
+)
+from zmqim.gateway.partitions.grouping import portions
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenDirectory, GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import (
@@ -56,19 +63,12 @@ from zmqim.http_api.groups.shapes import (
     UpdateGroupRequest,
 )
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import (
-    PartitionCalls,
-    channel_read_by,
-    check_group,
-    check_uid,
-    check_uids,
-)
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid, check_uids
 from zmqim.http_api.partitions.rulings import ask_application, check_bans, commit, problem_of
-from zmqim.http_api.partitions.user_reader import by_partition
+from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Right, Scope
-from zmqim.http_api.users.profile_fields import (
-    patch_of,
-)
+from zmqim.http_api.users.profile_fields import patch_of
 from zmqim.topology.user_settings import UserFeature
 
 EQUAL_CALL_MS: Final = 300_000
@@ -95,13 +95,14 @@ _group_call: Final = partial(
     feature=UserFeature.GROUPS,
     channels=NO_CHANNEL,
     tag="groups",
+    task="Start a group with an owner",
     example=Example(
         {"login_uid": "demo-alice", "name": "Hikers", "members": ["demo-bob"], "request_id": "r-1"},
         {"channel_id": "g5f0c1d7e9a2b4c6d8e1f3a5b", "channel_type": 2},
         "The new group.",
     ),
 )
-async def create_group(data: CreateGroupRequest, partitions: GivenPartitions) -> ChannelKey:
+async def create_group(data: CreateGroupRequest, caller: GivenCaller) -> ChannelKey:
     """Create a group whose owner is `login_uid` or `owner`. The server chooses the id. A repeat of
     the call makes no second group."""
     if bool(data.login_uid) == bool(data.owner):
@@ -109,70 +110,88 @@ async def create_group(data: CreateGroupRequest, partitions: GivenPartitions) ->
     owner, patch = data.login_uid or data.owner, patch_of(data.name, data.avatar, data.extra)
     check_uid(owner)
     change = ChangeGroup(GROUP_TYPE, "", data.login_uid, "create", data.members, patch, owner=owner)
-    await _check_users(partitions, change, data)
+    await _check_users(caller, change, data)
     identity = msgspec.json.encode(data.request_id or [patch, sorted(data.members)])
     for _ in range(GROUPS_PER_DAY_MAX):
-        channel_id = await _reserve(partitions, data, identity)
+        channel_id = await _reserve(caller, data, identity)
         key = route_key_of_channel(GROUP_TYPE, channel_id)
         change = replace(change, channel_id=channel_id, request_id=request_id())
-        ruling = await partitions.change(key, change, Ruling)
+        ruling = await caller.change(key, change, Ruling)
         if not ruling.code or data.request_id:
-            await _wait_for_lists(partitions, key)
+            await _wait_for_lists(caller, key)
             return ChannelKey(channel_id, GROUP_TYPE)
         identity = channel_id.encode()  # The equal group is disbanded, so this call is no repeat.
     raise _too_many_groups(EQUAL_CALL_MS)
 
 
-@_group_call("/group/add", example=Example(_WITH_CAROL, DONE, "The users are members."))
-async def add_to_group(data: GroupUsersRequest, partitions: GivenPartitions) -> Ok:
+@_group_call(
+    "/group/add",
+    task="Invite people as an admin",
+    example=Example(_WITH_CAROL, DONE, "The users are members."),
+)
+async def add_to_group(data: GroupUsersRequest, caller: GivenCaller) -> Ok:
     """Add members, as an owner or an admin. If one of them cannot be added, nobody is."""
-    return await _make(partitions, replace(_change_of(data, "add"), uids=data.uids), data)
+    return await _make(caller, replace(_change_of(data, "add"), uids=data.uids), data)
 
 
-@_group_call("/group/remove", example=Example(_WITH_CAROL, DONE, "The users are no members."))
-async def remove_from_group(data: GroupUsersRequest, partitions: GivenPartitions) -> Ok:
+@_group_call(
+    "/group/remove",
+    task="Remove people as an admin",
+    example=Example(_WITH_CAROL, DONE, "The users are no members."),
+)
+async def remove_from_group(data: GroupUsersRequest, caller: GivenCaller) -> Ok:
     """Remove members, as an owner or an admin. Only an owner removes admins and other owners."""
-    return await _make(partitions, replace(_change_of(data, "remove"), uids=data.uids), data)
+    return await _make(caller, replace(_change_of(data, "remove"), uids=data.uids), data)
 
 
-@_group_call("/group/update", example=Example({**_TEAM, "name": "Team"}, DONE, "It is stored."))
-async def update_group(data: UpdateGroupRequest, partitions: GivenPartitions) -> Ok:
+@_group_call(
+    "/group/update",
+    task="Rename a group | avatar",
+    example=Example({**_TEAM, "name": "Team"}, DONE, "It is stored."),
+)
+async def update_group(data: UpdateGroupRequest, caller: GivenCaller) -> Ok:
     """Change the name, avatar or extra data of a group, as an owner or an admin. A field that the
     request lacks stays as it is."""
     patch = patch_of(data.name, data.avatar, data.extra)
-    return await _make(partitions, replace(_change_of(data, "update"), patch=patch), data)
+    return await _make(caller, replace(_change_of(data, "update"), patch=patch), data)
 
 
 @_group_call(
     "/group/set_role",
+    task="Name owners and admins | transfer",
     example=Example(
         {**_TEAM, "uids": ["demo-alice"], "role": "owner"}, DONE, "The members have the role."
     ),
 )
-async def set_role(data: RoleRequest, partitions: GivenPartitions) -> Ok:
+async def set_role(data: RoleRequest, caller: GivenCaller) -> Ok:
     """Give members a role, as an owner. A group can have several owners. With the first owner, a
     backend hands a group from /channel over to its users."""
     change = replace(_change_of(data, "set_role"), uids=data.uids, role=data.role)
-    return await _make(partitions, change, data)
+    return await _make(caller, change, data)
 
 
 @_group_call(
     "/group/leave",
+    task="Leave a group",
     for_users=Right.HISTORY,
     example=Example({**_TEAM, "login_uid": "demo-carol"}, DONE, "The user is no member."),
 )
-async def leave_group(data: GroupRequest, partitions: GivenPartitions) -> Ok:
+async def leave_group(data: GroupRequest, caller: GivenCaller) -> Ok:
     """Let `login_uid` leave a group. The last owner must first name another owner. When the last
     member leaves, the group is disbanded."""
     if not data.login_uid:
         raise bad_request("login_uid is missing", "name the user who leaves")
-    return await _make(partitions, _change_of(data, "leave"), data)
+    return await _make(caller, _change_of(data, "leave"), data)
 
 
-@_group_call("/group/disband", example=Example(_TEAM, DONE, "The group is disbanded."))
-async def disband_group(data: GroupRequest, partitions: GivenPartitions) -> Ok:
+@_group_call(
+    "/group/disband",
+    task="Close a group as its owner",
+    example=Example(_TEAM, DONE, "The group is disbanded."),
+)
+async def disband_group(data: GroupRequest, caller: GivenCaller) -> Ok:
     """Close a group, as an owner. Its members can still read it, and leave it."""
-    return await _make(partitions, _change_of(data, "disband"), data)
+    return await _make(caller, _change_of(data, "disband"), data)
 
 
 @post(
@@ -182,6 +201,7 @@ async def disband_group(data: GroupRequest, partitions: GivenPartitions) -> Ok:
     feature=UserFeature.MEMBERS,
     channels=ONE_CHANNEL,
     tag="groups",
+    task="List members with names and roles",
     example=Example(
         {**TEAM, "limit": 100},
         {
@@ -192,21 +212,18 @@ async def disband_group(data: GroupRequest, partitions: GivenPartitions) -> Ok:
         "A page of the members.",
     ),
 )
-async def channel_members(
-    data: ChannelMembersRequest, partitions: GivenPartitions, directory: GivenDirectory
-) -> ChannelMembers:
+async def channel_members(data: ChannelMembersRequest, caller: GivenCaller) -> ChannelMembers:
     """Return a page of a channel's members, with names and roles. `login_uid` must be a member."""
     channel = data.channel_type, channel_read_by(data.channel_type, data.channel_id, data.login_uid)
     key = route_key_of_channel(*channel)
-    page = await partitions.members(
+    page = await caller.members(
         key, MembersQuery(*members_channel(*channel), data.cursor, data.limit)
     )
-    found = await partitions.read(key, RolesQuery(*channel, data.login_uid), Roles)
+    found = await caller.read(key, RolesQuery(*channel, data.login_uid), Roles)
     if data.login_uid and not found.is_member:
         raise problem_of("channel_not_accessible", "the user is not a member of the channel")
-    profiles = await directory.profiles.of(page.uids)
-    features = partitions.port.context.topology.me.features
-    if partitions.serves_users and UserFeature.PROFILES not in features:
+    profiles = await profiles_of(caller, page.uids)
+    if not caller.has(UserFeature.PROFILES):
         # A user is a member of a person channel with any uid.
         profiles |= dict.fromkeys(named_in(*channel), NO_PROFILE)
     members = [
@@ -222,16 +239,16 @@ def _change_of(data: GroupRequest, kind: str) -> ChangeGroup:
     return ChangeGroup(GROUP_TYPE, data.channel_id, data.login_uid, kind, request_id=request_id())
 
 
-async def _make(partitions: PartitionCalls, change: ChangeGroup, data: GroupRequest) -> Ok:
+async def _make(caller: Caller, change: ChangeGroup, data: GroupRequest) -> Ok:
     key = check_group(GROUP_TYPE, change.channel_id)
-    await _check_users(partitions, change, data)
-    await commit(partitions, key, change)
+    await _check_users(caller, change, data)
+    await commit(caller, key, change)
     if change.kind == "add":
-        await _wait_for_lists(partitions, key)
+        await _wait_for_lists(caller, key)
     return Ok()
 
 
-async def _check_users(partitions: PartitionCalls, change: ChangeGroup, data: Struct) -> None:
+async def _check_users(caller: Caller, change: ChangeGroup, data: Struct) -> None:
     """Raise `Problem` if the application, a ban or a block stops a user's change."""
     check_uids(change.uids)
     uid, adds = change.uid, change.kind in ("create", "add")
@@ -239,19 +256,19 @@ async def _check_users(partitions: PartitionCalls, change: ChangeGroup, data: St
         return
     check_uid(uid)
     channel = GROUP_TYPE, change.channel_id
-    await ask_application(partitions, uid, channel, f"/group/{change.kind}", data)
-    await check_bans(partitions, uid, reaches_others=adds or change.kind == "update")
+    await ask_application(caller, channel, f"/group/{change.kind}", data)
+    await check_bans(caller, uid, reaches_others=adds or change.kind == "update")
     if adds:
-        await _check_consent(partitions, uid, [one for one in change.uids if one != uid])
+        await _check_consent(caller, uid, [one for one in change.uids if one != uid])
 
 
-async def _check_consent(partitions: PartitionCalls, uid: str, others: list[str]) -> None:
+async def _check_consent(caller: Caller, uid: str, others: list[str]) -> None:
     unwilling = {SYSTEM_UID}.intersection(others)
-    queries = [
-        (route_key_of_user(part[0]), ConsentQuery(uid, partitions.chat.friends_only, part))
-        for _, part in by_partition(others, partitions.port.context.topology.partitions)
-    ]
-    for answer in await partitions.read_each(queries, Unwilling):
+    parts = portions(
+        dict.fromkeys(others), route_key_of_user, caller.partition_count, NAMED_UIDS_MAX
+    )
+    queries = [(key, ConsentQuery(uid, caller.chat.friends_only, part)) for key, part in parts]
+    for answer in await caller.read_each(queries, Unwilling):
         if isinstance(answer, Problem):
             raise answer
         unwilling.update(answer.uids)
@@ -259,7 +276,7 @@ async def _check_consent(partitions: PartitionCalls, uid: str, others: list[str]
         raise problem_of("cannot_add", f"the user may not add {', '.join(sorted(unwilling))}")
 
 
-async def _reserve(partitions: PartitionCalls, data: CreateGroupRequest, identity: bytes) -> str:
+async def _reserve(caller: Caller, data: CreateGroupRequest, identity: bytes) -> str:
     """Return a new id, or the id that an earlier call with this `identity` got."""
     reserve = ReserveGroup(
         data.login_uid or data.owner,
@@ -269,7 +286,7 @@ async def _reserve(partitions: PartitionCalls, data: CreateGroupRequest, identit
         is_limited=bool(data.login_uid),
         request_id=request_id(),
     )
-    reserved = await partitions.change(route_key_of_user(reserve.uid), reserve, Reserved)
+    reserved = await caller.change(route_key_of_user(reserve.uid), reserve, Reserved)
     if not reserved.channel_id:
         raise _too_many_groups(reserved.wait_ms)
     return reserved.channel_id
@@ -280,7 +297,7 @@ def _too_many_groups(wait_ms: int) -> Problem:
     return Problem(429, "too_many_groups", msg, hint=f"try again in {wait_ms // 60_000 + 1} min")
 
 
-async def _wait_for_lists(partitions: PartitionCalls, key: bytes) -> None:
+async def _wait_for_lists(caller: Caller, key: bytes) -> None:
     """Wait until the new members have the conversation. A timeout does not undo the change."""
     with suppress(Problem):
-        await wait_for_outbox(partitions, key)
+        await wait_for_outbox(caller, key)

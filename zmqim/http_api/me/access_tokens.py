@@ -12,7 +12,7 @@ import hmac
 from contextlib import suppress
 from functools import cached_property
 from time import monotonic
-from typing import Annotated, Final, Literal, NamedTuple, cast
+from typing import Annotated, Final, Literal, cast
 
 import jwt
 import msgspec
@@ -28,7 +28,7 @@ from zmqim.http_api.calls.problems import Problem, refuse_if_pending
 from zmqim.http_api.calls.shapes import Text, about
 from zmqim.http_api.files.shapes import OptionalFileRules, rules_of
 from zmqim.http_api.me.login_profile import fill_profile
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller, User
 from zmqim.http_api.users.shapes import DeviceFlag
 from zmqim.limits import CONNACK_DEADLINE_MS, CONNECT_FRAME_BYTES_MAX
 from zmqim.process import ProcessContext
@@ -71,29 +71,19 @@ class Claims(msgspec.Struct, frozen=True):
     """Changes with a logout, a ban, an erasure and a new login token."""
 
 
-class User(NamedTuple):
-    """The user who makes a call."""
-
-    uid: str
-    device_flag: int
-    send_ban: bool
-    endings: int = 0
-    """`UserRow.endings` of the login."""
-
-
 class AccessTokens:
     """Issues and checks access tokens. `check_tokens = false` has no effect here."""
 
-    def __init__(self, partitions: PartitionCalls) -> None:
-        self._partitions = partitions
+    def __init__(self, caller: Caller) -> None:
+        self._caller = caller
         assert self._context.api_key, "every gateway has an API key"
         # The listeners of zmqim get the gateway itself as their port.
-        port = cast(PortWithJwts, partitions.port)
+        port = cast(PortWithJwts, caller.port)
         self._jwt = None if self._context.topology.jwt is None else port.jwt_checker
 
     @property
     def _context(self) -> ProcessContext:
-        return self._partitions.port.context
+        return self._caller.port.context
 
     @cached_property
     def _key(self) -> bytes:
@@ -107,14 +97,14 @@ class AccessTokens:
             raise _login_failed()
         settings = self._context.topology.me
         expiry = wall_ms + settings.access_seconds * 1_000
-        row = await self._row(data.uid, data.device_flag)
+        row = await _row(self._caller, data.uid, data.device_flag)
         by_jwt = not token_is_right(data.token, row.salt, row.token_hash)
         if by_jwt:
             row, jwt_expiry = await self._accept_jwt(data, row, wall_ms)
             expiry = min(expiry, jwt_expiry)
         _check_ban(row)
         if by_jwt and UserFeature.PROFILES in settings.features:
-            await fill_profile(self._partitions, data.uid, data.token)
+            await fill_profile(self._caller, data.uid, data.token)
         claims = Claims(data.uid, data.device_flag, expiry, by_jwt, self._login_hash(row, by_jwt))
         token = jwt.encode(msgspec.structs.asdict(claims), self._key, algorithm=_ALGORITHM)
         seconds = (expiry - wall_ms) // 1_000
@@ -142,13 +132,13 @@ class AccessTokens:
         verdict = self._jwt.check(data.token, row, data.device_flag, wall_ms, has_waited=has_waited)
         if isinstance(verdict, NeedsKeys):
             await _wait_for_keys(self._jwt.fetches, verdict.fetch)
-            row = await self._row(data.uid, data.device_flag)
+            row = await _row(self._caller, data.uid, data.device_flag)
             return await self._accept_jwt(data, row, wall_ms, has_waited=True)
         if isinstance(verdict, Refused):
             raise _login_failed(verdict.detail)
         for operation in writes_of_login(verdict, row, data.device_flag, wall_ms):
             with suppress(Problem):  # A login also works on a full disk.
-                await self._partitions.write(route_key_of_user(data.uid), operation)
+                await self._caller.write(route_key_of_user(data.uid), operation)
         return row, verdict.expiry_ms
 
     def claims_of(self, authorization: bytes, wall_ms: int) -> Claims:
@@ -164,9 +154,9 @@ class AccessTokens:
             raise _no_access("has expired")
         return claims
 
-    async def user_of(self, claims: Claims) -> User:
+    async def user_of(self, caller: Caller, claims: Claims) -> User:
         """Return the user. Raise `Problem` after a ban or a logout."""
-        row = await self._row(claims.uid, claims.device_flag)
+        row = await _row(caller, claims.uid, claims.device_flag)
         _check_ban(row)
         lacks_issuer = claims.by_jwt and self._jwt is None
         if lacks_issuer:
@@ -175,13 +165,13 @@ class AccessTokens:
             raise _no_access("belongs to a login that has ended")
         return User(claims.uid, claims.device_flag, row.send_ban, row.endings)
 
-    async def _row(self, uid: str, device_flag: int) -> UserRow:
-        query = UserQuery(uid, device_flag)
-        return await self._partitions.read(route_key_of_user(uid), query, UserRow)
-
     def _login_hash(self, row: UserRow, by_jwt: bool) -> str:
         state = b"%d " % row.endings + (b"jwt" if by_jwt else b"token " + row.salt + row.token_hash)
         return hmac.digest(self._key, state, "sha256")[:12].hex()
+
+
+async def _row(caller: Caller, uid: str, device_flag: int) -> UserRow:
+    return await caller.read(route_key_of_user(uid), UserQuery(uid, device_flag), UserRow)
 
 
 async def _wait_for_keys(fetches: Fetches, number: int) -> None:

@@ -17,11 +17,11 @@ from zmqim.chat.features.profiles.model import (
 )
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.users.profile_fields import is_avatar, is_name
 
 
-async def fill_profile(partitions: PartitionCalls, uid: str, verified_jwt: str) -> None:
+async def fill_profile(caller: Caller, uid: str, verified_jwt: str) -> None:
     """Store the claims that have changed. Neither a bad claim nor a failure stops the login."""
     with suppress(Problem, jwt.PyJWTError):
         claims = jwt.decode(verified_jwt, options={"verify_signature": False})
@@ -33,6 +33,6 @@ async def fill_profile(partitions: PartitionCalls, uid: str, verified_jwt: str) 
         if patch == NO_PATCH:
             return
         key = route_key_of_user(uid)
-        (row,) = (await partitions.read(key, ProfilesQuery([uid]), Profiles)).rows
+        (row,) = (await caller.read(key, ProfilesQuery([uid]), Profiles)).rows
         if not row.is_chosen and patch.applied_to(row.profile) != row.profile:
-            await partitions.change(key, SetProfile(uid, patch, True, request_id()), Ruling)
+            await caller.change(key, SetProfile(uid, patch, True, request_id()), Ruling)

@@ -4,21 +4,17 @@ from __future__ import annotations
 
 from typing import Annotated, Final
 
-from zmqim.http_api.calls.dependencies import Given, GivenPartitions
+from zmqim.http_api.calls.dependencies import Given, GivenCaller
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.document.example import DONE, TEAM, Example
-from zmqim.http_api.me.access_tokens import AccessTokens, LoginAnswer, LoginRequest, User
-from zmqim.http_api.me.policy import Policy
+from zmqim.http_api.me.access_tokens import AccessTokens, LoginAnswer, LoginRequest
 from zmqim.http_api.me.presence import OnlineRequest, OnlineUsers, online_users
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.users.logout import log_out
 
 PREFIX: Final = "/me"
-
-GivenUser = Annotated[User, Given]
-GivenPolicy = Annotated[Policy, Given]
 
 
 @post(
@@ -56,21 +52,22 @@ async def login(data: LoginRequest, tokens: Annotated[AccessTokens, Given]) -> L
         "One row for each channel.",
     ),
 )
-async def online(data: OnlineRequest, user: GivenUser, policy: GivenPolicy) -> list[OnlineUsers]:
+async def online(data: OnlineRequest, caller: GivenCaller) -> list[OnlineUsers]:
     """See who is present in own chats. Return the other users who are online in each of the
     `channels`. `uids` is empty if the user may not see them. `more` is true if the call checked
     only some members."""
-    return await online_users(policy, user.uid, data)
+    return await online_users(caller, data)
 
 
 @post("/logout", scope=Scope.MANAGE, tag="me", example=Example({}, DONE, "The user is logged out."))
-async def logout(user: GivenUser, partitions: GivenPartitions) -> Ok:
+async def logout(caller: GivenCaller) -> Ok:
     """End the own login. End the sessions and tokens of the user's device flag, as
     /user/device_quit does."""
-    await log_out(partitions, user.uid, user.device_flag)
+    assert caller.user is not None
+    await log_out(caller, caller.uid, caller.user.device_flag)
     return Ok()
 
 
 OWN_ROUTES: Final = (login, online, logout)
-"""The dispatcher, the page /docs and the OpenAPI document of /me/ read this list. Each call is a
+"""The guard, the page /docs and the OpenAPI document of /me/ read this list. Each call is a
 POST, and checks the user's rights itself."""

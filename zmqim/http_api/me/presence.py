@@ -13,7 +13,9 @@ from zmqim.chat.features.messages.permissions import MEMBER_TYPES
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.channel_fields import CHANNEL_LIST
 from zmqim.http_api.conversations.shapes import ChannelKeys
-from zmqim.http_api.me.policy import ChannelName, Policy, channels_in, shows_presence
+from zmqim.http_api.me.policy import ChannelName, channels_in, shows_presence
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.channel_reader import access_of
 
 MEMBERS_MAX: Final = 2_000
 """Maximum number of members that one call looks at. Its groups get equal shares. When reached: the
@@ -35,20 +37,20 @@ class OnlineUsers(Struct):
     more: bool
 
 
-async def online_users(policy: Policy, uid: str, data: OnlineRequest) -> list[OnlineUsers]:
+async def online_users(caller: Caller, data: OnlineRequest) -> list[OnlineUsers]:
     """Return a row for each channel. It is empty if the user may not see who is online there."""
-    channels = channels_in(uid, CHANNEL_LIST, {"channels": data.channels})
-    access = await policy.access(uid, channels)
+    channels = channels_in(caller.uid, CHANNEL_LIST, {"channels": data.channels})
+    access = await access_of(caller, channels)
     users = {one: set(named_in(*one)) for one in access if shows_presence(one[0], access[one])}
     groups = [one for one in users if one[0] in MEMBER_TYPES]
-    reads = [_members(policy, one, MEMBERS_MAX // len(groups)) for one in groups]
+    reads = [_members(caller, one, MEMBERS_MAX // len(groups)) for one in groups]
     cut = set()
     for group, page in zip(groups, await asyncio.gather(*reads), strict=True):
         users[group].update(page.uids)
         if page.more:
             cut.add(group)
-    others = sorted({one for some in users.values() for one in some} - {uid})
-    sessions = await policy.partitions.port.online_sessions(others) if others else []
+    others = sorted({one for some in users.values() for one in some} - {caller.uid})
+    sessions = await caller.online_sessions(others) if others else []
     online = {session.uid for session in sessions}
     return [
         OnlineUsers(key.channel_id, one[0], sorted(online & users.get(one, set())), one in cut)
@@ -56,6 +58,6 @@ async def online_users(policy: Policy, uid: str, data: OnlineRequest) -> list[On
     ]
 
 
-async def _members(policy: Policy, channel: ChannelName, limit: int) -> MembersPage:
+async def _members(caller: Caller, channel: ChannelName, limit: int) -> MembersPage:
     query = MembersQuery(*members_channel(*channel), limit=limit, may_be_short=True)
-    return await policy.partitions.read(route_key_of_channel(*channel), query, MembersPage)
+    return await caller.read(route_key_of_channel(*channel), query, MembersPage)

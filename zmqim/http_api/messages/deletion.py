@@ -8,27 +8,22 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
-from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel
-from zmqim.chat.encoding import encode
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.operations import DeleteMessages
 from zmqim.chat.queries import ErasureQuery, MessagesBy
-from zmqim.chat.results import Erasure, MessagesFound, decode_result
+from zmqim.chat.results import Erasure, MessagesFound
+from zmqim.gateway.partitions.asking import try_read
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.document.example import DONE, TEAM, Example
 from zmqim.http_api.messages.shapes import ChannelClearRequest, MessageDeleteRequest
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import (
-    PartitionCalls,
-    channel_read_by,
-    check_uid,
-    write_together,
-)
+from zmqim.http_api.partitions.caller import Caller, write_together
+from zmqim.http_api.partitions.names import channel_read_by, check_uid
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.users.eraser import Eraser
 from zmqim.http_api.users.logout import end_logins, wait_for_new_jwts
@@ -42,9 +37,10 @@ ID_DEADLINE_MS: Final = 500
     "/message/delete",
     scope=Scope.MANAGE,
     tag="messages",
+    task="Delete messages | remove",
     example=Example({**TEAM, "message_seqs": [17]}, DONE, "The messages are deleted."),
 )
-async def delete_messages(data: MessageDeleteRequest, partitions: GivenPartitions) -> Ok:
+async def delete_messages(data: MessageDeleteRequest, caller: GivenCaller) -> Ok:
     """Delete messages of a channel for everybody. Their places in the history stay, with an empty
     payload and `is_deleted` 1. The call ignores messages that do not exist. Devices learn of the
     deletion from /channel/messageupdates."""
@@ -57,7 +53,7 @@ async def delete_messages(data: MessageDeleteRequest, partitions: GivenPartition
         ids = list(data.message_ids)
         while ids:
             query = MessagesBy(data.channel_type, channel_id, message_ids=ids)
-            found = await partitions.read(key, query, MessagesFound)
+            found = await caller.read(key, query, MessagesFound)
             id_of |= {row.sequence: row.message_id for row in found.messages}
             known = {row.message_id for row in found.messages}
             ids = [one for one in ids if one not in known] if found.cut else []
@@ -66,7 +62,7 @@ async def delete_messages(data: MessageDeleteRequest, partitions: GivenPartition
         raise bad_request("no message is named", "send message_seqs or message_ids")
     if sequences:
         last_id = id_of.get(max(sequences)) or await _id_at(
-            partitions, data.channel_type, channel_id, max(sequences)
+            caller, data.channel_type, channel_id, max(sequences)
         )
         operation = DeleteMessages(
             data.channel_type,
@@ -75,35 +71,34 @@ async def delete_messages(data: MessageDeleteRequest, partitions: GivenPartition
             request_id=request_id(),
             last_id=last_id,
         )
-        await partitions.write(key, operation)
+        await caller.write(key, operation)
     return Ok()
 
 
-async def _id_at(partitions: PartitionCalls, kind: int, channel_id: str, sequence: int) -> int:
+async def _id_at(caller: Caller, kind: int, channel_id: str, sequence: int) -> int:
     """Return a message's id, by which SDKs update their conversation list. Return 0 after a
     failure, because operators also delete messages whose segments are damaged."""
     key = route_key_of_channel(kind, channel_id)
     query = MessagesBy(kind, channel_id, sequences=[sequence])
-    answer = await partitions.port.ask(ItemKind.READ, key, encode(query), ID_DEADLINE_MS)
-    found = decode_result(answer.result) if answer.code == OutcomeCode.DONE else None
-    messages = found.messages if isinstance(found, MessagesFound) else []
-    return messages[0].message_id if messages else 0
+    found = await try_read(caller, key, query, MessagesFound, ID_DEADLINE_MS)
+    return found.messages[0].message_id if found and found.messages else 0
 
 
 @post(
     "/channel/clear",
     scope=Scope.MANAGE,
     tag="messages",
+    task="Clear the history of a channel | delete messages group",
     example=Example({**TEAM, "message_seq": 17}, DONE, "All messages up to there are deleted."),
 )
-async def clear_channel(data: ChannelClearRequest, partitions: GivenPartitions) -> Ok:
+async def clear_channel(data: ChannelClearRequest, caller: GivenCaller) -> Ok:
     """Delete all messages of a channel up to `message_seq` for everybody, as /message/delete does.
     Commands stay."""
     channel_id = channel_read_by(data.channel_type, data.channel_id, data.login_uid)
     operation = DeleteMessages(
         data.channel_type, channel_id, [], data.message_seq, request_id=request_id()
     )
-    await partitions.write(route_key_of_channel(data.channel_type, channel_id), operation)
+    await caller.write(route_key_of_channel(data.channel_type, channel_id), operation)
     return Ok()
 
 
@@ -111,9 +106,10 @@ async def clear_channel(data: ChannelClearRequest, partitions: GivenPartitions) 
     "/user/erase",
     scope=Scope.MANAGE,
     tag="users",
+    task="Erase a user | delete account gdpr",
     example=Example({"uid": "demo-former-user"}, DONE, "The user's messages and data are deleted."),
 )
-async def erase_user(data: UserRequest, partitions: GivenPartitions, port: GivenPort) -> Ok:
+async def erase_user(data: UserRequest, caller: GivenCaller) -> Ok:
     """Delete all messages that a user has sent, in all channels, as /message/delete does. Also
     delete the user's tokens, bans and conversations, and end the user's sessions. Then a new user
     can have the uid.
@@ -125,10 +121,10 @@ async def erase_user(data: UserRequest, partitions: GivenPartitions, port: Given
     check_uid(data.uid)
     if data.uid == SYSTEM_UID:
         raise bad_request(f"{SYSTEM_UID} is the system account, not a user", "use another uid")
-    count = port.context.topology.partitions
-    eraser = Eraser(partitions, count, data.uid, write_together, leaves=bool(data.leave_channels))
-    await eraser.erase(await end_logins(partitions, data.uid, EVERY_FLAG))
-    await wait_for_new_jwts(partitions, data.uid)
+    count = caller.partition_count
+    eraser = Eraser(caller, count, data.uid, write_together, leaves=bool(data.leave_channels))
+    await eraser.erase(await end_logins(caller, data.uid, EVERY_FLAG))
+    await wait_for_new_jwts(caller, data.uid)
     return Ok()
 
 
@@ -136,20 +132,19 @@ async def erase_user(data: UserRequest, partitions: GivenPartitions, port: Given
     "/user/erase",
     scope=Scope.READ,
     tag="users",
+    task="Check an erasure | gdpr",
     example=Example(
         {"uid": "demo-former-user"},
         {"is_erased": 1, "is_complete": 1, "partitions_left": 0},
         "Whether the content has left the disks.",
     ),
 )
-async def erasure_state(uid: Uid, partitions: GivenPartitions, port: GivenPort) -> ErasureAnswer:
+async def erasure_state(uid: Uid, caller: GivenCaller) -> ErasureAnswer:
     """Return whether the content of an erased user's messages has left the disks. The storages
     begin to remove the content an hour after POST /user/erase, or at once with `zmqim segment
     seal`."""
-    keys = keys_of_partitions(port.context.topology.partitions).values()
-    found = await asyncio.gather(
-        *[partitions.read(key, ErasureQuery(uid), Erasure) for key in keys]
-    )
+    keys = keys_of_partitions(caller.partition_count).values()
+    found = await asyncio.gather(*[caller.read(key, ErasureQuery(uid), Erasure) for key in keys])
     left = sum([one.is_open for one in found])
     has_ended = max(one.begun for one in found) <= max(one.ended for one in found)
     is_erased = has_ended and any(one.was_erased for one in found)

@@ -21,7 +21,7 @@ from zmqim.chat.queries import MessagesQuery
 from zmqim.gateway.stored_message import StoredMessage, channel_shown
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL, ChannelFields
-from zmqim.http_api.calls.dependencies import GivenJsonCache, GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenJsonCache
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import Reply, get, post
 from zmqim.http_api.calls.shapes import ChannelId, LoginUid, TypeOfChannel
@@ -38,8 +38,9 @@ from zmqim.http_api.messages.shapes import (
     SyncBatchRequest,
     SyncItem,
 )
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.json_cache import JsonCache, with_streams
-from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, channel_read_by
+from zmqim.http_api.partitions.names import channel_of, channel_read_by
 from zmqim.http_api.scopes import Right, Scope
 
 LIMIT_DEFAULT: Final = 50
@@ -54,6 +55,8 @@ _encode: Final = msgspec.json.Encoder().encode
     channels=ONE_CHANNEL,
     of_wukongim=True,
     tag="messages",
+    task="Read the history of a channel | group messages 历史",
+    shows_content=True,
     example=Example(
         {**SEEN_BY_ALICE, "limit": 20},
         {"start_message_seq": 0, "end_message_seq": 0, "more": 0, "messages": [MESSAGE]},
@@ -61,14 +64,14 @@ _encode: Final = msgspec.json.Encoder().encode
     ),
 )
 async def message_sync(
-    data: MessageSyncRequest, partitions: GivenPartitions, json_cache: GivenJsonCache
+    data: MessageSyncRequest, caller: GivenCaller, json_cache: GivenJsonCache
 ) -> MessageSyncAnswer:
     """Return a page of history, in ascending order. If start_message_seq and end_message_seq are
     both 0, the page has the newest messages. A removed member sees the messages from before the
     removal. Expired messages are left out, so their sequences are missing. Deleted messages are on
     the page with `is_deleted` 1, but count towards `limit` only with `limit_counts_deleted` in the
     topology."""
-    page, messages = await page_of(partitions, json_cache, data.login_uid, data)
+    page, messages = await page_of(caller, json_cache, data.login_uid, data)
     first = page.first_sequence if page.first_sequence > 1 else 0
     return MessageSyncAnswer(
         data.start_message_seq,
@@ -81,7 +84,7 @@ async def message_sync(
 
 
 async def page_of(
-    partitions: PartitionCalls,
+    caller: Caller,
     json_cache: JsonCache,
     login_uid: str,
     wanted: SyncItem,
@@ -101,9 +104,9 @@ async def page_of(
         streams=WITHOUT_SNAPSHOTS if is_basic else WITH_SNAPSHOTS,
     )
     name = channel_shown(wanted.channel_type, channel_id, login_uid)
-    counts_markers = partitions.chat.limit_counts_deleted
+    counts_markers = caller.chat.limit_counts_deleted
     page = await read_page(
-        partitions,
+        caller,
         json_cache,
         query,
         name,
@@ -121,6 +124,7 @@ async def page_of(
     channels=ChannelFields(lists=("items",)),
     of_wukongim=True,
     tag="messages",
+    task="Read the history of many channels",
     example=Example(
         {"login_uid": "demo-alice", "items": [{**TEAM, "limit": 20}]},
         {
@@ -139,19 +143,19 @@ async def page_of(
     ),
 )
 async def message_sync_batch(
-    data: SyncBatchRequest, partitions: GivenPartitions, json_cache: GivenJsonCache
+    data: SyncBatchRequest, caller: GivenCaller, json_cache: GivenJsonCache
 ) -> Reply[SyncBatchAnswer]:
     """Return a page of history for each channel in `items`, in the same order. If one channel
     cannot be read, its item has an `error`. The other items still have their messages."""
-    body = await _BatchReader(partitions, json_cache, data.login_uid).json_of(data.items)
+    body = await _BatchReader(caller, json_cache, data.login_uid).json_of(data.items)
     return Reply(cast(SyncBatchAnswer, body))
 
 
 class _BatchReader:
     """Writes each page into the answer as early as possible, so no message is in memory twice."""
 
-    def __init__(self, partitions: PartitionCalls, json_cache: JsonCache, login_uid: str) -> None:
-        self._partitions = partitions
+    def __init__(self, caller: Caller, json_cache: JsonCache, login_uid: str) -> None:
+        self._caller = caller
         self._json_cache = json_cache
         self._login_uid = login_uid
         self._slots = asyncio.Semaphore(limits.HTTP_ASKS_AT_ONCE_MAX)
@@ -183,7 +187,7 @@ class _BatchReader:
                 if self._room.is_full:
                     raise AnswerTooLarge
                 page, messages = await page_of(
-                    self._partitions, self._json_cache, self._login_uid, item, self._turn
+                    self._caller, self._json_cache, self._login_uid, item, self._turn
                 )
                 self._room.take(page.size)
             except AnswerTooLarge:
@@ -220,6 +224,7 @@ def _left_out(item: SyncItem) -> SyncBatchPage:
     channels=ONE_CHANNEL,
     of_wukongim=True,
     tag="messages",
+    task="Get the newest sequence",
     example=Example(
         SEEN_BY_ALICE, {"message_seq": 1}, "The last sequence. 0: the channel has no messages."
     ),
@@ -227,13 +232,13 @@ def _left_out(item: SyncItem) -> SyncBatchPage:
 async def max_message_seq(
     channel_id: ChannelId,
     channel_type: TypeOfChannel,
-    partitions: GivenPartitions,
+    caller: GivenCaller,
     json_cache: GivenJsonCache,
     login_uid: LoginUid = "",
 ) -> MaxSequenceAnswer:
     """Return the sequence of the last message that login_uid may see, or 0 if there is none."""
     canonical = channel_read_by(channel_type, channel_id, login_uid)
-    page, _ = await _newest(partitions, json_cache, channel_type, canonical, login_uid)
+    page, _ = await _newest(caller, json_cache, channel_type, canonical, login_uid)
     return MaxSequenceAnswer(page.last_sequence)
 
 
@@ -244,24 +249,25 @@ async def max_message_seq(
     channels=ONE_CHANNEL,
     of_wukongim=True,
     tag="messages",
+    task="Get the newest message",
     example=Example(SEEN_BY_ALICE, MESSAGE, "The message. With status 404 there is none."),
 )
 async def last_message(
     channel_id: ChannelId,
     channel_type: TypeOfChannel,
-    partitions: GivenPartitions,
+    caller: GivenCaller,
     json_cache: GivenJsonCache,
     login_uid: LoginUid = "",
 ) -> StoredMessage | NotThere:
     """Return the last message that login_uid may see. If there is none, the answer is `{"status":
     404}`."""
     canonical = channel_read_by(channel_type, channel_id, login_uid)
-    _, shown = await _newest(partitions, json_cache, channel_type, canonical, login_uid)
+    _, shown = await _newest(caller, json_cache, channel_type, canonical, login_uid)
     return shown[-1] if shown else NotThere()
 
 
 async def _newest(
-    partitions: PartitionCalls,
+    caller: Caller,
     json_cache: JsonCache,
     channel_type: int,
     channel_id: str,
@@ -269,7 +275,5 @@ async def _newest(
 ) -> tuple[ShownPage, list[StoredMessage]]:
     query = MessagesQuery(channel_type, channel_id, login_uid, limit=1, streams=WITH_SNAPSHOTS)
     name = channel_shown(channel_type, channel_id, login_uid)
-    page = await read_page(
-        partitions, json_cache, query, name, wall_clock_ms(), counts_markers=True
-    )
+    page = await read_page(caller, json_cache, query, name, wall_clock_ms(), counts_markers=True)
     return page, with_streams(page.messages, page.streams, name, basic=False)

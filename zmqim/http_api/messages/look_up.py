@@ -17,7 +17,7 @@ from zmqim.chat.queries import MessagesBy
 from zmqim.chat.results import MessageRow, MessagesFound, StreamView
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import ChannelId, LoginUid, TypeOfChannel
@@ -30,7 +30,8 @@ from zmqim.http_api.messages.shapes import (
     MessageSyncAnswer,
     NotThere,
 )
-from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
 
 
@@ -41,13 +42,15 @@ from zmqim.http_api.scopes import Right, Scope
     channels=ONE_CHANNEL,
     of_wukongim=True,
     tag="messages",
+    task="Look up several messages",
+    shows_content=True,
     example=Example(
         {**SEEN_BY_ALICE, "message_seqs": [1], "client_msg_nos": ["n-1"]},
         {"start_message_seq": 0, "end_message_seq": 0, "more": 0, "messages": [MESSAGE]},
         "The messages that exist, in ascending order.",
     ),
 )
-async def messages(data: MessagesRequest, partitions: GivenPartitions) -> MessageSyncAnswer:
+async def messages(data: MessagesRequest, caller: GivenCaller) -> MessageSyncAnswer:
     """Return the messages that the request lists by sequence, message_id or client_msg_no. They are
     in order of sequence. Messages that do not exist are left out."""
     query = MessagesBy(
@@ -59,7 +62,7 @@ async def messages(data: MessagesRequest, partitions: GivenPartitions) -> Messag
         data.client_msg_nos,
         streams=WITH_SNAPSHOTS,
     )
-    found, cut = await find_messages(partitions, query, all_of_them=True)
+    found, cut = await find_messages(caller, query, all_of_them=True)
     return MessageSyncAnswer(0, 0, int(cut), found)
 
 
@@ -70,13 +73,14 @@ async def messages(data: MessagesRequest, partitions: GivenPartitions) -> Messag
     channels=ONE_CHANNEL,
     of_wukongim=True,
     tag="messages",
+    task="Look up a message",
     example=Example(
         {**SEEN_BY_ALICE, "client_msg_no": "n-1"},
         MESSAGE,
         "The message. With status 404 it does not exist.",
     ),
 )
-async def message(data: MessageRequest, partitions: GivenPartitions) -> StoredMessage | NotThere:
+async def message(data: MessageRequest, caller: GivenCaller) -> StoredMessage | NotThere:
     """Return one message by its message_id, or by its client_msg_no if there is no message_id. If
     the message does not exist, the answer is `{"status": 404}`. If several senders have used the
     client_msg_no, the answer is the message of login_uid, or else the oldest. /messages returns
@@ -85,7 +89,7 @@ async def message(data: MessageRequest, partitions: GivenPartitions) -> StoredMe
         raise bad_request("message_id and client_msg_no are missing", "send one of them")
     ids = [data.message_id] if data.message_id else []
     numbers = [] if ids else [data.client_msg_no]
-    return await _one(partitions, data.channel_type, data.channel_id, data.login_uid, ids, numbers)
+    return await _one(caller, data.channel_type, data.channel_id, data.login_uid, ids, numbers)
 
 
 @get(
@@ -95,6 +99,7 @@ async def message(data: MessageRequest, partitions: GivenPartitions) -> StoredMe
     channels=ONE_CHANNEL,
     of_wukongim=True,
     tag="messages",
+    task="Look up a message by client_msg_no",
     example=Example(
         {**TEAM, "client_msg_no": "n-1"}, MESSAGE, "The message. With status 404 it does not exist."
     ),
@@ -103,15 +108,15 @@ async def message_by_client_msg_no(
     channel_id: ChannelId,
     channel_type: TypeOfChannel,
     client_msg_no: ClientMsgNo,
-    partitions: GivenPartitions,
+    caller: GivenCaller,
     login_uid: LoginUid = "",
 ) -> StoredMessage | NotThere:
     """Return one message by its client_msg_no, as /message does."""
-    return await _one(partitions, channel_type, channel_id, login_uid, [], [client_msg_no])
+    return await _one(caller, channel_type, channel_id, login_uid, [], [client_msg_no])
 
 
 async def _one(
-    partitions: PartitionCalls,
+    caller: Caller,
     channel_type: int,
     channel_id: str,
     login_uid: str,
@@ -124,14 +129,14 @@ async def _one(
     )
     found: list[StoredMessage] = []
     if numbers and login_uid:
-        found, _ = await find_messages(partitions, replace(query, only_own=True), all_of_them=False)
+        found, _ = await find_messages(caller, replace(query, only_own=True), all_of_them=False)
     if not found:
-        found, _ = await find_messages(partitions, query, all_of_them=False)
+        found, _ = await find_messages(caller, query, all_of_them=False)
     return found[0] if found else NotThere()
 
 
 async def find_messages(
-    partitions: PartitionCalls, query: MessagesBy, all_of_them: bool
+    caller: Caller, query: MessagesBy, all_of_them: bool
 ) -> tuple[list[StoredMessage], bool]:
     """Return the messages that `query` names, in ascending order, and whether the list was cut
     because it was too large. Unless `all_of_them` is true, return only the oldest message
@@ -141,7 +146,7 @@ async def find_messages(
     rows: dict[int, MessageRow] = {}
     streams: dict[int, StreamView] = {}
     while True:
-        answer = await partitions.read(key, query, MessagesFound)
+        answer = await caller.read(key, query, MessagesFound)
         wall_ms = wall_clock_ms()
         rows.update((row.sequence, row) for row in answer.messages if not has_expired(row, wall_ms))
         streams.update((view.sequence, view) for view in answer.streams)

@@ -23,9 +23,9 @@ from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import PackedMessages, StreamView, decode_message
 from zmqim.gateway.budgets.prices import SHOWN_MESSAGE_WORK
 from zmqim.http_api.calls.slices import SLICE_ITEMS_MAX
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.json_cache import JsonCache, ShownMessage
 from zmqim.http_api.partitions.known_gaps import Gap
-from zmqim.http_api.partitions.requests import PartitionCalls
 from zmqim.ids import expiry_of, is_over
 from zmqim.limits import PULL_BYTES_MAX, PULL_MESSAGES_MAX
 
@@ -59,7 +59,7 @@ class ShownPage(NamedTuple):
 
 
 async def read_page(
-    partitions: PartitionCalls,
+    caller: Caller,
     json_cache: JsonCache,
     query: MessagesQuery,
     channel_id: str,
@@ -72,9 +72,9 @@ async def read_page(
     reader sees it. With `counts_markers`, a marker counts as a live message. Pages with the same
     `turn` become JSON one after the other."""
     key = route_key_of_channel(query.channel_type, query.channel_id)
-    page = await partitions.read(key, query, PackedMessages)
+    page = await caller.read(key, query, PackedMessages)
     async with turn or nullcontext():
-        found = await _shown(partitions, json_cache, page.messages, channel_id)
+        found = await _shown(caller, json_cache, page.messages, channel_id)
     if not any(one.is_deleted or is_over(one.until_ms, wall_ms) for one in found):
         return ShownPage(found, page.more, page.last_sequence, page.streams, page.first_sequence)
     builder = _PageBuilder(json_cache, query, wall_ms, counts_markers)
@@ -82,21 +82,21 @@ async def read_page(
     for _ in range(READS_MAX - 1):
         if following is None:
             break
-        page = await partitions.read(key, following, PackedMessages)
+        page = await caller.read(key, following, PackedMessages)
         following = builder.take(page)
-    shown = builder.page(page, await _shown(partitions, json_cache, builder.rows, channel_id))
+    shown = builder.page(page, await _shown(caller, json_cache, builder.rows, channel_id))
     return shown._replace(is_incomplete=following is not None and not shown.messages)
 
 
 async def _shown(
-    partitions: PartitionCalls, json_cache: JsonCache, rows: Sequence[Raw | bytes], channel_id: str
+    caller: Caller, json_cache: JsonCache, rows: Sequence[Raw | bytes], channel_id: str
 ) -> list[ShownMessage]:
     """Return the JSON of stored rows. A long page pauses between its slices."""
     found = []
     for first in range(0, len(rows), SLICE_ITEMS_MAX):
         some = rows[first : first + SLICE_ITEMS_MAX]
         if first:
-            await partitions.pause(len(some) * SHOWN_MESSAGE_WORK)
+            await caller.pause(len(some) * SHOWN_MESSAGE_WORK)
         found += [json_cache.message(bytes(packed), channel_id) for packed in some]
     return found
 

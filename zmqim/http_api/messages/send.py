@@ -23,20 +23,15 @@ from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import Rejected, Sent, Strangers, UserRow
 from zmqim.formats.base64_text import base64_bytes
 from zmqim.gateway.plugin import Draft, GatewayPort
-from zmqim.http_api.calls.dependencies import GivenPartitions, GivenStreamSenders
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenStreamSenders
 from zmqim.http_api.calls.problems import Problem, bad_request, refused, stopped
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.channels.temporary import TEMPORARY, make_list, uids_of
 from zmqim.http_api.conversations.parking import wait_for_waking
 from zmqim.http_api.document.example import PAYLOAD, Example
 from zmqim.http_api.messages.shapes import MessageHeader, SendAnswer, SendData, SendRequest
-from zmqim.http_api.partitions.requests import (
-    PartitionCalls,
-    channel_written_by,
-    check_group,
-    check_uid,
-    send_again,
-)
+from zmqim.http_api.partitions.caller import Caller, send_again
+from zmqim.http_api.partitions.names import channel_written_by, check_group, check_uid
 from zmqim.http_api.scopes import Scope
 
 _BY_APPLICATION: Final = "the application of [before_send] refused the message"
@@ -50,6 +45,7 @@ _CLOSED: Final = frozenset((Reason.BANNED, Reason.DISBANDED))
     scope=Scope.SEND,
     of_wukongim=True,
     tag="messages",
+    task="Send a message | publish 发送",
     example=Example(
         {
             "from_uid": "demo-alice",
@@ -73,20 +69,20 @@ _CLOSED: Final = frozenset((Reason.BANNED, Reason.DISBANDED))
     ),
 )
 async def send_message(
-    data: SendRequest, partitions: GivenPartitions, stream_senders: GivenStreamSenders
+    data: SendRequest, caller: GivenCaller, stream_senders: GivenStreamSenders
 ) -> SendAnswer:
     """Send a message in the name of from_uid, who need not be a member of the channel. A stored
     message is committed before the call answers. If `reason` is 19 or 24, the channel is banned or
     disbanded and nothing was stored. A repeat with the same client_msg_no gets the first answer."""
-    port = partitions.port
+    port = caller.port
     operation = _operation_of(data, port.system_uids)
     try:
         if data.as_client:
-            await check_bans(partitions, operation.from_uid)
+            await check_bans(caller, operation.from_uid)
         if data.subscribers:
-            operation = replace(operation, channel_id=await make_list(partitions, uids_of(data)))
+            operation = replace(operation, channel_id=await make_list(caller, uids_of(data)))
         operation = await approved(port, operation, data.channel_id or operation.channel_id)
-        result = await commit(partitions, operation)
+        result = await commit(caller, operation)
     except asyncio.CancelledError:
         raise stopped(send_again(operation)) from None
     if isinstance(result, Rejected):
@@ -106,22 +102,20 @@ async def send_message(
     )
 
 
-async def check_bans(partitions: PartitionCalls, uid: str) -> None:
+async def check_bans(caller: Caller, uid: str) -> None:
     """Raise `Problem` if the user is banned or may not send. System uids have no bans."""
-    if uid in partitions.port.system_uids:
+    if uid in caller.port.system_uids:
         return
-    user = await _user(partitions, uid)
+    user = await _user(caller, uid)
     if user.ban or user.send_ban:
         raise refused(Reason.BANNED if user.ban else Reason.SEND_BANNED)
 
 
-async def _user(partitions: PartitionCalls, uid: str) -> UserRow:
-    return await partitions.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)
+async def _user(caller: Caller, uid: str) -> UserRow:
+    return await caller.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)
 
 
-async def commit(
-    partitions: PartitionCalls, operation: SendMessage
-) -> Sent | SentBeforeErasure | Rejected:
+async def commit(caller: Caller, operation: SendMessage) -> Sent | SentBeforeErasure | Rejected:
     """Send a message to its partition, and return `Sent` if the partition accepted the message.
 
     Return `Rejected` if a backend's message is refused because the channel is banned or disbanded.
@@ -133,34 +127,34 @@ async def commit(
     kind = ItemKind.TRANSIENT if transient else ItemKind.WRITE
     if operation.channel_type == ChannelType.PERSON and not operation.backend:
         operation = replace(operation, stranger=int(Stranger.ASK))
-    result = await partitions.send(key, operation, kind)
+    result = await caller.send(key, operation, kind)
     if isinstance(result, Rejected) and result.reason == SENDER_ERASED.reason:
         # Only a call that is still open learns the number. So a late copy is never stored.
-        operation = replace(operation, owner=(await _user(partitions, operation.from_uid)).owner)
-        result = await partitions.send(key, operation, kind)
+        operation = replace(operation, owner=(await _user(caller, operation.from_uid)).owner)
+        result = await caller.send(key, operation, kind)
     if isinstance(result, Strangers):
-        receiver = await _user(partitions, peer_of(operation.channel_id, operation.from_uid))
+        receiver = await _user(caller, peer_of(operation.channel_id, operation.from_uid))
         says = Stranger.WELCOME if receiver.allow_stranger else Stranger.UNWELCOME
-        result = await partitions.send(key, replace(operation, stranger=int(says)), kind)
+        result = await caller.send(key, replace(operation, stranger=int(says)), kind)
     if isinstance(result, Rejected):
         if operation.backend and result.reason in _CLOSED:
             return result
         hint = _END_ERASURE if result.reason == SENDER_ERASED.reason else None
         raise refused(result.reason, result.text, hint)
     if isinstance(result, SentBeforeErasure):
-        await _check_uid_is_unused(partitions, operation.from_uid)
+        await _check_uid_is_unused(caller, operation.from_uid)
         return result
     assert isinstance(result, Sent)
-    partitions.port.count("backend_sends")
+    caller.port.count("backend_sends")
     if operation.channel_type == TEMPORARY and not transient:
-        await wait_for_waking(partitions, key)
+        await wait_for_waking(caller, key)
     return result
 
 
-async def _check_uid_is_unused(partitions: PartitionCalls, uid: str) -> None:
+async def _check_uid_is_unused(caller: Caller, uid: str) -> None:
     """Raise `Problem` if an erased uid has a new user. A call with an old client_msg_no can then be
     a retry or a new message, and nothing of the erased payload is left to compare."""
-    user = await _user(partitions, uid)
+    user = await _user(caller, uid)
     # A backend can ban an erased uid just to keep it unused.
     if user.owner and user.exists and not user.ban:
         raise refused(

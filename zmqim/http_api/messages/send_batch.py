@@ -21,7 +21,7 @@ from zmqim.chat.operations import SendMessage
 from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import Rejected
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem, bad_request, stopped
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.document.example import PAYLOAD, Example
@@ -34,7 +34,8 @@ from zmqim.http_api.messages.send import (
     sender_of,
 )
 from zmqim.http_api.messages.shapes import SendBatchAnswer, SendBatchRequest
-from zmqim.http_api.partitions.requests import PartitionCalls, check_uid, send_again
+from zmqim.http_api.partitions.caller import Caller, send_again
+from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Scope
 
 _PASSING: Final = frozenset(("busy", "disk_full", "system_error", "unavailable", "unknown_outcome"))
@@ -46,6 +47,7 @@ _PASSING: Final = frozenset(("busy", "disk_full", "system_error", "unavailable",
     scope=Scope.SEND,
     of_wukongim=True,
     tag="messages",
+    task="Send a message to many users | broadcast",
     example=Example(
         {"from_uid": "demo-alice", "subscribers": ["demo-bob", "demo-carol"], "payload": PAYLOAD},
         {
@@ -55,11 +57,11 @@ _PASSING: Final = frozenset(("busy", "disk_full", "system_error", "unavailable",
         "All users have the message, except those in fail_uids.",
     ),
 )
-async def send_batch(data: SendBatchRequest, partitions: GivenPartitions) -> SendBatchAnswer:
+async def send_batch(data: SendBatchRequest, caller: GivenCaller) -> SendBatchAnswer:
     """Send one message to each user in `subscribers`, in the user's person channel with from_uid.
     The call waits for the result of each copy. If you repeat the call with the same client_msg_no,
     only the missing copies are sent."""
-    port = partitions.port
+    port = caller.port
     if not data.subscribers:
         raise bad_request("subscribers is empty", "list the receivers of the message")
     sender = sender_of(data.from_uid)
@@ -74,10 +76,10 @@ async def send_batch(data: SendBatchRequest, partitions: GivenPartitions) -> Sen
         backend=not data.as_client,
         owner=0,
     )
-    batch = _Batch(partitions, port, message, list(dict.fromkeys(data.subscribers)))
+    batch = _Batch(caller, port, message, list(dict.fromkeys(data.subscribers)))
     try:
         if data.as_client:
-            await check_bans(partitions, sender)
+            await check_bans(caller, sender)
         return await batch.send()
     except asyncio.CancelledError:
         raise stopped(send_again(message)) from None
@@ -85,9 +87,9 @@ async def send_batch(data: SendBatchRequest, partitions: GivenPartitions) -> Sen
 
 class _Batch:
     def __init__(
-        self, partitions: PartitionCalls, port: GatewayPort, message: SendMessage, uids: list[str]
+        self, caller: Caller, port: GatewayPort, message: SendMessage, uids: list[str]
     ) -> None:
-        self._partitions = partitions
+        self._caller = caller
         self._port = port
         self._message = message
         self._uids = uids
@@ -118,7 +120,7 @@ class _Batch:
             )
             try:
                 check_uid(uid)
-                result = await commit(self._partitions, await approved(self._port, copy, uid))
+                result = await commit(self._caller, await approved(self._port, copy, uid))
             except Problem as problem:
                 self._failed[uid] = problem.msg + (f"; {again}" if problem.code in _PASSING else "")
                 continue

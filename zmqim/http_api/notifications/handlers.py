@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import asdict
-from typing import Annotated, Final
+from typing import Final
 
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.devices.model import DeviceRow, DropDevice, key_of
@@ -15,12 +15,11 @@ from zmqim.gateway.notifications.services.tokens import checked_device
 from zmqim.gateway.notifications.services.values import Device
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
-from zmqim.http_api.calls.dependencies import Given, GivenPartitions, GivenPort
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.document.example import DONE, Example
-from zmqim.http_api.me.access_tokens import User
 from zmqim.http_api.notifications.registration import register_device
 from zmqim.http_api.notifications.reports import ask_notifier, devices_of, past_reports, reports_of
 from zmqim.http_api.notifications.shapes import (
@@ -32,7 +31,8 @@ from zmqim.http_api.notifications.shapes import (
     UnregisterRequest,
 )
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import check_uid
+from zmqim.http_api.partitions.caller import User
+from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.limits import READ_DEADLINE_MS
 from zmqim.topology.notification_settings import NotificationSettings
@@ -59,6 +59,7 @@ _REPORT: Final = {
     for_users=Right.OWN,
     channels=NO_CHANNEL,
     tag="notifications",
+    task="Get the key for Web Push | vapid",
     example=Example(
         {}, {"services": ["webhook"], "vapid_public_key": "", "content": True}, "The services."
     ),
@@ -83,16 +84,15 @@ async def notification_services(data: ServicesRequest, port: GivenPort) -> Notif
     channels=NO_CHANNEL,
     may_conflict=True,
     tag="notifications",
+    task="Notify a closed app | push apns fcm badge 推送",
     example=Example(
         {**_PHONE, "app": "huawei", "device_id": "phone"}, DONE, "The device is registered."
     ),
 )
-async def register(
-    data: RegisterRequest, partitions: GivenPartitions, user: Annotated[User | None, Given]
-) -> Ok:
+async def register(data: RegisterRequest, caller: GivenCaller) -> Ok:
     """Let a device get notifications. Call this after each login. An earlier user of the token
     gets no more notifications on this device. Under /me/, `device_flag` is that of the login."""
-    uid, port = data.uid, partitions.port
+    uid, port, user = data.uid, caller.port, caller.user
     check_uid(uid)
     given = Device(
         data.service,
@@ -109,7 +109,7 @@ async def register(
         raise bad_request(str(error), "docs/build/notifications.md lists the fields") from None
     if user is None:
         query = UserQuery(uid, data.device_flag)
-        found = await partitions.read(route_key_of_user(uid), query, UserRow)
+        found = await caller.read(route_key_of_user(uid), query, UserRow)
         user = User(uid, data.device_flag, found.send_ban, found.endings)
     row = DeviceRow(
         **asdict(device),
@@ -117,7 +117,7 @@ async def register(
         device_id=data.device_id,
         language=data.language,
     )
-    await register_device(partitions, port.context.topology.partitions, uid, row, user.endings)
+    await register_device(caller, caller.partition_count, uid, row, user.endings)
     return Ok()
 
 
@@ -126,6 +126,7 @@ async def register(
     scope=Scope.SEND,
     may_conflict=True,
     tag="notifications",
+    task="Test the notifications of a user",
     example=Example({"uid": "demo-alice"}, {"devices": [_REPORT]}, "The answers of the services."),
 )
 async def try_devices(data: DevicesRequest, port: GivenPort) -> DeviceReports:
@@ -141,6 +142,7 @@ async def try_devices(data: DevicesRequest, port: GivenPort) -> DeviceReports:
     "/notifications/devices",
     scope=Scope.READ,
     tag="notifications",
+    task="See the last notification of each device",
     example=Example({"uid": "demo-alice"}, {"devices": [_REPORT]}, "The user's devices."),
 )
 async def list_devices(data: DevicesRequest, port: GivenPort) -> DeviceReports:
@@ -155,14 +157,15 @@ async def list_devices(data: DevicesRequest, port: GivenPort) -> DeviceReports:
     for_users=Right.OWN,
     channels=NO_CHANNEL,
     tag="notifications",
+    task="Stop the notifications of a device",
     example=Example(_PHONE, DONE, "The device gets no more notifications."),
 )
-async def unregister(data: UnregisterRequest, partitions: GivenPartitions) -> Ok:
+async def unregister(data: UnregisterRequest, caller: GivenCaller) -> Ok:
     """End the notifications of a device. The call ignores a token that the user does not have."""
     check_uid(data.uid)
     token = data.token.lower() if data.service == "apns" else data.token
     drop = DropDevice(data.uid, key_of(data.service, token), request_id=request_id())
-    await partitions.write(route_key_of_user(data.uid), drop)
+    await caller.write(route_key_of_user(data.uid), drop)
     return Ok()
 
 

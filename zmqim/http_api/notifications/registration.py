@@ -17,28 +17,28 @@ from zmqim.chat.features.news.model import NOTIFIER
 from zmqim.gateway.partitions.log_cursor import BEHIND_THE_LOG
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller
 
 
 async def register_device(
-    partitions: PartitionCalls, partition_count: int, uid: str, device: DeviceRow, endings: int
+    caller: Caller, partition_count: int, uid: str, device: DeviceRow, endings: int
 ) -> None:
     """Give the token to `uid`, and store the device. `endings` is as in `PutDevice`."""
     key = key_of(device.service, device.token)
     claim = ClaimToken(key, owner_of_token(uid, device.token), request_id())
-    serial = (await partitions.write(route_key_of_user(key), claim)).log_index
-    await _keep_logs(partitions, partition_count)
+    serial = (await caller.write(route_key_of_user(key), claim)).log_index
+    await _keep_logs(caller, partition_count)
     put = PutDevice(uid, replace(device, serial=serial), endings, request_id())
-    await partitions.write(route_key_of_user(uid), put)
+    await caller.write(route_key_of_user(uid), put)
 
 
-async def _keep_logs(partitions: PartitionCalls, partition_count: int) -> None:
+async def _keep_logs(caller: Caller, partition_count: int) -> None:
     """Let all partitions keep their news for the notifier, before the first device exists.
 
     The last partition comes last, so its answer stands for all.
     """
     keys = list(keys_of_partitions(partition_count).values())
     query = FollowQuery(NOTIFIER, BEHIND_THE_LOG, 1)
-    if (await partitions.read(keys[-1], query, FollowedPage)).position < 0:
+    if (await caller.read(keys[-1], query, FollowedPage)).position < 0:
         for key in keys:
-            await partitions.write(key, Follow(NOTIFIER))
+            await caller.write(key, Follow(NOTIFIER))

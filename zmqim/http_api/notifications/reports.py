@@ -24,7 +24,7 @@ from zmqim.gateway.notifications.records import Record, RecordsCall, TrialCall
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.notifications.shapes import DeviceReport
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.limits import GATEWAY_ANSWER_MS
 
 TRACED_MEMBERS_MAX: Final = 100
@@ -114,19 +114,19 @@ def _report(record: Record, row: DeviceRow | None) -> DeviceReport:
 
 
 async def message_reports(
-    partitions: PartitionCalls, message: MessageRow, receiver: str
+    caller: Caller, message: MessageRow, receiver: str
 ) -> tuple[list[DeviceReport], str]:
     """Return the reports about a stored message, and a sentence about missing reports."""
-    port, send = partitions.port, decode_send(message.operation)
+    port, send = caller.port, decode_send(message.operation)
     if port.context.topology.notifications is None:
         return [], "The topology has no table [notifications]."
     name = send.channel_type, send.channel_id
     try:
-        uids, note = ([receiver], "") if receiver else await _members(partitions, name)
+        uids, note = ([receiver], "") if receiver else await _members(caller, name)
         reports = await past_reports(port, RecordsCall(uids, name, message.sequence))
     except Problem as problem:
         return [], f"The notifications are unknown: {problem.msg}."
-    lacks_dot = partitions.chat.unread_needs_red_dot and not send.flags & (
+    lacks_dot = caller.chat.unread_needs_red_dot and not send.flags & (
         MessageFlag.RED_DOT | DELETED_FLAG
     )
     is_silent = lacks_dot or send.channel_type == ChannelType.TEMPORARY
@@ -143,8 +143,8 @@ async def message_reports(
     return reports, note
 
 
-async def _members(partitions: PartitionCalls, name: tuple[int, str]) -> tuple[list[str], str]:
+async def _members(caller: Caller, name: tuple[int, str]) -> tuple[list[str], str]:
     query = MembersQuery(*members_channel(*name), limit=TRACED_MEMBERS_MAX)
-    page = await partitions.members(route_key_of_channel(*name), query)
+    page = await caller.members(route_key_of_channel(*name), query)
     note = f"These are the first {TRACED_MEMBERS_MAX} members. Name a receiver to see another."
     return list(dict.fromkeys([*named_in(*name), *page.uids])), note if page.more else ""

@@ -14,7 +14,7 @@ from zmqim import limits
 from zmqim.chat.queries import ListQuery
 from zmqim.chat.results import MembersPage
 from zmqim.http_api.calls.answer_room import AnswerRoom
-from zmqim.http_api.partitions.requests import REQUEST_ID_BYTES, PartitionCalls
+from zmqim.http_api.partitions.caller import REQUEST_ID_BYTES, Caller
 
 
 def request_id() -> bytes:
@@ -31,12 +31,12 @@ def slices(uids: Sequence[str]) -> Iterator[list[str]]:
         yield unique[start : start + size]
 
 
-async def read_list(partitions: PartitionCalls, key: bytes, query: ListQuery) -> list[str]:
+async def read_list(caller: Caller, key: bytes, query: ListQuery) -> list[str]:
     """Return all uids of a blacklist or whitelist."""
     uids: list[str] = []
     room = AnswerRoom()
     while True:
-        page = await partitions.read(key, query, MembersPage)
+        page = await caller.read(key, query, MembersPage)
         room.take(sum(len(uid.encode()) for uid in page.uids))
         uids.extend(page.uids)
         if not page.more:

@@ -17,7 +17,7 @@ from zmqim.chat.queries import CommandsQuery, HeadsQuery, PartQuery, Together
 from zmqim.chat.results import Answers, CommandsPage, PackedHeads, decode_answer
 from zmqim.http_api.calls.answer_room import AnswerRoom
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.limits import HEADS_PER_QUERY_MAX, MB
 
 PageT = TypeVar("PageT", PackedHeads, CommandsPage, Profiles)
@@ -41,93 +41,92 @@ class RoutedQuery(NamedTuple):
     query: HeadsQuery | CommandsQuery | ProfilesQuery
 
 
-class BundleReader:
-    """Sends queries in bundles, and remembers which partitions the same storage answered."""
+async def read_bundled(
+    caller: Caller,
+    queries: Sequence[RoutedQuery],
+    expected: type[PageT],
+    room: AnswerRoom | None = None,
+) -> list[PageT | Problem]:
+    """Return a page for each query, or a `Problem` if there is no answer. Raise
+    `AnswerTooLarge` as soon as the pages do not fit into `room`."""
+    found: dict[int, PageT | Problem] = {}
+    left = list(range(len(queries)))
+    alone: list[int] = []
+    for _ in range(ROUNDS_TOGETHER):
+        bundles = _bundles(caller.shared.homes, queries, left)
+        if len(bundles) == len(left):
+            break
+        # If nobody answered a bundle, its other queries go alone: they waited long enough.
+        alone += await _round(caller, queries, bundles, expected, found)
+        _count(room, [found[number] for number in left if number in found])
+        left = [number for number in left if number not in found and number not in alone]
+    alone += left
+    is_large = room is not None and room.used > LARGE_BYTES
+    while alone:
+        count = LARGE_AT_ONCE_MAX if is_large else len(alone)
+        some, alone = alone[:count], alone[count:]
+        routed = [(queries[number].key, queries[number].query) for number in some]
+        pages = await caller.read_each(routed, expected)
+        _count(room, pages)
+        found.update(zip(some, pages, strict=True))
+        if any(isinstance(page, Problem) for page in pages):
+            is_large = False  # The timeouts of silent partitions must not add up.
+    return [found[number] for number in range(len(queries))]
 
-    def __init__(self, partitions: PartitionCalls) -> None:
-        self._partitions = partitions
-        self._homes: dict[int, int] = {}
-        """Partitions with the same value share a bundle, because the same storage answered them
-        last time. A wrong value costs one more round."""
 
-    async def read_each(
-        self, queries: Sequence[RoutedQuery], expected: type[PageT], room: AnswerRoom | None = None
-    ) -> list[PageT | Problem]:
-        """Return a page for each query, or a `Problem` if there is no answer. Raise
-        `AnswerTooLarge` as soon as the pages do not fit into `room`."""
-        found: dict[int, PageT | Problem] = {}
-        left = list(range(len(queries)))
-        alone: list[int] = []
-        for _ in range(ROUNDS_TOGETHER):
-            bundles = self._bundles(queries, left)
-            if len(bundles) == len(left):
-                break
-            # If nobody answered a bundle, its other queries go alone: they waited long enough.
-            alone += await self._round(queries, bundles, expected, found)
-            _count(room, [found[number] for number in left if number in found])
-            left = [number for number in left if number not in found and number not in alone]
-        alone += left
-        is_large = room is not None and room.used > LARGE_BYTES
-        while alone:
-            count = LARGE_AT_ONCE_MAX if is_large else len(alone)
-            some, alone = alone[:count], alone[count:]
-            routed = [(queries[number].key, queries[number].query) for number in some]
-            pages = await self._partitions.read_each(routed, expected)
-            _count(room, pages)
-            found.update(zip(some, pages, strict=True))
-            if any(isinstance(page, Problem) for page in pages):
-                is_large = False  # The timeouts of silent partitions must not add up.
-        return [found[number] for number in range(len(queries))]
+def _bundles(
+    homes: dict[int, int], queries: Sequence[RoutedQuery], left: list[int]
+) -> list[list[int]]:
+    bundles: list[list[int]] = []
+    open_bundles: dict[int, tuple[list[int], int]] = {}
+    for number in left:
+        one = queries[number]
+        home = homes.get(one.partition, _UNKNOWN)
+        bundle, count = open_bundles.get(home, ([], 0))
+        count += items_in(one.query)
+        if not bundle or count > HEADS_PER_QUERY_MAX:
+            bundle, count = [], items_in(one.query)
+            bundles.append(bundle)
+        bundle.append(number)
+        open_bundles[home] = bundle, count
+    return bundles
 
-    def _bundles(self, queries: Sequence[RoutedQuery], left: list[int]) -> list[list[int]]:
-        bundles: list[list[int]] = []
-        open_bundles: dict[int, tuple[list[int], int]] = {}
-        for number in left:
-            one = queries[number]
-            home = self._homes.get(one.partition, _UNKNOWN)
-            bundle, count = open_bundles.get(home, ([], 0))
-            count += items_in(one.query)
-            if not bundle or count > HEADS_PER_QUERY_MAX:
-                bundle, count = [], items_in(one.query)
-                bundles.append(bundle)
-            bundle.append(number)
-            open_bundles[home] = bundle, count
-        return bundles
 
-    async def _round(
-        self,
-        queries: Sequence[RoutedQuery],
-        bundles: list[list[int]],
-        expected: type[PageT],
-        found: dict[int, PageT | Problem],
-    ) -> list[int]:
-        """Send the bundles, and put the answers into `found` by position. Return the positions of
-        queries that must be sent alone, because nobody answered their bundle."""
-        together = [
-            (
-                queries[bundle[0]].key,
-                Together([PartQuery(queries[one].partition, queries[one].query) for one in bundle]),
-            )
-            for bundle in bundles
-        ]
-        answers = await self._partitions.read_each(together, Answers)
-        behind: list[int] = []
-        for bundle, answer in zip(bundles, answers, strict=True):
-            first = queries[bundle[0]].partition
-            if isinstance(answer, Problem):
-                found[bundle[0]] = answer
-                behind += bundle[1:]
-                continue
-            home = self._homes.get(first, first)
-            for number, body in zip(bundle, answer.results, strict=True):
-                if body:
-                    page = decode_answer(body, expected)
-                    assert isinstance(page, expected)
-                    found[number] = page
-                    self._homes[queries[number].partition] = home
-                else:
-                    self._homes.pop(queries[number].partition, None)
-        return behind
+async def _round(
+    caller: Caller,
+    queries: Sequence[RoutedQuery],
+    bundles: list[list[int]],
+    expected: type[PageT],
+    found: dict[int, PageT | Problem],
+) -> list[int]:
+    """Send the bundles, and put the answers into `found` by position. Return the positions of
+    queries that must be sent alone, because nobody answered their bundle."""
+    together = [
+        (
+            queries[bundle[0]].key,
+            Together([PartQuery(queries[one].partition, queries[one].query) for one in bundle]),
+        )
+        for bundle in bundles
+    ]
+    answers = await caller.read_each(together, Answers)
+    homes = caller.shared.homes
+    behind: list[int] = []
+    for bundle, answer in zip(bundles, answers, strict=True):
+        first = queries[bundle[0]].partition
+        if isinstance(answer, Problem):
+            found[bundle[0]] = answer
+            behind += bundle[1:]
+            continue
+        home = homes.get(first, first)
+        for number, body in zip(bundle, answer.results, strict=True):
+            if body:
+                page = decode_answer(body, expected)
+                assert isinstance(page, expected)
+                found[number] = page
+                homes[queries[number].partition] = home
+            else:
+                homes.pop(queries[number].partition, None)
+    return behind
 
 
 def _count(

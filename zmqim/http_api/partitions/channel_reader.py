@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Callable, Sequence
-from functools import lru_cache, partial
+from collections.abc import AsyncIterator, Callable, Iterable, Sequence
 from typing import Final, TypeVar
 
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.features.access.model import Access, AccessPage, AccessQuery
 from zmqim.chat.queries import CommandsQuery, CommandsWanted, HeadsQuery, HeadWanted
 from zmqim.chat.results import CommandsOf, CommandsPage, PackedHeads
+from zmqim.gateway.partitions.grouping import by_partition, portions
 from zmqim.http_api.calls.answer_room import AnswerRoom
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.calls.slices import SLICE_ITEMS_MAX, Slices
-from zmqim.http_api.partitions.bundles import BundleReader, RoutedQuery
-from zmqim.http_api.partitions.requests import PartitionCalls
-from zmqim.ring.partitions import partition_of
+from zmqim.http_api.calls.slices import SLICE_ITEMS_MAX
+from zmqim.http_api.partitions.bundles import RoutedQuery, read_bundled
+from zmqim.http_api.partitions.caller import Caller, Shared
+from zmqim.ids import Channel
 
 PageT = TypeVar("PageT", PackedHeads, CommandsPage)
 WantedT = TypeVar("WantedT", HeadWanted, CommandsWanted)
@@ -25,83 +26,88 @@ ROUND_CHANNELS_MAX: Final = 1_000
 the other partitions wait for the next round."""
 
 
-def _place(partition_count: int, channel_type: int, channel_id: str) -> int:
-    return partition_of(route_key_of_channel(channel_type, channel_id), partition_count)
+async def access_of(caller: Caller, channels: Iterable[Channel]) -> dict[Channel, Access]:
+    """Return the rights of the calling user in each channel."""
+    parts = portions(
+        set(channels),
+        lambda one: route_key_of_channel(*one),
+        caller.partition_count,
+        limits.HEADS_PER_QUERY_MAX,
+    )
+    queries = [(key, AccessQuery(caller.uid, part)) for key, part in parts]
+    found: dict[Channel, Access] = {}
+    for (_, part), page in zip(parts, await caller.read_each(queries, AccessPage), strict=True):
+        if isinstance(page, Problem):
+            msg = "the members of a channel could not be read"
+            raise Problem(503, "unavailable", msg, hint="try again")
+        found.update(zip(part, page.channels, strict=True))
+    return found
 
 
-class ChannelReader:
-    """Splits a question about many channels into queries that each take a storage little time."""
+async def commands_of(
+    caller: Caller, wanted: Sequence[CommandsWanted], limit: int, *, for_parking: bool = False
+) -> list[CommandsOf]:
+    """Return up to `limit` commands for each channel. Raise `Problem` if a partition does not
+    answer, and `AnswerTooLarge` if the commands do not fit into an answer."""
+    found: dict[int, CommandsOf] = {}
+    room = AnswerRoom() if len(wanted) > 1 else None  # One channel takes only one page.
+    pages = pages_of(
+        caller, wanted, lambda some: CommandsQuery(some, limit, for_parking), CommandsPage, room
+    )
+    for numbers, page in [pair async for pair in pages]:
+        if isinstance(page, Problem):
+            raise page
+        found.update(zip(numbers, page.channels, strict=False))
+    return [found[number] for number in range(len(wanted))]
 
-    def __init__(self, partitions: PartitionCalls, partition_count: int, slices: Slices) -> None:
-        self.place_of = lru_cache(limits.JSON_CACHE_ROWS_MAX)(partial(_place, partition_count))
-        """Returns the partition for the type and the id of a channel."""
-        self._bundle_reader = BundleReader(partitions)
-        self._slices = slices
 
-    async def commands(
-        self, wanted: Sequence[CommandsWanted], limit: int, *, for_parking: bool = False
-    ) -> list[CommandsOf]:
-        """Return up to `limit` commands for each channel. Raise `Problem` if a partition does not
-        answer, and `AnswerTooLarge` if the commands do not fit into an answer."""
-        found: dict[int, CommandsOf] = {}
-        room = AnswerRoom() if len(wanted) > 1 else None  # One channel takes only one page.
-        pages = self.pages(
-            wanted, lambda some: CommandsQuery(some, limit, for_parking), CommandsPage, room
-        )
-        for numbers, page in [pair async for pair in pages]:
+async def pages_of(
+    caller: Caller,
+    wanted: Sequence[WantedT],
+    query_of: Callable[[list[WantedT]], HeadsQuery | CommandsQuery],
+    expected: type[PageT],
+    room: AnswerRoom | None,
+) -> AsyncIterator[tuple[list[int], PageT | Problem]]:
+    """Query the partitions of all channels in `wanted`. Raise `AnswerTooLarge` if the pages do
+    not fit into `room`.
+
+    Yield pairs: positions in `wanted`, and the page about them or the `Problem` of their
+    partition. A page may have fewer items than positions.
+    """
+    left = await _positions_by_partition(caller.shared, wanted)
+    round_size = ROUND_CHANNELS_MAX
+    while left:
+        await caller.shared.slices.pause_for(wanted)
+        asked = _next_round(left, round_size)
+        queries = []
+        for partition, numbers in asked.items():
+            some = [wanted[number] for number in numbers]
+            key = route_key_of_channel(some[0].channel_type, some[0].channel_id)
+            queries.append(RoutedQuery(partition, key, query_of(some)))
+        pages = await read_bundled(caller, queries, expected, room)
+        for (partition, numbers), page in zip(asked.items(), pages, strict=True):
+            yield numbers, page
+            rest = left.pop(partition)
             if isinstance(page, Problem):
-                raise page
-            found.update(zip(numbers, page.channels, strict=False))
-        return [found[number] for number in range(len(wanted))]
+                round_size = len(wanted)  # The timeouts of silent partitions must not add up.
+            elif _count_of(page) < len(rest):
+                left[partition] = rest[_count_of(page) :]
 
-    async def pages(
-        self,
-        wanted: Sequence[WantedT],
-        query_of: Callable[[list[WantedT]], HeadsQuery | CommandsQuery],
-        expected: type[PageT],
-        room: AnswerRoom | None,
-    ) -> AsyncIterator[tuple[list[int], PageT | Problem]]:
-        """Query the partitions of all channels in `wanted`. Raise `AnswerTooLarge` if the pages do
-        not fit into `room`.
 
-        Yield pairs: positions in `wanted`, and the page about them or the `Problem` of their
-        partition. A page may have fewer items than positions.
-        """
-        left = await self._positions_by_partition(wanted)
-        round_size = ROUND_CHANNELS_MAX
-        while left:
-            await self._slices.pause_for(wanted)
-            asked = _next_round(left, round_size)
-            queries = []
-            for partition, numbers in asked.items():
-                some = [wanted[number] for number in numbers]
-                key = route_key_of_channel(some[0].channel_type, some[0].channel_id)
-                queries.append(RoutedQuery(partition, key, query_of(some)))
-            pages = await self._bundle_reader.read_each(queries, expected, room)
-            for (partition, numbers), page in zip(asked.items(), pages, strict=True):
-                yield numbers, page
-                rest = left.pop(partition)
-                if isinstance(page, Problem):
-                    round_size = len(wanted)  # The timeouts of silent partitions must not add up.
-                elif _count_of(page) < len(rest):
-                    left[partition] = rest[_count_of(page) :]
-
-    async def _positions_by_partition(
-        self, wanted: Sequence[HeadWanted | CommandsWanted]
-    ) -> dict[int, list[int]]:
-        parts: dict[int, list[int]] = {}
-        # A longer list would only push its own channels out of the cache.
-        is_long = len(wanted) > limits.JSON_CACHE_ROWS_MAX
-        place_of = self.place_of.__wrapped__ if is_long else self.place_of
-        async for numbers in self._slices.of(range(len(wanted)), ROUND_CHANNELS_MAX):
-            for number in numbers:
-                one = wanted[number]
-                place = place_of(one.channel_type, one.channel_id)
-                if place in parts:
-                    parts[place].append(number)
-                else:
-                    parts[place] = [number]
-        return parts
+async def _positions_by_partition(
+    shared: Shared, wanted: Sequence[HeadWanted | CommandsWanted]
+) -> dict[int, list[int]]:
+    parts: dict[int, list[int]] = {}
+    cached = shared.partition_of_channel
+    # A longer list would only push its own channels out of the cache.
+    find = cached.__wrapped__ if len(wanted) > limits.JSON_CACHE_ROWS_MAX else cached
+    async for numbers in shared.slices.of(range(len(wanted)), ROUND_CHANNELS_MAX):
+        groups = by_partition(
+            numbers, lambda at: find(wanted[at].channel_type, wanted[at].channel_id)
+        )
+        for partition, some in groups.items():
+            parts.setdefault(partition, []).extend(some)
+    return parts
 
 
 def _next_round(left: dict[int, list[int]], size: int) -> dict[int, list[int]]:

@@ -13,9 +13,9 @@ from zmqim.chat.encoding import Operation
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.profiles.model import Ruling
 from zmqim.chat.features.users.model import UserQuery, UserRow
-from zmqim.http_api.calls.problems import Problem, refused
+from zmqim.http_api.calls.problems import Problem, forbidden, refused
 from zmqim.http_api.messages.send import approved
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.search.payloads import content_of, text_in
 
 REFUSALS: Final = {
@@ -42,34 +42,44 @@ def problem_of(code: str, text: str) -> Problem:
     return Problem(status, code, text, hint=hint)
 
 
-async def commit(partitions: PartitionCalls, key: bytes, operation: Operation) -> None:
+async def commit(caller: Caller, key: bytes, operation: Operation) -> None:
     """Commit a change whose result is a `Ruling`. Raise `Problem` if the rule refuses it."""
-    ruling = await partitions.change(key, operation, Ruling)
+    ruling = await caller.change(key, operation, Ruling)
     if ruling.code:
         raise problem_of(ruling.code, ruling.text)
 
 
-async def check_bans(partitions: PartitionCalls, uid: str, *, reaches_others: bool) -> None:
-    """Raise `Problem` for a banned user. A send ban stops changes that can carry text to others."""
-    row = await partitions.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)
+async def check_bans(caller: Caller, uid: str, *, reaches_others: bool) -> None:
+    """Raise `Problem` for a banned user. A send ban stops changes that can carry text to others.
+    The empty uid of a backend has no bans."""
+    if not uid:
+        return
+    row = await caller.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)
     if row.ban:
         raise Problem(403, "banned", "the user is banned", reason=Reason.BANNED)
     if row.send_ban and reaches_others:
         raise Problem(403, "send_banned", "the user may not send", reason=Reason.SEND_BANNED)
 
 
+async def check_bans_again(caller: Caller) -> None:
+    """Raise `Problem` if a user was banned during the call. [before_send] can take seconds."""
+    row = await caller.read(route_key_of_user(caller.uid), UserQuery(caller.uid, 0), UserRow)
+    if row.ban or row.send_ban:
+        raise forbidden(Reason.BANNED if row.ban else Reason.SEND_BANNED)
+
+
 async def ask_application(
-    partitions: PartitionCalls, uid: str, channel: tuple[int, str], call: str, data: msgspec.Struct
+    caller: Caller, channel: tuple[int, str], call: str, data: msgspec.Struct
 ) -> None:
     """Raise `Problem` if the application of [before_send] refuses a user's own call. The question
     looks like a text message with the new name, so that a filter of words needs no change."""
-    if not partitions.serves_users:
+    if not caller.uid:
         return
     name = getattr(data, "name", None) or ""
     payload = msgspec.json.encode({"type": 1, "content": name, "call": call, "request": data})
     # Each payload has its own number, because an application may remember its verdicts by number.
-    draft = SendMessage(*channel, uid, f"call:{xxh3_64_intdigest(payload):x}", payload)
-    allowed = await approved(partitions.port, draft, channel[1])
+    draft = SendMessage(*channel, caller.uid, f"call:{xxh3_64_intdigest(payload):x}", payload)
+    allowed = await approved(caller.port, draft, channel[1])
     if (
         name
         and allowed.payload != payload

@@ -18,11 +18,11 @@ from zmqim.chat.features.long_changes.model import (
 )
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.batches import request_id, slices
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller
 
 
 async def add_members(
-    partitions: PartitionCalls,
+    caller: Caller,
     key: bytes,
     channel_type: int,
     channel_id: str,
@@ -32,31 +32,29 @@ async def add_members(
     """Add members, and create the channel if it does not exist. With `reset`, remove all other
     members."""
     action = ListAction.SET if reset else ListAction.ADD
-    await change_set(partitions, key, ChangeSet(channel_type, channel_id, MEMBERS, action, [*uids]))
+    await change_set(caller, key, ChangeSet(channel_type, channel_id, MEMBERS, action, [*uids]))
 
 
 async def remove_members(
-    partitions: PartitionCalls, key: bytes, channel_type: int, channel_id: str, uids: Sequence[str]
+    caller: Caller, key: bytes, channel_type: int, channel_id: str, uids: Sequence[str]
 ) -> None:
     """Remove `uids` from the members of a channel."""
     change = ChangeSet(channel_type, channel_id, MEMBERS, ListAction.REMOVE, [*uids])
-    await change_set(partitions, key, change)
+    await change_set(caller, key, change)
 
 
-async def change_set(partitions: PartitionCalls, key: bytes, change: ChangeSet) -> None:
+async def change_set(caller: Caller, key: bytes, change: ChangeSet) -> None:
     """Make a change with any number of uids, and return when it is complete."""
     name = change.channel_type, change.channel_id
     is_long = len(change.uids) > limits.MEMBERS_PER_ENTRY_MAX
-    async with partitions.long_changes.turn(*name) if is_long else nullcontext():
-        if begun := await _begin(partitions, key, change):
-            await _wait_for_steps(partitions, key, WorkQuery(*name), begun)
+    async with caller.shared.long_changes.turn(*name) if is_long else nullcontext():
+        if begun := await _begin(caller, key, change):
+            await _wait_for_steps(caller, key, WorkQuery(*name), begun)
 
 
-async def _wait_for_steps(
-    partitions: PartitionCalls, key: bytes, query: WorkQuery, begun: int
-) -> None:
+async def _wait_for_steps(caller: Caller, key: bytes, query: WorkQuery, begun: int) -> None:
     try:
-        await partitions.wait_for_change(key, query, begun)
+        await caller.wait_for_change(key, query, begun)
     except Problem as problem:
         raise Problem(
             503,
@@ -66,16 +64,16 @@ async def _wait_for_steps(
         ) from problem
 
 
-async def _begin(partitions: PartitionCalls, key: bytes, change: ChangeSet) -> int:
+async def _begin(caller: Caller, key: bytes, change: ChangeSet) -> int:
     """Return the log index at which the change has begun, or 0 if it is complete already."""
     *parts, last = slices(sorted(change.uids))
     name = change.channel_type, change.channel_id
     creates = change.which != MEMBERS or change.action != ListAction.REMOVE
     upload = 0
     for uids in parts:
-        done = await partitions.write(key, UploadPart(*name, upload, uids, creates, request_id()))
+        done = await caller.write(key, UploadPart(*name, upload, uids, creates, request_id()))
         upload = done.log_index
         if not upload:
             return 0
     decision = replace(change, uids=last, upload=upload, request_id=request_id())
-    return (await partitions.change(key, decision, OpenWork)).begun
+    return (await caller.change(key, decision, OpenWork)).begun

@@ -17,7 +17,7 @@ from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, size_of
 from zmqim.gateway.stored_message import channel_shown, stored_messages
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.search.shapes import FoundMessage
 from zmqim.ids import Channel
 from zmqim.search.payloads import (
@@ -45,25 +45,25 @@ class FoundRow(NamedTuple):
         return len(self.message.operation) + sum(map(size_of, self.streams))
 
 
-async def rows_of(partitions: PartitionCalls, uid: str, hits: list[Hit]) -> list[FoundRow]:
+async def rows_of(caller: Caller, uid: str, hits: list[Hit]) -> list[FoundRow]:
     """Return the messages in the order of `hits`, except those that cannot be read."""
     wanted: dict[Channel, set[int]] = {}
     for hit in hits:
         wanted.setdefault((hit.channel_type, hit.channel_id), set()).add(hit.sequence)
-    pages = await asyncio.gather(*[_read(partitions, uid, *one) for one in wanted.items()])
+    pages = await asyncio.gather(*[_read(caller, uid, *one) for one in wanted.items()])
     found = dict(zip(wanted, pages, strict=True))
     rows = [found[hit.channel_type, hit.channel_id].get(hit.sequence) for hit in hits]
     return [row for row in rows if row is not None]
 
 
 async def _read(
-    partitions: PartitionCalls, uid: str, channel: Channel, sequences: set[int]
+    caller: Caller, uid: str, channel: Channel, sequences: set[int]
 ) -> dict[int, FoundRow]:
     rows: dict[int, FoundRow] = {}
     while True:
         query = MessagesBy(*channel, uid, sorted(sequences - rows.keys()), streams=WITH_SNAPSHOTS)
         try:
-            page = await partitions.read(route_key_of_channel(*channel), query, MessagesFound)
+            page = await caller.read(route_key_of_channel(*channel), query, MessagesFound)
         except Problem:
             return rows
         for row in page.messages:

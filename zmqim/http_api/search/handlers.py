@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from base64 import b64decode
-from collections.abc import Iterator
+from collections.abc import Sequence
 from heapq import nlargest
 from typing import Final
 
@@ -18,15 +18,18 @@ from zmqim.chat.features.search.model import (
     SearchQuery,
 )
 from zmqim.gateway.budgets.prices import SEARCHED_BYTES_PER_WORK
+from zmqim.gateway.partitions.grouping import portions
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.gateway.stored_message import channel_shown
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenDirectory, GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.slices import Pauses
+from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.document.example import MESSAGE, PAYLOAD, TEAM, Example
-from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by, check_uid
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import channel_read_by, check_uid
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.search.found import found_message, rows_of
 from zmqim.http_api.search.shapes import (
@@ -36,7 +39,6 @@ from zmqim.http_api.search.shapes import (
     UserSearchRequest,
 )
 from zmqim.ids import Channel
-from zmqim.ring.partitions import partition_of
 from zmqim.search.text import phrases_of
 
 _WORDS: Final = {"payload": {"content": "hi"}, "limit": 20}
@@ -62,25 +64,24 @@ _SAYS: Final = "A page of matching messages. With status 404 the topology has no
     channels=ONE_CHANNEL,
     may_lack=True,
     tag="search",
+    task="Search a user's messages | find 搜索",
     example=Example({"uid": "demo-alice", **_WORDS}, _ANSWER, _SAYS),
 )
-async def search_for_user(
-    data: UserSearchRequest, partitions: GivenPartitions, directory: GivenDirectory
-) -> SearchAnswer:
+async def search_for_user(data: UserSearchRequest, caller: GivenCaller) -> SearchAnswer:
     """Search the messages of a user. The call finds what the history shows to `uid`, in the
     channels in which `uid` is or was a member."""
-    filters, uid = _filters(data, partitions), data.uid
+    filters, uid = _filters(data, caller), data.uid
     check_uid(uid)
     left_out: list[str] = []
     if data.channel_id and data.channel_type:
         channels = {(data.channel_type, channel_read_by(data.channel_type, data.channel_id, uid))}
     else:
         left_out = [name for kind, name in _UNLISTED.items() if data.channel_type in (0, kind)]
-        rows = (await directory.rows(uid)).rows
+        rows = (await Directory(caller).rows(uid)).rows
         channels = {(one.channel_type, one.channel_id) for one in rows}
         if data.channel_id:
             channels = {one for one in channels if channel_shown(*one, uid) == data.channel_id}
-    answer = await _search(data, filters, uid, channels, partitions)
+    answer = await _search(data, filters, uid, channels, caller)
     answer.not_searched += left_out
     return answer
 
@@ -91,12 +92,13 @@ async def search_for_user(
     of_wukongim=True,
     may_lack=True,
     tag="search",
+    task="Search the messages of channels | find 搜索",
     example=Example({"channels": [TEAM], **_WORDS}, _ANSWER, _SAYS),
 )
-async def search_channels(data: ChannelSearchRequest, partitions: GivenPartitions) -> SearchAnswer:
+async def search_channels(data: ChannelSearchRequest, caller: GivenCaller) -> SearchAnswer:
     """Search the messages of channels. Without `channels` and `channel_id`, the call searches the
     messages of everybody."""
-    filters = _filters(data, partitions)
+    filters = _filters(data, caller)
     channels = {_channel(one.channel_type, one.channel_id) for one in data.channels} or None
     if data.channel_id and data.channel_type:
         named = {_channel(data.channel_type, data.channel_id)}
@@ -105,16 +107,16 @@ async def search_channels(data: ChannelSearchRequest, partitions: GivenPartition
         if channels is None:
             raise bad_request("channel_type is missing", "send it together with channel_id")
         channels = {one for one in channels if one[1] == data.channel_id}
-    return await _search(data, filters, "", channels, partitions)
+    return await _search(data, filters, "", channels, caller)
 
 
 def _channel(channel_type: int, channel_id: str) -> Channel:
     return channel_type, channel_read_by(channel_type, channel_id, "")
 
 
-def _filters(data: SearchRequest, partitions: PartitionCalls) -> Filters:
+def _filters(data: SearchRequest, caller: Caller) -> Filters:
     """Return the filters of a search. Raise `Problem` if the cluster cannot do this search."""
-    fields = partitions.port.context.topology.search_fields
+    fields = caller.port.context.topology.search_fields
     if not fields:
         hint = "add [search] to the topology, and run `zmqim apply`"
         raise Problem(404, "not_found", "search is switched off", hint=hint)
@@ -138,24 +140,24 @@ async def _search(
     filters: Filters,
     uid: str,
     channels: set[Channel] | None,
-    partitions: PartitionCalls,
+    caller: Caller,
 ) -> SearchAnswer:
     began = time.monotonic()
     page = max(data.page, 1)
     depth = page * data.limit
     queries = [
-        (key, SearchQuery(uid, some, filters, depth, partitions.chat.removed_members_read_all))
-        for key, some in _by_partition(channels, partitions.port.context.topology.partitions)
+        (key, SearchQuery(uid, some, filters, depth, caller.chat.removed_members_read_all))
+        for key, some in _by_partition(channels, caller.partition_count)
     ]
-    answers = await partitions.read_each(queries, Hits)
+    answers = await caller.read_each(queries, Hits)
     found = [one for one in answers if isinstance(one, Hits)]
     if answers and not found:
         raise next(one for one in answers if isinstance(one, Problem))
     hits = nlargest(depth, [hit for one in found for hit in one.newest])[depth - data.limit :]
     phrases = {field: phrases_of(text) for field, text in filters.texts.items()}
     messages = []
-    pauses = Pauses(partitions.pause)
-    for row in await rows_of(partitions, uid, hits):
+    pauses = Pauses(caller.pause)
+    for row in await rows_of(caller, uid, hits):
         await pauses.before(row.size // SEARCHED_BYTES_PER_WORK)
         if message := found_message(row, uid, phrases, data.highlights):
             messages.append(message)
@@ -173,14 +175,10 @@ async def _search(
 
 def _by_partition(
     channels: set[Channel] | None, count: int
-) -> Iterator[tuple[bytes, list[Channel] | None]]:
-    """Yield the route key and the channels of each query."""
+) -> Sequence[tuple[bytes, list[Channel] | None]]:
+    """Return the route key and the channels of each query."""
     if channels is None:
-        yield from [(key, None) for key in keys_of_partitions(count).values()]
-        return
-    groups: dict[int, list[Channel]] = {}
-    for channel in sorted(channels):
-        groups.setdefault(partition_of(route_key_of_channel(*channel), count), []).append(channel)
-    for group in groups.values():
-        for start in range(0, len(group), SEARCH_CHANNELS_MAX):
-            yield route_key_of_channel(*group[0]), group[start : start + SEARCH_CHANNELS_MAX]
+        return [(key, None) for key in keys_of_partitions(count).values()]
+    return portions(
+        sorted(channels), lambda one: route_key_of_channel(*one), count, SEARCH_CHANNELS_MAX
+    )

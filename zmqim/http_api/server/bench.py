@@ -14,12 +14,12 @@ from typing import Final
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import Reason
-from zmqim.http_api.calls.dependencies import GivenGateway, GivenPartitions, GivenPort
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenGateway, GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.channels.handlers import upsert_of
 from zmqim.http_api.document.example import Example
-from zmqim.http_api.partitions.requests import check_group, check_members, check_uid, check_uids
+from zmqim.http_api.partitions.names import check_group, check_members, check_uid, check_uids
 from zmqim.http_api.partitions.set_changes import add_members, remove_members
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.server.bench_shapes import (
@@ -54,6 +54,7 @@ _EXAMPLE_ANSWER: Final = {**_EXAMPLE_RUN, "accepted": 1}
     tag="bench",
     may_lack=True,
     is_local=True,
+    task="List the capabilities",
     example=Example(
         None,
         {
@@ -94,6 +95,7 @@ async def capabilities() -> BenchCapabilities:
     tag="bench",
     may_lack=True,
     is_local=True,
+    task="Find the addresses for a load test",
     example=Example(
         None,
         {
@@ -119,6 +121,7 @@ async def capacity_target(port: GivenPort) -> BenchTarget:
     tag="bench",
     may_lack=True,
     is_local=True,
+    task="Read the counters for a load test",
     example=Example(
         None,
         {
@@ -145,13 +148,13 @@ async def snapshot(gateway: GivenGateway) -> BenchSnapshot:
         "All tokens are stored.",
     ),
 )
-async def bench_tokens(data: BenchTokensRequest, partitions: GivenPartitions) -> BenchAnswer:
+async def bench_tokens(data: BenchTokensRequest, caller: GivenCaller) -> BenchAnswer:
     """Store many login tokens, each as /user/token does. A banned user stops the batch."""
     for item in data.users:
         check_uid(item.uid)
 
     async def store(item: TokenRequest) -> None:
-        if not await store_token(partitions, item):
+        if not await store_token(caller, item):
             raise refused(Reason.BANNED, f"{item.uid[:64]!r} is banned")
 
     await _write([(route_key_of_user(item.uid), partial(store, item)) for item in data.users])
@@ -163,16 +166,17 @@ async def bench_tokens(data: BenchTokensRequest, partitions: GivenPartitions) ->
     scope=Scope.MANAGE,
     tag="bench",
     may_lack=True,
+    task="Create many channels",
     example=Example(
         {**_EXAMPLE_RUN, "channels": [_EXAMPLE_GROUP]}, _EXAMPLE_ANSWER, "All channels exist."
     ),
 )
-async def bench_channels(data: BenchChannelsRequest, partitions: GivenPartitions) -> BenchAnswer:
+async def bench_channels(data: BenchChannelsRequest, caller: GivenCaller) -> BenchAnswer:
     """Create many channels or change their flags, each as /channel/info does for a group."""
     jobs: list[Job] = []
     for item in data.channels:
         key = check_group(item.channel_type, item.channel_id)
-        jobs.append((key, partial(partitions.write, key, upsert_of(item))))
+        jobs.append((key, partial(caller.write, key, upsert_of(item))))
     await _write(jobs)
     return BenchAnswer(data.run_id, data.batch_id, len(jobs))
 
@@ -188,13 +192,13 @@ async def bench_channels(data: BenchChannelsRequest, partitions: GivenPartitions
         "All these users are members.",
     ),
 )
-async def bench_subscribers(data: BenchMembersRequest, partitions: GivenPartitions) -> BenchAnswer:
+async def bench_subscribers(data: BenchMembersRequest, caller: GivenCaller) -> BenchAnswer:
     """Add members to many channels, each as /channel/subscriber_add does."""
     jobs: list[Job] = []
     for item, key in zip(data.items, _checked_keys(data), strict=True):
         name = (item.channel_type, item.channel_id)
         reset = bool(item.reset)
-        jobs.append((key, partial(add_members, partitions, key, *name, item.subscribers, reset)))
+        jobs.append((key, partial(add_members, caller, key, *name, item.subscribers, reset)))
     await _write(jobs)
     return BenchAnswer(data.run_id, data.batch_id, len(jobs))
 
@@ -210,16 +214,14 @@ async def bench_subscribers(data: BenchMembersRequest, partitions: GivenPartitio
         "None of these users is a member.",
     ),
 )
-async def bench_subscribers_remove(
-    data: BenchMembersRequest, partitions: GivenPartitions
-) -> BenchAnswer:
+async def bench_subscribers_remove(data: BenchMembersRequest, caller: GivenCaller) -> BenchAnswer:
     """Remove members from many channels, each as /channel/subscriber_remove does."""
     jobs: list[Job] = []
     for item, key in zip(data.items, _checked_keys(data), strict=True):
         if item.reset:
             raise bad_request("reset works only when members are added", "leave out reset")
         name = (item.channel_type, item.channel_id)
-        jobs.append((key, partial(remove_members, partitions, key, *name, item.subscribers)))
+        jobs.append((key, partial(remove_members, caller, key, *name, item.subscribers)))
     await _write(jobs)
     return BenchAnswer(data.run_id, data.batch_id, len(jobs))
 

@@ -89,6 +89,7 @@ _EXAMPLE_CONNECTION: Final = {
     tag="system",
     may_lack=True,
     is_local=True,
+    task="List this gateway's connections",
     example=Example(
         {"sort": "inMsgDesc", "limit": 10},
         {
@@ -179,6 +180,7 @@ async def kick_connection(data: ConnRequest, port: GivenPort, gateway: GivenGate
     tag="system",
     may_lack=True,
     is_local=True,
+    task="Close a connection",
     example=Example({"uid": "demo-alice", "conn_id": 7}, DONE, "The connection is closed."),
 )
 async def remove_connection(data: ConnRequest, port: GivenPort, gateway: GivenGateway) -> Ok:
@@ -205,6 +207,7 @@ async def _dismiss(port: GatewayPort, gateway: WholeGateway, data: ConnRequest, 
     tag="system",
     may_lack=True,
     is_local=True,
+    task="Read this gateway's counters",
     example=Example(
         {"show": "conn", "conn_limit": 1},
         {
@@ -277,6 +280,7 @@ async def varz(
     tag="system",
     may_lack=True,
     is_local=True,
+    task="List the monitoring features",
     example=Example(
         None,
         {"logger": {"trace_on": 0, "loki_on": 0}, "prometheus_on": 1, "stress_on": 0},

@@ -44,6 +44,7 @@ _EXAMPLE_ROUTE: Final = {
     of_wukongim=True,
     tag="system",
     is_local=True,
+    task="Find where a user connects | address websocket",
     example=Example({"uid": "demo-alice"}, _EXAMPLE_ROUTE, "The addresses for this user."),
 )
 async def route(
@@ -65,6 +66,7 @@ async def route(
     of_wukongim=True,
     tag="system",
     is_local=True,
+    task="Find where many users connect",
     example=Example(
         ["demo-alice", "demo-bob"],
         [{**_EXAMPLE_ROUTE, "uids": ["demo-alice", "demo-bob"]}],
@@ -98,6 +100,8 @@ async def route_batch(
     of_wukongim=True,
     tag="system",
     is_local=True,
+    task="Check the health",
+    needs_key=False,
     example=Example(None, {"status": "ok"}, "The gateway serves."),
 )
 async def health(port: GivenPort) -> Reply[HealthAnswer]:
@@ -117,6 +121,8 @@ async def health(port: GivenPort) -> Reply[HealthAnswer]:
     of_wukongim=True,
     tag="system",
     is_local=True,
+    task="Check that the gateway runs | liveness",
+    needs_key=False,
     example=Example(None, DONE, "The process runs."),
 )
 async def healthz() -> Ok:
@@ -129,6 +135,8 @@ async def healthz() -> Ok:
     scope=Scope.READ,
     of_wukongim=True,
     tag="system",
+    task="Check that the gateway is ready | readiness",
+    needs_key=False,
     example=Example(None, DONE, "The gateway serves."),
 )
 async def readyz(port: GivenPort) -> Ok:
@@ -146,6 +154,7 @@ async def readyz(port: GivenPort) -> Ok:
     of_wukongim=True,
     tag="system",
     is_local=True,
+    task="Read Prometheus metrics",
     example=Example(
         None,
         "# TYPE zmqim_gateway_sends_total counter\nzmqim_gateway_sends_total 3.0\n",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from zmqim.chat.features.news.model import NOTIFIER
 from zmqim.chat.operations import Unfollow
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenPort
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.document.example import Example
@@ -17,6 +17,7 @@ from zmqim.http_api.server.shapes import WebhookForgetAnswer, WebhookForgetReque
     "/webhook/forget",
     scope=Scope.MANAGE,
     tag="system",
+    task="Forget a removed webhook",
     example=Example(
         {"name": "old-app"},
         {"status": 200, "was_known": True},
@@ -24,7 +25,7 @@ from zmqim.http_api.server.shapes import WebhookForgetAnswer, WebhookForgetReque
     ),
 )
 async def forget_webhook(
-    data: WebhookForgetRequest, partitions: GivenPartitions, port: GivenPort
+    data: WebhookForgetRequest, caller: GivenCaller, port: GivenPort
 ) -> WebhookForgetAnswer:
     """Stop keeping messages for a webhook that you removed from the topology. If you add a webhook
     with this name later, it starts with new messages."""
@@ -41,5 +42,5 @@ async def forget_webhook(
                 "remove it there, and restart the gateways first",
             )
     keys = keys_of_partitions(topology.partitions).values()
-    results = [await partitions.write(key, Unfollow(data.name)) for key in keys]
+    results = [await caller.write(key, Unfollow(data.name)) for key in keys]
     return WebhookForgetAnswer(200, was_known=any(done.log_index for done in results))

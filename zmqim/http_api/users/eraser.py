@@ -34,7 +34,7 @@ from zmqim.chat.results import ConversationsPage, Done, MembersPage
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.limits import HTTP_SENDS_AT_ONCE_MAX, MEMBERS_PER_ENTRY_MAX
 from zmqim.ring.partitions import partition_of
 
@@ -50,14 +50,14 @@ class Eraser:
 
     def __init__(
         self,
-        partitions: PartitionCalls,
+        caller: Caller,
         partition_count: int,
         uid: str,
         together: Together,
         *,
         leaves: bool,
     ) -> None:
-        self._partitions = partitions
+        self._caller = caller
         self._uid = uid
         self._together = together
         self._leaves = leaves
@@ -80,27 +80,27 @@ class Eraser:
         begun_at = tuple(one.log_index for one in self._begun)
         stamps = tuple(one.hlc for one in self._begun)
         end = EndErasure(self._uid, number, begun_at, stamps, request_id(), tuple(self._last_index))
-        await self._partitions.write(self._home, end)
+        await self._caller.write(self._home, end)
 
     async def _begin(self, partition: int, number: int) -> None:
         begin = BeginErasure(self._uid, number, request_id())
-        self._begun[partition] = await self._partitions.change(self._keys[partition], begin, Begun)
+        self._begun[partition] = await self._caller.change(self._keys[partition], begin, Begun)
         self._last_index[partition] = self._begun[partition].log_index
 
     async def _empty_list(self, which: int) -> None:
         uid, after = self._uid, ""
         while True:
             query = ListQuery(_PERSON, uid, which, after, MEMBERS_PER_ENTRY_MAX)
-            page = await self._partitions.read(self._home, query, MembersPage)
+            page = await self._caller.read(self._home, query, MembersPage)
             if page.uids:
                 change = ChangeList(_PERSON, uid, which, ListAction.REMOVE, page.uids, request_id())
-                await self._partitions.write(self._home, change)
+                await self._caller.write(self._home, change)
             if not (after := page.next_after):
                 return
 
     async def _wait_for_outboxes(self) -> None:
         queries = [(key, OutboxQuery(0)) for key in self._keys.values()]
-        if any(isinstance(one, Problem) for one in await self._partitions.read_each(queries, Done)):
+        if any(isinstance(one, Problem) for one in await self._caller.read_each(queries, Done)):
             raise Problem(
                 503,
                 "not_yet_everywhere",
@@ -115,7 +115,7 @@ class Eraser:
         after = b""
         while True:
             query = ConversationsQuery(self._uid, after, HTTP_SENDS_AT_ONCE_MAX)
-            page = await self._partitions.read(self._home, query, ConversationsPage)
+            page = await self._caller.read(self._home, query, ConversationsPage)
             await self._together(map(change, page.rows))
             if not (after := page.next):
                 return
@@ -126,7 +126,7 @@ class Eraser:
             after = b""
             while True:
                 query = ChannelsQuery(after, MEMBER_LISTING_ROWS_MAX, kind, self._uid)
-                page = await self._partitions.read(key, query, Listing)
+                page = await self._caller.read(key, query, Listing)
                 for channel in page.rows:
                     await self._forget(ConversationRow(kind, channel.name))
                 if not (after := page.read_upto):
@@ -139,14 +139,14 @@ class Eraser:
         if row.bound:
             # A bound row would keep its position among the commands when the report arrives.
             unbind = BindCommands(self._uid, *channel, False, 0, request_id())
-            await self._partitions.write(self._home, unbind)
+            await self._caller.write(self._home, unbind)
         key = route_key_of_channel(*channel)
         partition = partition_of(key, len(self._keys))
         begun_at = self._begun[partition].log_index
         stays = not self._leaves and row.channel_type != _TEMPORARY
         forget = ForgetUser(*channel, self._uid, begun_at, request_id(), stays)
-        done = await self._partitions.write(key, forget)
+        done = await self._caller.write(key, forget)
         self._last_index[partition] = max(self._last_index[partition], done.log_index)
         if row.channel_type != _TEMPORARY:
             # The channel counts a change, for open screens and conversation lists.
-            await self._partitions.write(key, DeleteMessages(*channel, [], erased_uid=self._uid))
+            await self._caller.write(key, DeleteMessages(*channel, [], erased_uid=self._uid))

@@ -11,13 +11,14 @@ from zmqim.chat.channels import SYSTEM_UID, route_key_of_user
 from zmqim.chat.codes import Reason
 from zmqim.chat.operations import SetToken
 from zmqim.gateway.sessions.tokens import SALT_BYTES, token_hash
-from zmqim.http_api.calls.dependencies import GivenPartitions, GivenPort
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenPort
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok, Text
 from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import PartitionCalls, check_uid
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.users.logout import log_out
 from zmqim.http_api.users.shapes import DeviceQuitRequest, OnlineDevice, TokenRequest
@@ -29,22 +30,23 @@ from zmqim.limits import HTTP_LIST_MAX
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="users",
+    task="Register a user's login token | create password sign up 注册",
     example=Example(
         {"uid": "demo-alice", "token": "a long random text", "device_flag": 0, "device_level": 1},
         DONE,
         "The token is stored. With status 19 it is not, because the user is banned.",
     ),
 )
-async def set_token(data: TokenRequest, partitions: GivenPartitions) -> Ok:
+async def set_token(data: TokenRequest, caller: GivenCaller) -> Ok:
     """Store the login token of a user for a device_flag. If the user is banned, the answer is
     `{"status": 19}` and the token is not stored."""
     check_uid(data.uid)
     if data.uid == SYSTEM_UID:
         raise bad_request(f"{SYSTEM_UID} cannot log in, so it has no token", "use another uid")
-    return Ok() if await store_token(partitions, data) else Ok(status=int(Reason.BANNED))
+    return Ok() if await store_token(caller, data) else Ok(status=int(Reason.BANNED))
 
 
-async def store_token(partitions: PartitionCalls, data: TokenRequest) -> bool:
+async def store_token(caller: Caller, data: TokenRequest) -> bool:
     """Store the salted hash of a login token. Return False if the user is banned."""
     salt = secrets.token_bytes(SALT_BYTES)
     operation = SetToken(
@@ -56,7 +58,7 @@ async def store_token(partitions: PartitionCalls, data: TokenRequest) -> bool:
         request_id(),
     )
     try:
-        await partitions.write(route_key_of_user(data.uid), operation)
+        await caller.write(route_key_of_user(data.uid), operation)
     except Problem as problem:
         if problem.reason != Reason.BANNED:
             raise
@@ -69,17 +71,18 @@ async def store_token(partitions: PartitionCalls, data: TokenRequest) -> bool:
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="users",
+    task="Log a device out | logout kick",
     example=Example(
         {"uid": "demo-alice", "device_flag": -1},
         DONE,
         "The tokens are removed, and the sessions end.",
     ),
 )
-async def device_quit(data: DeviceQuitRequest, partitions: GivenPartitions) -> Ok:
+async def device_quit(data: DeviceQuitRequest, caller: GivenCaller) -> Ok:
     """Remove the login token of a user for a device_flag, and end the sessions of that
     device_flag."""
     check_uid(data.uid)
-    await log_out(partitions, data.uid, data.device_flag)
+    await log_out(caller, data.uid, data.device_flag)
     return Ok()
 
 
@@ -88,6 +91,7 @@ async def device_quit(data: DeviceQuitRequest, partitions: GivenPartitions) -> O
     scope=Scope.READ,
     of_wukongim=True,
     tag="users",
+    task="See who is online | presence 在线",
     example=Example(
         ["demo-alice", "demo-bob"],
         [{"uid": "demo-alice", "device_flag": 0, "online": 1}],

@@ -10,37 +10,37 @@ from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.users.model import ClearToken, LogOut, UserQuery, UserRow
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller
 
 ISSUER_BEHIND_MS_MAX: Final = 100
 """Maximum time by which the clock of an issuer may be slow. When reached: the gateway can refuse a
 JWT that the issuer signs right after a logout."""
 
 
-async def log_out(partitions: PartitionCalls, uid: str, device_flag: int) -> None:
+async def log_out(caller: Caller, uid: str, device_flag: int) -> None:
     """End the logins of a device flag. Return when the user can log in again."""
-    await end_logins(partitions, uid, device_flag)
-    await wait_for_new_jwts(partitions, uid)
+    await end_logins(caller, uid, device_flag)
+    await wait_for_new_jwts(caller, uid)
 
 
-async def end_logins(partitions: PartitionCalls, uid: str, device_flag: int) -> int:
+async def end_logins(caller: Caller, uid: str, device_flag: int) -> int:
     """End the token, the JWTs, the access tokens and the sessions of a device flag. Return the log
     index of the change."""
-    kind = ClearToken if partitions.port.context.topology.jwt is None else LogOut
-    done = await partitions.write(route_key_of_user(uid), kind(uid, device_flag, request_id()))
+    kind = ClearToken if caller.port.context.topology.jwt is None else LogOut
+    done = await caller.write(route_key_of_user(uid), kind(uid, device_flag, request_id()))
     return done.log_index
 
 
-async def wait_for_new_jwts(partitions: PartitionCalls, uid: str) -> None:
+async def wait_for_new_jwts(caller: Caller, uid: str) -> None:
     """Wait until a new JWT is younger than the user's last logout.
 
     Issuers write `iat` in whole seconds. With a logout at 10.3 s, the JWTs of 10.1 s and 10.5 s
     both say 10. So the gateway refuses both, and answers the logout after 11 s.
     """
-    if partitions.port.context.topology.jwt is None:
+    if caller.port.context.topology.jwt is None:
         return
     rest_ms = 1_000
     with suppress(Problem):  # The logout is done, and a whole second is always enough.
-        row = await partitions.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)
+        row = await caller.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)
         rest_ms -= row.any_logout_ms % 1_000
     await asyncio.sleep((rest_ms + ISSUER_BEHIND_MS_MAX) / 1_000)

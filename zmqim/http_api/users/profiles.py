@@ -12,7 +12,7 @@ from zmqim.chat.features.members.model import ListQuery
 from zmqim.chat.features.profiles.model import Block, SetProfile
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenDirectory, GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import (
@@ -26,11 +26,9 @@ from zmqim.http_api.channels.handlers import wait_for_outbox
 from zmqim.http_api.conversations.shapes import UidRequest
 from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.partitions.batches import read_list, request_id
-from zmqim.http_api.partitions.requests import (
-    check_uid,
-    check_uids,
-)
+from zmqim.http_api.partitions.names import check_uid, check_uids
 from zmqim.http_api.partitions.rulings import ask_application, check_bans, commit
+from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.users.profile_fields import (
     Avatar,
@@ -96,17 +94,17 @@ class BlockedUsers(Struct):
     feature=UserFeature.PROFILES,
     channels=NO_CHANNEL,
     tag="users",
+    task="Set a name and an avatar | nickname",
     example=Example(_PROFILE, DONE, "The profile is stored."),
 )
-async def set_profile(data: ProfileRequest, partitions: GivenPartitions) -> Ok:
+async def set_profile(data: ProfileRequest, caller: GivenCaller) -> Ok:
     """Change a user's name, avatar or extra data. A field that the request lacks stays as it is."""
     uid = data.uid
     check_uid(uid)
     patch = patch_of(data.name, data.avatar, data.extra)
-    await ask_application(partitions, uid, (_PERSON, uid), "/user/profile_set", data)
-    if partitions.serves_users:
-        await check_bans(partitions, uid, reaches_others=True)
-    await commit(partitions, route_key_of_user(uid), SetProfile(uid, patch, False, request_id()))
+    await ask_application(caller, (_PERSON, uid), "/user/profile_set", data)
+    await check_bans(caller, caller.uid, reaches_others=True)
+    await commit(caller, route_key_of_user(uid), SetProfile(uid, patch, False, request_id()))
     return Ok()
 
 
@@ -117,12 +115,13 @@ async def set_profile(data: ProfileRequest, partitions: GivenPartitions) -> Ok:
     feature=UserFeature.PROFILES,
     channels=NO_CHANNEL,
     tag="users",
+    task="Get names and avatars | nickname",
     example=Example({"uids": ["demo-alice"]}, [_PROFILE], "One row for each uid."),
 )
-async def read_profiles(data: ProfilesRequest, directory: GivenDirectory) -> list[UserProfile]:
+async def read_profiles(data: ProfilesRequest, caller: GivenCaller) -> list[UserProfile]:
     """Return the profiles of users, in the order of `uids`. An unknown user has an empty one."""
     check_uids(data.uids)
-    found = await directory.profiles.of(data.uids)
+    found = await profiles_of(caller, data.uids)
     return [
         UserProfile(uid, found[uid].name, found[uid].avatar, extra_of(found[uid].extra))
         for uid in data.uids
@@ -137,21 +136,22 @@ async def read_profiles(data: ProfilesRequest, directory: GivenDirectory) -> lis
     channels=NO_CHANNEL,
     may_conflict=True,
     tag="users",
+    task="Block or unblock people",
     example=Example(
         {**_ALICE, "uids": ["demo-eve"], "on": True}, DONE, "The blacklist is changed."
     ),
 )
-async def block(data: BlockRequest, partitions: GivenPartitions) -> Ok:
+async def block(data: BlockRequest, caller: GivenCaller) -> Ok:
     """Put people on a user's blacklist, or take them off. A blocked person cannot write to the
     user, and cannot add the user to a group."""
     uid = data.uid
     check_uids([uid, *data.uids])
     if data.on and uid in data.uids:
         raise bad_request("users cannot block themselves")
-    await ask_application(partitions, uid, (_PERSON, uid), "/user/block", data)
+    await ask_application(caller, (_PERSON, uid), "/user/block", data)
     key = route_key_of_user(uid)
-    await commit(partitions, key, Block(_PERSON, uid, data.uids, bool(data.on), request_id()))
-    await wait_for_outbox(partitions, key)
+    await commit(caller, key, Block(_PERSON, uid, data.uids, bool(data.on), request_id()))
+    await wait_for_outbox(caller, key)
     return Ok()
 
 
@@ -162,10 +162,11 @@ async def block(data: BlockRequest, partitions: GivenPartitions) -> Ok:
     feature=UserFeature.BLOCKS,
     channels=NO_CHANNEL,
     tag="users",
+    task="List blocked people",
     example=Example(_ALICE, {"uids": ["demo-eve"]}, "The user's blacklist."),
 )
-async def blocked(data: UidRequest, partitions: GivenPartitions) -> BlockedUsers:
+async def blocked(data: UidRequest, caller: GivenCaller) -> BlockedUsers:
     """Return the people on a user's blacklist."""
     check_uid(data.uid)
     query = ListQuery(_PERSON, data.uid, ListName.DENY)
-    return BlockedUsers(await read_list(partitions, route_key_of_user(data.uid), query))
+    return BlockedUsers(await read_list(caller, route_key_of_user(data.uid), query))

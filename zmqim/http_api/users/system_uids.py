@@ -11,12 +11,13 @@ from typing import Final
 from zmqim.chat.channels import SYSTEM_UIDS, route_key_of_channel
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import MembersPage
-from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.document.example import DONE, Example
-from zmqim.http_api.partitions.requests import PartitionCalls, check_uids
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import check_uids
 from zmqim.http_api.partitions.set_changes import add_members, remove_members
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.users.shapes import UidsRequest
@@ -30,20 +31,21 @@ _KEY: Final = route_key_of_channel(*SYSTEM_UIDS)
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="users",
+    task="Add system users",
     example=Example({"uids": ["demo-robot"]}, DONE, "The users are system uids."),
 )
-async def add_system_uids(data: UidsRequest, partitions: GivenPartitions) -> Ok:
+async def add_system_uids(data: UidsRequest, caller: GivenCaller) -> Ok:
     """Add system uids. Blacklists, whitelists and membership do not apply to their messages. All
     gateways know the change about 5 seconds after the answer."""
     if not data.uids:
         return Ok()
     check_uids(data.uids)
-    known = await _all(partitions)
+    known = await _all(caller)
     if len(known | set(data.uids)) > SYSTEM_UIDS_MAX:
         raise bad_request(
             f"the server can have {SYSTEM_UIDS_MAX} system uids, and has {len(known)} already"
         )
-    await add_members(partitions, _KEY, *SYSTEM_UIDS, data.uids, False)
+    await add_members(caller, _KEY, *SYSTEM_UIDS, data.uids, False)
     return Ok()
 
 
@@ -52,14 +54,15 @@ async def add_system_uids(data: UidsRequest, partitions: GivenPartitions) -> Ok:
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="users",
+    task="Remove system users",
     example=Example({"uids": ["demo-old-robot"]}, DONE, "The users are no longer system uids."),
 )
-async def remove_system_uids(data: UidsRequest, partitions: GivenPartitions) -> Ok:
+async def remove_system_uids(data: UidsRequest, caller: GivenCaller) -> Ok:
     """Turn system uids back into ordinary users. All gateways know the change about 5 seconds after
     the answer."""
     if not data.uids:
         return Ok()
-    await remove_members(partitions, _KEY, *SYSTEM_UIDS, data.uids)
+    await remove_members(caller, _KEY, *SYSTEM_UIDS, data.uids)
     return Ok()
 
 
@@ -68,19 +71,20 @@ async def remove_system_uids(data: UidsRequest, partitions: GivenPartitions) -> 
     scope=Scope.READ,
     of_wukongim=True,
     tag="users",
+    task="List system users",
     example=Example(None, ["demo-robot"], "The system uids."),
 )
-async def system_uids(partitions: GivenPartitions) -> list[str]:
+async def system_uids(caller: GivenCaller) -> list[str]:
     """Return the system uids in byte order. `____system` always is a system uid, even if it is not
     in the list."""
-    return sorted(await _all(partitions), key=str.encode)
+    return sorted(await _all(caller), key=str.encode)
 
 
-async def _all(partitions: PartitionCalls) -> set[str]:
+async def _all(caller: Caller) -> set[str]:
     uids: list[str] = []
     while True:
         after = uids[-1] if uids else ""
-        page = await partitions.read(_KEY, MembersQuery(*SYSTEM_UIDS, after), MembersPage)
+        page = await caller.read(_KEY, MembersQuery(*SYSTEM_UIDS, after), MembersPage)
         uids += page.uids
         if not page.more:
             return set(uids)

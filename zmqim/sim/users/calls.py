@@ -23,7 +23,7 @@ from zmqim.chat.operations import Operation, decode_operation
 from zmqim.chat.queries import Query, decode_query
 from zmqim.chat.results import Result, decode_result
 from zmqim.gateway.plugin import Answer, GatewayPort
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.world import MS, World
 
@@ -69,10 +69,10 @@ def writing(
     return result
 
 
-def partition_calls(random: Random) -> PartitionCalls:
-    """Return the `partitions` for the handlers that `handling` runs."""
+def partition_calls(random: Random, partitions: int = 0) -> Caller:
+    """Return the caller for `handling`. Only handlers that read many channels need `partitions`."""
     # These handlers use no other part of a gateway.
-    return PartitionCalls(cast(GatewayPort, _Port(random)))
+    return Caller(Shared(cast(GatewayPort, _Port(random)), partitions))
 
 
 def handling(handler: Awaitable[AnswerT]) -> Generator[Call | int, Result | None, AnswerT]:

@@ -20,8 +20,8 @@ from zmqim.gateway.clean_up.cleaner import Cleaner
 from zmqim.gateway.clean_up.steps import share_of
 from zmqim.gateway.plugin import Answer
 from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.http_api.partitions.files import FileRows
-from zmqim.http_api.partitions.requests import PartitionCalls
 from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import partition_of
 from zmqim.topology import parse
@@ -39,7 +39,7 @@ class Port:
         for number, one in enumerate(self.partitions):
             one.number, one.partitions = number, COUNT
             one.open()
-        self.rows = FileRows(PartitionCalls(self), COUNT, WAIT_MS)
+        self.rows = FileRows(Caller(Shared(self, COUNT)), COUNT, WAIT_MS)
         self.down, self.kinds, self.problem = set(), [], ""
 
     async def ask(self, kind, key, body, deadline_ms):

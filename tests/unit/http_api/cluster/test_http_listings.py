@@ -10,6 +10,7 @@ from zmqim.chat import queries
 from zmqim.chat.encoding import decoder_for
 from zmqim.chat.features.listings.model import LISTING_ROWS_MAX, UsersQuery
 from zmqim.chat.operations import SetUser
+from zmqim.http_api.app import make_app
 from zmqim.ring.partitions import partition_of
 
 
@@ -29,6 +30,7 @@ def rig():
             return await ask(kind, key, body, deadline_ms)
 
         rig.port.ask = routed
+        rig.app = make_app(rig.gateway_port)
         yield rig
 
 
@@ -84,7 +86,9 @@ def test_a_wrong_cursor_or_limit_is_refused(rig, query):
 
 
 def test_a_storage_that_lacks_the_query_is_named(rig, monkeypatch):
-    monkeypatch.setattr(queries, "_query", decoder_for([queries.Probe, queries.UserQuery]))
+    known = [queries.Probe, queries.UserQuery]
+    monkeypatch.setattr(queries, "QUERIES", known)
+    monkeypatch.setattr(queries, "_query", decoder_for(known))
     status, refusal = rig.get("/cluster/channels")
     assert status == 503
     assert "still runs with an earlier version" in refusal["msg"]

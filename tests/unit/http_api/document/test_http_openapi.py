@@ -7,10 +7,9 @@ from typing import Any, cast
 
 import jsonschema_rs
 import pytest
-from helpers.clients.http_examples import EXAMPLES
+from helpers.clients.http_examples import EXAMPLES, OPEN_PATHS
 from helpers.cores.http_rig import HttpRig
 
-from zmqim.http_api.calls.route import OPEN_PATHS
 from zmqim.http_api.document.field_words import FIELD_WORDS
 
 Json = dict[str, Any]

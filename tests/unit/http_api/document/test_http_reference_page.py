@@ -10,10 +10,9 @@ from html import unescape
 from urllib.parse import parse_qsl, urlsplit
 
 import pytest
-from helpers.clients.http_examples import EXAMPLES
+from helpers.clients.http_examples import EXAMPLES, OPEN_PATHS
 from helpers.cores.http_rig import HttpRig
 
-from zmqim.http_api.calls.route import OPEN_PATHS
 from zmqim.http_api.document.user_calls import USER_CALLS
 
 ADDRESS = "http://testserver.local"

@@ -8,7 +8,6 @@ from helpers.clients.me_rig import outcome
 
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.queries import UserQuery, decode_query
-from zmqim.gateway.requests.asking_user import ASKING_USER
 from zmqim.http_api.files.downloads import access
 from zmqim.http_api.routes import ROUTES
 
@@ -128,11 +127,11 @@ def test_each_request_of_a_call_about_files_passes_the_budget(rig, monkeypatch):
     ask, unmetered = rig.port.ask, set()
 
     async def noting(kind, key, body, deadline_ms):
-        if not ASKING_USER.get():
-            unmetered.add(type(decode_query(body)) if kind == ItemKind.READ else kind)
+        unmetered.add(type(decode_query(body)) if kind == ItemKind.READ else kind)
         return await ask(kind, key, body, deadline_ms)
 
     monkeypatch.setattr(rig.port, "ask", noting)
+    monkeypatch.setattr(rig.port, "ask_as", lambda uid, *request: ask(*request))
     paths = {one.path for one in ROUTES if one.tag == "files"}
     for path in sorted(paths - {"/file/copy", "/file/sign"}):
         stored = rig.stored(photo(), path=path)

@@ -6,6 +6,7 @@ The calls come from their declarations, and their sizes from the bounds of their
 import asyncio
 import json
 import re
+from functools import partial
 from urllib.parse import urlencode
 
 import pytest
@@ -20,14 +21,14 @@ from zmqim.chat.features.search.model import Hit, Hits, SearchQuery
 from zmqim.chat.queries import MessagesQuery, UserQuery, decode_query
 from zmqim.gateway.budgets import ledger
 from zmqim.gateway.plugin import Answer
-from zmqim.gateway.requests.asking_user import ASKING_USER
 from zmqim.http_api.calls.signature import signature_of
 from zmqim.http_api.document.example import TEAM
 from zmqim.http_api.listener import HttpListener
-from zmqim.http_api.me import dispatcher
-from zmqim.http_api.me.admission import gate, memory, meter
+from zmqim.http_api.me import guard
+from zmqim.http_api.me.admission import gate, meter
 from zmqim.http_api.me.own_calls import OWN_ROUTES
 from zmqim.http_api.me.policy import CHANNELS_MAX
+from zmqim.http_api.partitions import memory
 from zmqim.http_api.routes import ROUTES
 from zmqim.http_api.wire.exchange import Body, Request
 from zmqim.limits import PULL_BYTES_MAX
@@ -96,16 +97,17 @@ class Scene:
             for number in range(MESSAGES):
                 self.sent = rig.sent(ALICE, TEAM["channel_id"], text, f"n-{number}")
         rig.restart(serves_backends=False)
-        self._answer, rig.port.ask = rig.port.ask, self._ask
+        self._answer, rig.port.ask = rig.port.ask, partial(self._ask, "")
+        rig.port.ask_as = self._ask
         self._queue = asyncio.Lock()
         self._open = []
         self.open_count_max = self.open_bytes_max = self.read_bytes = 0
         self.unmetered = set()
         self.loses_pages = False
 
-    async def _ask(self, kind, key, body, deadline_ms):
+    async def _ask(self, uid, kind, key, body, deadline_ms):
         query = decode_query(body) if kind == ItemKind.READ else None
-        if not ASKING_USER.get():
+        if not uid:
             self.unmetered.add(type(query))
         if isinstance(query, SearchQuery):  # The rig has no indexer. Each message matches.
             hits = [Hit(0, 2, TEAM["channel_id"], number + 1) for number in range(MESSAGES)]
@@ -144,7 +146,7 @@ class Scene:
 
 @pytest.fixture(autouse=True)
 def no_time_passes(monkeypatch):
-    monkeypatch.setattr(dispatcher, "monotonic", lambda: 0.0)
+    monkeypatch.setattr(guard, "monotonic", lambda: 0.0)
     for module in (gate, meter):
         monkeypatch.setattr(module, "WAIT_SECONDS_MAX", 600)
 
@@ -172,8 +174,8 @@ def check_largest_calls(path):
 
 
 def test_each_served_call_is_declared():
-    served = MeRig(serves_backends=False).app._app._calls
-    assert {f"/me{path}" for _, path in served} | {"/me/login"} == set(CALLS)
+    served = MeRig(serves_backends=False).app._app._app._guard.calls
+    assert {f"/me{path}" for _, path in served} == set(CALLS)
 
 
 @pytest.mark.parametrize("path", [path for path in CALLS if path not in FILE_CALLS])
@@ -228,13 +230,13 @@ def test_a_user_who_takes_no_answers_gets_no_more(monkeypatch):
     assert asyncio.run(statuses()) == [429, 200, 200]
 
 
-def test_users_take_turns_in_the_large_place():
+def test_users_take_turns_in_the_large_slot():
     room = memory.AnswerMemory()
-    calls = [memory.Holding(uid) for uid in ("ann", "ann", "bob")]
+    calls = [memory.Holding(room, uid) for uid in ("ann", "ann", "bob")]
     for call in calls:
         room.add(call, memory.HELD_BYTES_MAX)
     assert [room.reserve(one) for one in calls] == [True, False, False]
-    assert room.reserve(memory.Holding("cid"))
+    assert room.reserve(memory.Holding(room, "cid"))
     room.release(calls[0])
     assert [one.may_go_on.is_set() for one in calls[1:]] == [False, True]
 
@@ -260,16 +262,16 @@ def test_a_full_batch_stops_its_waiting_reads(monkeypatch):
 def test_receipts_wait_for_their_turns_as_other_calls_do(monkeypatch, gets_turn, status):
     monkeypatch.setattr("zmqim.http_api.conversations.positions.READ_DEADLINE_MS", 0)
     scene = Scene()
-    ask, gateway = scene.rig.port.ask, scene.rig.gateway
+    ask, gateway = scene.rig.port.ask_as, scene.rig.gateway
 
-    def fill_window_after_members(kind, key, body, deadline_ms):
+    def fill_window_after_members(uid, kind, key, body, deadline_ms):
         if not gets_turn and isinstance(decode_query(body), MembersQuery):
             monkeypatch.setattr(meter, "WAIT_SECONDS_MAX", 0)
             monkeypatch.setattr(ledger, "CALLS_WINDOW_WORK_MAX", 0)
             gateway.core.budgets.charge(gateway.now, ALICE, ledger.DEBT_WORK_MAX)
-        return ask(kind, key, body, deadline_ms)
+        return ask(uid, kind, key, body, deadline_ms)
 
-    scene.rig.port.ask = fill_window_after_members
+    scene.rig.port.ask_as = fill_window_after_members
     assert asyncio.run(scene.largest_call("/me/message/receipts")).status == status
 
 

@@ -8,7 +8,7 @@ from zmqim.chat.codes import ListAction, ListName, Reason
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.operations import ChangeList, RemoveMembers, SetUser
 from zmqim.gateway.plugin import HookVerdict
-from zmqim.http_api.me import dispatcher
+from zmqim.http_api.me import guard
 from zmqim.http_api.users import eraser
 
 GROUP = {"channel_id": "g", "channel_type": 2}
@@ -46,8 +46,8 @@ def test_a_wrong_id_is_refused(wrong):
 
 def test_the_topology_sets_the_times_and_a_recall_can_be_repeated_later(monkeypatch):
     rig, body = with_message("me.edit_seconds = 100\nme.recall_seconds = 1_000")
-    now = dispatcher.wall_clock_ms()
-    monkeypatch.setattr(dispatcher, "wall_clock_ms", lambda: now + 2_000_000)
+    now = guard.wall_clock_ms()
+    monkeypatch.setattr(guard, "wall_clock_ms", lambda: now + 2_000_000)
     assert outcomes(rig, "ann", body) == [200, 200, TOO_LATE, TOO_LATE]
     now -= 1_500_000
     assert outcomes(rig, "ann", body) == [200, 200, TOO_LATE, 200]
@@ -75,8 +75,8 @@ def test_an_edit_can_be_repeated_after_its_time(monkeypatch):
     rig, body = with_message("me.edit_seconds = 100")
     ann = rig.log_in("ann")
     first = rig.call(ann, "/message/update", **body).json()
-    now = dispatcher.wall_clock_ms()
-    monkeypatch.setattr(dispatcher, "wall_clock_ms", lambda: now + 200_000)
+    now = guard.wall_clock_ms()
+    monkeypatch.setattr(guard, "wall_clock_ms", lambda: now + 200_000)
     assert rig.call(ann, "/message/update", **body).json() == first
     others = [body | {"request_id": "f", "expected_version": version} for version in "01"]
     found = [outcome(rig.call(ann, "/message/update", **one)) for one in others]
@@ -143,7 +143,7 @@ def test_a_removed_member_sees_no_later_change():
 
 
 def test_receipts_of_a_large_group_count_as_several_calls(monkeypatch):
-    monkeypatch.setattr(dispatcher, "monotonic", lambda: 0.0)
+    monkeypatch.setattr(guard, "monotonic", lambda: 0.0)
     rig, body = with_message("me.calls_per_second = 1")
     rig.done("/channel/subscriber_add", **GROUP, subscribers=[f"u{n}" for n in range(2_000)])
     ann = rig.log_in("ann")

@@ -10,7 +10,7 @@ from helpers.cores.http_rig import KEY, ORIGIN, TOPOLOGY
 
 from zmqim.errors import TopologyError
 from zmqim.http_api.app import make_app
-from zmqim.http_api.me import dispatcher, rates
+from zmqim.http_api.me import guard, rates
 from zmqim.http_api.me.rates import RateLimit, TooManyRequests, network_of
 from zmqim.http_api.routes import ROUTES
 from zmqim.http_api.wire.exchange import Body, Request
@@ -23,7 +23,7 @@ TOO_MANY = (429, "too_many_requests")
 
 @pytest.fixture
 def no_time_passes(monkeypatch):
-    monkeypatch.setattr(dispatcher, "monotonic", lambda: 0.0)
+    monkeypatch.setattr(guard, "monotonic", lambda: 0.0)
 
 
 def test_lenient_settings_let_nobody_in():
@@ -55,8 +55,8 @@ def test_an_access_token_ends(monkeypatch):
     assert outcome(rig.call(phone, "/logout")) == 200
     rig.log_in("ann", 1)
     assert [outcome(rig.call(one)) for one in (phone, web, desktop)] == [NO_ACCESS, NO_ACCESS, 200]
-    later = dispatcher.wall_clock_ms() + 3_600_000
-    monkeypatch.setattr(dispatcher, "wall_clock_ms", lambda: later)
+    later = guard.wall_clock_ms() + 3_600_000
+    monkeypatch.setattr(guard, "wall_clock_ms", lambda: later)
     assert outcome(rig.call(desktop)) == NO_ACCESS
 
 

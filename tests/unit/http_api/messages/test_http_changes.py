@@ -8,6 +8,7 @@ from helpers.cores.http_rig import KEY, HttpRig
 from zmqim.chat.features.changes import model
 from zmqim.chat.features.changes.rows import body_of_number
 from zmqim.chat.operations import decode_logged
+from zmqim.http_api.app import make_app
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 
@@ -231,6 +232,7 @@ def test_a_removed_member_sees_nothing_later(group):
         "/messages",
         "/conversation/sync",
         "/conversation/list",
+        "/conversation/overview",
     ],
 )
 def test_a_new_epoch_is_in_the_header_and_ends_cursors(group, path):
@@ -248,6 +250,16 @@ def test_a_new_epoch_is_in_the_header_and_ends_cursors(group, path):
     assert group.feed()["reset_required"] is True
     assert group.edit(1, "a", expected_content_epoch="0") == (409, "content_epoch_conflict")
     assert group.edit(1, "a", expected_content_epoch="7")["version"] == "1"
+
+
+def test_the_first_call_of_a_gateway_shows_the_epoch_of_named_conversations(group):
+    group.partition.state.rows.put(model.EPOCH, (), body_of_number(7))
+    group.partition.turn()
+    group.partition.open()
+    group.rig.app = make_app(group.rig.gateway_port)
+    body = {"uid": "bob", "channels": [GROUP]}
+    answer = group.rig.client.post("/conversation/overview", json=body, headers={"token": KEY})
+    assert answer.headers["X-WK-Content-Epoch"] == "7"
 
 
 def test_a_deletion_by_sequence_has_the_id_for_its_event(group):

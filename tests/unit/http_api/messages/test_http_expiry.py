@@ -14,8 +14,8 @@ from zmqim.chat.operations import AddMembers, SendMessage
 from zmqim.chat.queries import MessagesQuery, decode_query
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.messages import paging
+from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.http_api.partitions.json_cache import JsonCache
-from zmqim.http_api.partitions.requests import PartitionCalls
 
 LATER = (HLC >> 16) + 60_000
 """A time when messages that expire after 10 s have expired."""
@@ -43,7 +43,7 @@ class Port:
 def read(port: Port, wall_ms: int = LATER, **fields: int) -> tuple[list[int], bool]:
     """Return (sequences, more) of a page."""
     query = MessagesQuery(2, "g", "ann", **fields)  # type: ignore[arg-type]
-    partitions = PartitionCalls(cast(GatewayPort, port))
+    partitions = Caller(Shared(cast(GatewayPort, port), 1))
     page = asyncio.run(paging.read_page(partitions, JsonCache(), query, "g", wall_ms))
     assert page.last_sequence == 30
     return [row.sequence for row in page.messages], page.more

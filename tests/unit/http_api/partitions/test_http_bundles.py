@@ -16,8 +16,8 @@ from zmqim.chat.queries import HeadsQuery, HeadWanted, PartQuery, Together, deco
 from zmqim.chat.results import Answers, PackedHeads
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.bundles import ROUNDS_TOGETHER, BundleReader, RoutedQuery
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.bundles import ROUNDS_TOGETHER, RoutedQuery, read_bundled
+from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.limits import HEADS_PER_QUERY_MAX
 
 
@@ -29,9 +29,7 @@ class Storages:
         self.asked: list[list[int]] = []
         """The partitions in each request."""
         self.partition = Partition()
-        self.reader = BundleReader(
-            PartitionCalls(cast(GatewayPort, SimpleNamespace(ask=self._ask)))
-        )
+        self.caller = Caller(Shared(cast(GatewayPort, SimpleNamespace(ask=self._ask)), 64))
 
     async def _ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
         leader = self.leaders.get(int(key))
@@ -56,7 +54,7 @@ class Storages:
         query = HeadsQuery("ann", wanted)
         queries = [RoutedQuery(one, b"%d" % one, query) for one in partitions]
         self.asked = []
-        pages = asyncio.run(self.reader.read_each(queries, PackedHeads))
+        pages = asyncio.run(read_bundled(self.caller, queries, PackedHeads))
         return [-1 if isinstance(page, Problem) else len(page.heads) for page in pages]
 
 

@@ -24,10 +24,10 @@ from zmqim.chat.operations import (
 )
 from zmqim.chat.results import HeadView, MessageRow, StreamView
 from zmqim.http_api.conversations import handlers as conversations
-from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.conversations.shapes import ConversationSyncRequest
 from zmqim.http_api.messages import history
 from zmqim.http_api.messages.shapes import MessageSyncRequest
+from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.http_api.partitions.json_cache import (
     JSON_CACHE_ROW_BYTES_MAX,
     JsonCache,
@@ -36,7 +36,6 @@ from zmqim.http_api.partitions.json_cache import (
     shown_message,
     with_streams,
 )
-from zmqim.http_api.partitions.requests import PartitionCalls
 
 HLC = 1_750_000_000_000 << 16
 BOTH = person_channel_id("ann", "bob")
@@ -187,13 +186,12 @@ def test_a_used_cache_gives_the_same_answers_as_an_empty_one(
     monkeypatch.setattr(conversations, "wall_clock_ms", lambda: now[0])
     monkeypatch.setattr(history, "wall_clock_ms", lambda: now[0])
     with HttpRig() as rig:
-        partitions = PartitionCalls(rig.gateway_port)
-        directory = Directory(partitions, 64)
+        caller = Caller(Shared(rig.gateway_port, 64))
         lasting = JsonCache()
 
         async def answered(json_cache: JsonCache) -> list[bytes]:
             calls = [
-                conversations.conversation_sync.fn(request, directory, json_cache)
+                conversations.conversation_sync.fn(request, caller, json_cache)
                 for uid in ("ann", "bob")
                 for request in (
                     ConversationSyncRequest(uid, msg_count=1),
@@ -202,7 +200,7 @@ def test_a_used_cache_gives_the_same_answers_as_an_empty_one(
                 )
             ]
             calls += [
-                history.message_sync.fn(page, partitions, json_cache)
+                history.message_sync.fn(page, caller, json_cache)
                 for page in (
                     MessageSyncRequest("bob", 1, login_uid="ann"),
                     MessageSyncRequest("ann", 1, login_uid="bob"),

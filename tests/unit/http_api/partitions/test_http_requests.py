@@ -16,7 +16,7 @@ from zmqim.chat.queries import Probe
 from zmqim.chat.results import Done, Sent
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller, Shared
 
 MESSAGE = SendMessage(2, "g", "ada", "n-17", b"hi")
 USER = SetUser("ada", False, False)
@@ -42,8 +42,8 @@ class Port:
         return self._answer
 
 
-def calls_through(port: Port) -> PartitionCalls:
-    return PartitionCalls(cast(GatewayPort, port))
+def calls_through(port: Port) -> Caller:
+    return Caller(Shared(cast(GatewayPort, port), 1))
 
 
 @pytest.mark.promise("P9")

@@ -12,8 +12,9 @@ from zmqim.chat.features.files.ids import is_file_id
 from zmqim.chat.features.files.model import FileRow
 from zmqim.files.errors import StoreDown, StoreError
 from zmqim.files.objects import Reading, thumbnail_key
+from zmqim.http_api.calls.call import client_of
 from zmqim.http_api.calls.problems import Problem, stopped_reading
-from zmqim.http_api.dispatcher import client_of, response_or_refusal
+from zmqim.http_api.dispatcher import response_or_refusal
 from zmqim.http_api.files.addresses import FILES_PATH, THUMBNAIL
 from zmqim.http_api.files.downloads.access import PrivateAccess
 from zmqim.http_api.files.downloads.headers import headers_of, is_known, range_of
@@ -22,8 +23,8 @@ from zmqim.http_api.files.downloads.slices import slices_of
 from zmqim.http_api.files.port import PortWithFiles
 from zmqim.http_api.files.problems import file_not_found, settings_of, store_refusals
 from zmqim.http_api.me.rates import network_of
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.files import file_rows
-from zmqim.http_api.partitions.requests import PartitionCalls
 from zmqim.http_api.wire.exchange import Application, FileSlice, Request, Response, Stream, refusal
 from zmqim.limits import KB
 from zmqim.system.process_limits import file_shares
@@ -44,10 +45,10 @@ class _Object(NamedTuple):
 class WithDownloads:
     """An application that answers GETs of files, and passes all other requests to `app`."""
 
-    def __init__(self, app: Application, partitions: PartitionCalls, access: PrivateAccess) -> None:
+    def __init__(self, app: Application, caller: Caller, access: PrivateAccess) -> None:
         self._app = app
-        self._partitions = partitions
-        self._port = cast(PortWithFiles, partitions.port)  # `settings_of` guards each use.
+        self._caller = caller
+        self._port = cast(PortWithFiles, caller.port)  # `settings_of` guards each use.
         self._access = access
         self._places = DownloadPlaces(file_shares(0).http)
 
@@ -70,7 +71,7 @@ class WithDownloads:
         if not is_file_id(file_id):
             raise file_not_found()
         query = dict(parse_qsl(request.query.decode("latin-1")))
-        settings, rows = settings_of(self._port), file_rows(self._partitions)
+        settings, rows = settings_of(self._port), file_rows(self._caller)
         async with self._places.turn(self._client_of(request)):
             row = await rows.look_up(file_id)
         if row is None:

@@ -20,8 +20,8 @@ from zmqim.http_api.files.problems import file_too_large, settings_of, store_ref
 from zmqim.http_api.files.shapes import StoredFile
 from zmqim.http_api.files.uploads.incoming import IncomingFile
 from zmqim.http_api.files.uploads.places import UploadPlaces
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.files import Upload, file_rows, quota_exceeded
-from zmqim.http_api.partitions.requests import PartitionCalls
 from zmqim.limits import KB, MB
 
 AVATAR_BYTES_MAX: Final = 10 * MB
@@ -33,13 +33,13 @@ _BYTES_PER_WORK: Final = KB
 class Receiver:
     """Serves one call that makes a file for `to`. Each method can raise `Problem`."""
 
-    def __init__(self, partitions: PartitionCalls, places: UploadPlaces, to: Attachment) -> None:
-        self._settings = settings_of(partitions.port)
-        self._port = cast(PortWithFiles, partitions.port)  # The topology has [files].
-        self._partitions = partitions
+    def __init__(self, caller: Caller, places: UploadPlaces, to: Attachment) -> None:
+        self._settings = settings_of(caller.port)
+        self._port = cast(PortWithFiles, caller.port)  # The topology has [files].
+        self._caller = caller
         self._places = places
         self._to = to
-        self._rows = file_rows(partitions)
+        self._rows = file_rows(caller)
 
     async def store(self, incoming: IncomingFile, name: str) -> StoredFile:
         """Store the file of a message, and the thumbnail of a picture."""
@@ -95,11 +95,11 @@ class Receiver:
 
     @asynccontextmanager
     async def _reserved(self, size: int) -> AsyncIterator[Upload]:
-        uid, is_user = self._to.uid, self._partitions.serves_users
+        uid, is_user = self._to.uid, bool(self._caller.uid)
         quota = 0 if uid in self._port.system_uids else self._settings.user_bytes_max
         uploading = self._rows.uploading(self._to, size, quota=quota, as_client=is_user)
         try:
-            with self._places.taken_by(uid if is_user else ""), store_refusals(self._port):
+            with self._places.taken_by(self._caller.uid), store_refusals(self._port):
                 async with uploading as upload:
                     yield upload
         except Problem:
@@ -136,7 +136,7 @@ class Receiver:
                 await spool.write(part)
                 self._port.count("file_upload_bytes", len(part))
                 if size - paid >= MB:
-                    await self._partitions.pause((size - paid) // _BYTES_PER_WORK)
+                    await self._caller.pause((size - paid) // _BYTES_PER_WORK)
                     paid = size
         await spool.finish()
 

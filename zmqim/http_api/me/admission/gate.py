@@ -12,13 +12,11 @@ from weakref import WeakValueDictionary
 
 from zmqim.gateway.budgets.prices import CALL_WORK
 from zmqim.gateway.budgets.slowed import CALLS
-from zmqim.gateway.plugin import GatewayPort
-from zmqim.gateway.requests.asking_user import asking_as
+from zmqim.http_api.calls.call import response_of
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.dispatcher import response_of
-from zmqim.http_api.me.admission.memory import AnswerMemory
-from zmqim.http_api.me.admission.meter import METER, WAIT_SECONDS_MAX, Meter, waited_too_long
+from zmqim.http_api.me.admission.meter import WAIT_SECONDS_MAX, Meter, waited_too_long
 from zmqim.http_api.me.rates import RateLimit, TooManyRequests
+from zmqim.http_api.partitions.caller import Caller, Shared, User
 from zmqim.http_api.wire.exchange import Response
 from zmqim.http_api.workers.siblings import Siblings
 
@@ -40,15 +38,15 @@ SLOW_REFUSALS_MAX: Final = 64
 class Gate:
     """Admits the calls at one listener. `clock` returns seconds."""
 
-    def __init__(self, port: GatewayPort, siblings: Siblings, clock: Callable[[], float]) -> None:
+    def __init__(self, shared: Shared, siblings: Siblings, clock: Callable[[], float]) -> None:
+        self._shared = shared
+        self._port = port = shared.port
         calls = port.context.topology.me.calls_per_second
-        self._port = port
         self._siblings = siblings
         self._clock = clock
         self._rate = RateLimit("calls of this user", calls, calls * BURST_SECONDS)
         self._rate.share_with(siblings)
         self._refusals = RateLimit("refusals", 1, QUICK_REFUSALS_MAX)
-        self._memory = AnswerMemory()
         self._open: Counter[str] = Counter()
         self._refused: Counter[str] = Counter()
         self._places: WeakValueDictionary[str, asyncio.Semaphore] = WeakValueDictionary()
@@ -88,23 +86,21 @@ class Gate:
         """Count a call of a valid login. Raise `TooManyRequests` above the user's rate."""
         self._rate.take(self._clock(), uid)
 
-    async def run(self, uid: str, call: Callable[[], Awaitable[object]]) -> Response:
+    async def run(self, user: User, call: Callable[[Caller], Awaitable[object]]) -> Response:
         """Run a call under a meter, and charge its work whether or not the call succeeds."""
+        uid, memory = user.uid, self._shared.memory
         self.count_call(uid)
-        meter = Meter(uid, self._port.budgets, self._memory)
-        token = METER.set(meter)
+        meter = Meter(uid, self._port, memory)
         try:
-            with asking_as(uid):
-                answer = await call()
+            answer = await call(Caller(self._shared, user, meter))
             if not meter.is_over:
                 response = response_of(answer)
-                keep = partial(self._memory.keep_unsent, uid, len(response.body))
+                keep = partial(memory.keep_unsent, uid, len(response.body))
                 return response._replace(on_unsent=keep)
         except Problem:
             if not meter.is_over:
                 raise
         finally:
-            METER.reset(token)
             meter.close()
             self._rate.charge(self._clock(), uid, meter.work // CALL_WORK)
             if meter.work >= CALL_WORK:

@@ -1,7 +1,7 @@
 """Turns each request of a user's call into a job of the user's budget.
 
-Handlers reach the cluster only through a port, and under /me/ they get a `MeteredPort`. So a new
-call needs no bound of its own.
+Handlers reach the cluster only through their caller, and a user's caller has a meter. So a new call
+needs no bound of its own.
 """
 
 from __future__ import annotations
@@ -9,10 +9,9 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager, nullcontext
-from contextvars import ContextVar
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, Final
+from typing import Final, Protocol, cast
 
 import msgspec
 
@@ -20,11 +19,10 @@ from zmqim.bus.messages import ItemKind, OnlineSession, OutcomeCode
 from zmqim.chat.schema.catalog import QUERIES
 from zmqim.gateway.budgets import prices
 from zmqim.gateway.budgets.ledger import Job
-from zmqim.gateway.budgets.port import BudgetPort
 from zmqim.gateway.budgets.slowed import ANSWERS
 from zmqim.gateway.plugin import Answer, GatewayPort
-from zmqim.http_api.me.admission.memory import AnswerMemory, Holding
 from zmqim.http_api.me.rates import TooManyRequests
+from zmqim.http_api.partitions.memory import AnswerMemory, Holding
 
 WAIT_SECONDS_MAX: Final = 10
 """Maximum time for which a user's call waits for one turn. When reached: status 429."""
@@ -33,8 +31,14 @@ LARGE_READS_MAX: Final = 4
 
 _QUERY_OF_TAG: Final = {struct.__struct_config__.tag: kind for struct, kind in QUERIES.items()}
 
-METER: Final[ContextVar[Meter | None]] = ContextVar("meter", default=None)
-"""The meter of the running call. None until the gateway knows that the caller's login is valid."""
+
+class PortWithUsers(GatewayPort, Protocol):
+    """A gateway whose reads can name their user, so that storages serve users in turn."""
+
+    def ask_as(
+        self, uid: str, kind: int, key: bytes, body: bytes, deadline_ms: int
+    ) -> Awaitable[Answer]:
+        """Send a request as `ask` does."""
 
 
 @dataclass(slots=True)
@@ -42,13 +46,6 @@ class Bill:
     """The work that a job is charged when it ends."""
 
     work: int
-
-
-def running_meter() -> Meter:
-    """Return the meter of the running handler."""
-    meter = METER.get()
-    assert meter is not None, "each handler of a user's call runs in `Gate.run`"
-    return meter
 
 
 def waited_too_long() -> TooManyRequests:
@@ -59,15 +56,16 @@ def waited_too_long() -> TooManyRequests:
 class Meter:
     """Admits and counts the work of one call."""
 
-    def __init__(self, uid: str, budgets: BudgetPort, memory: AnswerMemory) -> None:
+    def __init__(self, uid: str, port: GatewayPort, memory: AnswerMemory) -> None:
         self.work = 0
         """The work of the call's requests so far."""
         self.is_over = False
         """True if the call has ended or has waited too long. No further job starts."""
         self._uid = uid
-        self._budgets = budgets
+        self._port = cast(PortWithUsers, port)  # The listeners of zmqim get the gateway itself.
+        self._budgets = port.budgets
         self._memory = memory
-        self._holding = Holding(uid)
+        self._holding = Holding(memory, uid)
         self._large_reads = asyncio.Semaphore(LARGE_READS_MAX)
 
     def close(self) -> None:
@@ -75,8 +73,32 @@ class Meter:
         self.is_over = True
         self._memory.release(self._holding)
 
+    def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Awaitable[Answer]:
+        """Send a request in the user's turn. Its deadline begins then."""
+        send = partial(self._port.ask_as, self._uid, kind, key, body, deadline_ms)
+        work, event_work, is_large = prices.request_work(len(body)), 0, False
+        if kind == ItemKind.READ:
+            tag, *fields = msgspec.msgpack.decode(body)
+            is_large = not _QUERY_OF_TAG[tag].is_small
+            work += prices.ROW_WORK * sum(len(one) for one in fields if isinstance(one, list))
+        else:  # The members get an event about the change.
+            event_work = self._budgets.audience_of(key) * prices.PACKET_WORK
+        return asyncio.create_task(self._charged(send, work, event_work, is_large))
+
+    async def online_sessions(self, uids: Sequence[str]) -> list[OnlineSession]:
+        """Ask a router in the user's turn."""
+        async with self._turn(prices.REQUEST_WORK + len(uids) * prices.PRESENCE_WORK) as bill:
+            self.work += bill.work
+            return await self._port.online_sessions(uids)
+
+    async def pause(self, work: int) -> None:
+        """Wait for the user's turn, and charge work that the gateway does itself."""
+        async with self._turn(prices.LARGE_READ_WORK) as bill:
+            bill.work = work
+            await asyncio.sleep(0)
+
     @asynccontextmanager
-    async def turn(self, work: int, *, needs_memory: bool = False) -> AsyncIterator[Bill]:
+    async def _turn(self, work: int, *, needs_memory: bool = False) -> AsyncIterator[Bill]:
         """Run a job with this estimate in its turn. Raise `TooManyRequests` if no turn comes."""
         job = await self._started_job(work, needs_memory)
         bill = Bill(work)
@@ -85,7 +107,7 @@ class Meter:
         finally:
             self._budgets.settle(job, bill.work)
 
-    async def ask(
+    async def _charged(
         self, send: Callable[[], Awaitable[Answer]], work: int, event_work: int, is_large: bool
     ) -> Answer:
         """Send a request in its turn, and charge it also if it fails or is cancelled. `event_work`
@@ -94,7 +116,7 @@ class Meter:
         try:
             async with (
                 self._large_reads if is_large else nullcontext(),
-                self.turn(estimate, needs_memory=is_large) as bill,
+                self._turn(estimate, needs_memory=is_large) as bill,
             ):
                 bill.work = work + event_work + prices.CALL_WORK
                 self.work += work + prices.CALL_WORK
@@ -137,35 +159,3 @@ class Meter:
                 await event.wait()
         except TimeoutError:
             self.is_over = True
-
-
-class MeteredPort:
-    """A `GatewayPort` whose requests pass the meter of the running call."""
-
-    def __init__(self, port: GatewayPort) -> None:
-        self._port = port
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(self._port, name)
-
-    def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Awaitable[Answer]:
-        """Send a request in the user's turn. Its deadline begins then."""
-        send = partial(self._port.ask, kind, key, body, deadline_ms)
-        meter = METER.get()
-        if meter is None:
-            return send()
-        work, event_work, is_large = prices.request_work(len(body)), 0, False
-        if kind == ItemKind.READ:
-            tag, *fields = msgspec.msgpack.decode(body)
-            is_large = not _QUERY_OF_TAG[tag].is_small
-            work += prices.ROW_WORK * sum(len(one) for one in fields if isinstance(one, list))
-        else:  # The members get an event about the change.
-            event_work = self._port.budgets.audience_of(key) * prices.PACKET_WORK
-        return asyncio.create_task(meter.ask(send, work, event_work, is_large))
-
-    async def online_sessions(self, uids: Sequence[str]) -> list[OnlineSession]:
-        """Ask a router in the user's turn."""
-        meter = running_meter()
-        async with meter.turn(prices.REQUEST_WORK + len(uids) * prices.PRESENCE_WORK) as bill:
-            meter.work += bill.work
-            return await self._port.online_sessions(uids)

@@ -21,7 +21,7 @@ from zmqim.chat.features.changes.model import (
 from zmqim.chat.results import MessagesFound
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, Example
@@ -32,7 +32,7 @@ from zmqim.http_api.messages.changes.shapes import (
     UpdatesAnswer,
     UpdatesRequest,
 )
-from zmqim.http_api.partitions.requests import channel_read_by
+from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
 
 _POSITION: Final = re.compile(r"(\.[0-9]{1,18}){4}")
@@ -45,6 +45,8 @@ _POSITION: Final = re.compile(r"(\.[0-9]{1,18}){4}")
     channels=ONE_CHANNEL,
     of_wukongim=True,
     tag="changes",
+    task="Catch up on changed messages | sync feed",
+    shows_content=True,
     example=Example(
         {**SEEN_BY_ALICE, "update_cursor": "", "limit": 100},
         {
@@ -56,7 +58,7 @@ _POSITION: Final = re.compile(r"(\.[0-9]{1,18}){4}")
         "The changed messages, and the cursor for the next call.",
     ),
 )
-async def message_updates(data: UpdatesRequest, partitions: GivenPartitions) -> UpdatesAnswer:
+async def message_updates(data: UpdatesRequest, caller: GivenCaller) -> UpdatesAnswer:
     """Catch up on changed messages. The answer has one row for each message with an edit, a recall,
     a deletion, a reaction or a pin since the cursor. Get the first cursor before you read the
     history. A removed member gets status 403."""
@@ -65,10 +67,10 @@ async def message_updates(data: UpdatesRequest, partitions: GivenPartitions) -> 
     key = route_key_of_channel(kind, channel_id)
     owner = xxh3_64_hexdigest(encode((kind, channel_id, uid)))
     query = ChangesQuery(kind, channel_id, uid, _cursor_in(data.update_cursor, owner), data.limit)
-    page = await partitions.read(key, query, ChangesPage)
+    page = await caller.read(key, query, ChangesPage)
     if page.cursor is None and not page.is_removed:
-        await partitions.write(key, CountChanges())
-        page = await partitions.read(key, query, ChangesPage)
+        await caller.write(key, CountChanges())
+        page = await caller.read(key, query, ChangesPage)
     if page.cursor is None:
         text, hint = "the user was removed from the channel", "the earlier history stays readable"
         raise Problem(403, Refusal.NOT_ACCESSIBLE.value, text, hint=hint)
@@ -103,15 +105,16 @@ def _updated(message: StoredMessage) -> UpdatedMessage:
     for_users=Right.HISTORY,
     channels=ONE_CHANNEL,
     tag="changes",
+    task="List pinned messages",
     example=Example(
         SEEN_BY_ALICE, {"messages": [{**MESSAGE, "is_pinned": 1}]}, "The pinned messages."
     ),
 )
-async def pins(data: PinsRequest, partitions: GivenPartitions) -> PinsAnswer:
+async def pins(data: PinsRequest, caller: GivenCaller) -> PinsAnswer:
     """List the pinned messages of a channel. A removed member gets none."""
     kind, uid = data.channel_type, data.login_uid
     channel_id = channel_read_by(kind, data.channel_id, uid)
     key = route_key_of_channel(kind, channel_id)
-    found = await partitions.read(key, PinsQuery(kind, channel_id, uid), MessagesFound)
+    found = await caller.read(key, PinsQuery(kind, channel_id, uid), MessagesFound)
     name = channel_shown(kind, channel_id, uid)
     return PinsAnswer(stored_messages(found.messages, found.streams, name, basic=False))

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from typing import Final
 
+from msgspec.structs import replace
 from xxhash import xxh3_64_intdigest
 
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.features.changes.model import (
     ANY_EPOCH,
+    Actor,
     Changed,
     EditMessage,
     MessageChange,
@@ -18,7 +20,7 @@ from zmqim.chat.features.changes.model import (
     Refusal,
 )
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenPartitions
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.document.example import MESSAGE, PAYLOAD, SEEN_BY_ALICE, Example
@@ -33,7 +35,9 @@ from zmqim.http_api.messages.changes.shapes import (
 )
 from zmqim.http_api.messages.send import payload_of
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.requests import PartitionCalls, channel_read_by, check_uid
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import channel_read_by, check_uid
+from zmqim.http_api.partitions.rulings import check_bans_again
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.ids import HLC_COUNTER_BITS
 
@@ -73,13 +77,15 @@ _CHANGED: Final = {
     may_conflict=True,
     of_wukongim=True,
     tag="changes",
+    task="Edit a message | change 编辑",
+    shows_content=True,
     example=Example(
         {**_NAMED, "expected_version": "0", "request_id": "edit-1", "payload": PAYLOAD},
         _CHANGED,
         "The message has the new payload.",
     ),
 )
-async def update_message(data: UpdateRequest, partitions: GivenPartitions) -> ChangeAnswer:
+async def update_message(data: UpdateRequest, caller: GivenCaller) -> ChangeAnswer:
     """Edit a message. The new payload replaces the whole old one. Unread counts and the order of
     conversations stay. Commands and messages with a stream get status 422."""
     payload, epoch = payload_of(data.payload), data.expected_content_epoch
@@ -91,7 +97,7 @@ async def update_message(data: UpdateRequest, partitions: GivenPartitions) -> Ch
         xxh3_64_intdigest(payload),
         ANY_EPOCH if epoch is None else int(epoch),
     )
-    return await _change(partitions, await approved_edit(partitions.port, edit))
+    return await _change(caller, await approved_edit(caller.port, edit))
 
 
 @post(
@@ -102,14 +108,15 @@ async def update_message(data: UpdateRequest, partitions: GivenPartitions) -> Ch
     may_lack=True,
     may_conflict=True,
     tag="changes",
+    task="React to a message | reactions emoji like",
     example=Example({**_NAMED, "emoji": "👍", "on": True}, _CHANGED, "The reaction is set."),
 )
-async def react(data: ReactRequest, partitions: GivenPartitions) -> ChangeAnswer:
+async def react(data: ReactRequest, caller: GivenCaller) -> ChangeAnswer:
     """React to a message with an emoji. With `on` false, remove this reaction of `login_uid`."""
     if not is_reaction(data.emoji):
         raise bad_request("emoji is blank, or has a control character", "send an emoji or a name")
     reaction = React(*_target(data), data.emoji, bool(data.on))
-    return await _change(partitions, await approved_reaction(partitions.port, reaction))
+    return await _change(caller, await approved_reaction(caller.port, reaction))
 
 
 @post(
@@ -120,11 +127,12 @@ async def react(data: ReactRequest, partitions: GivenPartitions) -> ChangeAnswer
     may_lack=True,
     may_conflict=True,
     tag="changes",
+    task="Pin a message | unpin",
     example=Example({**_NAMED, "on": True}, _CHANGED, "The message is pinned."),
 )
-async def pin(data: PinRequest, partitions: GivenPartitions) -> ChangeAnswer:
+async def pin(data: PinRequest, caller: GivenCaller) -> ChangeAnswer:
     """Pin a message for all members. With `on` false, remove the pin."""
-    return await _change(partitions, Pin(*_target(data), bool(data.on)))
+    return await _change(caller, Pin(*_target(data), bool(data.on)))
 
 
 @post(
@@ -134,12 +142,13 @@ async def pin(data: PinRequest, partitions: GivenPartitions) -> ChangeAnswer:
     channels=ONE_CHANNEL,
     may_lack=True,
     tag="changes",
+    task="Recall a message | revoke unsend withdraw undo 撤回",
     example=Example(_NAMED, _CHANGED, "The message is recalled."),
 )
-async def recall(data: ChangeRequest, partitions: GivenPartitions) -> ChangeAnswer:
+async def recall(data: ChangeRequest, caller: GivenCaller) -> ChangeAnswer:
     """Recall a message. It loses its content, its reactions and its pin, and no longer counts as
     unread. Its place in the history stays, with `is_deleted` 1 and `revoke` 1."""
-    return await _change(partitions, RecallMessage(*_target(data)))
+    return await _change(caller, RecallMessage(*_target(data)))
 
 
 def _target(data: ChangeRequest) -> tuple[int, str, int, str, bytes]:
@@ -150,9 +159,14 @@ def _target(data: ChangeRequest) -> tuple[int, str, int, str, bytes]:
     return data.channel_type, channel_id, int(data.message_id), data.login_uid, request_id()
 
 
-async def _change(partitions: PartitionCalls, change: MessageChange) -> ChangeAnswer:
+async def _change(caller: Caller, change: MessageChange) -> ChangeAnswer:
+    if caller.uid:  # A right can end after the policy's check, so the partition checks it again.
+        has_hook = caller.port.context.topology.before_send is not None
+        if isinstance(change, EditMessage) or (has_hook and isinstance(change, React)):
+            await check_bans_again(caller)
+        change = replace(change, actor=Actor.FRIEND if caller.chat.friends_only else Actor.USER)
     key = route_key_of_channel(change.channel_type, change.channel_id)
-    result = await partitions.change(key, change, Changed)
+    result = await caller.change(key, change, Changed)
     if result.refusal is not None:
         status, hint = _REFUSALS[result.refusal]
         raise Problem(status, result.refusal.value, result.text, hint=hint)

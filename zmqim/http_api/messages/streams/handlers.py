@@ -19,7 +19,7 @@ from zmqim.chat.results import EventAppended, EventRefused, EventsPage, EventVie
 from zmqim.gateway.outbound.stream_events import STATUS_NAMES, TYPE_NAMES
 from zmqim.gateway.stored_message import MAIN_KEY
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenPartitions, GivenStreamSenders
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenStreamSenders
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.document.example import TEAM, Example
@@ -37,7 +37,9 @@ from zmqim.http_api.messages.streams.shapes import (
     EventSyncRequest,
     SyncedEvent,
 )
-from zmqim.http_api.partitions.requests import PartitionCalls, channel_of, channel_written_by
+from zmqim.http_api.messages.streams.user_events import as_users_event
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import channel_of, channel_written_by
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.ids import is_over
 
@@ -66,6 +68,7 @@ _EXAMPLE_DELTA: Final = {"kind": "text", "delta": "Hello"}
     channels=ONE_CHANNEL,
     of_wukongim=True,
     tag="messages",
+    task="Stream into a message | ai bot",
     example=Example(
         {
             **_EXAMPLE_OF_ALICE,
@@ -87,17 +90,17 @@ _EXAMPLE_DELTA: Final = {"kind": "text", "delta": "Hello"}
     ),
 )
 async def append_event(
-    data: EventRequest, partitions: GivenPartitions, stream_senders: GivenStreamSenders
+    data: EventRequest, caller: GivenCaller, stream_senders: GivenStreamSenders
 ) -> EventAnswer:
     """Add an event to the stream of a stored message. The call answers when the event is committed.
     A repeat with the same event_id gets the first answer."""
     sender = data.from_uid
     if not sender.strip():
-        sender = await _sender_of_message(data, partitions, stream_senders)
-    event = _operation_of(data, sender_of(sender), partitions.port.system_uids)
+        sender = await _sender_of_message(data, caller, stream_senders)
+    event = _operation_of(data, sender_of(sender), caller.port.system_uids)
     if event.event_type == EventType.FINISH and event.visibility not in ("", PUBLIC):
-        await _close_private_lane(partitions, event)
-    result = await _append(partitions, event)
+        await _close_private_lane(caller, event)
+    result = await _append(caller, event)
     return EventAnswer(
         EventDone(
             result.client_msg_no,
@@ -112,20 +115,20 @@ async def append_event(
     )
 
 
-async def _close_private_lane(partitions: PartitionCalls, finish: AppendEvent) -> None:
+async def _close_private_lane(caller: Caller, finish: AppendEvent) -> None:
     """Close the lane that `finish` names, and so create the lane if it is new. A partition gives a
     FINISH the visibility of its lane, and makes a FINISH without a lane public."""
     event_id = f"zmqim-{xxh3_64_hexdigest(finish.event_id.encode())}"
     try:
-        await _append(partitions, replace(finish, event_id=event_id, event_type=EventType.CLOSE))
+        await _append(caller, replace(finish, event_id=event_id, event_type=EventType.CLOSE))
     except Problem as problem:
         if problem.code != "stream_closed":
             raise
 
 
-async def _append(partitions: PartitionCalls, event: AppendEvent) -> EventAppended:
+async def _append(caller: Caller, event: AppendEvent) -> EventAppended:
     key = route_key_of_channel(event.channel_type, event.channel_id)
-    result = await partitions.append(key, event)
+    result = await caller.append(key, await as_users_event(caller, event) if caller.uid else event)
     if isinstance(result, Rejected):
         raise refused(result.reason, result.text)
     if isinstance(result, EventRefused):
@@ -135,7 +138,7 @@ async def _append(partitions: PartitionCalls, event: AppendEvent) -> EventAppend
 
 
 async def _sender_of_message(
-    data: EventRequest, partitions: PartitionCalls, stream_senders: StreamSenders
+    data: EventRequest, caller: Caller, stream_senders: StreamSenders
 ) -> str:
     name = (data.channel_type, data.channel_id, data.client_msg_no)
     sender = await stream_senders.find(*name) if data.client_msg_no else ""
@@ -144,7 +147,7 @@ async def _sender_of_message(
     if sender or data.channel_type in _NAMED_BY_SENDER or not data.client_msg_no:
         return sender
     query = MessagesBy(data.channel_type, data.channel_id, client_msg_nos=[data.client_msg_no])
-    found, _ = await find_messages(partitions, query, all_of_them=False)
+    found, _ = await find_messages(caller, query, all_of_them=False)
     if found:
         sender = found[0].from_uid or SYSTEM_UID
         stream_senders.note(*name, sender)
@@ -187,6 +190,7 @@ def _operation_of(data: EventRequest, sender: str, system_uids: frozenset[str]) 
     channels=ONE_CHANNEL,
     of_wukongim=True,
     tag="messages",
+    task="Read the stream of a message",
     example=Example(
         {**_EXAMPLE_OF_ALICE, "from_msg_event_seq": 0},
         {
@@ -213,10 +217,10 @@ def _operation_of(data: EventRequest, sender: str, system_uids: frozenset[str]) 
         "The events after from_msg_event_seq, in ascending order.",
     ),
 )
-async def sync_events(data: EventSyncRequest, partitions: GivenPartitions) -> EventSyncAnswer:
+async def sync_events(data: EventSyncRequest, caller: GivenCaller) -> EventSyncAnswer:
     """Return the events of a message after from_msg_event_seq that from_uid may see. When a lane
     has ended, only its last event is left, with the snapshot of the lane."""
-    channel_id = await _channel_of_reader(data, partitions)
+    channel_id = await _channel_of_reader(data, caller)
     query = EventsQuery(
         data.channel_type,
         channel_id,
@@ -228,7 +232,7 @@ async def sync_events(data: EventSyncRequest, partitions: GivenPartitions) -> Ev
         bool(data.include_private),
     )
     key = route_key_of_channel(data.channel_type, channel_id)
-    page = await partitions.read(key, query, EventsPage)
+    page = await caller.read(key, query, EventsPage)
     if is_over(page.until_ms, wall_clock_ms()):
         page = EventsPage([], False)
     events = [_shown(event) for event in page.events]
@@ -244,7 +248,7 @@ async def sync_events(data: EventSyncRequest, partitions: GivenPartitions) -> Ev
     )
 
 
-async def _channel_of_reader(data: EventSyncRequest, partitions: PartitionCalls) -> str:
+async def _channel_of_reader(data: EventSyncRequest, caller: Caller) -> str:
     """Return the canonical id. Raise `Problem` if from_uid has nothing to do with the message."""
     channel_type, uid = data.channel_type, data.from_uid or SYSTEM_UID
     channel_id = channel_written_by(channel_type, data.channel_id, uid)
@@ -255,7 +259,7 @@ async def _channel_of_reader(data: EventSyncRequest, partitions: PartitionCalls)
     except Problem:
         # A backend may stream in the name of a robot that does not belong to the channel.
         query = MessagesBy(channel_type, channel_id, client_msg_nos=[data.client_msg_no])
-        found, is_cut = await find_messages(partitions, query, all_of_them=True)
+        found, is_cut = await find_messages(caller, query, all_of_them=True)
         if is_cut or {one.from_uid for one in found} != {uid}:
             raise
     return channel_id

@@ -18,7 +18,7 @@ from zmqim.chat.operations import DELETED_FLAG, AddMembers, ClearToken, SendMess
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery, OutboxQuery, UserQuery
 from zmqim.chat.results import ConversationsPage, Done, MessagesPage, UserRow
 from zmqim.http_api.messages.send import commit
-from zmqim.http_api.partitions.requests import PartitionCalls
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.users.eraser import Eraser
 from zmqim.sim.checks.history import History
 from zmqim.sim.users.calls import Calls, Steps, handling, partition_calls, reading, writing
@@ -31,9 +31,7 @@ _GROUP: Final = (int(ChannelType.GROUP), "reusers")
 _HOME: Final = route_key_of_user(UID)
 
 
-async def erase(
-    partitions: PartitionCalls, partition_count: int, uid: str, *, leaves: bool
-) -> None:
+async def erase(partitions: Caller, partition_count: int, uid: str, *, leaves: bool) -> None:
     """Erase a user as /user/erase does, with one request at a time."""
     eraser = Eraser(partitions, partition_count, uid, _one_by_one, leaves=leaves)
     logout = await partitions.write(route_key_of_user(uid), ClearToken(uid, EVERY_FLAG))

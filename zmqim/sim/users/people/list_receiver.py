@@ -16,7 +16,6 @@ from zmqim.gateway.stored_message import StoredMessage
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.channels.temporary import TEMPORARY, make_list
 from zmqim.http_api.conversations.commands import commands_acknowledged, commands_sync
-from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.conversations.parking import UNPARKED_LISTS_MAX
 from zmqim.http_api.conversations.shapes import CommandsAckRequest, CommandsRequest
 from zmqim.http_api.messages.send import commit
@@ -42,8 +41,7 @@ class ListReceiver:
         self._noted = history.receiver_calls
         self._calls = Calls(self._world, gateways)
         self._random = self._world.fork()
-        self._partitions = partition_calls(self._random)
-        self._directory = Directory(self._partitions, cluster.ring.partitions)
+        self._partitions = partition_calls(self._random, cluster.ring.partitions)
         self._senders = SENDERS
         self._sent = 0
 
@@ -84,7 +82,7 @@ class ListReceiver:
             shown = yield from self._sync(self._random.choice((3, COMMANDS_SHOWN_MAX)))
             if taken := shown[: self._random.randint(0, len(shown))]:
                 data, began = CommandsAckRequest(UID, taken[-1].message_seq), self._world.now
-                yield from handling(commands_acknowledged.fn(data, self._directory))
+                yield from handling(commands_acknowledged.fn(data, self._partitions))
                 self._noted.append(ReceiverCall("syncack", began, self._world.now, _names(taken)))
         yield from self._sync(COMMANDS_SHOWN_MAX)
 
@@ -92,7 +90,7 @@ class ListReceiver:
         began, data = self._world.now, CommandsRequest(UID, limit=limit)
         try:
             shown: list[StoredMessage] = yield from handling(
-                commands_sync.fn(data, self._directory)
+                commands_sync.fn(data, self._partitions)
             )
         except Problem as problem:
             if problem.code != "unavailable":

@@ -53,8 +53,7 @@ class Subscriber:
         self._steps = history.subscriber_steps
         self._calls = Calls(self._world, gateways)
         self._random = self._world.fork()
-        self._partitions = partition_calls(self._random)
-        self._directory = Directory(self._partitions, cluster.ring.partitions)
+        self._partitions = partition_calls(self._random, cluster.ring.partitions)
         self._unreported: set[str] = set()
         """The groups whose outbox may still have a change of members."""
 
@@ -94,7 +93,7 @@ class Subscriber:
         if what in ("bind", "unbind"):
             route = bind if what == "bind" else unbind
             data = CommandChannelRequest(self._uid, group, GROUP)
-            yield from handling(route.fn(data, self._directory))
+            yield from handling(route.fn(data, self._partitions))
         else:
             route = add_subscribers if what == "join" else remove_subscribers
             yield from handling(route.fn(SubscribersRequest(group, [self._uid]), self._partitions))
@@ -104,13 +103,13 @@ class Subscriber:
     def _sync(self) -> Steps:
         """Read the commands, and acknowledge the first ones."""
         for group in sorted(self._unreported):
-            yield from handling(self._directory.wait_for_outbox(GROUP, group))
+            yield from handling(Directory(self._partitions).wait_for_outbox(GROUP, group))
         self._unreported.clear()
-        shown = yield from handling(commands_sync.fn(CommandsRequest(self._uid), self._directory))
+        shown = yield from handling(commands_sync.fn(CommandsRequest(self._uid), self._partitions))
         self._note("sync", shown)
         if taken := shown[: self._random.randint(0, len(shown))]:
             data = CommandsAckRequest(self._uid, taken[-1].message_seq)
-            yield from handling(commands_acknowledged.fn(data, self._directory))
+            yield from handling(commands_acknowledged.fn(data, self._partitions))
             self._note("syncack", taken)
 
     def _note(self, what: SubscriberCall, commands: list[StoredMessage]) -> None:

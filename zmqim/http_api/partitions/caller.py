@@ -1,4 +1,10 @@
-"""Sends the requests of HTTP calls to partitions.
+"""The caller of an HTTP call. A handler reads and writes partitions only through its caller.
+
+| caller | identity | budget | memory of its reads |
+|---|---|---|---|
+| a user | `user` | a `Meter` | reserved by the meter, before each large read |
+| a backend | none | none | counted after each answer of a reading call |
+| the gateway itself, as for a login | none | none | not counted |
 
 If nobody knows whether a request was done, the caller gets 503 with ``unknown_outcome``
 (docs/internals/replication.md 8).
@@ -10,22 +16,16 @@ import asyncio
 import secrets
 from collections import deque
 from collections.abc import AsyncIterator, Awaitable, Coroutine, Iterable, Sequence
-from contextlib import AbstractAsyncContextManager, asynccontextmanager
-from typing import Final, TypeVar
+from contextlib import asynccontextmanager
+from functools import lru_cache
+from typing import Final, NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
 from zmqim import limits
-from zmqim.bus.messages import STOPPED, ItemKind, OutcomeCode
-from zmqim.chat.channels import (
-    canonical_channel_id,
-    fault_of_name,
-    is_topic,
-    is_valid_uid,
-    peers_of,
-    route_key_of_channel,
-)
-from zmqim.chat.codes import ChannelType, Reason
+from zmqim.bus.messages import STOPPED, ItemKind, OnlineSession, OutcomeCode
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.codes import Reason
 from zmqim.chat.encoding import Value, encode
 from zmqim.chat.features.long_changes.model import UNDER_WAY, OpenWork, Waiting, WorkQuery
 from zmqim.chat.features.owners.model import BeginErasure
@@ -37,8 +37,12 @@ from zmqim.chat.results import Done, MembersPage, Rejected, Result, decode_answe
 from zmqim.chat.schema.catalog import QUERIES
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
+from zmqim.http_api.calls.slices import Slices
+from zmqim.http_api.me.admission.meter import Meter
 from zmqim.http_api.partitions.channel_queues import ChannelQueues
-from zmqim.http_api.partitions.read_memory import CALL_MEMORY
+from zmqim.http_api.partitions.memory import AnswerMemory, Holding
+from zmqim.ring.partitions import partition_of
+from zmqim.topology.user_settings import UserFeature
 from zmqim.topology.values import ChatSettings
 
 ResultT = TypeVar("ResultT", bound=Value)
@@ -100,45 +104,105 @@ def _not_done(code: int, hint: str, ending: str) -> Problem:
             )
 
 
-@asynccontextmanager
-async def _turn_at(lock: asyncio.Lock) -> AsyncIterator[None]:
-    # The holder must not wait for memory, because the call that has the memory may want the lock.
-    token = CALL_MEMORY.set(None)
-    try:
-        async with lock:
-            yield
-    finally:
-        CALL_MEMORY.reset(token)
+class User(NamedTuple):
+    """The user who makes a call."""
+
+    uid: str
+    device_flag: int
+    send_ban: bool
+    endings: int = 0
+    """`UserRow.endings` of the login."""
 
 
-class PartitionCalls:
-    """Sends operations and queries to partitions through the gateway."""
+class Shared:
+    """The state of all backends at one listener, or that of all users."""
 
-    serves_users = False
-    """True under /me/."""
-
-    def __init__(self, port: GatewayPort, chat: ChatSettings | None = None) -> None:
+    def __init__(
+        self, port: GatewayPort, partition_count: int, chat: ChatSettings | None = None
+    ) -> None:
         self.port = port
+        self.partition_count = partition_count
         self.chat = chat or ChatSettings()
+        self.memory = AnswerMemory()
+        self.slices = Slices()
         self.long_changes = ChannelQueues()
-        self._large_round = asyncio.Lock()
-        self._hints: set[asyncio.Task[None]] = set()
-        self.content_epoch = 0
+        self.large_round = asyncio.Lock()
+        self.hints: set[asyncio.Task[None]] = set()
+        self.content_epoch: int | None = None
         """The content epoch in the last answer that had one. All partitions have the same."""
+        self.partition_of_channel = lru_cache(limits.JSON_CACHE_ROWS_MAX)(
+            lambda kind, name: partition_of(route_key_of_channel(kind, name), partition_count)
+        )
+        self.homes: dict[int, int] = {}
+        """Partitions with the same value share a bundle, because the same storage answered them
+        last time. A wrong value costs one more round."""
+        self.announcements_to_skip: dict[tuple[int, str], int] = {}
+        self.stream_message_ids: dict[tuple[int, str, str, int | str], int] = {}
+
+
+class Caller:
+    """Sends the operations and queries of one call to partitions."""
+
+    def __init__(
+        self,
+        shared: Shared,
+        user: User | None = None,
+        meter: Meter | None = None,
+        holding: Holding | None = None,
+    ) -> None:
+        self.shared = shared
+        self.port = shared.port
+        self.chat = shared.chat
+        self.partition_count = shared.partition_count
+        self.user = user
+        self.uid = user.uid if user else ""
+        self._meter = meter
+        self._holding = holding
+
+    def has(self, feature: UserFeature) -> bool:
+        """Return True if the caller may use a feature. Only users can lack one."""
+        return self.user is None or feature in self.port.context.topology.me.features
+
+    def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Awaitable[Answer]:
+        """Send a request as `GatewayPort.ask` does. A user's request waits for its turn."""
+        return (self._meter or self.port).ask(kind, key, body, deadline_ms)
+
+    async def online_sessions(self, uids: Sequence[str]) -> list[OnlineSession]:
+        """Return the open sessions of `uids` on all gateways."""
+        return await (self._meter or self.port).online_sessions(uids)
+
+    def count(self, counter: str) -> None:
+        """Add 1 to a counter of the gateway's metrics."""
+        self.port.count(counter)
 
     async def pause(self, work: int) -> None:
         """Let others go first, before the call spends this work in the gateway."""
-        await asyncio.sleep(0)
+        await (self._meter.pause(work) if self._meter else asyncio.sleep(0))
 
     async def hint(self, sending: Coroutine[object, object, None]) -> None:
-        """Begin a request with a short deadline, for whose answer the caller need not wait."""
-        task = asyncio.create_task(sending)
-        self._hints.add(task)
-        task.add_done_callback(self._hints.discard)
+        """Make a request with a short deadline. A backend does not wait for the answer. A user
+        waits, because a user gets turns only while the call is open."""
+        if self._meter:
+            await sending
+        else:
+            task = asyncio.create_task(sending)
+            self.shared.hints.add(task)
+            task.add_done_callback(self.shared.hints.discard)
 
-    def large_round(self) -> AbstractAsyncContextManager[None]:
-        """Return a context in which a large call makes many reads. Such calls take turns."""
-        return _turn_at(self._large_round)
+    def timeout(self, ms: int) -> asyncio.Timeout:
+        """Return the time limit for many reads. For a user, the meter bounds each wait instead."""
+        return asyncio.timeout(None if self._meter else ms / 1_000)
+
+    @asynccontextmanager
+    async def large_round(self) -> AsyncIterator[Caller]:
+        """Yield the caller for many reads. Large calls of backends take turns at a lock. Users
+        need no lock, because their budgets give them turns."""
+        if self._meter:
+            yield self
+            return
+        async with self.shared.large_round:
+            # This caller never waits for memory. The call that has the memory may want the lock.
+            yield Caller(self.shared)
 
     def _body_of(self, operation: Operation) -> bytes:
         friends_only = self.chat.friends_only
@@ -213,17 +277,17 @@ class PartitionCalls:
         """Send all (route key, query) pairs at the same time. Return an answer for each pair, or a
         `Problem` if there is none."""
         answers = deque(
-            self.port.ask(ItemKind.READ, key, encode(query), limits.READ_DEADLINE_MS)
+            self.ask(ItemKind.READ, key, encode(query), limits.READ_DEADLINE_MS)
             for key, query in queries
         )
-        memory = CALL_MEMORY.get()
+        memory = self._holding
         results: list[ResultT | Problem] = []
         while answers:
             answer = await answers.popleft()
             if memory is not None and not memory.keeps(len(answer.result)):
                 del answer, answers
                 rest = queries[len(results) :]
-                if await memory.wait_for_place():
+                if await memory.wait_for_large_slot():
                     return results + await self.read_each(rest, expected)
                 return [*results, *[_no_memory() for _ in rest]]
             try:
@@ -236,7 +300,7 @@ class PartitionCalls:
     async def send(self, key: bytes, message: SendMessage, kind: ItemKind) -> Result:
         """Send a message, and return `Sent` or `Rejected`. Raise `Problem` if the partition did not
         process the message, or if this is unknown."""
-        answer = await self.port.ask(kind, key, self._body_of(message), limits.SEND_DEADLINE_MS)
+        answer = await self.ask(kind, key, self._body_of(message), limits.SEND_DEADLINE_MS)
         return decode_result(_done(answer, send_again(message), _NOT_STORED))
 
     async def append(self, key: bytes, event: AppendEvent) -> Result:
@@ -244,23 +308,23 @@ class PartitionCalls:
         Raise `Problem` if the partition did not process the event, or if this is unknown."""
         body = self._body_of(event)
         hint = "send the event again with the same event_id"
-        answer = await self.port.ask(ItemKind.WRITE, key, body, limits.SEND_DEADLINE_MS)
+        answer = await self.ask(ItemKind.WRITE, key, body, limits.SEND_DEADLINE_MS)
         return decode_result(_done(answer, hint))
 
     async def _ask(
         self, kind: ItemKind, key: bytes, body: bytes, deadline_ms: int, expected: type[ResultT]
     ) -> ResultT:
-        answer = await self.port.ask(kind, key, body, deadline_ms)
-        memory = CALL_MEMORY.get()
+        answer = await self.ask(kind, key, body, deadline_ms)
+        memory = self._holding
         if memory is not None and kind == ItemKind.READ and not memory.keeps(len(answer.result)):
             del answer
-            if not await memory.wait_for_place():
+            if not await memory.wait_for_large_slot():
                 raise _no_memory()
-            answer = await self.port.ask(kind, key, body, deadline_ms)
+            answer = await self.ask(kind, key, body, deadline_ms)
         result = _expected(answer, expected)
         epoch = getattr(result, "epoch", None)
         if epoch is not None:
-            self.content_epoch = epoch
+            self.shared.content_epoch = epoch
         return result
 
 
@@ -308,84 +372,3 @@ def send_again(message: SendMessage) -> str:
     """Return the hint for a message with an unknown outcome. It names the client_msg_no, because
     the caller may not have chosen one."""
     return f"send again with the same client_msg_no, {message.client_msg_no}"
-
-
-def check_uid(uid: str) -> None:
-    """Raise `Problem` unless `uid` is a valid user id."""
-    if not is_valid_uid(uid):
-        raise bad_request(
-            f"uid {uid[:64]!r} is not valid",
-            f"use printable characters without @ # &, at most {limits.UID_BYTES_MAX} bytes",
-        )
-
-
-def check_uids(uids: Sequence[str]) -> None:
-    """Raise `Problem` if one of `uids` is not a valid user id."""
-    for uid in uids:
-        check_uid(uid)
-
-
-def check_group(channel_type: int, channel_id: str) -> bytes:
-    """Return the route key of a channel that is not a person channel. Raise `Problem` if the id is
-    not valid for the type."""
-    if channel_type == ChannelType.PERSON:
-        raise bad_request(
-            "a person channel always has exactly two users", "use a group (channel_type 2)"
-        )
-    fault = fault_of_name(channel_type, channel_id)
-    if fault:
-        raise bad_request(fault, "docs/build/channels.md lists the ids of each type")
-    return route_key_of_channel(channel_type, channel_id)
-
-
-def check_members(channel_type: int, channel_id: str) -> bytes:
-    """Return the route key of a channel that has its own members. Raise `Problem` for other
-    channels."""
-    key = check_group(channel_type, channel_id)
-    if channel_type == ChannelType.AGENT:
-        raise bad_request(
-            "an agent channel always has exactly two users", "use an agent group (channel_type 12)"
-        )
-    if is_topic(channel_type, channel_id):
-        raise bad_request(
-            "a topic has the members of its community", "add them to the community (channel_type 4)"
-        )
-    return key
-
-
-def channel_of(channel_type: int, channel_id: str, uid: str) -> str:
-    """Return the canonical id of the channel that `uid` calls `channel_id`. Raise `Problem` for a
-    person or agent channel of two other users. An empty `uid` may name any agent channel."""
-    canonical = channel_written_by(channel_type, channel_id, uid)
-    if channel_type == ChannelType.AGENT and uid and uid not in peers_of(canonical):
-        raise _third_user(uid, channel_id)
-    return canonical
-
-
-def _third_user(uid: str, channel_id: str) -> Problem:
-    return bad_request(f"{uid[:64]!r} is not one of the two users of {channel_id[:64]!r}")
-
-
-def channel_written_by(channel_type: int, channel_id: str, uid: str) -> str:
-    """Return the canonical id of a channel for a sender. Raise `Problem` for a person channel of
-    two other users, or with an invalid uid. A backend may write to other channels in any name."""
-    canonical = canonical_channel_id(channel_type, channel_id, uid)
-    if channel_type == ChannelType.PERSON:
-        both = peers_of(canonical)
-        check_uids(both)
-        if uid not in both:
-            raise _third_user(uid, channel_id)
-    return canonical
-
-
-def channel_read_by(channel_type: int, channel_id: str, login_uid: str) -> str:
-    """Return the canonical id of a channel for a reader. Without a `login_uid`, the id of a person
-    channel must name both users."""
-    if channel_type == ChannelType.PERSON and not login_uid:
-        if "@" not in channel_id:
-            raise bad_request(
-                "login_uid is missing: a person channel needs one of its two users",
-                "send login_uid, or both uids joined by @ as channel_id",
-            )
-        login_uid = peers_of(channel_id)[0]
-    return channel_of(channel_type, channel_id, login_uid)

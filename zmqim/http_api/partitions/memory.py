@@ -1,8 +1,11 @@
-"""Bounds the memory that the answers of users take in a gateway.
+"""Bounds the memory that the answers of open calls take in a gateway.
 
-The open calls of a user may read HELD_BYTES_MAX together. To read more, a call needs the *large
-place*, which one call has at a time. So a large call gets its whole answer, and 300 large calls
-take turns.
+The calls of one user may read HELD_BYTES_MAX together, and those of all backends SHARED_BYTES_MAX.
+To read more, a call needs the *large slot*, which one call has at a time. So a large call gets its
+whole answer, and 300 large calls take turns.
+
+A user's large read waits for room before it leaves. A backend's read leaves at once. If its answer
+finds no room, the call drops the answer, waits for the large slot, and reads again.
 """
 
 from __future__ import annotations
@@ -10,11 +13,20 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from typing import Final
 
-from zmqim.limits import MB
+from zmqim.limits import KB, MB
 
+SHARED_BYTES_MAX = 24 * MB
+"""Maximum size of the data that the open calls of backends have read, per listener. When reached:
+large calls read on one at a time."""
+SMALL_CALL_BYTES: Final = 256 * KB
+"""Size of the data that each call of a backend may read in any case."""
+SLOT_SECONDS_MAX = 30
+"""Maximum time for which a backend's call waits for the large slot. When reached: its reads
+fail."""
 HELD_BYTES_MAX: Final = 3 * MB
 """Maximum size of the data that the open calls of a user have read. When reached: only one such
 call per listener reads on, and the others wait."""
@@ -27,23 +39,47 @@ gateway closes a connection of the user with the most bytes."""
 
 
 class Holding:
-    """The data that one call has read."""
+    """The data that one call has read. `uid` is empty for a backend."""
 
-    def __init__(self, uid: str) -> None:
+    def __init__(self, memory: AnswerMemory, uid: str = "") -> None:
         self.uid = uid
         self.size = 0
+        self.is_open = True
+        self.needs_large_slot = False
         self.may_go_on = asyncio.Event()
+        self._memory = memory
+
+    def keeps(self, size: int) -> bool:
+        """Count a backend's answer and return True, or return False if it finds no room."""
+        memory = self._memory
+        is_crowded = memory.held[self.uid] + size > SHARED_BYTES_MAX
+        if self.is_open and is_crowded and self.size + size > SMALL_CALL_BYTES:
+            if not self.needs_large_slot:
+                self.needs_large_slot = True
+                memory.reserve(self)
+            if memory.large is not self:
+                return False
+        memory.add(self, size)
+        return True
+
+    async def wait_for_large_slot(self) -> bool:
+        """Return True as soon as the call has the large slot, or False after too long a wait."""
+        with suppress(TimeoutError):
+            async with asyncio.timeout(SLOT_SECONDS_MAX):
+                await self.may_go_on.wait()
+        self.may_go_on.set()  # The call leaves the queue, and its other reads end their wait.
+        return self._memory.large is self
 
 
 class AnswerMemory:
     """The data of open calls, and the answers that wait for their clients."""
 
     def __init__(self) -> None:
-        self._held: Counter[str] = Counter()
-        """By uid, without the call in the large place."""
-        self._large: Holding | None = None
+        self.held: Counter[str] = Counter()
+        """By uid, without the call in the large slot."""
+        self.large: Holding | None = None
         self._waiting: dict[str, list[Holding]] = {}
-        """By uid, in the order in which the users get the large place."""
+        """By uid, in the order in which the users get the large slot."""
         self._unsent: Counter[str] = Counter()
         self._connections: dict[Callable[[], None], tuple[str, int]] = {}
         """By the function that closes a connection: its user, and the size of its answer."""
@@ -60,21 +96,21 @@ class AnswerMemory:
 
     def add(self, holding: Holding, size: int) -> None:
         """Count data that a call has read."""
-        holding.size += size
-        if holding is not self._large:
-            _add(self._held, holding.uid, size)
+        if holding.is_open and holding is not self.large:
+            holding.size += size
+            _add(self.held, holding.uid, size)
 
     def release(self, holding: Holding) -> None:
         """Forget a call that has ended."""
-        uid = holding.uid
+        uid, holding.is_open = holding.uid, False
         holding.may_go_on.set()
-        if holding is self._large:
-            self._large = None
+        if holding is self.large:
+            self.large = None
             self._waiting[uid] = self._waiting.pop(uid, [])
             for name in list(self._waiting):
                 self._wake(name)
         else:
-            _add(self._held, uid, -holding.size)
+            _add(self.held, uid, -holding.size)
             self._wake(uid)
 
     def keep_unsent(self, uid: str, size: int, abort: Callable[[], None]) -> Callable[[], None]:
@@ -94,21 +130,23 @@ class AnswerMemory:
             self._wake(uid)
 
     def _make_room(self, holding: Holding) -> bool:
-        if holding is self._large:
+        if holding is self.large:
             return True
         if self._unsent[holding.uid] >= USER_UNSENT_BYTES_MAX:
             return False
-        if self._held[holding.uid] < HELD_BYTES_MAX:
+        if self.held[holding.uid] < HELD_BYTES_MAX and not holding.needs_large_slot:
             return True
-        if self._large is not None:
+        if self.large is not None:
             return False
-        self._large = holding
-        _add(self._held, holding.uid, -holding.size)
+        self.large = holding
+        _add(self.held, holding.uid, -holding.size)
         return True
 
     def _wake(self, uid: str) -> None:
-        # The call with the most data frees the most memory when it ends.
-        waiting = sorted(self._waiting.get(uid, ()), key=lambda one: -one.size)
+        if uid not in self._waiting:
+            return
+        # A user's call with the most data frees the most memory. Backends keep their order.
+        waiting = sorted(self._waiting[uid], key=lambda one: -one.size if uid else 0)
         for holding in waiting:
             if not holding.may_go_on.is_set() and self._make_room(holding):
                 holding.may_go_on.set()

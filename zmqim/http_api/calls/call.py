@@ -1,0 +1,75 @@
+"""A declared call, ready to be served: it reads a request, and runs its handler for a caller."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Mapping
+from functools import cached_property
+from typing import Any, Final
+
+import msgspec
+
+from zmqim.gateway.listeners.client_address import TrustedProxies
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.calls.body import BodyReader
+from zmqim.http_api.calls.dependencies import CALLER, INCOMING, ORIGIN
+from zmqim.http_api.calls.query import values_of
+from zmqim.http_api.calls.route import BODY, Reply, Route
+from zmqim.http_api.calls.signature import signature_of
+from zmqim.http_api.files.uploads.incoming import IncomingFile
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.wire.exchange import JSON_HEADERS, Request, Response
+
+_encode: Final = msgspec.json.Encoder().encode
+
+
+class Call:
+    """One call at one listener. `given` has the listener's objects by parameter name."""
+
+    def __init__(self, route: Route, given: Mapping[str, object], body: Any = None) -> None:
+        """`body` is the type of the request's body, if it differs from the handler's."""
+        self.route = route
+        self.types = signature_of(route.fn)
+        self._body = body or self.types.body
+        self._given = given
+
+    @cached_property
+    def _reader(self) -> BodyReader:
+        return BodyReader(self._body)
+
+    async def read(self, request: Request) -> dict[str, Any]:
+        """Return the query and the body as arguments of the handler."""
+        values = {} if self.types.query is None else values_of(request.query, self.types.query)
+        if self._body is not None:
+            values[BODY] = self._reader.value_of(await request.body.take(), request.headers)
+        return values
+
+    def run(
+        self,
+        caller: Caller,
+        request: Request,
+        values: Mapping[str, Any],
+        check_again: Callable[[], Awaitable[object]] | None = None,
+    ) -> Awaitable[Any]:
+        """Run the handler. An upload calls `check_again` after its last byte."""
+        given = {**self._given, CALLER: caller, ORIGIN: request.origin}
+        if self.types.takes_file:
+            given[INCOMING] = IncomingFile(request, check_again)
+        return self.route.fn(**values, **{name: given[name] for name in self.types.given})
+
+
+def response_of(answer: object) -> Response:
+    """Return the response for the result of a handler."""
+    if not isinstance(answer, Reply):
+        return Response(200, JSON_HEADERS, _encode(answer))
+    content, kind = answer.content, answer.media_type
+    if kind.startswith("text/"):
+        kind += "; charset=utf-8"
+    body = content if isinstance(content, bytes) else _encode(content)
+    return Response(answer.status, [(b"content-type", kind.encode())], body)
+
+
+def client_of(port: GatewayPort, request: Request) -> str:
+    """Return the address of the caller, also behind trusted proxies."""
+    headers = [(name.decode("latin-1"), value.decode("latin-1")) for name, value in request.headers]
+    trusted = TrustedProxies(port.context.topology.trusted_proxies)
+    return str(trusted.client_of(request.origin.peer, headers)[0])

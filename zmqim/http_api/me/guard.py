@@ -1,0 +1,136 @@
+"""Admits the calls under /me/: checks the access token, the budget and the rights. The handler then
+runs with the user as its caller. API keys have no effect here."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from functools import cache, cached_property, partial
+from time import monotonic
+from typing import Any, Final
+
+import msgspec
+
+from zmqim.formats.packed_bytes import GZIP_START
+from zmqim.gateway.budgets.slowed import HTTP_LOGINS
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.calls.call import Call, client_of, response_of
+from zmqim.http_api.calls.problems import Problem, bad_request, refuse_if_pending
+from zmqim.http_api.calls.route import BODY, Route
+from zmqim.http_api.calls.shapes import OptionalText
+from zmqim.http_api.calls.signature import signature_of
+from zmqim.http_api.document.user_openapi import user_document_of
+from zmqim.http_api.me.access_tokens import AccessTokens, Claims
+from zmqim.http_api.me.admission.gate import Gate
+from zmqim.http_api.me.failed_logins import FailedLogins, attempt_of
+from zmqim.http_api.me.own_calls import OWN_ROUTES, login
+from zmqim.http_api.me.policy import as_user, check_rights, user_field
+from zmqim.http_api.messages.expiry import wall_clock_ms
+from zmqim.http_api.partitions.caller import Caller, Shared
+from zmqim.http_api.wire.exchange import Body, Request, Response, header
+from zmqim.http_api.workers.siblings import Siblings
+from zmqim.limits import KB
+from zmqim.topology.pending import Pending
+
+LOGIN_BYTES_MAX: Final = 16 * KB
+"""Maximum size of the body of a login. When reached: status 413."""
+BODY_BYTES_MAX: Final = 256 * KB
+"""Maximum size of any other body. When reached: status 413."""
+
+
+class Guard:
+    """The users of one listener, and their calls."""
+
+    def __init__(
+        self,
+        port: GatewayPort,
+        routes: Sequence[Route],
+        given: Mapping[str, object],
+        siblings: Siblings,
+    ) -> None:
+        topology = port.context.topology
+        strict = replace(topology.chat, removed_members_read_all=False)
+        self.users = Shared(port, topology.partitions, strict)
+        self._gateway = Caller(self.users)
+        """Reads a user's row until the login proves valid."""
+        self._tokens = AccessTokens(self._gateway)
+        given = {**given, "tokens": self._tokens}
+        self.calls = {
+            (one.method, one.path): Call(one, given, _body_for_users(one))
+            for one in (*OWN_ROUTES, *(one for one in routes if one.for_users))
+        }
+        self._routes = routes
+        self._gate = Gate(self.users, siblings, monotonic)
+        self._failures = FailedLogins(topology.me.failed_logins_per_minute, siblings)
+
+    @cached_property
+    def document(self) -> bytes:
+        """The OpenAPI document of /me/."""
+        return msgspec.json.encode(user_document_of(self._routes))
+
+    async def serve(self, call: Call, request: Request) -> Response:
+        """Serve one of `calls`. Raise `Problem` if the user may not make it now."""
+        if call.route is login:
+            return await self._log_in(call, request)
+        claims = self._tokens.claims_of(header(request.headers, b"authorization"), wall_clock_ms())
+        run = partial(self._run, call, request, claims)
+        async with self._gate.entered(claims.uid, claims.login_hash):
+            if call.types.takes_file:
+                # An upload has its own places, so that it holds up no other call of its user.
+                return await self._gate.run(await self._tokens.user_of(self._gateway, claims), run)
+            await _await_body(request, BODY_BYTES_MAX)  # A slow body must not outlast a ban.
+            async with self._gate.place(claims.uid):
+                return await self._gate.run(await self._tokens.user_of(self._gateway, claims), run)
+
+    async def _log_in(self, call: Call, request: Request) -> Response:
+        await _await_body(request, LOGIN_BYTES_MAX)
+        values = await call.read(request)
+        data, client = values[BODY], client_of(self.users.port, request)
+        attempt = attempt_of(client, data.uid, data.device_flag, data.token)
+        async with self._gate.entered(data.uid, attempt.token, HTTP_LOGINS):
+            self._failures.check(monotonic(), attempt)
+            try:
+                answer = await call.run(self._gateway, request, values)
+            except Problem as problem:
+                self._failures.check(monotonic(), attempt)
+                if problem.status in (401, 403):
+                    self._failures.add(monotonic(), attempt)
+                if problem.status == 401:
+                    refuse_if_pending(self.users.port.context, Pending.LOGINS)
+                raise
+            self._failures.check(monotonic(), attempt)
+            self._gate.count_call(answer.uid)
+        return response_of(answer)
+
+    async def _run(self, call: Call, request: Request, claims: Claims, caller: Caller) -> object:
+        route, body = call.route, call.types.body
+        values = await call.read(request)
+        if route.for_users is None:  # A call that only users have checks the rights itself.
+            return await call.run(caller, request, values)
+        fields = as_user(caller.uid, msgspec.structs.asdict(values[BODY]) if body else values)
+        values = {BODY: body(**fields)} if body else fields
+        await check_rights(caller, route, fields, wall_clock_ms())
+
+        async def check_again() -> None:
+            caller.user = await self._tokens.user_of(caller, claims)
+            await check_rights(caller, route, fields, wall_clock_ms())
+
+        return await call.run(caller, request, values, check_again)
+
+
+def _body_for_users(route: Route) -> Any:
+    body = signature_of(route.fn).body
+    return _with_optional_uid(body) if body and route.for_users else body
+
+
+@cache
+def _with_optional_uid(body: Any) -> Any:
+    optional: Any = (user_field(body.__struct_fields__), OptionalText, "")
+    return msgspec.defstruct(body.__name__, [optional], bases=(body,), kw_only=True)
+
+
+async def _await_body(request: Request, bytes_max: int) -> None:
+    body = await request.body.take(bytes_max)
+    if body.startswith(GZIP_START):
+        raise bad_request("the calls under /me/ take no gzip", "send the body unpacked")
+    request.body = Body.of(body)
