@@ -1,5 +1,6 @@
 """A gateway that has learned a change, and has not restarted yet, works or says "try again"."""
 
+import jwt
 import pytest
 from helpers.clients.file_rig import FileRig
 from helpers.clients.me_rig import ALL_FEATURES, NOTIFICATIONS, MeRig, outcome
@@ -88,6 +89,15 @@ def test_a_token_that_other_gateways_may_accept_is_not_refused_for_good():
     gateway.answer(gateway.asked[-1], UserRow("ann", True))
     effects = gateway.turn()
     assert (to_client(effects, 1), CloseClient(1, CloseReason.UNAVAILABLE) in effects) == ([], True)
+
+
+def test_an_access_token_from_a_restarted_gateway_does_not_end_its_login(monkeypatch):
+    monkeypatch.setenv("UNUSED", "s" * 32)
+    signed = jwt.encode({"sub": "ann", "iss": "a", "aud": "b", "iat": 1, "exp": 2**33}, "s" * 32)
+    token, old = MeRig(JWT).try_login("ann", signed).json()["access_token"], MeRig()
+    assert outcome(old.call(token)) == (401, "no_access_token")
+    learn(old, JWT)
+    assert outcome(old.call(token)) == TRY_AGAIN
 
 
 def test_a_gateway_with_the_old_store_neither_denies_nor_forgets_a_file(tmp_path):
