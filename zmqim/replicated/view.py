@@ -100,18 +100,16 @@ class RowView:
 
     def put(self, key: bytes, body: bytes) -> None:
         # A wrong type must fail in its rule, and not in the write of all partitions' rows.
-        assert isinstance(body, bytes)
-        self._change(key, body)
+        assert type(key) is type(body) is bytes
+        if key in self.changes:
+            self._overwritten.setdefault(key, self.changes[key])
+        self.changes[key] = body
 
     def delete(self, key: bytes) -> None:
-        self._change(key, None)
-
-    def _change(self, key: bytes, body: bytes | None) -> None:
-        assert isinstance(key, bytes)
-        changes = self.changes
-        if key in changes and key not in self._overwritten:
-            self._overwritten[key] = changes[key]
-        changes[key] = body
+        assert type(key) is bytes
+        if key in self.changes:
+            self._overwritten.setdefault(key, self.changes[key])
+        self.changes[key] = None
 
     def mark(self) -> None:
         """Remember the present changes, for `undo`."""
