@@ -20,6 +20,7 @@ from zmqim.bus.messages import STOPPED, ItemKind, Outcome, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.rule_book import LOOK_AHEAD_OF, READER_OF, RULE_OF
+from zmqim.chat.machine.state import ChatState
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.operations import AddMembers
 from zmqim.chat.queries import MembersQuery
@@ -142,7 +143,29 @@ def test_an_entry_that_fails_once_is_applied_at_the_second_attempt(
     assert add_together(world, "ann", "poison", "bob") == add_together(twin, "ann", "poison", "bob")
     assert world.sent == twin.sent
     assert stored_rows(world) == stored_rows(twin)
-    assert ["second attempt" in line for line in lines_of(world.core)] == [True]
+    assert ["goes on" in line for line in lines_of(world.core)] == [True]
+
+
+def test_a_new_state_keeps_the_facts_that_no_row_has() -> None:
+    state = StorageWorld().core.partitions[0].state
+    state.sealed.replaced, state.sealed.damaged, state.deletions.purged = [1], {2}, 3
+    state = state.reopened()
+    assert (state.sealed.replaced, state.sealed.damaged, state.deletions.purged) == ([1], {2}, 3)
+
+
+def test_a_notice_that_a_new_leader_cannot_make_becomes_a_gap(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    world = StorageWorld(core_class=Logging)
+    world.add(BAD, "ann")
+    monkeypatch.setattr(ChatState, "notice_again", lambda state, *_: raises(state))
+    index = world.core.partitions[0].raft.last
+    world.restart()
+    assert isinstance(world.add(BAD, "bob"), Done)
+    duties = world.core.partitions[0].duties
+    assert duties is not None
+    assert duties.notices.skipped == index
+    assert ["goes on" in line for line in lines_of(world.core)] == [True]
 
 
 def test_an_error_of_the_disk_still_ends_the_process(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -116,6 +116,7 @@ class ChatState(Tables):
         # No row has these facts. Without `replaced`, files would go while stored rows name them.
         state.sealed.replaced = self.sealed.replaced
         state.sealed.damaged = self.sealed.damaged
+        state.deletions.purged = self.deletions.purged
         return state
 
     def apply(

@@ -82,8 +82,8 @@ def error_sentence(group: int | str, stop: Stop | None, error: Exception) -> str
     name = "The meta group" if group == "meta" else f"Partition {group}"
     if stop is None:
         return (
-            f"{name} applied its log entries only at the second attempt, because of a bug in zmqim"
-            f" ({text_of(error)}). Please report this."
+            f"{name} goes on after a log entry raised {text_of(error)}. This is a bug in zmqim."
+            " Please report it."
         )
     return (
         f"{name} has stopped on this storage, because log entry {stop.entry} ({stop.operation})"

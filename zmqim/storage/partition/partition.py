@@ -34,6 +34,7 @@ from zmqim.storage.partition.notices import NoticeQueue
 from zmqim.storage.partition.outbox import Outbox
 from zmqim.storage.partition.replica import Machine, Replica
 from zmqim.storage.partition.timeline import Timeline
+from zmqim.storage.rule_errors import DISK_FAULTS
 from zmqim.store.interface import JournalReader
 
 STAMP_AGE_MS_MAX = 5_000
@@ -253,6 +254,11 @@ class Partition(Replica):
                         notice = self.state.notice_again(index, entry.hlc, entry.payload)
                     except SegmentDamaged:
                         # The gateways read this gap when the segment is repaired.
+                        notices.skipped, notice = max(notices.skipped, index), None
+                    except DISK_FAULTS:
+                        raise
+                    except Exception as error:  # noqa: BLE001 - it would end each leader in turn
+                        self.error = error
                         notices.skipped, notice = max(notices.skipped, index), None
                     if notice is not None:
                         items.append(NoticeItem(index, notice))
