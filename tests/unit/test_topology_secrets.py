@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 from helpers.every_secret import EVERY_SECRET
+from helpers.repository import ROOT
 
 from zmqim.errors import UsageError
 from zmqim.formats.toml_tables import Table
@@ -103,3 +104,20 @@ def test_a_variable_that_is_set_wins_over_the_file(tmp_path, monkeypatch):
     monkeypatch.setenv("ZMQIM_API_KEY", " given ")
     assert (key.value(data), key.content(data)) == ("given", b"given")
     assert key.place(data) == "the variable ZMQIM_API_KEY"
+
+
+def test_the_manual_has_the_list():
+    rows = [
+        f"| {kind.title} | {' or '.join(place_in_manual(kind))} |"
+        f" {'yes' if kind.is_shared else 'no'} | {kind.loss} |"
+        for kind in KINDS
+    ]
+    section = (ROOT / "docs/operate/secure.md").read_text().partition("## All secrets")[2]
+    assert re.findall(r"(?m)^\| .*", section.partition("\n## ")[0])[1:] == rows
+
+
+def place_in_manual(kind):
+    """Yield the default file, the first topology key, and the fixed variable of a kind."""
+    found = secrets_in(parse(EVERY_SECRET, "t.toml"))
+    fixed = [one.variable for one in found if one.kind is kind and one.variable.startswith("ZMQIM")]
+    yield from (f"`{name}`" for name in (kind.data_file, *kind.keys[:1], *fixed) if name)

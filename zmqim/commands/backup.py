@@ -47,8 +47,9 @@ Options:
                  "files_shared" and "files_problem", and restore "files" and "files_lost": [id].
                  create also has "same_disk", "secrets": [name] and "secrets_problems"; verify
                  "secrets": [name] and "secrets_missing": [name]; restore "topology" and "secrets":
-                 [{"name", "state", "place", "hosts", "copies", "loss"}]. "state" is restored,
-                 set_aside (bring a copy to its place), kept (not in the backup) or missing.
+                 [{"name", "state", "time", "place", "hosts", "copies", "loss"}]. "state" is
+                 restored, set_aside (bring a copy to its place), kept (not in the backup) or
+                 missing.
   -h --help      Show this.
 
 `create` works while clients chat. Old messages are in files that are called segments. All backups
@@ -61,6 +62,9 @@ hosts, run it on each host that has storages. While this host makes a backup int
 only the moments of backups. It continues where it stopped, and makes a backup when one is needed.
 Keep making backups with `create`: the newer the last backup, the faster the restore. On a cluster
 of several hosts, run it on each host that has storages. A second `follow` on a host is refused.
+
+With --with-secrets, also run `create` on the hosts without storages: they save only their secrets.
+If a secret cannot be read, `create` still makes the backup, and ends with exit code 1.
 
 Backups have the uploaded files too, and share them like segments. If some files cannot be copied,
 `create` still makes the backup, and ends with exit code 1.
@@ -76,12 +80,11 @@ partitions and hosts than the old one. The default is the topology in the backup
 newest secrets back, names each missing secret, and prints the command that starts the cluster.
 If two backups may be the newest because a clock was wrong, `restore` names both and needs --name.
 
-`remove --keep` leaves the newest secrets of each host.
 `remove` also removes the segments and the parts of the archived log that no other backup needs. If
 another backup has a damaged manifest, these all stay, and the exit code is 6. Then remove the
 damaged backup by its name. `remove` waits for each `create`, `verify` and `restore` in DIR, and
 they wait for `remove`, for an hour at most. `remove` also removes the unfinished files of a
-`create`, `follow` or `remove` that was killed.
+`create`, `follow` or `remove` that was killed. --keep leaves the newest secrets of each host.
 
 `adopt` allows a cluster of one host to run on a plain copy of its data folder. Make the copy
 while the cluster is stopped, and never start the original again.

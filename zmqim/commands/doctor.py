@@ -11,9 +11,9 @@ Options:
   -h --help    Show this.
 
 Without TOPOLOGY, the command checks the cluster that runs on the data folder: the time of a write
-to the disk, free space, memory, open files, the clock, the versions, the file store, and the
-network and the clocks between the hosts. It writes to the disk for a second, which makes the
-cluster a little slower.
+to the disk, free space, memory, open files, the clock, the versions, the secrets, the file store,
+and the network and the clocks between the hosts. It writes to the disk for a second, which makes
+the cluster a little slower.
 
 With TOPOLOGY, the command checks this machine before the first start of this cluster.
 
@@ -30,6 +30,7 @@ from zmqim.bus.messages import Role
 from zmqim.commands.output.json_output import print_json
 from zmqim.commands.parts.file_checks import check_file_store
 from zmqim.commands.parts.notification_checks import check_service_key, services_of
+from zmqim.commands.parts.secret_checks import secrets_before_start, secrets_of_running
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.gateway.notifications.services.libraries import missing_library
 from zmqim.node.cluster import Running, ask_all, running_cluster
@@ -61,6 +62,7 @@ def run(arguments: Mapping[str, Any]) -> int:
         data.check_access()
         checks = [
             *check_machine(topology, here, data.path, ()),
+            *secrets_before_start(topology, arguments["--host"] or "", data.path),
             *check_file_store(topology, data.path),
             *[_service(one, reads_key=True) for one in services_of(topology, here)],
         ]
@@ -93,6 +95,7 @@ def _check_running(cluster: Running) -> list[Check]:
     problems = found["problems"]
     return [
         *check_machine(topology, here, cluster.data, gateways),
+        *secrets_of_running(cluster),
         *check_file_store(topology, cluster.data),
         *[_service(one, reads_key=False) for one in services_of(topology, here)],
         _versions(found["processes"], build_text()),

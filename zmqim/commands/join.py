@@ -14,7 +14,8 @@ Options:
 
 First add the host with its processes to the topology, with `zmqim apply`. Then make a token on any
 host that runs, and give it to `zmqim join` on the new machine. This machine then has the topology,
-the bus key and the keys of the HTTP API. If the command refuses to join, it has written nothing.
+the bus key and the keys of the HTTP API. Copy the other secrets yourself: --make-token names them.
+If the command refuses to join, it has written nothing.
 
 Whoever has the token can read and write everything in the cluster, until you renew the bus key. If
 TOKEN is -, the command reads the token from the standard input, so that it does not get into the
@@ -36,6 +37,7 @@ from typing import Any, Final
 import msgspec
 
 from zmqim.commands.parts.encodings import check_paths
+from zmqim.commands.parts.secret_checks import check_copied_secrets, secrets_to_copy
 from zmqim.commands.parts.start_checks import (
     check_hook_secrets,
     check_search,
@@ -54,13 +56,14 @@ from zmqim.formats.toml_tables import did_you_mean
 from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.ids import ClusterId, NodeName
 from zmqim.node.bus_client import BusClient
-from zmqim.node.bus_keys import BUS_KEY_VARIABLE, given_bus_key
+from zmqim.node.bus_keys import given_bus_key
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder, api_key_path, read_api_key
 from zmqim.node.joining import Introduction, Token, read_token, text_of, write_host
 from zmqim.node.supervising.ports import check_ports
 from zmqim.node.supervising.supervisor import SAFE_PYTHON
 from zmqim.topology import API_KEY_VARIABLE, DATA_FOLDER_DEFAULT, Topology, load, read
+from zmqim.topology.secrets import BUS_KEY_VARIABLE
 
 PROCESSES_MAX: Final = 4
 """Maximum number of processes that a token names. One of them must still run when a host joins."""
@@ -106,6 +109,9 @@ def _new_token(host: str, folder: str) -> str:
             hint="`zmqim status` shows the problem.",
         )
     _check_host(topology, host, _newest(answers))
+    for secret in secrets_to_copy(topology, host):
+        place = secret.file or secret.variable or f"{secret.kind.data_file} in the data folder"
+        print(f"{host} also needs its {secret.kind.title}: {place}", file=sys.stderr)
     candidates = [one for one in (*topology.routers, *topology.storages) if one.name in answers]
     # The first process of each host comes first, so that the token survives the loss of a host.
     earlier: Counter[str] = Counter()
@@ -194,6 +200,7 @@ def _check_machine(topology: Topology, host: str, data: DataFolder) -> None:
     processes = topology.processes(host)
     check_stored_data(topology, data, processes)
     check_search(topology, processes)
+    check_copied_secrets(topology, host, data.path)
     check_hook_secrets(hooks_of(topology, processes))
     check_certificates(processes)
     check_ports(processes, metrics=topology.metrics)

@@ -52,7 +52,6 @@ from zmqim.layout import joined
 from zmqim.meta.next_layout import MOVE_HOST_HINT, with_moved_host
 from zmqim.meta.zone_warnings import zone_warnings
 from zmqim.node.bus_keys import (
-    BUS_KEY_VARIABLE,
     given_bus_key,
     new_bus_key,
     read_bus_keys,
@@ -96,6 +95,7 @@ from zmqim.topology import (
     without_layout,
 )
 from zmqim.topology.parser import HOSTS_DEFAULT
+from zmqim.topology.secrets import BUS_KEY_VARIABLE
 from zmqim.version import build_text, version_text
 
 QUICKSTART = "quickstart.toml"

@@ -22,13 +22,13 @@ from zmqim.errors import COPY_HINT, DeadlinePassed, NotRunning, UsageError
 from zmqim.formats.saved_text import as_seen, read_saved_text
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder, random_text, write_whole
+from zmqim.topology.secrets import BUS_KEY_VARIABLE
 from zmqim.topology.values import Topology
 
 BUS_KEY_COMMAND_MS = 10_000
 """Maximum time for which `zmqim keys bus` waits until all processes of this host use the changed
 keys. When reached: the command ends with exit code 7."""
 
-BUS_KEY_VARIABLE: Final = "ZMQIM_BUS_KEY"
 BUS_KEY_CHARACTERS_MIN: Final = 32
 """Minimum length of a key. Somebody who records the traffic can try short keys at leisure."""
 QUESTION: Final = "bus keys"

@@ -53,5 +53,6 @@ def read_secret(secret: Secret, data: Path) -> HostSecret:
 
 
 def secrets_in_answer(answer: dict[str, object]) -> list[HostSecret] | None:
-    """Return the secrets in the supervisor's answer, or None if it runs zmqim 0.4."""
+    """Return the secrets in the supervisor's answer, or None if it does not know the question."""
+    # Fallback for 0.4: its supervisor answers with an error.
     return msgspec.convert(answer.get("secrets"), list[HostSecret] | None)

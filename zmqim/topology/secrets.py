@@ -1,7 +1,7 @@
 """The list of all secrets: where each one is, who needs it, and what fails without it.
 
-`join`, `backup`, `doctor`, `render` and the table in docs/operate/secure.md follow this list. It
-also has the certificates and public keys, because a cluster cannot start without them either.
+`join`, `backup`, `doctor`, `check`, `render` and the table in docs/operate/secure.md follow this
+list. It also has the certificates and public keys, because a cluster cannot start without them.
 
 The keys that sign access tokens and file addresses follow from the API key and the cluster's id.
 So they are not in the list.
@@ -51,7 +51,7 @@ API_KEY: Final = SecretKind(
     "API key",
     ("api_key_file",),
     True,
-    "backends are refused; access tokens and signed file addresses end",
+    "backends, access tokens and signed file addresses are refused",
     "secrets/api_key",
 )
 NAMED_KEYS: Final = SecretKind(

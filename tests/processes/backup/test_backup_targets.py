@@ -5,6 +5,7 @@ import fcntl
 import os
 import shutil
 import stat
+import subprocess
 from contextlib import closing
 from pathlib import Path
 
@@ -14,6 +15,7 @@ from helpers.real.running_cluster import wait_for
 
 from zmqim.backup.log.follower import Follower
 from zmqim.cli import main
+from zmqim.errors import DiskError
 from zmqim.node.cluster import running_cluster
 
 NOBODY = 65_534
@@ -111,8 +113,26 @@ def test_root_leaves_no_file_that_the_user_cannot_use(cluster, tmp_path, request
     for path in (folder, folder / ".lock", data, cluster.data / "run"):
         os.chown(path, NOBODY, NOBODY)
     fill(cluster, folder)
-    backup("create", folder, "--data", cluster.data, "--with-key")
+    backup("create", folder, "--data", cluster.data, "--with-secrets")
     backup("remove", folder, "--keep", 1)
     backup("restore", folder, cluster.topology, "--data", data)
     files = [*folder.rglob("*"), *data.rglob("*")]
     assert [path for path in files if path.stat().st_uid != NOBODY] == []
+
+
+@pytest.mark.slow
+@pytest.mark.needs_root
+def test_nothing_is_written_below_a_mount_that_is_gone(cluster, tmp_path):
+    folder = tmp_path / "share" / "zmqim"
+    folder.parent.mkdir()
+    subprocess.run(["mount", "-t", "tmpfs", "tmpfs", folder.parent], check=True)
+    try:
+        backup("create", folder, "--data", cluster.data)
+        follower = Follower(lambda: running_cluster(cluster.data), folder, 0, print)
+    finally:
+        subprocess.run(["umount", "--lazy", folder.parent], check=True)
+    with closing(follower), pytest.raises(DiskError, match="its mount has changed"):
+        follower.look()
+    for command in ("create", "follow"):
+        assert main(["backup", command, str(folder), "--data", str(cluster.data)]) == 2
+    assert not folder.exists()

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
-from datetime import timedelta
+from datetime import datetime, timedelta
 from enum import StrEnum
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -52,6 +52,7 @@ class RestoredSecret(NamedTuple):
     why: str = ""
     """The reason for the copies."""
     copies: tuple[Path, ...] = ()
+    saved_at: datetime | None = None
 
 
 class SecretRestorer:
@@ -88,7 +89,7 @@ class SecretRestorer:
             self._data.create_secrets()  # The operator copies this folder to the other hosts.
         for secret in secrets_in(self._topology):
             if values := self._values_of(secret):
-                self.results.append(self._put(secret, values))
+                self.results.append(self._put(secret, values)._replace(saved_at=values[0].at))
             elif self._present(secret):
                 self.results.append(RestoredSecret(secret, SecretState.KEPT))
             elif secret.is_required or is_missing(secret, self._saved):

@@ -16,7 +16,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from zmqim.backup.folder import SECRETS_SUFFIX, TIME_FORMAT, Manifest, secrets_paths
+from zmqim.backup.folder import OUTDATED_AFTER, SECRETS_SUFFIX, TIME_FORMAT, Manifest, secrets_paths
 from zmqim.errors import DamagedData, LaterData
 from zmqim.limits import CLOCK_JUMP_MS
 from zmqim.store.folder.files import disk_errors, write_file
@@ -107,7 +107,12 @@ def values_for(main: Manifest, files: Sequence[SavedSecrets], *, is_named: bool)
     for one in own:
         for name, content in one.contents.items():
             found.setdefault(name, {}).setdefault(one.host, SavedValue(one.host, one.at, content))
-    return {name: list(by_host.values()) for name, by_host in found.items()}
+    # A host may have got a secret long after it did without.
+    known = {
+        name: [one for one in by_host.values() if one.content or main.at - one.at <= OUTDATED_AFTER]
+        for name, by_host in found.items()
+    }
+    return {name: values for name, values in known.items() if values}
 
 
 def is_missing(secret: Secret, saved: SavedValues) -> bool:

@@ -12,7 +12,6 @@ from zmqim.commands.parts.key_file import changing_keys
 from zmqim.errors import DeadlinePassed, NotRunning, UsageError
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import (
-    BUS_KEY_VARIABLE,
     generation_of,
     given_bus_key,
     new_bus_key,
@@ -25,6 +24,7 @@ from zmqim.node.control import SUPERVISOR, ask
 from zmqim.node.folders import DataFolder
 from zmqim.node.supervising.supervisor import VARIABLE
 from zmqim.topology import load
+from zmqim.topology.secrets import BUS_KEY_VARIABLE
 
 
 def run(arguments: Mapping[str, Any], data: DataFolder) -> None:

@@ -12,7 +12,6 @@ from zmqim.errors import DeadlinePassed, UsageError
 from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.gateway.secret_files import SecretPlace
 from zmqim.meta.next_layout import MOVE_HOST_HINT
-from zmqim.node.bus_keys import BUS_KEY_VARIABLE
 from zmqim.node.cluster import Running
 from zmqim.node.folders import read_api_key
 from zmqim.node.supervising.ports import PRIVILEGED_PORTS, check_ports
@@ -23,6 +22,7 @@ from zmqim.render.pods import cluster_name, has_pods
 from zmqim.ring.document import ring_of
 from zmqim.system.paths import absolute_path
 from zmqim.topology import API_KEY_VARIABLE, Gateway, Topology
+from zmqim.topology.secrets import BUS_KEY_VARIABLE
 from zmqim.topology.user_settings import JwtSettings
 
 

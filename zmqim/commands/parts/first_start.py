@@ -26,4 +26,5 @@ def print_first_start(
     for path, hosts in copies:
         place = "into the data folder of" if path.parent == data else "to the same path on"
         print(f"  {path}: {place} {listed(hosts) if hosts else 'each host'}")
-    print(f"Then run `zmqim up {quote(file)} --host HOST --data FOLDER` on each host.")
+    shown = f"FOLDER/{Path(file).name}" if Path(file) in dict(copies) else quote(file)
+    print(f"Then run `zmqim up {shown} --host HOST --data FOLDER` on each host.")

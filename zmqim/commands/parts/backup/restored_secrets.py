@@ -9,7 +9,7 @@ from pathlib import Path
 from shlex import quote
 from typing import Any
 
-from zmqim.backup.folder import BackupSet, manifest_paths
+from zmqim.backup.folder import TIME_FORMAT, BackupSet, manifest_paths
 from zmqim.backup.secrets.restorer import RestoredSecret, SecretRestorer, SecretState
 from zmqim.backup.secrets.saved import read_secrets, values_for
 from zmqim.commands.parts.backup.choice import folders_of
@@ -47,6 +47,7 @@ def facts_of_secret(result: RestoredSecret, data: DataFolder) -> dict[str, objec
     return {
         "name": secret.name,
         "state": result.state,
+        "time": _time_of(result),
         "place": secret.place(data.path),
         "hosts": secret.hosts,
         "copies": [str(path) for path in result.copies],
@@ -56,13 +57,13 @@ def facts_of_secret(result: RestoredSecret, data: DataFolder) -> dict[str, objec
 
 def print_secrets(results: Sequence[RestoredSecret], data: DataFolder) -> None:
     """Print the restored secrets, and a line for each secret that needs the operator."""
-    if restored := [one.secret for one in results if one.state is SecretState.RESTORED]:
+    if restored := [one for one in results if one.state is SecretState.RESTORED]:
         print("Restored secrets:")
-    for secret in restored:
-        print(f"  {secret.kind.title}: {secret.place(data.path)}")
+    for one in restored:
+        print(f"  {one.secret.kind.title}: {one.secret.place(data.path)}, as of {_time_of(one)}")
     if unfinished := [one for one in results if one.copies]:
         print(f"Bring these secrets to their places, and then remove {data.restored_secrets}:")
-    for secret, _, why, copies in unfinished:
+    for secret, _, why, copies, _ in unfinished:
         print(f"  {secret.kind.title}: {secret.place(data.path)} ({why})")
         for path in copies:
             print(f"    the backup's value is in {path}")
@@ -82,8 +83,13 @@ def copies_for_hosts(
 ) -> list[tuple[Path, Sequence[str]]]:
     """Return the secrets on this machine that the hosts need, as `print_first_start` takes them."""
     found: dict[Path, Sequence[str]] = {data.secrets: ()}
-    for secret, state, _, _ in results:
+    for one in results:
+        secret = one.secret
         path = secret.path(data.path)
-        if path and not secret.is_in_data and state is SecretState.RESTORED:
+        if path and not secret.is_in_data and one.state is SecretState.RESTORED:
             found[path] = secret.hosts if len(secret.hosts) < len(topology.hosts) else ()
     return list(found.items())
+
+
+def _time_of(result: RestoredSecret) -> str | None:
+    return f"{result.saved_at:{TIME_FORMAT}}" if result.saved_at else None

@@ -1,0 +1,111 @@
+"""A backup never lands on the disk of the data when the operator means another place."""
+
+import os
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from zmqim.backup import destination
+from zmqim.backup.destination import check_mount, is_on_disk_of
+from zmqim.cli import main
+from zmqim.errors import UsageError
+from zmqim.node.folders import DataFolder
+from zmqim.system.mounts import points_in
+from zmqim.system.paths import check_local
+
+
+@pytest.fixture
+def data(tmp_path):
+    folder = DataFolder(tmp_path / "data")
+    folder.create()
+    return folder
+
+
+@pytest.mark.parametrize(
+    "address",
+    [
+        "s3://bucket/zmqim",
+        "backup@nas:/zmqim",
+        "nas:zmqim",
+        "10.0.0.11:22/zmqim",
+        "[::1]:/zmqim",
+        "s3:https://example.com/bucket",
+        ":s3:bucket",
+        r"\\nas\zmqim",
+        "sftp://backup:hunter2@nas/zmqim",
+    ],
+)
+def test_an_address_is_no_path(address):
+    with pytest.raises(UsageError, match="restic or rclone") as refusal:
+        check_local(address)
+    assert "hunter2" not in str(refusal.value)
+
+
+@pytest.mark.parametrize("name", ["./s3:/old", "/mnt/nas:1", "a@b", "backup-2027-01-01T04:00:00"])
+def test_a_local_name_may_have_a_colon(name):
+    assert check_local(name) is None
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "backup create s3://b/z",
+        "backup follow s3://b/z",
+        "backup list . --also s3://b/z",
+        "backup verify s3://b/z",
+        "backup remove s3://b/z --keep 1",
+        "backup restore s3://b/z --data new",
+        "backup restore . --data nas:/new",
+        "files check --repair-from s3://b/z",
+        "render systemd quickstart --out nas:/units",
+        "segment export --folder nas:/storage-1",
+        "notifications key nas:/key",
+    ],
+)
+def test_each_command_refuses_an_address(command, tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    Path("s3:/b/z").mkdir(parents=True)  # As zmqim 0.4 made it.
+    assert main(command.split()) == 2
+    assert "is an address" in capsys.readouterr().err
+    assert os.listdir() == ["s3:"]
+
+
+def test_a_folder_below_an_unmounted_point_of_fstab_is_refused(data, tmp_path, monkeypatch):
+    fstab = f"""
+        # nas:/old {tmp_path}/old nfs defaults 0 0
+        UUID=1 {tmp_path} ext4 defaults 0 1
+        /swap none swap sw 0 0
+        nas:/backups\t{tmp_path}/my\\040nas nfs nofail 0 0
+    """
+    monkeypatch.setattr(destination, "fstab_points", lambda: points_in(fstab))
+    (tmp_path / "link").symlink_to("my nas")
+    check_mount(tmp_path / "old" / "zmqim", data)
+    for name in ("my nas", "link"):
+        with pytest.raises(UsageError, match="my nas is not mounted, but /etc/fstab names it"):
+            check_mount(tmp_path / name / "zmqim", data)
+    check_mount(tmp_path / "link" / "zmqim", data, is_forced=True)
+    check_mount(tmp_path / "my nas" / "zmqim", data)
+
+
+@pytest.mark.needs_root
+def test_a_mount_that_held_earlier_backups_must_be_there(data, tmp_path):
+    disk = tmp_path / "disk"
+    disk.mkdir()
+    subprocess.run(["mount", "-t", "tmpfs", "tmpfs", disk], check=True)
+    try:
+        check_mount(disk / "monday", data)
+        assert not is_on_disk_of(disk / "monday", data)
+    finally:
+        subprocess.run(["umount", disk], check=True)
+    with pytest.raises(UsageError, match="earlier backups went there"):
+        check_mount(disk / "tuesday", data)
+    # A container sees this if the share behind its volume is not mounted on the host.
+    subprocess.run(["mount", "--bind", disk, disk], check=True)
+    try:
+        with pytest.raises(UsageError, match="earlier backups went to another disk"):
+            check_mount(disk / "tuesday", data)
+        check_mount(disk / "tuesday", data, is_forced=True)
+        check_mount(disk / "tuesday", data)
+    finally:
+        subprocess.run(["umount", disk], check=True)
