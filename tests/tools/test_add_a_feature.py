@@ -48,11 +48,11 @@ def follow_page(root, steps):
             path.write_text(path.read_text().replace(old, new))
 
 
-@pytest.mark.parametrize(("steps", "third"), [(STARS, "gateway"), (MUTES, "releases.py")])
-def test_a_feature_takes_eight_source_files_and_none_of_the_servers_machinery(steps, third):
-    packages = [name.split("/")[1] for _, name, _ in steps if name.startswith("zmqim/")]
-    assert len(packages) <= 8
-    assert set(packages) == {"chat", "http_api", third}
+@pytest.mark.parametrize(("steps", "third"), [(STARS, "stored_message.py"), (MUTES, "releases.py")])
+def test_no_list_names_the_calls_or_the_queries_of_a_feature(steps, third):
+    changed = {name.rpartition("/")[2] for verb, name, _ in steps if verb == "Add to"}
+    assert changed == {"catalog.py", "rule_book.py", third}
+    assert sum(verb == "Create" and name.startswith("zmqim/") for verb, name, _ in steps) == 4
 
 
 @pytest.mark.slow
@@ -116,7 +116,7 @@ def test_a_cluster_upgrades_to_a_feature_of_users_at_the_next_log_version(tmp_pa
     later = tmp_path / "later"
     copytree(ROOT / "zmqim", later / "zmqim")
     # An operation with a fallback never asks for its version, so the version must rise by itself.
-    hardest = ("log_version=5)", "log_version=5, has_fallback=True)")
+    hardest = ("log_version=6)", "log_version=6, has_fallback=True)")
     follow_page(later, [(verb, name, block.replace(*hardest)) for verb, name, block in MUTES])
     installed = Installed(tmp_path / "installed")
     installed.install(ROOT)
