@@ -3,7 +3,7 @@
 import pytest
 from helpers.cores.seeds import seeds
 
-from zmqim.gateway.budgets.ledger import DEBT_WORK_MAX, WINDOW_WORK_MAX, Job
+from zmqim.gateway.budgets.ledger import RECENT_WORK_MAX, WINDOW_WORK_MAX, Job
 from zmqim.gateway.budgets.slowed import REQUESTS
 from zmqim.gateway.core import GatewayCore
 from zmqim.sim.cluster.nodes import Cores
@@ -24,9 +24,9 @@ def test_sends_that_wait_for_their_turns_keep_the_promises(seed):
             gateways.add(self)
             self.budgets.note_call(now)
             for one in self._sessions.by_number.values():
-                self.budgets.charge(now, one.uid, DEBT_WORK_MAX)
+                self.budgets.charge(now, one.uid, RECENT_WORK_MAX)
             if not self.budgets.waiting_count:
-                self.budgets.charge(now, "reader", DEBT_WORK_MAX)
+                self.budgets.charge(now, "reader", RECENT_WORK_MAX)
                 self.budgets.submit(now, Job("reader", WINDOW_WORK_MAX, self.hold), REQUESTS)
             super().packets(now, session, packets)
 

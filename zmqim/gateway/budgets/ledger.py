@@ -1,9 +1,9 @@
 """One budget for each user, which the user's sockets and calls share (ADR 0038).
 
 Work comes in *jobs*. A user within the budget is *light*, and the user's jobs start at once. All
-other jobs share one *window* of unfinished work, and the user with the least debt goes first. So
-ten heavy users put no more work ahead of a light user than one does. A lone heavy user still gets
-the idle machine.
+other jobs share one *window* of unfinished work, and the user with the least recent work goes
+first. So ten heavy users put no more work ahead of a light user than one does. A lone heavy user
+still gets the idle machine.
 
 Example: a message to 1,000 sessions costs 40,000 units. Its sender is then 20,000 over the budget,
 and is light again after 0.8 s. Until then the sender's jobs go through the window.
@@ -25,7 +25,7 @@ WORK_PER_MS: Final = 25
 BUDGET_WORK_MAX: Final = 20_000
 """Maximum recent work of a light user, and also the maximum unfinished work. When reached: the
 user's jobs go through the shared window."""
-DEBT_WORK_MAX: Final = 5_000 * WORK_PER_MS
+RECENT_WORK_MAX: Final = 5_000 * WORK_PER_MS
 """Maximum recent work that a gateway holds against a user. When reached: such users take turns."""
 WINDOW_WORK_MAX: Final = 24_000
 """Maximum unfinished work of all heavy users, per process. When reached: their jobs wait."""
@@ -123,7 +123,7 @@ class Budgets:
         """Take work from the user's budget."""
         present = now * WORK_PER_MS
         paid_at = max(present, self._paid_at.get(uid, 0)) + work
-        self._paid_at[uid] = min(paid_at, present + DEBT_WORK_MAX)
+        self._paid_at[uid] = min(paid_at, present + RECENT_WORK_MAX)
         if len(self._paid_at) > self._sweep_count:
             self._paid_at = {name: at for name, at in self._paid_at.items() if at > present}
             self._sweep_count = 2 * len(self._paid_at) + _SWEEP_COUNT_MIN
@@ -132,13 +132,13 @@ class Budgets:
         """Charge a login with a right token, and return for how long it must wait. Only the
         user's other logins delay it, so a busy device does not keep another device out."""
         name = f"{uid}@logins"
-        debt = self._paid_at.get(name, 0) - now * WORK_PER_MS - LOGINS_AT_ONCE_MAX * LOGIN_WORK
+        excess = self._paid_at.get(name, 0) - now * WORK_PER_MS - LOGINS_AT_ONCE_MAX * LOGIN_WORK
         self.charge(now, name, LOGIN_WORK)
-        if debt < 0:
+        if excess < 0:
             return 0
         self.charge(now, uid, LOGIN_WORK)
         self.slowed.add(now, uid, LOGINS)
-        return (debt + LOGIN_WORK) // WORK_PER_MS
+        return (excess + LOGIN_WORK) // WORK_PER_MS
 
     def submit(self, now: int, job: Job, cause: str) -> None:
         """Start a job now or in its turn. The caller must `settle` it in any case."""

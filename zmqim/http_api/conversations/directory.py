@@ -1,8 +1,8 @@
 """Reads a person's conversations: the rows from the person's partition, and the latest messages
 from the partitions of the channels.
 
-With each answer a partition sends a *promise*: later changes get no time stamp below this value. A
-client continues from the lowest promise, so it misses no change
+The field `promise` of a partition's answer is a *watermark*: later changes get no lower time stamp.
+A client continues from the lowest watermark, so it misses no change
 (`zmqim.chat.views.conversation_list`).
 """
 
@@ -60,11 +60,11 @@ _NEVER = 1 << 63
 
 
 class Rows(NamedTuple):
-    """Conversation rows of a person, with the promise of the partition. `next` is the place after
-    which the next page starts, or b"" at the end."""
+    """Conversation rows of a person, with the watermark of the partition. The next page starts
+    after `next`, which is b"" at the end."""
 
     rows: list[ConversationRow]
-    promise: int
+    watermark: int
     next: bytes = b""
     can_park: bool = False
     has_queue: bool = False
@@ -72,11 +72,11 @@ class Rows(NamedTuple):
 
 
 class Heads(NamedTuple):
-    """An encoded `HeadView` for each channel, or None if its partition did not answer. `promise` is
-    the lowest promise of the partitions that answered."""
+    """An encoded `HeadView` for each channel, or None if its partition did not answer. `watermark`
+    is the lowest of the partitions that answered."""
 
     views: list[bytes | None]
-    promise: int
+    watermark: int
 
 
 class Directory:
@@ -95,11 +95,11 @@ class Directory:
         lists: list[ConversationRow] = []
         unparked: list[ConversationRow] = []
         parker, has_parked = ListParker(self.caller, uid), False
-        promise, after, count = _NEVER, b"", 0
+        watermark, after, count = _NEVER, b"", 0
         while True:
             query = ConversationsQuery(uid, after, limits.CONVERSATIONS_PAGE_MAX, skips_parked=True)
             page = await self.stored_page(query)
-            promise, after = min(promise, page.promise), page.next
+            watermark, after = min(watermark, page.watermark), page.next
             lists += [one for one in page.rows if one.channel_type == LIST_TYPE]
             others = [one for one in page.rows if one.channel_type != LIST_TYPE]
             rows += await self.allowed(uid, others)
@@ -121,7 +121,7 @@ class Directory:
             if not after:
                 return Rows(
                     rows + unparked,
-                    promise,
+                    watermark,
                     can_park=page.can_park,
                     has_queue=page.has_queue or has_parked,
                 )
@@ -174,19 +174,19 @@ class Directory:
         keys = keys_of_partitions(self.caller.partition_count).values()
         queries = [(key, ActivityQuery(since, share)) for key in keys]
         active: set[tuple[int, str]] = set()
-        promise = found.promise
+        watermark = found.watermark
         for answer in await self.caller.read_each(queries, ActiveChannels):
             if isinstance(answer, Problem) or answer.channels is None:
                 return found
             active.update(answer.channels)
-            promise = min(promise, answer.promise)
+            watermark = min(watermark, answer.promise)
         rows = [
             row
             async for some in self.slices.of(found.rows, limits.CONVERSATIONS_PAGE_MAX)
             for row in some
             if row.hlc >= since or (row.channel_type, row.channel_id) in active
         ]
-        return Rows(rows, promise)
+        return Rows(rows, watermark)
 
     async def lists(self, uid: str, channel_ids: Sequence[str]) -> list[ConversationRow]:
         """Return the rows of these lists, parked or not."""
@@ -204,17 +204,17 @@ class Directory:
         wanted: Sequence[HeadWanted],
         past_removal: bool = False,
         *,
-        with_cards: bool = False,
+        with_summaries: bool = False,
     ) -> Heads:
         """Return the latest state of each channel for the reader `uid`. Raise `AnswerTooLarge` if
         the messages do not fit into an answer."""
         views: list[bytes | None] = [None] * len(wanted)
-        promise = _NEVER
+        watermark = _NEVER
         counts_all = not self.caller.chat.unread_needs_red_dot
         async for numbers, page in pages_of(
             self.caller,
             wanted,
-            lambda some: HeadsQuery(uid, some, counts_all, past_removal, with_cards),
+            lambda some: HeadsQuery(uid, some, counts_all, past_removal, with_summaries),
             PackedHeads,
             AnswerRoom(),
         ):
@@ -222,15 +222,15 @@ class Directory:
                 continue
             for number, view in zip(numbers, page.heads, strict=False):
                 views[number] = bytes(view)
-            promise = min(promise, page.promise)
-        return Heads(views, promise)
+            watermark = min(watermark, page.promise)
+        return Heads(views, watermark)
 
     async def all_heads(
         self, uid: str, wanted: Sequence[HeadWanted], past_removal: bool = False
     ) -> tuple[list[bytes], int]:
         """Return an encoded `HeadView` of each channel for the reader `uid`, and the lowest
-        promise. Raise `Problem` if a partition does not answer."""
-        views, promise = await self._heads_that_fit(uid, wanted, past_removal)
+        watermark. Raise `Problem` if a partition does not answer."""
+        views, watermark = await self._heads_that_fit(uid, wanted, past_removal)
         found = [view for view in views if view is not None]
         if len(found) < len(views):
             raise Problem(
@@ -239,7 +239,7 @@ class Directory:
                 f"{len(views) - len(found)} of {len(views)} channels could not be read",
                 hint="try again",
             )
-        return found, promise
+        return found, watermark
 
     async def _heads_that_fit(
         self, uid: str, wanted: Sequence[HeadWanted], past_removal: bool

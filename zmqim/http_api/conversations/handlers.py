@@ -161,7 +161,7 @@ async def conversation_sync(
     check_uid(data.uid)
     since = _stamp_of(data.version)
     stored = await directory.rows(data.uid)
-    found, promise, *_ = await directory.maybe_changed(stored, since)
+    found, watermark, *_ = await directory.maybe_changed(stored, since)
     slices, page_size = directory.slices, limits.CONVERSATIONS_PAGE_MAX
     known = {}
     if data.last_msg_seqs:
@@ -183,11 +183,11 @@ async def conversation_sync(
     reader = _ConversationReader(directory, json_cache, data.uid, data.msg_count, known)
     count, has_messages = max(1, data.msg_count), not data.page
     try:
-        shown, heads_promise = await reader.read(rows, count if has_messages else 0, since)
+        shown, heads_watermark = await reader.read(rows, count if has_messages else 0, since)
     except AnswerTooLarge:  # The conversations that the client lacks may still fit.
         has_messages = False
-        shown, heads_promise = await reader.read(rows, 0, since)
-    version = version_of(min(promise, heads_promise))
+        shown, heads_watermark = await reader.read(rows, 0, since)
+    version = version_of(min(watermark, heads_watermark))
     if data.version or data.only_unread:
         shown = [
             one for one in shown if one.changed_at >= since and (one.unread or not data.only_unread)
@@ -229,7 +229,7 @@ async def sync_by_channels(
     directory = Directory(caller)
     uid = data.uid
     check_uid(uid)
-    found, promise, *_ = await directory.rows(uid)
+    found, watermark, *_ = await directory.rows(uid)
     known = {_channel(one): one for one in found}
     channels = [_channel_or_none(uid, one) for one in data.channels]
     rows = [channel and (known.get(channel) or ConversationRow(*channel)) for channel in channels]
@@ -238,9 +238,9 @@ async def sync_by_channels(
         rows = [one and replace(one, deleted=0) for one in rows]
     readable = [one for one in rows if one and (reads_all or not _is_removed(one))]
     count = data.msg_count
-    heads, heads_promise = await _heads(directory, uid, readable, count, reads_all)
+    heads, heads_watermark = await _heads(directory, uid, readable, count, reads_all)
     head_of = {_channel(one): head for one, head in zip(readable, heads, strict=True)}
-    version, wall_ms = version_of(min(promise, heads_promise)), wall_clock_ms()
+    version, wall_ms = version_of(min(watermark, heads_watermark)), wall_clock_ms()
     answers = []
     pauses = Pauses(caller.pause)
     for named, one in zip(data.channels, rows, strict=True):
@@ -433,21 +433,21 @@ async def conversation_list(
     start = _Cursor.read(data.cursor, data.completed_coverage)
     page = await directory.page(data.uid, start.after, data.limit or 100, skips_parked=True)
     rows = page.rows
-    views, heads_promise = await directory.heads(data.uid, [head_wanted(row, 1) for row in rows])
-    promise = min(start.promise, page.promise, heads_promise)
+    views, heads_watermark = await directory.heads(data.uid, [head_wanted(row, 1) for row in rows])
+    watermark = min(start.watermark, page.watermark, heads_watermark)
     listed, hidden, unresolved = _changes_since(data.uid, rows, views, start.since)
     if unresolved:
-        # A partition that did not answer gave no promise, and its clock may be behind.
-        promise = min(promise, start.since or _FIRST_VERSION)
+        # A partition that did not answer gave no watermark, and its clock may be behind.
+        watermark = min(watermark, start.since or _FIRST_VERSION)
     deletes = hidden if start.since else []
     done = not page.next
-    following = "" if done else _Cursor(page.next, promise, start.since).text()
+    following = "" if done else _Cursor(page.next, watermark, start.since).text()
     if isinstance(data.completed_coverage, int):
         # The middle of the millisecond stays in it, even if JavaScript rounds the number.
-        covered = (promise >> HLC_COUNTER_BITS) * _NS_PER_MS + _NS_PER_MS // 2 if done else 0
+        covered = (watermark >> HLC_COUNTER_BITS) * _NS_PER_MS + _NS_PER_MS // 2 if done else 0
         listed = [replace(one, active_at=one.active_at * _NS_PER_MS) for one in listed]
         return NanosecondListAnswer(listed, deletes, unresolved, following, done, covered)
-    coverage = str(version_of(promise)) if done else ""
+    coverage = str(version_of(watermark)) if done else ""
     return ConversationListAnswer(listed, deletes, unresolved, following, done, coverage)
 
 
@@ -575,11 +575,11 @@ class _ConversationReader:
     async def read(
         self, rows: list[ConversationRow], messages: int, since: int = 0
     ) -> tuple[list[ShownConversation], int]:
-        """Return the conversations among `rows` that the person sees, and the lowest promise.
+        """Return the conversations among `rows` that the person sees, and the lowest watermark.
         Conversations without a change from the stamp `since` on may be missing."""
         uid, count, conversation = self._uid, self._count, self._json_cache.conversation
         directory = self._directory
-        heads, promise = await _heads(directory, uid, rows, messages, since=since)
+        heads, watermark = await _heads(directory, uid, rows, messages, since=since)
         await directory.slices.pause_for(rows)
         filled = [number for number, head in enumerate(heads) if head != _NO_HEAD]
         wall_ms = wall_clock_ms()
@@ -592,7 +592,7 @@ class _ConversationReader:
                 one = conversation(uid, encode(row), head, count, self._above(row), wall_ms)
                 if one.is_listed and not (self._known and count and self._has_all(one)):
                     shown.append(one)
-        return shown, promise
+        return shown, watermark
 
     def _above(self, row: ConversationRow) -> int:
         return self._known.get(_name_of(self._uid, row), 0) if self._known else 0
@@ -708,11 +708,11 @@ def _canonical(uid: str, channel_type: int, channel_id: str) -> str:
 
 
 class _Cursor(NamedTuple):
-    """Position between two pages: the place after which the next page starts, the lowest promise so
-    far, and the stamp since which changes count."""
+    """Position between two pages: the place after which the next page starts, the lowest watermark
+    so far, and the stamp since which changes count."""
 
     after: bytes
-    promise: int
+    watermark: int
     since: int
 
     @classmethod
@@ -724,8 +724,8 @@ class _Cursor(NamedTuple):
         try:
             if not cursor:
                 return cls(b"", 1 << 63, int(coverage or "0"))
-            after, promise, since = cursor.split("-")
-            return cls(bytes.fromhex(after), int(promise), int(since))
+            after, watermark, since = cursor.split("-")
+            return cls(bytes.fromhex(after), int(watermark), int(since))
         except ValueError:
             raise bad_request(
                 "cursor or completed_coverage does not come from an earlier answer",
@@ -733,4 +733,4 @@ class _Cursor(NamedTuple):
             ) from None
 
     def text(self) -> str:
-        return f"{self.after.hex()}-{self.promise}-{self.since}"
+        return f"{self.after.hex()}-{self.watermark}-{self.since}"

@@ -45,8 +45,8 @@ from zmqim.http_api.groups.shapes import Role
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.decisions import ask_application, commit
 from zmqim.http_api.partitions.names import channel_of, check_uid
-from zmqim.http_api.partitions.rulings import ask_application, commit
 from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.users.profile_fields import (
@@ -202,7 +202,7 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
         name for name, one in zip(names, rows, strict=True) if one.channel_type in _TYPES_OF_TWO
     ]
     heads = await directory.heads(
-        uid, [head_wanted(one, 1, WITH_SNAPSHOTS) for one in rows], with_cards=True
+        uid, [head_wanted(one, 1, WITH_SNAPSHOTS) for one in rows], with_summaries=True
     )
     profiles = dict.fromkeys(peers, NO_PROFILE)
     if caller.has(UserFeature.PROFILES):
@@ -250,8 +250,8 @@ async def _own_rows(
 def _shown(
     name: str, row: ConversationRow, head: HeadView, profile: Profile, own: Settings
 ) -> OverviewRow:
-    card = head.card
-    assert card is not None
+    summary = head.card
+    assert summary is not None
     marked, last = max(row.read, row.joined), None
     if head.messages and not has_expired(head.messages[-1], wall_clock_ms()):
         last = stored_messages(head.messages, head.streams, name, basic=False)[-1]
@@ -271,10 +271,10 @@ def _shown(
         extra=extra_of(profile.extra),
         notify=cast(Notify, own.notify),
         pinned=own.pinned,
-        mentioned=card.mention > 0,
-        mention_seq=card.mention,
-        role=cast(Role, card.role),
-        member_count=card.member_count,
-        disbanded=card.is_disbanded,
-        group_version=card.version,
+        mentioned=summary.mention > 0,
+        mention_seq=summary.mention,
+        role=cast(Role, summary.role),
+        member_count=summary.member_count,
+        disbanded=summary.is_disbanded,
+        group_version=summary.version,
     )

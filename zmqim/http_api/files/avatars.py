@@ -18,8 +18,8 @@ from zmqim.http_api.files.uploads.receiver import Receiver
 from zmqim.http_api.groups.handlers import update_group
 from zmqim.http_api.groups.shapes import ActingUid, UpdateGroupRequest
 from zmqim.http_api.messages.send import sender_of
+from zmqim.http_api.partitions.decisions import check_bans
 from zmqim.http_api.partitions.names import check_group, check_uid
-from zmqim.http_api.partitions.rulings import check_bans
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.users.profiles import ProfileRequest, set_profile
 from zmqim.topology.user_settings import UserFeature

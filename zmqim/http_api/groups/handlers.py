@@ -37,7 +37,7 @@ from zmqim.chat.features.profiles.model import (
     NAMED_UIDS_MAX,
     NO_PROFILE,
     ConsentQuery,
-    Ruling,
+    Decision,
     Unwilling,
 )
 from zmqim.gateway.partitions.grouping import portions
@@ -64,8 +64,8 @@ from zmqim.http_api.groups.shapes import (
 )
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.decisions import ask_application, check_bans, commit, problem_of
 from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid, check_uids
-from zmqim.http_api.partitions.rulings import ask_application, check_bans, commit, problem_of
 from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.users.profile_fields import patch_of
@@ -116,8 +116,8 @@ async def create_group(data: CreateGroupRequest, caller: GivenCaller) -> Channel
         channel_id = await _reserve(caller, data, identity)
         key = route_key_of_channel(GROUP_TYPE, channel_id)
         change = replace(change, channel_id=channel_id, request_id=request_id())
-        ruling = await caller.change(key, change, Ruling)
-        if not ruling.code or data.request_id:
+        decision = await caller.change(key, change, Decision)
+        if not decision.code or data.request_id:
             await _wait_for_lists(caller, key)
             return ChannelKey(channel_id, GROUP_TYPE)
         identity = channel_id.encode()  # The equal group is disbanded, so this call is no repeat.

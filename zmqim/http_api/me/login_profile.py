@@ -9,10 +9,10 @@ import jwt
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.profiles.model import (
     NO_PATCH,
+    Decision,
     ProfilePatch,
     Profiles,
     ProfilesQuery,
-    Ruling,
     SetProfile,
 )
 from zmqim.http_api.calls.problems import Problem
@@ -35,4 +35,4 @@ async def fill_profile(caller: Caller, uid: str, verified_jwt: str) -> None:
         key = route_key_of_user(uid)
         (row,) = (await caller.read(key, ProfilesQuery([uid]), Profiles)).rows
         if not row.is_chosen and patch.applied_to(row.profile) != row.profile:
-            await caller.change(key, SetProfile(uid, patch, True, request_id()), Ruling)
+            await caller.change(key, SetProfile(uid, patch, True, request_id()), Decision)

@@ -56,7 +56,7 @@ class RateLimit:
         self.charge(now, name, 1)
 
     def charge(self, now: float, name: str, count: int) -> None:
-        """Take tokens even if that leaves a debt."""
+        """Take tokens even if the bucket has too few."""
         self._charge(now, name, count)
         if count and self._siblings is not None:
             self._siblings.tell(self._what, (name, count))

@@ -35,7 +35,7 @@ from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.caller import Caller
-from zmqim.http_api.partitions.rulings import commit, problem_of
+from zmqim.http_api.partitions.decisions import commit, problem_of
 
 _keys_of: Final = cache(keys_of_partitions)
 

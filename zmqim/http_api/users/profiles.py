@@ -26,8 +26,8 @@ from zmqim.http_api.channels.handlers import wait_for_outbox
 from zmqim.http_api.conversations.shapes import UidRequest
 from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.partitions.batches import read_list, request_id
+from zmqim.http_api.partitions.decisions import ask_application, check_bans, commit
 from zmqim.http_api.partitions.names import check_uid, check_uids
-from zmqim.http_api.partitions.rulings import ask_application, check_bans, commit
 from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.users.profile_fields import (

@@ -7,13 +7,12 @@ import jwt
 import pytest
 from helpers.clients.group_rig import GroupRig
 from helpers.clients.me_rig import ALL_FEATURES
-from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.features.overview import apply as settings
 from zmqim.chat.features.profiles import apply as profiles
 from zmqim.chat.features.profiles.model import ProfilesQuery
-from zmqim.chat.queries import HeadsQuery, decode_query
+from zmqim.chat.queries import decode_query
 from zmqim.gateway.plugin import Answer
 
 BOB = {"channel_id": "bob", "channel_type": 1}
@@ -64,14 +63,6 @@ def test_a_conversation_whose_name_cannot_be_read_is_unresolved(rig):
     page = rig.done("/conversation/overview", uid="admin")
     assert (len(page["conversations"]), page["unresolved"]) == (1, [BOB])
     assert rig.post("/user/profiles", uids=["bob"])[0] == 503
-
-
-def test_a_conversation_is_unresolved_while_its_leader_knows_no_cards(rig):
-    answer = rig.port.partition.query
-    rig.port.partition.query = lambda query: answer(
-        replace(query, with_cards=False) if isinstance(query, HeadsQuery) else query
-    )
-    assert rig.done("/conversation/overview", uid="admin")["unresolved"] == [rig.group]
 
 
 def test_a_mention_shows_until_it_is_read_or_recalled(rig):

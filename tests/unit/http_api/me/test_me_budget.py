@@ -268,7 +268,7 @@ def test_receipts_wait_for_their_turns_as_other_calls_do(monkeypatch, gets_turn,
         if not gets_turn and isinstance(decode_query(body), MembersQuery):
             monkeypatch.setattr(meter, "WAIT_SECONDS_MAX", 0)
             monkeypatch.setattr(ledger, "CALLS_WINDOW_WORK_MAX", 0)
-            gateway.core.budgets.charge(gateway.now, ALICE, ledger.DEBT_WORK_MAX)
+            gateway.core.budgets.charge(gateway.now, ALICE, ledger.RECENT_WORK_MAX)
         return ask(uid, kind, key, body, deadline_ms)
 
     scene.rig.port.ask_as = fill_window_after_members

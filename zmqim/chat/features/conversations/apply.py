@@ -23,7 +23,7 @@ from zmqim.chat.features.conversations.model import (
 )
 from zmqim.chat.features.conversations.unread import floor_leaving, unread_behind
 from zmqim.chat.features.messages.rows import announces_stream, size_of_messages
-from zmqim.chat.features.overview.cards import card_of
+from zmqim.chat.features.overview.summaries import summary_of
 from zmqim.chat.features.owners.rows import erased_upto
 from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.features.streams.views import last_event_hlc, size_of, with_streams
@@ -83,10 +83,10 @@ def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
             continue
         view, size = _head(state, query, wanted, hlc)
         if query.with_cards:
-            card = card_of(state, query.uid, wanted, view.sent)
-            view = replace(view, card=card)
-            if card.profile is not None:
-                size += len(card.profile.avatar) + len(card.profile.extra)
+            summary = summary_of(state, query.uid, wanted, view.sent)
+            view = replace(view, card=summary)
+            if summary.profile is not None:
+                size += len(summary.profile.avatar) + len(summary.profile.extra)
         room -= size
         if room < 0 and heads:
             break

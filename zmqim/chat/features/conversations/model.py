@@ -181,7 +181,7 @@ class PackedConversations(Result, tag=20, frozen=True):
     has_queue: bool = False
 
 
-class Card(Value, frozen=True):
+class Summary(Value, frozen=True):
     """The facts about a channel that a member's list shows beside its messages."""
 
     mention: int
@@ -219,7 +219,7 @@ class HeadView(Value, frozen=True):
     """True if the newest message was edited or recalled."""
     is_removed: bool = False
     """True if the view is empty because the person was removed from the channel."""
-    card: Card | None = None
+    card: Summary | None = None
     """Only if the query is `with_cards`."""
 
 

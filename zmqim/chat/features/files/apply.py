@@ -39,15 +39,15 @@ from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_s
 from zmqim.chat.features.messages.permissions import judge
 from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.features.partition.model import Rejected
-from zmqim.chat.features.profiles.model import ACCEPTED, Ruling
+from zmqim.chat.features.profiles.model import ACCEPTED, Decision
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import HLC_COUNTER_BITS
 
-_GONE: Final = Ruling("message_gone", "the file's message is gone, or the upload took too long")
+_GONE: Final = Decision("message_gone", "the file's message is gone, or the upload took too long")
 
 
-def _reserve(state: Tables, reserve: ReserveFile) -> Ruling | Rejected:
+def _reserve(state: Tables, reserve: ReserveFile) -> Decision | Rejected:
     files, hlc = state.files, state.applied.hlc
     if files.get(reserve.file_id) is not None:
         return ACCEPTED
@@ -66,9 +66,9 @@ def _reserve(state: Tables, reserve: ReserveFile) -> Ruling | Rejected:
     index, place = place_of(row)
     if len(state.rows.scan(index, place, FILES_PER_MESSAGE_MAX)) == FILES_PER_MESSAGE_MAX:
         owner = "a profile" if row.is_avatar else "a message"
-        return Ruling("too_many_files", f"{owner} has at most {FILES_PER_MESSAGE_MAX} files")
+        return Decision("too_many_files", f"{owner} has at most {FILES_PER_MESSAGE_MAX} files")
     if 0 < reserve.quota < files.usage(reserve.uid) + max(reserve.size, CHARGED_BYTES_MIN):
-        return Ruling("quota_exceeded", "the user's files would pass the quota")
+        return Decision("quota_exceeded", "the user's files would pass the quota")
     files.put(row)
     return ACCEPTED
 
@@ -86,7 +86,7 @@ def _as_message(reserve: ReserveFile) -> SendMessage:
     )
 
 
-def _missing_right(state: Tables, reserve: ReserveFile) -> Ruling | Rejected | None:
+def _missing_right(state: Tables, reserve: ReserveFile) -> Decision | Rejected | None:
     if 0 <= reserve.owner < state.owners.fence(reserve.uid):
         return SENDER_ERASED
     channel = state.heads.find(reserve.channel_type, reserve.channel_id)
@@ -96,7 +96,7 @@ def _missing_right(state: Tables, reserve: ReserveFile) -> Ruling | Rejected | N
     if reserve.channel_type == GROUP_TYPE and not reserve.backend:
         group = group_of(state, channel)
         if group is None or not moderates(state, channel, group, reserve.uid):
-            return Ruling("role_too_low", "only an owner or an admin of the group may do this")
+            return Decision("role_too_low", "only an owner or an admin of the group may do this")
     return None
 
 
@@ -113,7 +113,7 @@ def _earlier_message(state: Tables, reserve: ReserveFile) -> tuple[MessageRow | 
     return None, b""
 
 
-def _confirm(state: Tables, confirm: ConfirmFile) -> Ruling:
+def _confirm(state: Tables, confirm: ConfirmFile) -> Decision:
     row, hlc = state.files.get(confirm.file_id), state.applied.hlc
     if row is None or state.file_endings.has_ended(row, hlc):
         return _GONE

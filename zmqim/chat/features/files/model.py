@@ -140,7 +140,7 @@ class Removal(Value, frozen=True):
 
 
 class ReserveFile(Operation, tag=2, frozen=True):
-    """Begin an upload that may take `wait_ms`. Result: `Ruling`, or `Rejected` as for a message.
+    """Begin an upload that may take `wait_ms`. Result: `Decision`, or `Rejected` as for a message.
 
     The user's files in this partition must stay within `quota`, unless it is 0. The last three
     fields are those of `SendMessage`.
@@ -160,7 +160,8 @@ class ReserveFile(Operation, tag=2, frozen=True):
 
 
 class ConfirmFile(Operation, tag=3, frozen=True):
-    """Record that the bytes are durable. The message may take `wait_ms` more. Result: `Ruling`."""
+    """Record that the bytes are durable. The message may take `wait_ms` more. Result:
+    `Decision`."""
 
     file_id: str
     info: FileInfo

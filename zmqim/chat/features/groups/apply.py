@@ -31,24 +31,24 @@ from zmqim.chat.features.groups.rows import acting_role, group_of, moderates, pu
 from zmqim.chat.features.members.apply import add_members, remove_members
 from zmqim.chat.features.members.model import AddMembers, RemoveMembers
 from zmqim.chat.features.partition.model import Derived, Rejected
-from zmqim.chat.features.profiles.model import ACCEPTED, NO_PROFILE, Ruling
+from zmqim.chat.features.profiles.model import ACCEPTED, NO_PROFILE, Decision
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import DENY_TAG
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import HLC_COUNTER_BITS
 
-_DISBANDED: Final = Ruling("group_closed", "the group is disbanded")
-_LAST_OWNER: Final = Ruling("last_owner", "the group would have no owner")
+_DISBANDED: Final = Decision("group_closed", "the group is disbanded")
+_LAST_OWNER: Final = Decision("last_owner", "the group would have no owner")
 _decode_reservations: Final = msgspec.msgpack.Decoder(list[Reservation]).decode
 
 
-def _change(state: Tables, change: ChangeGroup) -> Change | Ruling:
+def _change(state: Tables, change: ChangeGroup) -> Change | Decision:
     channel = state.heads.find(GROUP_TYPE, change.channel_id)
     if change.kind == "create":
         return _create(state, channel, change)
     if not channel.exists:
-        return Ruling("channel_not_found", "the group does not exist")
+        return Decision("channel_not_found", "the group does not exist")
     group = group_of(state, channel) or GroupRow()
     if change.kind == "leave":
         return _leave(state, channel, group, change)
@@ -62,21 +62,21 @@ def _change(state: Tables, change: ChangeGroup) -> Change | Ruling:
 
 def _missing_right(
     state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
-) -> Ruling | None:
+) -> Decision | None:
     if not state.sets.is_member(channel, change.uid):
-        return Ruling("channel_not_accessible", "the user is not a member of the group")
+        return Decision("channel_not_accessible", "the user is not a member of the group")
     if channel.head.ban:
-        return Ruling("group_closed", "the group is banned")
+        return Decision("group_closed", "the group is banned")
     role = acting_role(state, channel, group, change.uid)
     removes_role = change.kind == "remove" and any(uid in group.roles for uid in change.uids)
     needs_owner = removes_role or change.kind in ("set_role", "disband")
     if role == OWNER or (role == ADMIN and not needs_owner):
         return None
     who = "an owner" if needs_owner else "an owner or an admin"
-    return Ruling("role_too_low", f"only {who} of the group may do this")
+    return Decision("role_too_low", f"only {who} of the group may do this")
 
 
-def _create(state: Tables, channel: Channel, change: ChangeGroup) -> Change | Ruling:
+def _create(state: Tables, channel: Channel, change: ChangeGroup) -> Change | Decision:
     if channel.exists:  # The id is random, so this is a repeat.
         return _DISBANDED if channel.head.disband else ACCEPTED
     state.heads.changed(channel)
@@ -84,14 +84,16 @@ def _create(state: Tables, channel: Channel, change: ChangeGroup) -> Change | Ru
     return _add(state, channel, group, replace(change, uids=[change.owner, *change.uids]))
 
 
-def _add(state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup) -> Change | Ruling:
+def _add(
+    state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
+) -> Change | Decision:
     uids = [uid for uid in dict.fromkeys(change.uids) if not state.sets.is_member(channel, uid)]
     if change.uid and uids:
         if channel.head.member_count + len(uids) > GROUP_MEMBERS_MAX:
-            return Ruling("group_full", f"a group has at most {GROUP_MEMBERS_MAX} members")
+            return Decision("group_full", f"a group has at most {GROUP_MEMBERS_MAX} members")
         for uid in uids:
             if state.sets.holds(DENY_TAG, channel, uid):
-                return Ruling("cannot_add", f"{uid} is on the group's blacklist")
+                return Decision("cannot_add", f"{uid} is on the group's blacklist")
     put_group(state, channel, group)
     made = add_members(state, AddMembers(GROUP_TYPE, change.channel_id, uids), change)
     assert not isinstance(made, Rejected), "an open group takes members"
@@ -100,7 +102,7 @@ def _add(state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup) 
 
 def _remove(
     state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
-) -> Change | Ruling:
+) -> Change | Decision:
     owners = {uid for uid, role in group.roles.items() if role == OWNER}
     if owners and owners.issubset(change.uids):
         return _LAST_OWNER
@@ -111,11 +113,11 @@ def _remove(
 
 def _leave(
     state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
-) -> Change | Ruling:
+) -> Change | Decision:
     if not state.sets.is_member(channel, change.uid):
         return ACCEPTED
     if not group.is_owned:
-        return Ruling("role_too_low", "only the backend changes a group without an owner")
+        return Decision("role_too_low", "only the backend changes a group without an owner")
     head, uids = channel.head, [change.uid]
     if head.member_count > 1 and not (head.disband or head.ban):
         return _remove(state, channel, group, replace(change, uids=uids))
@@ -129,7 +131,7 @@ def _leave(
 
 def _update(
     state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
-) -> Change | Ruling:
+) -> Change | Decision:
     profile = change.patch.applied_to(group.profile)
     if profile == group.profile:
         return ACCEPTED
@@ -140,11 +142,11 @@ def _update(
 
 def _set_role(
     state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
-) -> Change | Ruling:
+) -> Change | Decision:
     roles = dict(group.roles)
     for uid in change.uids:
         if not state.sets.is_member(channel, uid):
-            return Ruling("not_a_member", f"{uid} is not a member of the group")
+            return Decision("not_a_member", f"{uid} is not a member of the group")
         if change.role == MEMBER:
             roles.pop(uid, None)
         else:
@@ -154,7 +156,7 @@ def _set_role(
     if OWNER not in roles.values():
         return _LAST_OWNER
     if len(roles) > GROUP_ROLES_MAX:
-        return Ruling("group_full", f"a group has at most {GROUP_ROLES_MAX} owners and admins")
+        return Decision("group_full", f"a group has at most {GROUP_ROLES_MAX} owners and admins")
     group.roles, group.is_owned = roles, True
     return Change(None, [record(state, channel, group, change)], ACCEPTED)
 

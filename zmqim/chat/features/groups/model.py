@@ -59,7 +59,7 @@ class GroupRow(msgspec.Struct, array_like=True):
 
 
 class ChangeGroup(Operation, tag=103, frozen=True):
-    """Make a change of one of the KINDS, if `uid` has the right. Result: `Ruling`.
+    """Make a change of one of the KINDS, if `uid` has the right. Result: `Decision`.
 
     An empty `uid` stands for a backend. `owner` is the first owner of a new group.
     """

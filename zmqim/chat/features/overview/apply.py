@@ -17,7 +17,7 @@ from zmqim.chat.features.overview.model import (
     SettingsPage,
     SettingsQuery,
 )
-from zmqim.chat.features.profiles.model import ACCEPTED, Ruling
+from zmqim.chat.features.profiles.model import ACCEPTED, Decision
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 
@@ -41,7 +41,7 @@ def _make_room(state: Tables, uid: str) -> bool:
     return False
 
 
-def _change(state: Tables, change: ChangeSettings) -> Change | Ruling:
+def _change(state: Tables, change: ChangeSettings) -> Change | Decision:
     uid, kind, name = change.uid, change.channel_type, change.channel_id
     old = _stored(state, uid, kind, name)
     pinned = old.pinned if change.pinned is None else change.pinned
@@ -54,7 +54,7 @@ def _change(state: Tables, change: ChangeSettings) -> Change | Ruling:
         state.rows.put(SETTINGS, (uid, kind, name), encode(new))
     else:
         text = f"a user can pin or mute at most {SETTINGS_MAX} conversations"
-        return Ruling("too_many_settings", text)
+        return Decision("too_many_settings", text)
     body: dict[str, object] = {
         "kind": "settings",
         "uid": uid,

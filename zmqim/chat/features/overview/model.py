@@ -58,7 +58,7 @@ DEFAULT_SETTINGS: Final = Settings()
 
 
 class ChangeSettings(Operation, tag=105, frozen=True):
-    """Change `Settings`. None leaves a field as it is. Result: `Ruling`."""
+    """Change `Settings`. None leaves a field as it is. Result: `Decision`."""
 
     uid: str
     channel_type: int

@@ -19,10 +19,10 @@ from zmqim.chat.features.profiles.model import (
     PROFILE,
     Block,
     ConsentQuery,
+    Decision,
     ProfileRow,
     Profiles,
     ProfilesQuery,
-    Ruling,
     SetProfile,
     Unwilling,
 )
@@ -50,7 +50,7 @@ def _event(state: Tables, uid: str, kind: str, uids: list[str]) -> Derived:
     return announcement(_PERSON, f"{uid}@{uid}", uid, USER_UPDATED, body)
 
 
-def _set_profile(state: Tables, change: SetProfile) -> Change | Ruling:
+def _set_profile(state: Tables, change: SetProfile) -> Change | Decision:
     old = _row(state, change.uid)
     new = ProfileRow(change.patch.applied_to(old.profile), not change.is_from_login)
     if new == old or (change.is_from_login and old.is_chosen):
@@ -60,7 +60,7 @@ def _set_profile(state: Tables, change: SetProfile) -> Change | Ruling:
     return Change(None, [_event(state, change.uid, "profile", [])], ACCEPTED)
 
 
-def _block(state: Tables, block: Block) -> Change | Ruling:
+def _block(state: Tables, block: Block) -> Change | Decision:
     uid = block.channel_id
     lists = state.heads.find(_PERSON, uid)
     named = dict.fromkeys(block.uids)
@@ -68,7 +68,7 @@ def _block(state: Tables, block: Block) -> Change | Ruling:
     if not uids or block.channel_type != _PERSON:
         return ACCEPTED
     if block.on and lists.head.deny_count + len(uids) > BLOCKED_MAX:
-        return Ruling("too_many_blocked", f"a user can block at most {BLOCKED_MAX} people")
+        return Decision("too_many_blocked", f"a user can block at most {BLOCKED_MAX} people")
     action = ListAction.ADD if block.on else ListAction.REMOVE
     made = change_list(state, ChangeList(_PERSON, uid, int(ListName.DENY), int(action), uids))
     assert not isinstance(made, Rejected), "each partition serves person channels"

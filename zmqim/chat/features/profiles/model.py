@@ -61,7 +61,7 @@ class ProfileRow(Value, frozen=True):
 
 
 class SetProfile(Operation, tag=101, frozen=True):
-    """Change the profile of `uid`. Result: `Ruling`."""
+    """Change the profile of `uid`. Result: `Decision`."""
 
     uid: str
     patch: ProfilePatch
@@ -70,7 +70,7 @@ class SetProfile(Operation, tag=101, frozen=True):
 
 
 class Block(Operation, tag=102, frozen=True):
-    """Change the deny list of the user `channel_id`, within BLOCKED_MAX. Result: `Ruling`."""
+    """Change the deny list of the user `channel_id`, within BLOCKED_MAX. Result: `Decision`."""
 
     channel_type: int
     channel_id: str
@@ -79,14 +79,14 @@ class Block(Operation, tag=102, frozen=True):
     request_id: bytes = b""
 
 
-class Ruling(Result, tag=102, frozen=True):
+class Decision(Result, tag=102, frozen=True):
     """The code and the sentence of a refusal. Both are empty after a success."""
 
     code: str = ""
     text: str = ""
 
 
-ACCEPTED: Final = Ruling()
+ACCEPTED: Final = Decision()
 
 
 class ProfilesQuery(Query, tag=103, frozen=True):
@@ -154,5 +154,5 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[QueryKind(ProfilesQuery, _check_query), QueryKind(ConsentQuery, _check_query)],
-    results=[Ruling, Profiles, Unwilling],
+    results=[Decision, Profiles, Unwilling],
 )

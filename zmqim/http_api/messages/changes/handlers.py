@@ -36,8 +36,8 @@ from zmqim.http_api.messages.changes.shapes import (
 from zmqim.http_api.messages.send import payload_of
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.decisions import check_bans_again
 from zmqim.http_api.partitions.names import channel_read_by, check_uid
-from zmqim.http_api.partitions.rulings import check_bans_again
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.ids import HLC_COUNTER_BITS
 

@@ -20,7 +20,7 @@ from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.messages.look_up import find_messages
 from zmqim.http_api.messages.send import approved
 from zmqim.http_api.partitions.caller import Caller
-from zmqim.http_api.partitions.rulings import check_bans_again
+from zmqim.http_api.partitions.decisions import check_bans_again
 
 KNOWN_STREAMS_MAX: Final = 1_000
 """Maximum number of users' streams whose message a listener remembers. When reached: the listener

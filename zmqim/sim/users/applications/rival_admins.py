@@ -6,7 +6,7 @@ from typing import Final
 
 from zmqim.chat.encoding import Result, Value
 from zmqim.chat.features.groups.model import GROUP_TYPE, ChangeGroup, Roles, RolesQuery
-from zmqim.chat.features.profiles.model import Ruling
+from zmqim.chat.features.profiles.model import Decision
 from zmqim.sim.checks.changing_calls import Action, Request
 from zmqim.sim.checks.group_roles import ROLES, Move
 from zmqim.sim.users.applications.rival_backends import RivalBackends
@@ -51,5 +51,5 @@ class RivalAdmins(RivalBackends):
     def _answer_in(self, result: Result) -> object:
         if isinstance(result, Roles):
             return frozenset(result.roles.items()), result.is_member
-        assert isinstance(result, Ruling), result
+        assert isinstance(result, Decision), result
         return not result.code

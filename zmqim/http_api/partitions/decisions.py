@@ -11,7 +11,7 @@ from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import Reason
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.messages.model import SendMessage
-from zmqim.chat.features.profiles.model import Ruling
+from zmqim.chat.features.profiles.model import Decision
 from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.http_api.calls.problems import Problem, forbidden, refused
 from zmqim.http_api.messages.send import approved
@@ -33,7 +33,7 @@ REFUSALS: Final = {
     "too_many_blocked": (409, "first unblock somebody"),
     "too_many_settings": (409, "first unpin and unmute another conversation"),
 }
-"""The status and the hint for each code of a `Ruling`."""
+"""The status and the hint for each code of a `Decision`."""
 
 
 def problem_of(code: str, text: str) -> Problem:
@@ -43,10 +43,10 @@ def problem_of(code: str, text: str) -> Problem:
 
 
 async def commit(caller: Caller, key: bytes, operation: Operation) -> None:
-    """Commit a change whose result is a `Ruling`. Raise `Problem` if the rule refuses it."""
-    ruling = await caller.change(key, operation, Ruling)
-    if ruling.code:
-        raise problem_of(ruling.code, ruling.text)
+    """Commit a change whose result is a `Decision`. Raise `Problem` if the rule refuses it."""
+    decision = await caller.change(key, operation, Decision)
+    if decision.code:
+        raise problem_of(decision.code, decision.text)
 
 
 async def check_bans(caller: Caller, uid: str, *, reaches_others: bool) -> None:

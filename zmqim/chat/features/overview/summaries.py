@@ -2,22 +2,22 @@
 
 from __future__ import annotations
 
-from zmqim.chat.features.conversations.model import Card, HeadWanted
+from zmqim.chat.features.conversations.model import HeadWanted, Summary
 from zmqim.chat.features.groups.model import MEMBER
 from zmqim.chat.features.groups.rows import group_of
 from zmqim.chat.features.overview.mentions import is_member, last_mention
 from zmqim.chat.machine.tables import Tables
 
 
-def card_of(state: Tables, uid: str, wanted: HeadWanted, sent: int) -> Card:
-    """Return the card, which is empty for a stranger. `sent` is as in `HeadView`."""
+def summary_of(state: Tables, uid: str, wanted: HeadWanted, sent: int) -> Summary:
+    """Return the summary, which is empty for a stranger. `sent` is as in `HeadView`."""
     channel = state.heads.find(wanted.channel_type, wanted.channel_id)
     if not is_member(state, channel, uid):
-        return Card(0, False, 0, role="")
+        return Summary(0, False, 0, role="")
     floor = max(wanted.floor, wanted.above, sent, state.floor(uid, channel))
     mention, head = last_mention(state, channel, uid, floor), channel.head
     group = group_of(state, channel)
     if group is None:
-        return Card(mention, head.disband, head.member_version)
+        return Summary(mention, head.disband, head.member_version)
     role = group.roles.get(uid, MEMBER)
-    return Card(mention, head.disband, group.version, group.profile, role, head.member_count)
+    return Summary(mention, head.disband, group.version, group.profile, role, head.member_count)
