@@ -14,6 +14,7 @@ Commands:
   status    show what runs, and any problems
   top       show rates, latencies and busy channels live
   doctor    measure this machine and the network, and say what to change
+  clock     confirm that the clock of this machine is right
   chat      chat with a user or a group in this terminal
   send      send one message
   tail      print the messages that a user receives
@@ -78,6 +79,7 @@ COMMANDS = (
     "status",
     "top",
     "doctor",
+    "clock",
     "chat",
     "send",
     "tail",

@@ -24,8 +24,22 @@ Channel = tuple[int, str]
 users (`zmqim.chat.channels`)."""
 
 HLC_COUNTER_BITS: Final = 16
-"""Bits of the counter in an hlc (hybrid logical clock). Its other 48 bits are milliseconds since
-1970."""
+"""Bits of the counter in an hlc (hybrid logical clock). Above them, 44 bits are milliseconds since
+1970, and 4 bits are the era. An hlc is also called a stamp."""
+ERA_MS: Final = 1 << 44
+"""The stamps of a log always rise. To set its time back, a leader begins the next *era*. So compare
+stamps for their order, and use `ms_of` for their time."""
+ERA_MAX: Final = 7
+"""Maximum era, so that stamps fit 64 bits with a sign. When reached: the time of a partition that
+is ahead stands still until the clock catches up."""
+_ERA_SHIFT: Final = 60
+MS_MASK: Final = ERA_MS - 1
+"""For the code that each message passes, which saves the call of `ms_of`."""
+
+FIRST_MS: Final = 1_704_067_200_000
+"""2024-01-01 00:00 UTC, from which message ids count their milliseconds."""
+END_MS: Final = FIRST_MS + (1 << 41)
+"""The time in 2093 from which message ids would not fit 64 bits with a sign."""
 
 
 def worker_name(gateway: str, worker: int) -> NodeName:
@@ -39,15 +53,55 @@ def gateway_of(name: str) -> NodeName:
     return NodeName(name.partition(".")[0])
 
 
+def ms_of(hlc: int) -> int:
+    """Return the time of an hlc, in milliseconds since 1970."""
+    return (hlc >> HLC_COUNTER_BITS) & MS_MASK
+
+
+def era_of(hlc: int) -> int:
+    """Return the era of an hlc."""
+    return hlc >> _ERA_SHIFT
+
+
+def stamp_in_era(era: int, wall_ms: int) -> int:
+    """Return the first hlc of this time in this era."""
+    return (era * ERA_MS + wall_ms) << HLC_COUNTER_BITS
+
+
+def stamp_from(hlc: int, wall_ms: int) -> int:
+    """Return the present hlc of a log whose last entry has `hlc`."""
+    return max(hlc, stamp_in_era(era_of(hlc), wall_ms))
+
+
+def without_era(hlc: int) -> int:
+    """Return an hlc that compares by its time alone, as a deadline must."""
+    return hlc - (era_of(hlc) << _ERA_SHIFT)
+
+
+def is_id_too_high(message_id: int) -> bool:
+    """Return True for an id from 2^63 on, which 0.4 gave while its clock was decades ahead."""
+    return message_id >> 63 > 0
+
+
+def later_id(known: int, new: int) -> int:
+    """Return the id of the later of two messages of a partition. 0 stands for no message.
+
+    Ids rise, with one exception: after ids that are too high, a new era has ids of its own time.
+    """
+    if new > known or (new and is_id_too_high(known) and not is_id_too_high(new)):
+        return new
+    return known
+
+
 def seconds_of(hlc: int) -> int:
     """Return the Unix seconds of an hlc."""
-    return (hlc >> HLC_COUNTER_BITS) // 1000
+    return ((hlc >> HLC_COUNTER_BITS) & MS_MASK) // 1000
 
 
 def expiry_of(hlc: int, expire: int) -> int:
     """Return the time at which a message expires, in milliseconds since 1970. `expire` is its
     lifetime in seconds. In both, 0 stands for ever."""
-    return (hlc >> HLC_COUNTER_BITS) + expire * 1000 if expire else 0
+    return ms_of(hlc) + expire * 1000 if expire else 0
 
 
 def is_over(until_ms: int, wall_ms: int) -> bool:

@@ -13,7 +13,7 @@ import time
 from base64 import b64decode
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from itertools import count
 from pathlib import Path
 from shutil import rmtree
@@ -60,6 +60,7 @@ from zmqim.storage.snapshots.backup_choice import Held, choose_snapshots
 from zmqim.store.folder.files import create_folder, disk_errors
 from zmqim.store.folder.identity import read_birth
 from zmqim.store.folder.names import SEGMENTS_NAME
+from zmqim.system.wall_clock import time_of_host
 from zmqim.topology import Storage, Topology
 from zmqim.version import version_text
 
@@ -133,7 +134,7 @@ def save_only_secrets(
     owner = owner_of_backups(folder, running.folder)
     create_folder(folder)
     with lock_for_backup(folder, running.host, waiting):
-        moment = datetime.now(UTC)
+        moment = time_of_host(running.folder.run)
         saved = secrets.as_saved(running, name_of(moment, running.host), moment, "")
         owner.give(*lock_files(folder, running.host), write_secrets(folder, saved))
     return saved
@@ -205,11 +206,13 @@ class _Backup:
         """Make the backup. If this fails, the next backup uses the segments that were copied."""
         name = ""
         try:
-            moment = datetime.now(UTC)
+            moment = time_of_host(self._running.folder.run)
             held = self._open()
-            has_waited = datetime.now(UTC) - moment > timedelta(seconds=LATE_SECONDS)
+            has_waited = time_of_host(self._running.folder.run) - moment > timedelta(
+                seconds=LATE_SECONDS
+            )
             if has_waited and self._expected <= held.keys():
-                moment = datetime.now(UTC)
+                moment = time_of_host(self._running.folder.run)
                 held = self._open()
             name = name_of(moment, self._running.host)
             while (self._folder / (name + SUFFIX)).exists():

@@ -232,6 +232,8 @@ class Endpoint:
         self._name_faults: list[str] = []
         self._warn = warn
         self._wall_ms = 0
+        self.hear_time: Callable[[int], object] = int
+        """Gets the time in each heartbeat of a storage."""
         self.answers: dict[str, CommandReply] = {"clock": lambda _: {"wall_ms": self._wall_ms}}
         """By question: the function that answers commands, which may run on other hosts."""
         self._linger_ms = 0
@@ -338,6 +340,8 @@ class Endpoint:
                         self._shut_out(now, message)
                     self._check_release(header)
                     self._membership.heartbeat_heard(now, with_valid_suspects(message))
+                    if message.role == Role.STORAGE:
+                        self.hear_time(message.hlc >> HLC_COUNTER_BITS)
             case Connected(name):
                 self._links.connected(now, name)
             case Lost(name):

@@ -68,11 +68,12 @@ from zmqim.gateway.turned_away import NOTES, PROBLEMS, TurnedAway
 from zmqim.gateway.webhooks.before_send import hook_of
 from zmqim.gateway.webhooks.calls.datasource import follow_datasource
 from zmqim.gateway.workers.ports import SharedPorts
-from zmqim.ids import Milliseconds, WallMilliseconds, gateway_of
+from zmqim.ids import Milliseconds, gateway_of, without_era
 from zmqim.process import ProcessContext
 from zmqim.ring.document import ring_of
 from zmqim.system.allocator import return_large_blocks
 from zmqim.system.process_limits import file_shares, files_warning, raise_soft_limits, too_few_files
+from zmqim.system.wall_clock import CLOCK, wall_ms
 from zmqim.telemetry.durations import percentile_ms
 from zmqim.telemetry.memory import resident_bytes
 from zmqim.topology.pending import Pending, pending_changes
@@ -129,10 +130,6 @@ def _now() -> Milliseconds:
     return Milliseconds(time.monotonic_ns() // 1_000_000)
 
 
-def _wall() -> WallMilliseconds:
-    return WallMilliseconds(time.time_ns() // 1_000_000)
-
-
 CONNECTION_CALLS: Final = ("_call_connection_", "_call_protocol_connection_", "_finalize_close")
 """The functions of uvloop and aiofastnet that call `connection_made` and `connection_lost`."""
 
@@ -184,6 +181,7 @@ class Shell:
             context.keep_topology,
             build_text(),
         )
+        self._endpoint.hear_time = CLOCK.hear
         self._listeners: list[tuple[str, Listener, str]] = []
         """For each listener: the URL scheme, the listener, and the address that clients use."""
         self._watchers: list[Callable[[SessionChanged], None]] = []
@@ -246,7 +244,7 @@ class Shell:
         if not context.topology.check_tokens:
             self._core.accept_any_token()
         if jwt := context.topology.jwt:
-            checker = self.jwt_checker = JwtChecker(jwt, local_keys(jwt))
+            checker = self.jwt_checker = JwtChecker(jwt, local_keys(jwt), CLOCK.lag_ms)
             self._core.accept_jwts(checker)
             self._call_application(renew_keys(checker, self, context.logger))
             self._call_application(RefusalLog(checker, context.logger).run())
@@ -382,7 +380,7 @@ class Shell:
             return
         self._turn_is_due = False
         now = _now()
-        wall = _wall()
+        wall = wall_ms()
         core, endpoint = self._core, self._endpoint
         core.set_wall_offset(wall - now)
         feed(core, now, endpoint.turn(now, wall))
@@ -512,7 +510,7 @@ class Shell:
         self.context.control.serve(self._status)
 
     def _status(self) -> dict[str, object]:
-        problems = self._core.problems() + self._endpoint.problems()
+        problems = self._core.problems() + self._endpoint.problems() + CLOCK.problems()
         problems += list(self._reports.values())
         if len(self._connections) >= self._sessions_max and not self._shared_ports.is_aside:
             problems.append(
@@ -628,7 +626,7 @@ class Shell:
             self.count("wire_errors")
             return
         if isinstance(sent, Sent):
-            self._tell_transient(TransientSent(body, sent.message_id, sent.hlc))
+            self._tell_transient(TransientSent(body, sent.message_id, without_era(sent.hlc)))
 
     def _tell_transient(self, sent: TransientSent) -> None:
         for watcher in self._transient_watchers:

@@ -12,7 +12,6 @@ from __future__ import annotations
 import asyncio
 import hmac
 import os
-import time
 from collections.abc import Sequence
 from hashlib import sha256
 from pathlib import Path
@@ -28,6 +27,7 @@ from zmqim.http_api.wire.exchange import (
     Headers,
 )
 from zmqim.process import NAMED_KEYS_FILE
+from zmqim.system.wall_clock import wall_ms
 
 PROBLEM_SOURCE: Final = "named API keys"
 LOOK_S: Final = 1.0
@@ -50,7 +50,7 @@ class NamedKey(msgspec.Struct, frozen=True, omit_defaults=True):
     @property
     def is_valid(self) -> bool:
         """True if the key has not expired."""
-        return not self.expires or time.time() < self.expires
+        return not self.expires or wall_ms() < self.expires * 1_000
 
 
 def file_in(data: Path) -> Path:

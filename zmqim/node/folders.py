@@ -6,6 +6,7 @@
     <data>/run/            lock, cluster.json, topology.toml, <process>.pid, <process>.sock,
                            <process>.toml (a newer topology that the process has learned),
                            addresses/ (the last addresses of host names),
+                           clock.json and clock.confirmed (`zmqim.system.wall_clock`),
                            follow.lock (`zmqim.backup.locks`), backup_mounts.json
 
 The supervisor holds the lock, and each of its children inherits it. So no second `up` can start on

@@ -46,6 +46,7 @@ from zmqim.node.stopping import StopRequest
 from zmqim.process import ProcessContext
 from zmqim.system.resolver import RESOLVER
 from zmqim.system.scheduling import go_first
+from zmqim.system.wall_clock import CLOCK
 from zmqim.telemetry.logs import file_logger
 from zmqim.telemetry.metrics import Metrics
 from zmqim.topology import Process, Topology, load
@@ -144,6 +145,8 @@ def _run(
         keep_topology=LearnedTopology(data.learned(me.name), reports, logger).keep,
     )
     logger.info("starting", incarnation=identity.incarnation, pid=os.getpid())
+    if me.role is not Role.ROUTER:
+        CLOCK.start(data.run, logger.warning, saves=me.role is Role.STORAGE)
     gc.freeze()  # The imports leave too little garbage to search for it first.
     try:
         go_first()  # Ask after the imports, so that they do not delay other processes.

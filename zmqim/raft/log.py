@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from xxhash import xxh3_64_intdigest
 
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ERA_MS, HLC_COUNTER_BITS, stamp_from
 from zmqim.limits import SEND_WINDOW_BYTES_MAX, SEND_WINDOW_ENTRIES_MAX
 from zmqim.raft.entry import CHAIN, ENTRY, Entry, chain_of, decode_entry
 
@@ -125,6 +125,8 @@ class Log:
         hlc = wall_ms << HLC_COUNTER_BITS
         if hlc <= self.hlc:
             hlc = self.hlc + 1
+            if hlc >= ERA_MS << HLC_COUNTER_BITS:
+                hlc = stamp_from(hlc, wall_ms % ERA_MS)
         behind_previous = ENTRY.pack(self.chain, term, index, hlc, kind) + payload
         chain = xxh3_64_intdigest(behind_previous)
         body = chain.to_bytes(8, "big") + behind_previous[CHAIN.size :]

@@ -17,6 +17,7 @@ from zmqim.raft.config import Place
 from zmqim.raft.core import RaftCore
 from zmqim.raft.pulses import HeldPulses, ToldPulses
 from zmqim.raft.state import GROUP_BYTES
+from zmqim.system.checked_clock import Trust
 
 UNKNOWN_REPLICAS_MAX = 16_384
 """Maximum number of replicas that a storage remembers although it has no configuration that names
@@ -76,6 +77,8 @@ class Peers:
 
     def __init__(self, me: NodeName) -> None:
         self.me = me
+        self.trust = Trust()
+        """The facts about our own clock."""
         self.by_name: dict[NodeName, Peer] = {}
         self.spoke: dict[tuple[int, int], NodeName] = {}
         """By (partition, replica id): the storage that last sent a message of a replica."""

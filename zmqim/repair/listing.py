@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from zmqim.errors import DamagedData
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 from zmqim.repair.folders import Place, partition_of_file
 from zmqim.repair.segment_file import opened
 from zmqim.segments.layout import SegmentInfo
@@ -26,12 +26,12 @@ class Listed(NamedTuple):
     @property
     def since_ms(self) -> int:
         """Time after which the messages were stored, in milliseconds since 1970; 0 if unknown."""
-        return self.info.low >> HLC_COUNTER_BITS if self.info else 0
+        return ms_of(self.info.low) if self.info else 0
 
     @property
     def until_ms(self) -> int:
         """Time until which the messages were stored, in milliseconds since 1970; 0 if unknown."""
-        return self.info.high >> HLC_COUNTER_BITS if self.info else 0
+        return ms_of(self.info.high) if self.info else 0
 
 
 def list_segments(places: Iterable[Place]) -> Iterator[Listed]:

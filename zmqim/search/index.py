@@ -21,7 +21,7 @@ from zmqim.chat.features.deletions.model import Bounds
 from zmqim.chat.features.deletions.retention import OTHERS
 from zmqim.chat.features.messages.model import MessageRow, decode_send
 from zmqim.chat.features.search.model import Hit, Hits
-from zmqim.ids import HLC_COUNTER_BITS, expiry_of
+from zmqim.ids import ERA_MS, HLC_COUNTER_BITS, expiry_of
 from zmqim.search.payloads import add_streamed, content_of, text_in, type_of
 from zmqim.search.requests import Cursor, Deletion, News, Readable, Search, Streamed, Unfinished
 from zmqim.search.text import phrases_of, tokenized
@@ -61,7 +61,7 @@ _CHECKS_WORDS_FROM: Final = (3, 34)
 _NO_STREAM: Final = Streamed("", 0)
 _decode_streams: Final = msgspec.msgpack.Decoder(tuple[Unfinished, ...]).decode
 _CHANNEL_TYPE: Final = "(SELECT type FROM channels WHERE channels.id = channel)"
-_SECONDS: Final = f"(stamp >> {HLC_COUNTER_BITS}) / 1000"
+_SECONDS: Final = f"(stamp >> {HLC_COUNTER_BITS}) % {ERA_MS} / 1000"
 
 
 class Progress(msgspec.Struct):

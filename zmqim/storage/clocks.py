@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from time import monotonic_ns, time_ns
+from time import monotonic_ns
 
 from zmqim.ids import Milliseconds, WallMilliseconds
+from zmqim.system.wall_clock import CLOCK
 
 
 def now_ms() -> Milliseconds:
@@ -13,5 +14,5 @@ def now_ms() -> Milliseconds:
 
 
 def wall_ms() -> WallMilliseconds:
-    """Return the time of the wall clock."""
-    return WallMilliseconds(time_ns() // 1_000_000)
+    """Return the checked time of the wall clock."""
+    return CLOCK.read()

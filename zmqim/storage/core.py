@@ -71,6 +71,7 @@ from zmqim.storage.partition.outbox import partition_of_request
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.partition.replica import Replica
 from zmqim.storage.partition.replicas import HeldReplicas
+from zmqim.storage.partition.rewinder import Rewinder
 from zmqim.storage.partition.row_buffer import RowBuffer
 from zmqim.storage.requests.items import frames_of
 from zmqim.storage.requests.proposals import Proposals
@@ -86,6 +87,7 @@ from zmqim.storage.snapshots.log_source import LogSource
 from zmqim.storage.snapshots.receiver import SnapshotReceiver
 from zmqim.storage.snapshots.sender import SnapshotSender
 from zmqim.store.interface import JournalReader, LoadedPartition, RowStore
+from zmqim.system.checked_clock import Trust
 from zmqim.topology.values import Topology
 
 if TYPE_CHECKING:
@@ -195,6 +197,7 @@ class StorageCore:
         self.backup = BackupSource(
             self.partitions, self.multi_raft, rows, journal, self.sealer.look_again
         )
+        self._rewinder = Rewinder(self.partitions, self.multi_raft.peers)
         self.old_entries = OldEntries(self.partitions, journal)
         self.long_changes = LongChangeDriver(self.partitions)
         self.mender = SegmentMender(self.partitions, self.multi_raft)
@@ -243,6 +246,10 @@ class StorageCore:
             if self.registry.has_left(name):
                 self.multi_raft.peers.forget(name)
             self._birth.unlinked(name)
+
+    def clock_changed(self, trust: Trust) -> None:
+        """Take new facts about the clock of this storage."""
+        self.multi_raft.peers.trust = trust
 
     def view_changed(self, now: int, view: View) -> None:
         self.dispatcher.view_changed(view)
@@ -456,9 +463,12 @@ class StorageCore:
     def _propose(self, turn: _Turn) -> None:
         now, wall_ms, effects = turn.now, turn.wall_ms, turn.effects
         if not self.proposals.is_disk_full:
+            for replica in self._rewinder.propose(now, wall_ms, turn.stamp):
+                self._touched[replica.partition] = replica
             gate = self.proposals.rule_gate
             for replica in gate.raise_due(now, turn.stamp, self.partitions.values()):
                 self._touched[replica.partition] = replica
+                self._rewinder.look_at = now
         can_log = not self.proposals.is_disk_full
         stepping = self.long_changes.propose(now, turn.stamp, can_log=can_log)
         if stepping is not None:

@@ -68,6 +68,7 @@ from zmqim.store.folder.identity import read_birth
 from zmqim.store.folder.names import JOURNAL_NAME, ROWS_NAME
 from zmqim.store.folder.quarantine import holds_quarantine
 from zmqim.store.folder.unreadable import check_readable
+from zmqim.system.wall_clock import CLOCK
 from zmqim.telemetry.durations import percentile_ms
 from zmqim.telemetry.memory import resident_bytes
 from zmqim.version import build_text
@@ -122,6 +123,7 @@ def _run(context: ProcessContext) -> None:
         build_text(),
     )
     endpoint.answers["join"] = lambda _: endpoint.introduce(context.secrets())
+    endpoint.hear_time = CLOCK.hear
     storage_birth = StorageBirth(birth)
     try:
         if opened is None:
@@ -281,6 +283,7 @@ class _Shell:
         if self._is_idle:
             return
         feed(core, now, events)
+        core.clock_changed(CLOCK.trust)
         effects = core.turn(now, wall)
         self._way_back.close_if_passed()
         for effect in effects:
@@ -475,7 +478,7 @@ class _Shell:
         return f"{free}, but only {room.free_inodes} inodes for new files"
 
     def _status(self) -> dict[str, object]:
-        problems = self._endpoint.problems()
+        problems = self._endpoint.problems() + CLOCK.problems()
         if self._disk is DiskState.FULL and not self._core.led:
             problems.append(
                 f"the disk is nearly full ({self._free_room()}): this storage leads no partition,"

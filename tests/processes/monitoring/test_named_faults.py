@@ -264,7 +264,7 @@ FAULTS = (
     Fault(Site.cut_network, "host2", r"This host \(host2\) reaches no other host"),
     Fault(Site.failing_application, "host1", r"application at .* HTTP status 500"),
     Fault(Site.dead_application, "host1", r"application at .* cannot connect to it"),
-    Fault(Site.wrong_clock, "host1", r"The clock of storage-3 is 120 minutes ahead"),
+    Fault(Site.wrong_clock, "host1", r"The clock of this host has jumped"),
     Fault(Site.paused_process, "host1", r"storage-1 is paused: .*`kill -CONT \d+`"),
     Fault(Site.too_many_clients, "host1", r"all 3 client connections are taken"),
     Fault(Site.overloaded_gateway, "host2", r"gateway-1 is overloaded: .* on host host1"),

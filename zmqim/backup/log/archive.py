@@ -35,7 +35,7 @@ from zmqim.backup.log.log_file import MAGIC, SUFFIX, UNTIL, LogFile, LogRange
 from zmqim.backup.log.moment import text_of
 from zmqim.backup.rows_file import damaged_file
 from zmqim.errors import DamagedData, UsageError
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 from zmqim.raft.entry import Entry, decode_entry, follows
 
 _SHOWN_MAX: Final = 5
@@ -167,7 +167,7 @@ class Base(NamedTuple):
     @property
     def period(self) -> Period:
         """The moments for which this backup is a start."""
-        return Period(self.source.partition.clock >> HLC_COUNTER_BITS, self.run.until_ms)
+        return Period(ms_of(self.source.partition.clock), self.run.until_ms)
 
     @property
     def until_ms(self) -> int:
@@ -291,7 +291,7 @@ class Archive:
         """Return the time up to which every moment after this backup can be restored, or None if
         there is no such moment."""
         # A backup that waited for a storage has entries from after its time.
-        newest_ms = max([one.clock for one in manifest.partitions], default=0) >> HLC_COUNTER_BITS
+        newest_ms = max([ms_of(one.clock) for one in manifest.partitions], default=0)
         at_ms = max(round(manifest.at.timestamp()), newest_ms // 1_000) * 1_000
         for period in self.periods:
             if period.start_ms < at_ms + 1_000 <= period.end_ms:

@@ -17,7 +17,7 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import ExitStack, suppress
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
@@ -69,6 +69,7 @@ from zmqim.storage.snapshots.log_source import (
 )
 from zmqim.store.folder.files import create_folder
 from zmqim.store.folder.names import TEMPORARY_SUFFIX
+from zmqim.system.wall_clock import time_of_host
 
 FILE_BYTES_MAX: Final = 64_000_000
 """Size of the entries in a file, before they are compressed, at which the file ends early."""
@@ -360,7 +361,7 @@ class Follower:
     # ---- files -----------------------------------------------------------------------------------
 
     def _new_path(self) -> Path:
-        moment = datetime.now(UTC)
+        moment = time_of_host(self._running.folder.run)
         while (path := self._folder / LOG / (name_of(moment, "") + self._ending)).exists():
             moment += timedelta(seconds=1)
         return path

@@ -30,7 +30,7 @@ from zmqim.chat.machine.state import ChatState
 from zmqim.chat.schema.catalog import backup_tags
 from zmqim.chat.schema.row_kinds import Backup
 from zmqim.errors import ZmqimError
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import era_of, ms_of, stamp_in_era
 from zmqim.raft.peers import NEVER
 from zmqim.replicated.view import RowView
 from zmqim.segments.segment import BlockCache
@@ -151,8 +151,8 @@ class _Replay:
     def _apply(self, state: ChatState, store: RowStore, progress: Progress) -> None:
         size = 0
         for entry in self._base.run.entries(self._old.applied):
-            if entry.hlc >> HLC_COUNTER_BITS > self._last_ms:
-                self.next_ms = entry.hlc >> HLC_COUNTER_BITS
+            if ms_of(entry.hlc) > self._last_ms:
+                self.next_ms = ms_of(entry.hlc)
                 break
             apply_archived(state, entry)
             self._stamps.append(entry.hlc)
@@ -210,8 +210,8 @@ class _Replay:
 
     def _settled_at(self, loader: BackupLoader) -> int:
         """Return the last log index that is at least SETTLED_MS older than the moment."""
-        stamp = (self._at_ms - SETTLED_MS) << HLC_COUNTER_BITS
-        if self._old.clock >> HLC_COUNTER_BITS > self._at_ms:
+        stamp = stamp_in_era(era_of(self._old.clock), self._at_ms - SETTLED_MS)
+        if ms_of(self._old.clock) > self._at_ms:
             return 0  # The row `A` of this backup may be too late for the other partitions.
         if self._old.clock > stamp:
             return loader.settled

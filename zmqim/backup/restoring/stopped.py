@@ -23,7 +23,7 @@ from zmqim.chat.features.followers.model import FollowerRow
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.machine.state import ChatState
 from zmqim.errors import DamagedData, SegmentDamaged, UsageError
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 from zmqim.limits import DIGEST_ENTRIES, HEADS_CACHED_MAX
 from zmqim.meta.record import BirthRecord
 from zmqim.raft.config import GroupConfig
@@ -343,7 +343,7 @@ class StoppedStorage:
 
 def time_of(hlc: int) -> datetime:
     """Return the time of a stamp, in whole seconds."""
-    return datetime.fromtimestamp((hlc >> HLC_COUNTER_BITS) // 1_000, UTC)
+    return datetime.fromtimestamp(ms_of(hlc) // 1_000, UTC)
 
 
 def _is_about_a_block(partition: Partition, fault: SegmentDamaged) -> bool:

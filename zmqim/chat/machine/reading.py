@@ -5,7 +5,7 @@ from __future__ import annotations
 from zmqim.chat.encoding import Query, Result
 from zmqim.chat.machine.rule_book import READER_OF
 from zmqim.chat.machine.tables import Tables
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import stamp_from
 
 
 def answer(state: Tables, query: Query, wall_ms: int = 0) -> Result:
@@ -17,5 +17,5 @@ def answer(state: Tables, query: Query, wall_ms: int = 0) -> Result:
     The storage completes the answers to `OutboxQuery` and `FollowQuery`, and passes each
     part of a `Together` separately.
     """
-    hlc = max(state.applied.hlc, wall_ms << HLC_COUNTER_BITS)
+    hlc = stamp_from(state.applied.hlc, wall_ms)
     return READER_OF[type(query)](state, query, hlc)

@@ -3,11 +3,16 @@ state in the channel's partition."""
 
 from __future__ import annotations
 
+from typing import Final
+
 from msgspec.structs import replace
 
 from zmqim.chat.channels import named_in
 from zmqim.chat.features.conversations.model import ConversationRow, HeadView, HeadWanted
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import END_MS, ERA_MAX, FIRST_MS, HLC_COUNTER_BITS, era_of, ms_of, stamp_in_era
+
+_ERA_STEP: Final = 1 << 12
+_ERROR_MAX: Final = 64
 
 
 def head_wanted(
@@ -67,5 +72,15 @@ def changed_at(row: ConversationRow, head: HeadView) -> int:
 
 def version_of(hlc: int) -> int:
     """Return `hlc` as a version for clients, rounded down so that a
-    JavaScript number holds it exactly."""
-    return hlc >> HLC_COUNTER_BITS << HLC_COUNTER_BITS
+    JavaScript number holds it exactly. The era takes the place of the counter, because higher
+    numbers count as versions of WuKongIM."""
+    return (ms_of(hlc) << HLC_COUNTER_BITS) + era_of(hlc) * _ERA_STEP
+
+
+def stamp_of_version(version: int) -> int:
+    """Return the stamp in a result of `version_of`, which JavaScript may have printed inexactly."""
+    era, error = divmod((version + _ERROR_MAX) % (1 << HLC_COUNTER_BITS), _ERA_STEP)
+    ms = version >> HLC_COUNTER_BITS
+    if 0 < era <= ERA_MAX and error <= 2 * _ERROR_MAX and FIRST_MS <= ms < END_MS:
+        return stamp_in_era(era, ms)
+    return version

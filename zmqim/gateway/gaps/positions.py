@@ -20,6 +20,7 @@ from zmqim.gateway.gaps.reader import GapReader
 from zmqim.gateway.plugin import CloseReason
 from zmqim.gateway.sessions.sessions import OPEN, Sessions
 from zmqim.gateway.wheel import Wheel
+from zmqim.ids import later_id
 
 POSITION_STILL_MS = 5_000
 """Time without news of a partition's pushes after which a gateway asks the leader."""
@@ -61,7 +62,7 @@ class _Position:
 
     def move(self, index: int, message_id: int) -> None:
         """Move forward, and then over the spans that follow without a gap."""
-        self.index, self.message_id = max(self.index, index), max(self.message_id, message_id)
+        self.index, self.message_id = max(self.index, index), later_id(self.message_id, message_id)
         if self.ahead and self.ahead[0][0].after <= self.index:
             span, _ = self.ahead.pop(0)
             self.move(span.upto, span.upto_id)
@@ -121,7 +122,7 @@ class Positions:
         ahead, due = position.ahead, now + _GAP_WAIT_MS
         if ahead and ahead[-1][0].after <= span.after <= ahead[-1][0].upto:
             last, due = ahead.pop()
-            upto, upto_id = max(last.upto, span.upto), max(last.upto_id, span.upto_id)
+            upto, upto_id = max(last.upto, span.upto), later_id(last.upto_id, span.upto_id)
             span = Span(span.partition, last.after, upto, last.after_id or span.after_id, upto_id)
         ahead.append((span, due))
         ahead.sort(key=lambda one: one[0].after)

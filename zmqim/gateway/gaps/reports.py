@@ -12,7 +12,7 @@ from zmqim.bus.messages import PushReport, Span
 from zmqim.gateway.gaps.positions import Positions
 from zmqim.gateway.sessions.sessions import OPEN, Phase, Session, Sessions
 from zmqim.gateway.wheel import Wheel
-from zmqim.ids import NodeName
+from zmqim.ids import NodeName, later_id
 
 CONFIRMATION_MS_MAX = 1_000
 """Maximum time for which a CONNACK waits until all routers know the session. When reached: the
@@ -108,5 +108,5 @@ def _covered(router: _Router, span: Span) -> Span:
     before = span if router.is_doubted else router.spans.get(span.partition)
     if before is None or before.upto < span.after:
         return span
-    after_id = max(before.upto_id, span.after_id)
+    after_id = later_id(before.upto_id, span.after_id)
     return Span(span.partition, before.upto, span.upto, after_id, span.upto_id)

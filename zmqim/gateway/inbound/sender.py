@@ -62,7 +62,7 @@ from zmqim.gateway.requests.system_uids import SystemUids
 from zmqim.gateway.sessions.sessions import Session, Sessions
 from zmqim.gateway.trail import Trail
 from zmqim.gateway.wheel import Wheel
-from zmqim.ids import NodeName
+from zmqim.ids import NodeName, without_era
 from zmqim.telemetry.durations import Durations
 from zmqim.topology.values import Limits
 from zmqim.wkproto.packets import BadSend, Send, Sendack
@@ -341,7 +341,7 @@ class Sender:
                 self._finish(now, waiting, done.message_id, done.sequence, 1)
                 if not done.sequence and self.on_transient is not None:
                     body, _ = unguarded(waiting.item.body)
-                    self.on_transient(TransientSent(body, done.message_id, done.hlc))
+                    self.on_transient(TransientSent(body, done.message_id, without_era(done.hlc)))
             elif type(done) is Strangers:
                 waiting.proposed = False
                 self._ask_receiver(now, waiting.lane)

@@ -6,6 +6,7 @@ refusals to the log.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, Final, NamedTuple, Protocol
 
@@ -68,8 +69,12 @@ class Refusals(NamedTuple):
 class JwtChecker:
     """The keys and rules of `[jwt]`."""
 
-    def __init__(self, settings: JwtSettings, keys: list[Key]) -> None:
+    def __init__(
+        self, settings: JwtSettings, keys: list[Key], lag_ms: Callable[[], int] = int
+    ) -> None:
+        """`lag_ms` returns how far the gateway's time may be behind after a jump of its clock."""
         self.settings = settings
+        self._lag_ms = lag_ms
         self.keys = keys
         self.fetches = Fetches()
         self.unlogged: dict[str, Refusals] = {}
@@ -100,7 +105,7 @@ class JwtChecker:
             self._note("signature", row, f"no key of [jwt] fits the signature of the JWT{named}")
             return Refused()
         try:
-            return check_claims(claims, self.settings, row, device_flag, wall_ms)
+            return check_claims(claims, self.settings, row, device_flag, wall_ms, self._lag_ms())
         except WrongClaim as wrong:
             self._note(wrong.name, row, str(wrong))
             return Refused(str(wrong))

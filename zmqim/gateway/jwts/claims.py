@@ -41,7 +41,12 @@ class WrongClaim(Exception):
 
 
 def check_claims(
-    claims: Claims, settings: JwtSettings, row: UserRow, device_flag: int, wall_ms: int
+    claims: Claims,
+    settings: JwtSettings,
+    row: UserRow,
+    device_flag: int,
+    wall_ms: int,
+    lag_ms: int = 0,
 ) -> Accepted:
     """Raise `WrongClaim` unless the row's user may log in now with this device flag."""
     if claims.get("iss") != settings.issuer:
@@ -50,7 +55,7 @@ def check_claims(
     _check_uid(claims, settings.uid_claim, row.uid)
     if claims.get("device_flag", device_flag) != device_flag:
         raise WrongClaim(claims, "device_flag", f"the login has the number {device_flag}")
-    issued_ms, expiry_ms = _lifetime(claims, wall_ms)
+    issued_ms, expiry_ms = _lifetime(claims, wall_ms, lag_ms)
     # A JWT without this claim could avoid its logout with another device flag.
     logout_ms = row.logout_ms if "device_flag" in claims else row.any_logout_ms
     if issued_ms <= logout_ms:
@@ -82,12 +87,12 @@ def _check_uid(claims: Claims, name: str, uid: str) -> None:
         raise WrongClaim(claims, name, "the system account cannot log in")
 
 
-def _lifetime(claims: Claims, wall_ms: int) -> tuple[int, int]:
+def _lifetime(claims: Claims, wall_ms: int, lag_ms: int) -> tuple[int, int]:
     """Return `iat` and `exp` in milliseconds. Raise `WrongClaim` unless the JWT is valid now."""
     clock = f"the gateway's clock shows {wall_ms // 1_000}"
     issued_ms, expiry_ms = _time_ms(claims, "iat"), _time_ms(claims, "exp")
     for name in ("iat", "nbf"):
-        if name in claims and _time_ms(claims, name) > wall_ms + CLOCK_AHEAD_MS_MAX:
+        if name in claims and _time_ms(claims, name) > wall_ms + lag_ms + CLOCK_AHEAD_MS_MAX:
             raise WrongClaim(claims, name, f"{clock}: the JWT is not valid yet")
     if expiry_ms <= wall_ms:
         raise WrongClaim(claims, "exp", f"{clock}: the JWT has expired")

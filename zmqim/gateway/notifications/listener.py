@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping
-from time import time_ns
 from typing import Final, cast
 
 import msgspec
@@ -16,6 +15,7 @@ from zmqim.gateway.notifications.records import RecordsCall, TrialCall
 from zmqim.gateway.notifications.services.sender import Sender
 from zmqim.gateway.notifications.tools import Tools
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.system.wall_clock import wall_ms
 
 _decode: Final = msgspec.msgpack.Decoder(RecordsCall | TrialCall).decode
 
@@ -31,9 +31,7 @@ class NotificationsListener:
             raise UsageError(f"{url} is no listener.", hint="Use the table [notifications].")
         self._port = cast(NotifierPort, port)  # The listeners of zmqim get the gateway itself.
         self._sender = Sender(context.topology.notifications, context.data, port, context.logger)
-        self._notifier = Notifier(
-            Tools(self._port, self._sender.send, lambda: time_ns() // 1_000_000)
-        )
+        self._notifier = Notifier(Tools(self._port, self._sender.send, wall_ms))
         self._tasks: list[asyncio.Task[None]] = []
 
     async def start(self) -> None:

@@ -22,7 +22,7 @@ from zmqim.gateway.outbound.window import Removal
 from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
 from zmqim.gateway.stored_message import channel_shown
 from zmqim.gateway.wheel import Wheel
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 from zmqim.wkproto.packets import Event, Recv
 
 _decode_fields: Final = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode
@@ -99,4 +99,4 @@ def _packet_of(event: ChannelEvent, channel_id: str, as_command: bool) -> Event 
     fields: dict[str, object] = dict(_decode_fields(event.body))
     fields.update(channel_id=channel_id, channel_type=event.channel_type)
     data = msgspec.json.encode(fields)
-    return Event(str(event.hlc), event.name, event.hlc >> HLC_COUNTER_BITS, data)
+    return Event(str(event.hlc), event.name, ms_of(event.hlc), data)

@@ -35,7 +35,7 @@ from zmqim.gateway.outbound.stream_events import Events
 from zmqim.gateway.plugin import CloseReason
 from zmqim.gateway.sessions.sessions import OPEN, Phase, Session, Sessions
 from zmqim.gateway.wheel import Wheel
-from zmqim.ids import HLC_COUNTER_BITS, NodeName
+from zmqim.ids import HLC_COUNTER_BITS, MS_MASK, NodeName
 from zmqim.telemetry.durations import Durations
 
 EVERY_FLAG: Final = -1
@@ -140,7 +140,7 @@ class FanOut:
             self._budgets.note_audience(key, len(audience))
         message = Message(item.sequence, item.message_id, item.hlc, operation)
         message.member_version = item.member_version
-        age_ms = now + self._pusher.wall_offset_ms - (item.hlc >> HLC_COUNTER_BITS)
+        age_ms = now + self._pusher.wall_offset_ms - ((item.hlc >> HLC_COUNTER_BITS) & MS_MASK)
         self.durations.add(max(0, age_ms))
         by_number = self._sessions.by_number
         for number in audience:

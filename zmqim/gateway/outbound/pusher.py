@@ -137,7 +137,7 @@ class Message:
         return Recv(
             self.message_id,
             self.sequence,
-            seconds_of(self.hlc),
+            min(seconds_of(self.hlc), 0xFFFF_FFFF),  # WKProto has 32 bits for the time.
             sender,
             channel_id,
             self.channel_type,

@@ -26,6 +26,7 @@ from zmqim.gateway.webhooks.letters import DeadLetters, letter_of
 from zmqim.gateway.webhooks.recipients import Unanswered
 from zmqim.gateway.webhooks.redaction import UNCHECKED, FindDeleted, redacted
 from zmqim.limits import WEBHOOK_RETRY_MS_MAX, WEBHOOK_RETRY_MS_MIN
+from zmqim.system.wall_clock import wall_ms
 from zmqim.topology.webhook_settings import MESSAGE_OFFLINE
 
 if TYPE_CHECKING:
@@ -234,7 +235,7 @@ class Delivery:
     async def bury(self, event: str, body: bytes, why: str) -> None:
         """Store an event as a dead letter. An msg.offline is dropped if there is no room, because
         its message is still stored."""
-        at = time.time_ns() // 1_000_000
+        at = wall_ms()
         letter = letter_of(self._webhook, event, why, at, body)
         source = f"{self._source}, dead letters"
         while True:

@@ -43,7 +43,7 @@ from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.workers.siblings import check_answered
 from zmqim.http_api.workers.whole_gateway import WholeGateway
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 from zmqim.limits import LOOK_UP_MS_MAX
 from zmqim.ring.partitions import partition_of
 
@@ -145,7 +145,7 @@ async def trace_message(
             wanted.channel_type, wanted.channel_id = sent.channel_type, sent.channel_id
     row = await _stored(caller, wanted) if wanted.channel_id else None
     if row is not None:
-        stored_ms = row.hlc >> HLC_COUNTER_BITS
+        stored_ms = ms_of(row.hlc)
         wanted.message_id, wanted.sequence = row.message_id, row.sequence
         wanted.age_ms = max(0, time_ns() // 1_000_000 - stored_ms)
         wanted.origin = decode_send(row.operation).origin
@@ -215,7 +215,7 @@ def _answer(
         answer.client_msg_no = message.client_msg_no
         answer.from_uid = shown_sender(message.from_uid)
         answer.message_seq = row.sequence
-        answer.stored_ms = row.hlc >> HLC_COUNTER_BITS
+        answer.stored_ms = ms_of(row.hlc)
         answer.is_deleted = int(bool(message.flags & DELETED_FLAG))
         answer.is_expired = int(has_expired(row, now_ms))
     for gateway, trace in traces.items():

@@ -26,6 +26,7 @@ from zmqim.chat.views.conversation_list import (
     head_wanted,
     is_listed,
     read_to,
+    stamp_of_version,
     unread_of,
     version_of,
 )
@@ -73,7 +74,7 @@ from zmqim.http_api.partitions.json_cache import (
 )
 from zmqim.http_api.partitions.names import channel_of, check_uid
 from zmqim.http_api.scopes import Right, Scope
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import HLC_COUNTER_BITS, ms_of
 
 ACTIVATED_MAX = 1_000
 """Maximum number of channels per call of /conversations/activate. When reached: the call is
@@ -444,7 +445,7 @@ async def conversation_list(
     following = "" if done else _Cursor(page.next, watermark, start.since).text()
     if isinstance(data.completed_coverage, int):
         # The middle of the millisecond stays in it, even if JavaScript rounds the number.
-        covered = (watermark >> HLC_COUNTER_BITS) * _NS_PER_MS + _NS_PER_MS // 2 if done else 0
+        covered = ms_of(watermark) * _NS_PER_MS + _NS_PER_MS // 2 if done else 0
         listed = [replace(one, active_at=one.active_at * _NS_PER_MS) for one in listed]
         return NanosecondListAnswer(listed, deletes, unresolved, following, done, covered)
     coverage = str(version_of(watermark)) if done else ""
@@ -631,7 +632,7 @@ def _listed(uid: str, row: ConversationRow, head: HeadView) -> ListedConversatio
     return ListedConversation(
         channel_shown(row.channel_type, row.channel_id, uid),
         row.channel_type,
-        head.last_hlc >> HLC_COUNTER_BITS,
+        ms_of(head.last_hlc),
         read_to(row, head),
         row.deleted,
         unread_of(row, head),
@@ -643,7 +644,7 @@ def _listed(uid: str, row: ConversationRow, head: HeadView) -> ListedConversatio
             newest.sequence,
             send.from_uid,
             send.client_msg_no,
-            newest.hlc >> HLC_COUNTER_BITS,
+            ms_of(newest.hlc),
             shown.payload,
             shown.is_deleted,
             shown.version,
@@ -674,7 +675,7 @@ def _is_with_system_account(row: ConversationRow) -> bool:
 def _stamp_of(version: int) -> int:
     # Clients and backends that used WuKongIM may still have its versions.
     is_wukongims = version >= _WUKONGIM_VERSION_MIN
-    return version // _NS_PER_MS << HLC_COUNTER_BITS if is_wukongims else version
+    return version // _NS_PER_MS << HLC_COUNTER_BITS if is_wukongims else stamp_of_version(version)
 
 
 def _name_of(uid: str, row: ConversationRow) -> tuple[int, str]:
@@ -723,7 +724,7 @@ class _Cursor(NamedTuple):
             coverage = str(coverage // _NS_PER_MS << HLC_COUNTER_BITS)
         try:
             if not cursor:
-                return cls(b"", 1 << 63, int(coverage or "0"))
+                return cls(b"", 1 << 63, stamp_of_version(int(coverage or "0")))
             after, watermark, since = cursor.split("-")
             return cls(bytes.fromhex(after), int(watermark), int(since))
         except ValueError:

@@ -54,7 +54,7 @@ from zmqim.http_api.users.profile_fields import (
     Extra,
     extra_of,
 )
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 from zmqim.topology.user_settings import UserFeature
 
 Notify = Annotated[
@@ -258,7 +258,7 @@ def _shown(
     return OverviewRow(
         channel_id=name,
         channel_type=row.channel_type,
-        active_at=(head.last_hlc or row.hlc) >> HLC_COUNTER_BITS,
+        active_at=ms_of(head.last_hlc or row.hlc),
         read_seq=read_to(row, head),
         marked_seq=marked if row.read and marked < head.sent else 0,
         deleted_to_seq=row.deleted,

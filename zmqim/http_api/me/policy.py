@@ -38,7 +38,7 @@ from zmqim.http_api.calls.route import Route
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of
 from zmqim.http_api.scopes import Right
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 from zmqim.topology.user_settings import UserFeature
 
 ChannelName = tuple[int, str]
@@ -159,7 +159,7 @@ async def _check_author(
         raise Problem(403, "not_own_message", f"only its sender can {right} a message")
     settings = caller.port.context.topology.me
     seconds = settings.edit_seconds if right is Right.EDIT else settings.recall_seconds
-    age_ms = max(0, wall_ms - (message.hlc >> HLC_COUNTER_BITS))
+    age_ms = max(0, wall_ms - ms_of(message.hlc))
     # A repeat succeeds at any time. An edit of an earlier version is a repeat or a conflict.
     is_past = right is Right.EDIT and int(fields["expected_version"]) < _version_of(message)
     if age_ms >= seconds * 1_000 and not (is_past or send.flags & DELETED_FLAG):

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import time
-
 from zmqim.chat.operations import decode_send
 from zmqim.chat.results import MessageRow
 from zmqim.ids import expiry_of, is_over
+from zmqim.system.wall_clock import CLOCK
 
 
 def wall_clock_ms() -> int:
-    """Return the time in milliseconds since 1970."""
-    return time.time_ns() // 1_000_000
+    """Return the checked time in milliseconds since 1970."""
+    return CLOCK.read()
 
 
 def has_expired(row: MessageRow, wall_ms: int) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final, TypedDict
 
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 from zmqim.limits import CLOCK_JUMP_MS, DAY_MS, MINUTE_MS
 from zmqim.raft.core import RaftCore
 from zmqim.raft.groups import MultiRaft
@@ -115,7 +115,7 @@ def stamp_problems(multi_raft: MultiRaft, now: int, wall_ms: int) -> list[str]:
     ahead = {
         core.identity.partition: ms
         for core in multi_raft.led()
-        if (ms := (core.log.hlc >> HLC_COUNTER_BITS) - time_ms) > MINUTE_MS
+        if (ms := ms_of(core.log.hlc) - time_ms) > MINUTE_MS
         and core.identity.partition != multi_raft.meta_group
     }
     if not ahead:
@@ -123,8 +123,8 @@ def stamp_problems(multi_raft: MultiRaft, now: int, wall_ms: int) -> list[str]:
     return [
         f"The time of partitions {ranges(sorted(ahead))} is up to {_duration(max(ahead.values()))}"
         " ahead of the clock, because a clock was ahead or is behind now. Until the clock catches"
-        " up, new messages there get a time in the future and do not expire. Check the clocks, and"
-        ' see "Partitions ahead of the clock" in docs/operate/troubleshooting.md.'
+        " up, new messages there get a time in the future and do not expire. Check the clock of"
+        f" {multi_raft.peers.me}. If it is right, run `zmqim clock confirm` on that host."
     ]
 
 

@@ -21,6 +21,7 @@ from zmqim.chat.features.messages.model import decode_send
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import key_above
 from zmqim.errors import SegmentDamaged
+from zmqim.ids import is_id_too_high, later_id
 from zmqim.limits import MB
 from zmqim.raft.entry import OPERATION, decode_entry
 from zmqim.storage.partition.partition import Partition
@@ -40,7 +41,7 @@ def answer_gateway(
         return _progress(now, replica, query)
     if not 0 <= query.after < query.upto <= replica.raft.applied:
         return GapPage([], query)
-    if query.after_id >= replica.state.applied.last_message_id:
+    if later_id(query.after_id, replica.state.applied.last_message_id) == query.after_id:
         return GapPage([], replace(query, after=query.upto))
     if query.after_channel or query.after + 1 < replica.raft.log.extent.first:
         page = _from_channels(now, replica, query)
@@ -75,7 +76,7 @@ def _from_log(now: int, replica: Partition, journal: JournalReader, query: GapQu
             if not state.sealed.is_known(fault):
                 raise
             continue
-        if message is None or message.message_id <= last_id:
+        if message is None or later_id(last_id, message.message_id) == last_id:
             continue
         last_id, send = message.message_id, decode_send(entry.payload)
         audience = state.heads.find(*members_channel(send.channel_type, send.channel_id))
@@ -133,9 +134,17 @@ def _runs_of(
 
 
 def _sequence_after(replica: Partition, channel: Channel, message_id: int) -> int:
-    """Return the sequence of the first message with a higher id, or else the next sequence."""
+    """Return the sequence of the first message after this id, or else the next sequence."""
     messages = replica.state.messages
     first, last = messages.first_kept(channel), channel.head.last_sequence
+    if replica.state.version.era and not is_id_too_high(replica.state.applied.last_message_id):
+        new_era = messages.first_after_rewind(channel, first, last)
+        if is_id_too_high(message_id):
+            last = new_era - 1
+        elif new_era <= last:
+            first = new_era
+        elif first <= last and is_id_too_high(messages.id_of(channel, last)):
+            return last + 1
     if first > last or messages.id_of(channel, last) <= message_id:
         return last + 1
     return bisect_right(range(last), message_id, first, key=lambda n: messages.id_of(channel, n))

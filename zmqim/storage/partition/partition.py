@@ -23,7 +23,7 @@ from zmqim.chat.queries import FollowQuery, Query
 from zmqim.chat.results import FollowedPage, MessageRow
 from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.errors import SegmentDamaged
-from zmqim.ids import HLC_COUNTER_BITS, NodeName
+from zmqim.ids import NodeName, ms_of
 from zmqim.limits import FOLLOWED_MESSAGES_MAX, FOLLOWED_PAGE_BYTES_MAX, MB
 from zmqim.raft.core import RaftCore
 from zmqim.raft.entry import CONFIG, OPERATION, Entry, decode_entry
@@ -295,7 +295,7 @@ class Partition(Replica):
 
         A client that reads conversations gets the last stamp as their version.
         """
-        behind = wall_ms - (self.state.applied.hlc >> HLC_COUNTER_BITS)
+        behind = wall_ms - ms_of(self.state.applied.hlc)
         if self.duties is not None and behind > STAMP_AGE_MS_MAX:
             self.duties.is_clock_late = True
 

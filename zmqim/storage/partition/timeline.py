@@ -9,6 +9,8 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from typing import Final
 
+from zmqim.ids import is_id_too_high
+
 MOMENTS_MAX: Final = 192
 """Maximum number of moments of its past that a replica remembers. When reached: it forgets every
 second moment of the older half."""
@@ -29,6 +31,8 @@ class Timeline:
         moments = self._moments
         if moments and moments[-1][2] == message_id:
             return
+        if moments and moments[-1][2] > message_id:
+            moments.clear()  # A new era has lower ids.
         if len(moments) > 1 and moments[-1][0] // _GRAIN_MS == now // _GRAIN_MS:
             moments.pop()
         elif len(moments) >= MOMENTS_MAX:
@@ -42,5 +46,7 @@ class Timeline:
 
     def of_message(self, message_id: int) -> Moment:
         """Return the first moment at which an applied message existed."""
+        if is_id_too_high(message_id) and not is_id_too_high(self._moments[-1][2]):
+            return self._moments[0]
         place = bisect_left(self._moments, message_id, key=lambda moment: moment[2])
         return self._moments[min(place, len(self._moments) - 1)]

@@ -13,7 +13,7 @@ from typing import Final
 
 from zmqim.chat.queries import FollowQuery
 from zmqim.errors import SegmentDamaged
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 from zmqim.storage.partition.partition import Partition
 from zmqim.store.interface import JournalReader
 
@@ -45,7 +45,7 @@ def _waited_ms(led: Sequence[Partition], journal: JournalReader, name: str, time
         with suppress(SegmentDamaged):
             page = replica.read_followed(journal, FollowQuery(name, after, 1), STEP_ENTRIES)
             if page.messages:
-                oldest = min(oldest, page.messages[0].hlc >> HLC_COUNTER_BITS)
+                oldest = min(oldest, ms_of(page.messages[0].hlc))
             elif page.more:
                 behind.append((replica, page.upto))
     return time_ms - oldest

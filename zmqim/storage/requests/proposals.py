@@ -19,8 +19,10 @@ from msgspec.structs import replace
 from zmqim.bus.messages import STOPPED, ItemKind, NoticeItem, Outcome, OutcomeCode, RoutedItem
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Operation, encode
+from zmqim.chat.features.files.model import SweepFiles
 from zmqim.chat.features.messages.rows import TransientIds
 from zmqim.chat.features.search.model import SearchQuery
+from zmqim.chat.features.users.model import LogOut
 from zmqim.chat.later_rules import GUARD, for_friends_only, unguarded
 from zmqim.chat.machine.rule_book import LOOK_AHEAD_OF
 from zmqim.chat.notices import MessageNotice
@@ -41,7 +43,7 @@ from zmqim.chat.schema.catalog import OPERATIONS, QUERIES
 from zmqim.chat.schema.feature import Content
 from zmqim.chat.tickets import NO_RESULT, Ticket, split_ticket, subject_of, with_ticket
 from zmqim.errors import SegmentDamaged, WireError
-from zmqim.ids import HLC_COUNTER_BITS, NodeName
+from zmqim.ids import NodeName, ms_of, stamp_from
 from zmqim.limits import MB, READ_DEADLINE_MS
 from zmqim.raft.groups import MultiRaft
 from zmqim.replicated.view import RowView
@@ -59,6 +61,7 @@ from zmqim.storage.requests.rule_gate import RuleGate
 from zmqim.storage.rule_errors import DISK_FAULTS
 from zmqim.storage.sizes import Sizes
 from zmqim.store.interface import JournalReader
+from zmqim.system.checked_clock import STEP_MS
 from zmqim.telemetry.durations import Durations
 
 UNCOMMITTED_PARTITION_BYTES_MAX = 8 * MB
@@ -331,6 +334,10 @@ class Proposals:
             if not self.rule_gate.admits(replica, operation):
                 self._refuse_write(replica, source, item, OutcomeCode.UNAVAILABLE)
                 return
+            if isinstance(operation, (SweepFiles, LogOut)):
+                operation = self._with_sure_time(replica, wall_ms, operation)
+                body = encode(operation)
+                size = len(body)
             deletes = OPERATIONS[type(operation)].content is Content.DELETES
             if deletes and replica.state.deletions.count >= DELETIONS_MAX:
                 self._refuse_write(replica, source, item, OutcomeCode.BUSY)
@@ -470,6 +477,17 @@ class Proposals:
             else:
                 self._refuse_not_leader(source, item, replica)
 
+    def _with_sure_time(
+        self, replica: Partition, wall_ms: int, operation: SweepFiles | LogOut
+    ) -> Operation:
+        """Add the leader's time if a stamp could end files too early, or lock a user out."""
+        trust = self._multi_raft.peers.trust
+        is_ahead = ms_of(replica.raft.log.hlc) > wall_ms + STEP_MS
+        if isinstance(operation, LogOut):
+            return replace(operation, at_ms=wall_ms if is_ahead and not trust.is_doubted else 0)
+        until_ms = trust.without_leaps(wall_ms, 0)
+        return replace(operation, until_ms=until_ms if is_ahead or until_ms < wall_ms else 0)
+
     def _check_transient(
         self, replica: Partition, wall_ms: int, send: SendMessage, body: bytes
     ) -> bytes:
@@ -477,7 +495,7 @@ class Proposals:
         refusal = replica.state.refusal(send)
         if refusal is not None:
             return refusal
-        hlc = max(replica.raft.log.hlc, wall_ms << HLC_COUNTER_BITS)
+        hlc = stamp_from(replica.raft.log.hlc, wall_ms)
         message_id = self._transient_ids.next(hlc, replica.partition)
         version = replica.state.member_version(send)
         notice = MessageNotice(

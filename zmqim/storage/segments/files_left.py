@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Mapping
 from typing import Final
 
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import era_of, stamp_from, stamp_in_era
 from zmqim.storage.partition.partition import Partition
+from zmqim.system.wall_clock import CLOCK, wall_ms
 
 FILES_QUESTION: Final = "files_left"
 
@@ -24,14 +24,15 @@ class FilesLeft:
         `what` is ``begin`` for a new request."""
         if what == "begin":
             self._stamps = {}
-        now = (time.time_ns() // 1_000_000) << HLC_COUNTER_BITS
+        now = wall_ms()
+        ended_ms = CLOCK.trust.without_leaps(now, 0)
         left: list[tuple[int, str]] = []
         for number, replica in self._partitions.items():
             if not replica.raft.has_rows:
                 continue
-            stamp = self._stamps.setdefault(number, max(now, replica.raft.log.hlc))
+            stamp = self._stamps.setdefault(number, stamp_from(replica.raft.log.hlc, now))
             endings = replica.state.file_endings
             due = endings.removals(stamp, 1)
-            if due or endings.needs_sweep(stamp):
+            if due or endings.needs_sweep(min(stamp, stamp_in_era(era_of(stamp), ended_ms))):
                 left.append((number, due[0].file_id if due else ""))
         return {"left": left}

@@ -172,7 +172,7 @@ class Planner:
         deletions = replica.state.deletions
         if not deletions.count:
             return False
-        age = wall_ms - (deletions.first >> HLC_COUNTER_BITS)
+        age = wall_ms - replica.state.version.latest_ms(deletions.first)
         return self._request.must_erase(replica) or age >= self._erase_wait_ms
 
     def _merge(self, replica: Partition, number: int, sources: tuple[int, ...]) -> Merge | None:
@@ -201,24 +201,24 @@ class Planner:
         if not replica.may_log(Expire, self._multi_raft):
             return None
         wanted = Expiry(
-            tuple(
-                [
-                    (one, max(agreed_ms - keep, 0) << HLC_COUNTER_BITS if keep else 0)
-                    for one, keep in self._keep_ms
-                ]
-            )
+            tuple([(one, self._bound(replica, agreed_ms, keep)) for one, keep in self._keep_ms])
         )
         if any(wanted.bound(one) >= expiry.bound(one) + day for one, _ in self._keep_ms):
             search = ErasureSearch(state, 0, needed=replica.raft.last + 1)
             self._searches.setdefault(replica.partition, search)
             return Expire(wanted.bounds)
-        if (agreed_ms << HLC_COUNTER_BITS) - sealing.low >= day:
+        if agreed_ms - state.version.latest_ms(sealing.low) >= self._day_ms:
             # A `Seal` is due even without new messages, because it deletes old rows.
             return Seal(number, self._segment_bytes)
         for info in state.sealed.current():
             if info.number not in state.sealed.damaged and self._is_too_old(info, expiry):
                 return self._merge(replica, number, (info.number,))
         return None
+
+    def _bound(self, replica: Partition, agreed_ms: int, keep_ms: int) -> int:
+        """Return the stamp up to which messages with this lifetime are too old, or 0 for ever."""
+        sure_ms = self._multi_raft.peers.trust.without_leaps(agreed_ms, keep_ms)
+        return replica.state.version.stamp_at(max(sure_ms - keep_ms, 0)) if keep_ms else 0
 
     def _is_too_old(self, info: SegmentInfo, expiry: Expiry) -> bool:
         """Return True if the segment should be written again without old messages."""

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple
 
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 from zmqim.limits import CLOCK_JUMP_MS, FOLLOWED_PAGE_BYTES_MAX
 from zmqim.raft.groups import MultiRaft
 from zmqim.raft.peers import NEVER
@@ -131,6 +131,6 @@ class LogSource:
         if not self._multi_raft.leader_of(replica.partition):
             return 0
         if raft.last > raft.applied:
-            return (replica.state.applied.hlc >> HLC_COUNTER_BITS) - 1
+            return ms_of(replica.state.applied.hlc) - 1
         is_alone = len(raft.config.voters) == 1 and raft.serving
         return wall_ms - (1 if is_alone else DOUBT_MS)

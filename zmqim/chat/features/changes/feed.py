@@ -20,7 +20,7 @@ from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, size_of, with_streams
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
-from zmqim.ids import HLC_COUNTER_BITS, expiry_of, is_over
+from zmqim.ids import expiry_of, is_over, ms_of
 from zmqim.limits import PULL_BYTES_MAX
 
 
@@ -30,7 +30,7 @@ def message_at(state: Tables, channel: Channel, sequence: int, hlc: int) -> Mess
         return None
     message = state.messages.get(channel, sequence)
     until_ms = expiry_of(message.hlc, decode_send(message.operation).expire)
-    return None if is_over(until_ms, hlc >> HLC_COUNTER_BITS) else message
+    return None if is_over(until_ms, ms_of(hlc)) else message
 
 
 def is_deleted(message: MessageRow) -> bool:

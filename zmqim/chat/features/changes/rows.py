@@ -27,7 +27,7 @@ from zmqim.chat.features.changes.model import (
 )
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, decode_send
 from zmqim.chat.machine.rows.declared import DeclaredRows
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 
 ERASURES_KEPT_MAX: Final = 1_000
 """Maximum number of erasures that a partition remembers for its feeds. When reached: a device with
@@ -251,4 +251,4 @@ class Changes:
 
 
 def _version_fields(version: int, hlc: int) -> dict[str, object]:
-    return {"version": str(version), "updated_at_ms": hlc >> HLC_COUNTER_BITS}
+    return {"version": str(version), "updated_at_ms": ms_of(hlc)}

@@ -34,7 +34,7 @@ from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.users.endings import endings_of
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 
 PAGE_DEVICES_MAX: Final = 256
 """Maximum number of devices per answer. When reached: the answer ends after the present user."""
@@ -63,7 +63,7 @@ def _place_of(devices: list[DeviceRow], key: str) -> int | None:
 
 
 def _put(state: Tables, operation: PutDevice) -> Change:
-    uid, ms = operation.uid, state.applied.hlc >> HLC_COUNTER_BITS
+    uid, ms = operation.uid, ms_of(state.applied.hlc)
     new = replace(operation.device, first_ms=ms, last_ms=ms, owed_ms=0)
     devices = devices_of(state, uid)
     place = _place_of(devices, key_of(new.service, new.token))

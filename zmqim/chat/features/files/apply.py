@@ -42,7 +42,8 @@ from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.profiles.model import ACCEPTED, Decision
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import HLC_COUNTER_BITS, era_of, stamp_in_era, without_era
+from zmqim.releases import V0_5
 
 _GONE: Final = Decision("message_gone", "the file's message is gone, or the upload took too long")
 
@@ -55,7 +56,7 @@ def _reserve(state: Tables, reserve: ReserveFile) -> Decision | Rejected:
     if refusal is not None:
         return refusal
     to = Attachment(reserve.channel_type, reserve.channel_id, reserve.uid, reserve.client_msg_no)
-    deadline = hlc + (reserve.wait_ms << HLC_COUNTER_BITS)
+    deadline = without_era(hlc) + (reserve.wait_ms << HLC_COUNTER_BITS)
     row = FileRow(reserve.file_id, UPLOADING, to, FileInfo(reserve.size), hlc, deadline)
     message, chan16 = _earlier_message(state, reserve)
     if message is not None:
@@ -118,7 +119,7 @@ def _confirm(state: Tables, confirm: ConfirmFile) -> Decision:
     if row is None or state.file_endings.has_ended(row, hlc):
         return _GONE
     if not row.is_stored:
-        deadline = hlc + (confirm.wait_ms << HLC_COUNTER_BITS)
+        deadline = without_era(hlc) + (confirm.wait_ms << HLC_COUNTER_BITS)
         state.files.put(replace(row, stage=STORED, info=confirm.info, deadline=deadline))
     return ACCEPTED
 
@@ -137,8 +138,12 @@ def _sweep(state: Tables, sweep: SweepFiles) -> CleanUp:
             state.files.put(replace(row, removals=row.removals[1:]))
         else:
             state.files.delete(row.file_id)
-    state.file_endings.sweep(state.applied.hlc)
-    return _clean_up(state, CleanUpQuery(), state.applied.hlc)
+    endings, hlc = state.file_endings, state.applied.hlc
+    ended_by = hlc
+    if sweep.until_ms and state.version.number >= V0_5.log_version:
+        ended_by = min(hlc, stamp_in_era(era_of(hlc), sweep.until_ms + 1) - 1)
+    endings.sweep(ended_by)
+    return CleanUp(endings.removals(hlc, FILES_PAGE_MAX), endings.needs_sweep(ended_by))
 
 
 def _clean_up(state: Tables, query: CleanUpQuery, hlc: int) -> CleanUp:

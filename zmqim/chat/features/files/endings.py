@@ -29,7 +29,7 @@ from zmqim.chat.features.files.rows import Files, number_in
 from zmqim.chat.features.owners.model import ERASED_AT
 from zmqim.chat.machine.rows.declared import DeclaredRows, KeyValues
 from zmqim.chat.schema.row_kinds import RowKind
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import HLC_COUNTER_BITS, without_era
 
 LATE_WRITE_MS: Final = 3_600_000
 """Time for which a store may still finish a write that a gateway has given up."""
@@ -52,7 +52,7 @@ class FileEndings:
     def has_ended(self, row: FileRow, hlc: int) -> bool:
         """Return True if the file has ended at the stamp `hlc`, also before a sweep."""
         to = row.attachment
-        if row.stage == ENDED or 0 < row.ends <= hlc:
+        if row.stage == ENDED or 0 < row.ends <= without_era(hlc):
             return True
         if row.created <= self._mark(ERASED_UPLOADER, (to.uid,)):
             return True
@@ -124,11 +124,11 @@ class FileEndings:
         for file_id in file_ids:
             row = self._files.get(file_id)
             if row is not None:
-                self.end(row, row.ends if 0 < row.ends <= hlc else row.created)
+                self.end(row, row.ends if 0 < row.ends <= without_era(hlc) else row.created)
 
     def _too_old(self, hlc: int, limit: int) -> list[str]:
         """Return some files that have reached their own end, or else the end by retention."""
-        found = self._up_to(BY_END, (), hlc, limit)
+        found = self._up_to(BY_END, (), without_era(hlc), limit)
         expiry = self._retention.expiry
         after: KeyValues = ()
         while expiry.highest and not found and (first := self._rows.scan(BY_AGE, (), 1, after)):
@@ -150,5 +150,5 @@ def ended(row: FileRow, hlc: int) -> FileRow:
     """
     if row.stage != UPLOADING:
         return FileRow(row.file_id, ENDED, removals=(hlc,))
-    again = max(row.deadline, hlc) + (LATE_WRITE_MS << HLC_COUNTER_BITS)
+    again = hlc + max(row.deadline - without_era(hlc), 0) + (LATE_WRITE_MS << HLC_COUNTER_BITS)
     return FileRow(row.file_id, ENDED, removals=(hlc, again))

@@ -123,7 +123,7 @@ class FileRow(Value, frozen=True):
 
     @property
     def ends(self) -> int:
-        """The time at which the file ends by itself."""
+        """The time at which the file ends by itself, as a stamp without an era."""
         if self.is_stored and self.bound:
             return self.expires
         return min(self.deadline, self.expires or self.deadline)
@@ -178,6 +178,8 @@ class SweepFiles(Operation, tag=5, frozen=True):
     """Record finished removals, and make the rows of some ended files ENDED. Result: `CleanUp`."""
 
     removed: list[Removal]
+    until_ms: int = 0
+    """The leader sets this time if it is unsure of a later one. Files that end later stay."""
 
 
 class FileQuery(Query, tag=11, frozen=True):

@@ -29,7 +29,7 @@ from zmqim.chat.features.files.model import (
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.machine.rows.declared import DeclaredRows, KeyValues
 from zmqim.chat.schema.row_kinds import RowKind
-from zmqim.ids import HLC_COUNTER_BITS, expiry_of
+from zmqim.ids import HLC_COUNTER_BITS, expiry_of, without_era
 
 _BUCKETS: Final = 1 << 14
 _decode_number: Final = msgspec.msgpack.Decoder(int).decode
@@ -80,7 +80,7 @@ class Files:
             return
         name = (send.channel_type, send.channel_id, send.from_uid, send.client_msg_no)
         for row in self.listed(WAITING, name):
-            if hlc < row.deadline:
+            if without_era(hlc) < row.deadline:
                 self.put(bound_to(row, send, chan16, sequence, hlc))
 
     def _index(self, row: FileRow, step: int) -> None:

@@ -170,7 +170,7 @@ def _disband(state: Tables, channel: Channel, group: GroupRow, change: ChangeGro
 
 
 def _reserve(state: Tables, reserve: ReserveGroup) -> Reserved:
-    now = state.applied.hlc >> HLC_COUNTER_BITS
+    now = state.applied.hlc >> HLC_COUNTER_BITS  # With its era, so a rewind ends all waits.
     body = state.rows.get(RESERVATIONS, (reserve.uid,))
     stored = [] if body is None else _decode_reservations(body)
     recent = [one for one in stored if now - one.time_ms < DAY_MS]

@@ -31,15 +31,17 @@ from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.heads import Channel, Newest
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, PREFIX_BYTES, Keys
 from zmqim.errors import DamagedData
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import FIRST_MS, HLC_COUNTER_BITS, MS_MASK, era_of, is_id_too_high, ms_of
 from zmqim.replicated.view import BYTES_PER_WORK, RowView
 
-MESSAGE_ID_EPOCH_MS: Final = 1_704_067_200_000
-"""2024-01-01 00:00 UTC, in milliseconds since 1970."""
+MESSAGE_ID_EPOCH_MS: Final = FIRST_MS
 LOGGED_PER_MS: Final = 1 << 10
 """Maximum number of logged messages of a partition with the same millisecond in their ids. When
 reached: ids use the next millisecond."""
 _MS_SHIFT: Final = 22
+_SIGNED_MS_END: Final = 1 << 41
+_MS_END: Final = 1 << 42
+"""With these milliseconds an id would not fit 64 bits, with a sign and without one."""
 _PARTITION_SHIFT: Final = 11
 _COUNTER_MASK: Final = (1 << _PARTITION_SHIFT) - 1
 RED_DOT: Final = int(MessageFlag.RED_DOT)
@@ -58,10 +60,15 @@ def next_message_id(last: int, hlc: int, partition: int) -> int:
 
     An id has 41 bits of milliseconds since 2024, 11 bits for the partition, and an 11-bit counter.
     The top bit of the counter is 0 for logged messages.
+
+    Ids rise even if the time goes back, so they stay unique. Only ids that are too high give way to
+    those of a new era (`zmqim.ids.later_id`).
     """
-    ms = (hlc >> HLC_COUNTER_BITS) - MESSAGE_ID_EPOCH_MS
+    ms = ((hlc >> HLC_COUNTER_BITS) & MS_MASK) - MESSAGE_ID_EPOCH_MS
     last_ms = last >> _MS_SHIFT
-    if ms > last_ms:
+    if last_ms >= _SIGNED_MS_END and 0 < ms < _SIGNED_MS_END and era_of(hlc):
+        last_ms = 0
+    if last_ms < ms < _MS_END:
         return (ms << _MS_SHIFT) | (partition << _PARTITION_SHIFT)
     counter = (last & _COUNTER_MASK) + 1
     if counter == LOGGED_PER_MS:
@@ -71,7 +78,7 @@ def next_message_id(last: int, hlc: int, partition: int) -> int:
 
 def is_id_before(message_id: int, hlc: int) -> bool:
     """Return True if the message is from an earlier millisecond than this stamp."""
-    return (message_id >> _MS_SHIFT) + MESSAGE_ID_EPOCH_MS < hlc >> HLC_COUNTER_BITS
+    return (message_id >> _MS_SHIFT) + MESSAGE_ID_EPOCH_MS < ms_of(hlc)
 
 
 class TransientIds:
@@ -83,7 +90,9 @@ class TransientIds:
 
     def next(self, hlc: int, partition: int) -> int:
         """Return a new id for `partition`. `hlc` is the present time as a stamp."""
-        ms = max((hlc >> HLC_COUNTER_BITS) - MESSAGE_ID_EPOCH_MS, self._ms)
+        ms = ms_of(hlc) - MESSAGE_ID_EPOCH_MS
+        if not self._ms < ms < _SIGNED_MS_END:
+            ms = self._ms
         self._counter = self._counter + 1 if ms == self._ms else 0
         if self._counter == LOGGED_PER_MS:
             ms, self._counter = ms + 1, 0
@@ -226,7 +235,34 @@ class MessageRows:
         Ids grow with sequences, except among imported messages. There the search reads the ids
         5, 9, 7, 12 as 5, 9, 9, 12, and a row LOW_ID has the sequence of 7.
         """
-        rows, chan16, first = self._declared, channel.chan16, self.first_kept(channel)
+        first = self.first_kept(channel)
+        new_era = self.first_after_rewind(channel, first, last)
+        if new_era <= last:
+            found = self._search(channel, message_id, new_era, last)
+            if found is not None:
+                return found
+            last = new_era - 1
+        return self._search(channel, message_id, first, last)
+
+    def first_after_rewind(self, channel: Channel, first: int, last: int) -> int:
+        """Return the sequence from which ids rise again after ids that were too high, or else the
+        sequence after `last`."""
+        end = last + 1
+        while first < end and (era := era_of(stamp_in(self._body(channel, end - 1)))):
+            low, high = first, end - 1
+            while low < high:
+                middle = (low + high) // 2
+                if era_of(stamp_in(self._body(channel, middle))) < era:
+                    low = middle + 1
+                else:
+                    high = middle
+            if low > first and is_id_too_high(self.id_of(channel, low - 1)):
+                return low
+            end = low
+        return last + 1
+
+    def _search(self, channel: Channel, message_id: int, first: int, last: int) -> int | None:
+        rows, chan16 = self._declared, channel.chan16
         has_low_ids = rows.get(HIGHEST_ID, (chan16, 0)) is not None
         low, high = first, last
         while low <= high:

@@ -19,7 +19,7 @@ from zmqim.chat.operations import decode_logged
 from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.chat.schema.feature import Content
 from zmqim.errors import SegmentDamaged
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 
 _RED_DOT: Final = int(MessageFlag.RED_DOT)
 _SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
@@ -41,7 +41,7 @@ class News:
 
     def add(self, hlc: int, payload: bytes) -> None:
         """Take the next entry. Skip damage that no storage can repair."""
-        self._last_ms = hlc >> HLC_COUNTER_BITS
+        self._last_ms = ms_of(hlc)
         operation = decode_logged(payload)
         if OPERATIONS[type(operation)].content is not Content.NONE:
             self._has_content = True

@@ -11,6 +11,7 @@ from zmqim.chat.features.partition.model import (
     OutboxQuery,
     Probe,
     RaiseVersion,
+    Rewind,
 )
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
@@ -31,11 +32,20 @@ def _raise_version(state: Tables, operation: RaiseVersion) -> None:
     state.version.raise_to(operation.number, state.applied.hlc)
 
 
+def _rewind(state: Tables, operation: Rewind) -> None:
+    state.version.note_rewind(state.applied.hlc)
+
+
 def _position(state: Tables, query: Probe | OutboxQuery, hlc: int) -> Done:
     return Done(state.applied.index)
 
 
 RULES: Final[Rules] = Rules(
-    operations={Notified: _notified, OutboxDone: _outbox_done, RaiseVersion: _raise_version},
+    operations={
+        Notified: _notified,
+        OutboxDone: _outbox_done,
+        RaiseVersion: _raise_version,
+        Rewind: _rewind,
+    },
     queries={Probe: _position, OutboxQuery: _position},
 )

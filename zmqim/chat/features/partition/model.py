@@ -47,6 +47,8 @@ class VersionRow(msgspec.Struct, array_like=True, frozen=True):
 
     number: int
     hashless_from: int
+    rewound_at: int = 0
+    """The stamp of the last `Rewind`."""
 
 
 class Derived(NamedTuple):
@@ -87,6 +89,10 @@ class RaiseVersion(Operation, tag=33, frozen=True):
     """Apply all later entries with the rules of log version `number`."""
 
     number: int
+
+
+class Rewind(Operation, tag=34, frozen=True):
+    """Record that the era of this entry's stamp has begun (`zmqim.ids`)."""
 
 
 class Probe(Query, tag=1, frozen=True):
@@ -157,6 +163,7 @@ FEATURE: Final = Feature(
         OperationKind(
             RaiseVersion, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=4
         ),
+        OperationKind(Rewind, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=5),
     ],
     queries=[
         QueryKind(Probe, no_check),

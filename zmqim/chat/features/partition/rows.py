@@ -1,4 +1,4 @@
-"""The version of the log that a partition uses.
+"""The version of the log that a partition uses, and the era of its stamps.
 
 All replicas raise the version at the same entry. So a rule that depends on the version gives the
 same rows everywhere, also while the storages are upgraded one by one.
@@ -14,6 +14,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.partition.model import VERSION, VersionRow
 from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.errors import LaterData
+from zmqim.ids import era_of, ms_of, stamp_in_era
 from zmqim.releases import CURRENT
 
 _decode: Final = msgspec.msgpack.Decoder(VersionRow).decode
@@ -29,19 +30,41 @@ class LogVersion:
         self.number = _known(row.number)
         """0 before HASHLESS_VERSION, because earlier versions left no record."""
         self._hashless_from = row.hashless_from
+        self._rewound_at = row.rewound_at
+        self.era = era_of(row.rewound_at)
 
     def raise_to(self, number: int, hlc: int) -> None:
         if _known(number) > self.number:
             self.number, self._hashless_from = number, self._hashless_from or hlc
-            self._rows.put(VERSION, (), encode(VersionRow(number, self._hashless_from)))
+            self._store()
+
+    def note_rewind(self, hlc: int) -> None:
+        """Record that an era began at this stamp, unless its beginning is known."""
+        if era_of(hlc) > self.era:
+            self._rewound_at, self.era = hlc, era_of(hlc)
+            self._store()
+
+    def latest_ms(self, hlc: int) -> int:
+        """Return the time of a stamp. A stamp of an earlier era is not later than the rewind."""
+        return min(ms_of(hlc), ms_of(self._rewound_at)) if era_of(hlc) < self.era else ms_of(hlc)
+
+    def stamp_at(self, wall_ms: int) -> int:
+        """Return a stamp below which all entries were logged before the time `wall_ms`."""
+        return stamp_in_era(self.era if wall_ms > ms_of(self._rewound_at) else 0, wall_ms)
 
     def restore(self, body: bytes) -> None:
         """Take the version from the row of a backup."""
         self.raise_to(version_in(body), 1)
+        self.note_rewind(_decode(body).rewound_at)
 
     def is_hashless_at(self, stamp: int) -> bool:
         """Return True if a segment that begins at this stamp gets markers without hashes."""
         return 0 < self._hashless_from <= stamp
+
+    def _store(self) -> None:
+        # Without a rewind the row has the same bytes as on a replica of 0.4.
+        fields = (self.number, self._hashless_from, self._rewound_at)
+        self._rows.put(VERSION, (), encode(fields if self._rewound_at else fields[:2]))
 
 
 def version_in(body: bytes) -> int:

@@ -13,7 +13,7 @@ from zmqim.chat.features.streams.model import AppendEvent, EventsPage, EventsQue
 from zmqim.chat.features.streams.views import events_of
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
-from zmqim.ids import HLC_COUNTER_BITS, expiry_of, is_over
+from zmqim.ids import expiry_of, is_over, ms_of
 
 
 def _append(state: Tables, event: AppendEvent) -> Change:
@@ -40,7 +40,7 @@ def _events(state: Tables, query: EventsQuery, hlc: int) -> EventsPage:
             message = messages.get(channel, stream.sequence)
             send = decode_send(message.operation)
             until_ms = expiry_of(message.hlc, send.expire)
-            if not send.flags & DELETED_FLAG and not is_over(until_ms, hlc >> HLC_COUNTER_BITS):
+            if not send.flags & DELETED_FLAG and not is_over(until_ms, ms_of(hlc)):
                 return events_of(state, channel, stream, query, hlc, until_ms)
     return EventsPage([], False)
 

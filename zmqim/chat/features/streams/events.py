@@ -49,7 +49,7 @@ from zmqim.chat.features.streams.snapshots import ENDING, end_of, fault_of
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.notices import EventNotice, PushedEvent, PushedEvents, decode_notice, decode_pushed
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 from zmqim.limits import STREAM_BYTES_MAX, STREAM_EVENTS_MAX, STREAM_FOLD_EVENTS
 from zmqim.replicated.view import RowView
 
@@ -213,7 +213,7 @@ class Streams:
         """Number the event, apply it to its lane and store it. The caller stores the stream."""
         row = stream.row
         row.last += 1
-        occurred_at = event.occurred_at or stamp.hlc >> HLC_COUNTER_BITS
+        occurred_at = event.occurred_at or ms_of(stamp.hlc)
         index = stamp.log_index
         stored = EventRow(
             event.event_id,

@@ -35,7 +35,7 @@ from zmqim.chat.features.streams.rows import (
 from zmqim.chat.features.streams.snapshots import ENDING, end_of, snapshot_after, with_kind
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import era_of, ms_of, stamp_in_era
 from zmqim.limits import EVENTS_PAGE_MAX, PULL_BYTES_MAX, STREAM_SILENCE_MS_MAX
 
 WITHOUT_SNAPSHOTS: Final = 1
@@ -163,7 +163,8 @@ def last_event_hlc(state: Tables, channel: Channel, messages: list[MessageRow]) 
         finish = _finish_of(streams, stream)
         if finish is not None:
             # A FINISH that closes no lane leaves no stamp, only the time that its sender gave.
-            stamps.append(min(finish.occurred_at << HLC_COUNTER_BITS, state.applied.hlc))
+            applied = state.applied.hlc
+            stamps.append(min(stamp_in_era(era_of(applied), finish.occurred_at), applied))
     return max(stamps)
 
 
@@ -207,7 +208,7 @@ def _ends_of_silence(row: StreamRow, hlc: int) -> list[tuple[int, EventRow]]:
         return []
     ends: list[tuple[int, EventRow]] = []
     for number, lane in enumerate(lanes, row.last + 1):
-        event_id, ms = own_event_id(number), (lane.hlc >> HLC_COUNTER_BITS) + STREAM_SILENCE_MS_MAX
+        event_id, ms = own_event_id(number), ms_of(lane.hlc) + STREAM_SILENCE_MS_MAX
         end = EventRow(event_id, EventType.ERROR, lane.event_key, ms, BROKEN_PAYLOAD, _EVER)
         ends.append((number, end))
     return ends

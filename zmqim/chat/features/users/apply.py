@@ -26,7 +26,8 @@ from zmqim.chat.features.users.model import (
 from zmqim.chat.features.users.rows import EVERY_FLAG, is_flag
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ERA_MS, HLC_COUNTER_BITS, ms_of
+from zmqim.releases import V0_5
 
 _BAD_FLAG: Final = Rejected(Reason.NOT_ALLOWED, "the device_flag is negative or too large")
 
@@ -55,15 +56,16 @@ def _log_out(state: Tables, operation: LogOut) -> Change | Rejected:
     uid, flag = operation.uid, operation.device_flag
     outcome = _clear_token(state, ClearToken(uid, flag))
     if not isinstance(outcome, Rejected):
-        ms = max(state.applied.hlc >> HLC_COUNTER_BITS, _time(state, uid, NEWEST_JWT))
+        at_ms = operation.at_ms if state.version.number >= V0_5.log_version else 0
+        ms = max(at_ms or ms_of(state.applied.hlc), _time(state, uid, NEWEST_JWT))
         for number in (flag + 1, ANY_LOGOUT):
-            state.rows.put(LOGOUT, (uid, number), ms.to_bytes(8, "big"))
+            _put_time(state, uid, number, ms)
     return outcome
 
 
 def _note_jwt(state: Tables, operation: NoteJwt) -> None:
     if operation.issued_ms > _time(state, operation.uid, NEWEST_JWT):
-        state.rows.put(LOGOUT, (operation.uid, NEWEST_JWT), operation.issued_ms.to_bytes(8, "big"))
+        _put_time(state, operation.uid, NEWEST_JWT, operation.issued_ms)
 
 
 def _add_user(state: Tables, operation: AddUser) -> None:
@@ -72,7 +74,13 @@ def _add_user(state: Tables, operation: AddUser) -> None:
 
 
 def _time(state: Tables, uid: str, number: int) -> int:
-    return int.from_bytes(state.rows.get(LOGOUT, (uid, number)) or b"", "big")
+    ms = int.from_bytes(state.rows.get(LOGOUT, (uid, number)) or b"", "big")
+    # A logout in a wrong future would refuse each JWT until then.
+    return state.version.latest_ms(ms << HLC_COUNTER_BITS) if state.version.era else ms
+
+
+def _put_time(state: Tables, uid: str, number: int, ms: int) -> None:
+    state.rows.put(LOGOUT, (uid, number), (state.version.era * ERA_MS + ms).to_bytes(8, "big"))
 
 
 def _set_user(state: Tables, operation: SetUser) -> Change:

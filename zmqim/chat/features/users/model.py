@@ -79,6 +79,8 @@ class LogOut(Operation, tag=14, frozen=True):
     uid: str
     device_flag: int
     request_id: bytes = b""
+    at_ms: int = 0
+    """The leader sets the true time if the time of the partition is ahead."""
 
 
 class NoteJwt(Operation, tag=15, frozen=True):

@@ -37,7 +37,7 @@ from zmqim.gateway.notifications.services.values import Notification
 from zmqim.gateway.notifications.texts import hidden_text, text_of
 from zmqim.gateway.notifications.tools import Tools
 from zmqim.gateway.stored_message import channel_shown
-from zmqim.ids import HLC_COUNTER_BITS, seconds_of
+from zmqim.ids import ms_of, seconds_of
 from zmqim.limits import HEADS_PER_QUERY_MAX
 
 BADGE_CONVERSATIONS_MAX: Final = 5_000
@@ -297,7 +297,7 @@ class Planner:
 
     def _add_due(self, plan: Plan, name: Name, message: MessageRow, unread: Unread) -> None:
         assert plan.row is not None
-        ms, run = message.hlc >> HLC_COUNTER_BITS, plan.debt.runs.get(name)
+        ms, run = ms_of(message.hlc), plan.debt.runs.get(name)
         if run is None or not run.first <= message.sequence <= run.last:
             is_new = run is not None and message.sequence > run.last
             if not is_new and ms < max(self._gap_ms(plan, name), plan.row.first_ms):

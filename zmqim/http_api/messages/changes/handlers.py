@@ -39,7 +39,7 @@ from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import check_bans_again
 from zmqim.http_api.partitions.names import channel_read_by, check_uid
 from zmqim.http_api.scopes import Right, Scope
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import ms_of
 
 _READ_AGAIN: Final = "read the message again, and send a new edit with a new request_id"
 _REFUSALS: Final = {
@@ -175,7 +175,7 @@ async def _change(caller: Caller, change: MessageChange) -> ChangeAnswer:
             str(change.message_id),
             str(result.sequence),
             str(result.version),
-            result.updated_hlc >> HLC_COUNTER_BITS,
+            ms_of(result.updated_hlc),
             result.change,
         )
     )

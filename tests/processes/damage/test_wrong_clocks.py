@@ -1,0 +1,158 @@
+"""A cluster whose clock is decades ahead, and the folders that 0.4 left behind then."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from base64 import b64decode, b64encode
+from collections.abc import Iterator
+from contextlib import contextmanager
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Any
+
+import pytest
+from helpers.real.running_cluster import (
+    ClusterMaker,
+    RunningCluster,
+    topology_text,
+    wait_for,
+    zmqim,
+)
+from helpers.real.two_builds import NoHistory, export
+
+from tools.chaos.cluster import FAKETIME
+from zmqim.client.http import call
+from zmqim.errors import ZmqimError
+
+pytestmark = [pytest.mark.slow, pytest.mark.needs_faketime, pytest.mark.promise("P21")]
+TOPOLOGY = "partitions = 2"
+
+
+def set_year(cluster: RunningCluster, year: int = 0) -> None:
+    """Set the clock of the cluster. Without a year the clock is right."""
+    ahead = datetime(year, 6, 1, tzinfo=UTC).timestamp() - time.time() if year else 0
+    new = cluster.folder / "clock.new"
+    new.write_text(f"{int(ahead):+d}")
+    new.replace(cluster.folder / "clock")
+
+
+@contextmanager
+def running(cluster: RunningCluster, build: Path | None = None) -> Iterator[None]:
+    """Run the cluster with the clock of `set_year`."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("LD_PRELOAD", str(FAKETIME[0]))
+        patch.setenv("FAKETIME_TIMESTAMP_FILE", str(cluster.folder / "clock"))
+        patch.setenv("FAKETIME_CACHE_DURATION", "1")
+        patch.setenv("FAKETIME_DONT_FAKE_MONOTONIC", "1")
+        patch.setenv("FAKETIME_FORCE_MONOTONIC_FIX", "0")
+        if build is not None:
+            patch.setenv("PYTHONPATH", str(build))
+        cluster.up()
+    yield
+    cluster.kill_all()
+
+
+def post(cluster: RunningCluster, path: str, seconds: float = 30, **fields: object) -> Any:
+    return asyncio.run(
+        call(cluster.http, path, fields, key=cluster.api_key, deadline_seconds=seconds)
+    )
+
+
+def send(cluster: RunningCluster, words: str, seconds: float = 30) -> None:
+    payload = b64encode(words.encode()).decode()
+    post(
+        cluster,
+        "/message/send",
+        seconds,
+        from_uid="ada",
+        channel_id="bob",
+        channel_type=1,
+        payload=payload,
+    )
+
+
+def history(cluster: RunningCluster) -> dict[str, Any]:
+    """Return the messages by their words."""
+    page = post(cluster, "/channel/messagesync", login_uid="bob", channel_id="ada", channel_type=1)
+    return {b64decode(one["payload"]).decode(): one for one in page["messages"]}
+
+
+def check_new_message(cluster: RunningCluster, words: str) -> None:
+    send(cluster, words)
+    message = history(cluster)[words]
+    assert abs(message["timestamp"] - time.time()) < 600
+    assert 0 < int(message["message_idstr"]) < 2**63
+
+
+def problems(cluster: RunningCluster) -> str:
+    return " ".join(cluster.status()["problems"])
+
+
+def test_a_jump_and_a_start_with_a_wrong_clock_leave_no_trace(new_cluster: ClusterMaker) -> None:
+    cluster = new_cluster(topology_text(extra=TOPOLOGY))
+    set_year(cluster)
+    with running(cluster):
+        send(cluster, "before")
+        set_year(cluster, 2250)
+        wait_for(lambda: "has jumped to 2250-0" in problems(cluster), 30, "the doubt")
+        check_new_message(cluster, "in 2250")
+    set_year(cluster, 2080)
+    with running(cluster):
+        assert "If it is right, run `zmqim clock confirm`" in problems(cluster)
+        check_new_message(cluster, "in 2080")
+        set_year(cluster)
+        wait_for(lambda: not problems(cluster), 30, lambda: problems(cluster))
+        check_new_message(cluster, "after")
+        assert list(history(cluster)) == ["before", "in 2250", "in 2080", "after"]
+
+
+@pytest.mark.parametrize(
+    ("year", "replicas"),
+    [
+        (2100, 1),
+        (2250, 3),
+        pytest.param(2080, 1, marks=pytest.mark.soak),
+        pytest.param(2250, 1, marks=pytest.mark.soak),
+    ],
+)
+def test_a_folder_that_a_wrong_clock_has_harmed_under_0_4_heals(
+    new_cluster: ClusterMaker, tmp_path: Path, year: int, replicas: int
+) -> None:
+    try:
+        old = export("0.4", tmp_path / "0.4")
+    except NoHistory as reason:
+        pytest.skip(str(reason))
+    cluster = new_cluster(topology_text(storages=replicas, replicas=replicas, extra=TOPOLOGY))
+    set_year(cluster)
+    with running(cluster, old):
+        send(cluster, "before")
+    set_year(cluster, year)
+    with running(cluster, old):
+        if year < 2250:
+            send(cluster, "wrong")
+        else:
+            with pytest.raises(ZmqimError):
+                send(cluster, "wrong", 2)
+            logs = list(cluster.data.glob("logs/storage-*.log"))
+            wait_for(
+                lambda: any("struct.error" in one.read_text() for one in logs),
+                30,
+                "the crash of 0.4",
+            )
+
+    cluster.up()
+    if year == 2080:
+        assert "If it is right, run `zmqim clock confirm`" in problems(cluster)
+        assert zmqim("clock", "confirm", "--data", str(cluster.data)).returncode == 0
+    wait_for(lambda: not problems(cluster), 30, lambda: problems(cluster))
+    (conversation,) = post(cluster, "/conversation/sync", uid="bob", msg_count=1)
+    check_new_message(cluster, "after")
+    messages = history(cluster)
+    # A single storage of 0.4 crashes before it writes the entry. Three storages commit it first.
+    wrong = [] if (year, replicas) == (2250, 1) else ["wrong"]
+    assert list(messages) == ["before", *wrong, "after"]
+    assert any(int(one["message_idstr"]) >= 2**63 for one in messages.values()) == (year == 2100)
+    (changed,) = post(cluster, "/conversation/sync", uid="bob", version=conversation["version"])
+    assert changed["timestamp"] == messages["after"]["timestamp"]
+    assert cluster.is_untouched

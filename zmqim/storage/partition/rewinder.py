@@ -1,0 +1,65 @@
+"""Sets the time of partitions back if a wrong clock has put it ahead (ADR 0050).
+
+Stamps must rise. So the leader begins a new era (`zmqim.ids`), whose stamps have the true time and
+are still higher than all stamps before.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.partition.model import Rewind
+from zmqim.ids import END_MS, ERA_MAX, ERA_MS, era_of, ms_of
+from zmqim.limits import CLOCK_JUMP_MS, MINUTE_MS
+from zmqim.raft.peers import Peers
+from zmqim.releases import V0_5
+from zmqim.storage.partition.partition import Partition
+
+AHEAD_MS_MIN: Final = 10 * MINUTE_MS
+"""A partition that is ahead by less than this time waits for the clock, and so saves an era."""
+LOOK_MS: Final = 1_000
+"""Time between two looks at all partitions."""
+
+
+class Rewinder:
+    """Decides when the partitions that this storage leads begin a new era."""
+
+    def __init__(self, partitions: Mapping[int, Partition], peers: Peers) -> None:
+        self._partitions = partitions
+        self._peers = peers
+        self.look_at = 0
+
+    def propose(self, now: int, wall_ms: int, stamp_ms: int) -> list[Partition]:
+        """Log `Rewind` where it is due, and return these partitions. `wall_ms` is the time of this
+        storage, and `stamp_ms` that of most storages."""
+        if now < self.look_at:
+            return []
+        self.look_at = now + LOOK_MS
+        if self._peers.trust.is_doubted or abs(stamp_ms - wall_ms) > CLOCK_JUMP_MS:
+            return []
+        # The others follow the first partition, because lists compare stamps across partitions.
+        newest = max([one.state.version.era for one in self._partitions.values()], default=0)
+        found: list[Partition] = []
+        for replica in self._partitions.values():
+            raft, version = replica.raft, replica.state.version
+            if version.number < V0_5.log_version or not raft.accepts or replica.is_stuck:
+                continue
+            era = era_of(raft.log.hlc)
+            if era > era_of(replica.state.applied.hlc):
+                continue  # The entry is on its way.
+            if era < newest:
+                era = newest
+            elif era < ERA_MAX and self._is_wrong(ms_of(raft.log.hlc), stamp_ms):
+                era += 1
+            # A restore or a lost entry can leave a partition in an era without its `Rewind`.
+            if era > version.era:
+                raft.propose(encode(Rewind()), era * ERA_MS + stamp_ms)
+                found.append(replica)
+        return found
+
+    def _is_wrong(self, partition_ms: int, stamp_ms: int) -> bool:
+        """Return True if the time of a partition is ahead, and not the clock behind."""
+        is_ahead = partition_ms - stamp_ms >= AHEAD_MS_MIN
+        return is_ahead and (self._peers.trust.may_rewind or partition_ms >= END_MS)
