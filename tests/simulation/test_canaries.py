@@ -250,6 +250,10 @@ def stamp_with_a_wrong_clock(history: History) -> None:
     history.stamps.append(Gauge(SECOND, "storage-1", "partition 0", 3_600_000, 5_000))
 
 
+def follow_a_leap_of_the_clock(history: History) -> None:
+    history.times.append(Gauge(SECOND, "storage-1", "partition 0", 86_400_000, 60_000))
+
+
 def grow_beyond_a_bound(history: History) -> None:
     history.gauges.append(Gauge(1, "gateway-1", "window", 257, 256))
 
@@ -733,6 +737,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-33", report_an_erasure_that_nobody_asked_for),
     ("I-33", forget_an_erasure),
     ("I-35", lose_a_file),
+    ("I-36", follow_a_leap_of_the_clock),
     ("I-50", leave_a_conversation_to_the_next_owner),
     ("I-34", miss_an_edit),
     ("I-60", notify_of_a_muted_message),

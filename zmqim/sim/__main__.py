@@ -25,6 +25,7 @@ Options:
   --logins      Let people sign in on one new phone after the other.
   --splits      Split the network of three hosts, for up to 40 s at a time.
   --zones       Put the storages into zones, and let whole zones fail, also while replicas move.
+  --clocks      Let clocks leap by days and by centuries, with one or three replicas.
   --jobs N      Number of seeds that run at the same time, in a process each [default: 1].
   --held FILE   Skip the seeds that FILE lists as passed, and add those that pass now. Remove FILE
                 when the code changes.

@@ -24,7 +24,7 @@ from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import MessagesPage
 from zmqim.errors import ZmqimError
 from zmqim.http_api.calls.problems import Problem
-from zmqim.ids import HLC_COUNTER_BITS, NodeName, PartitionId
+from zmqim.ids import NodeName, PartitionId, ms_of
 from zmqim.ring.partitions import partition_of
 from zmqim.sim.backups.operator import BackupOperator
 from zmqim.sim.checks.cluster.moves import MoveWatcher
@@ -71,11 +71,14 @@ from zmqim.sim.users.people.list_receiver import ListReceiver
 from zmqim.sim.users.people.phone_changers import PhoneChanger
 from zmqim.sim.users.people.subscriber import UIDS, Subscriber
 from zmqim.sim.world import MS, SECOND, World
+from zmqim.system.checked_clock import STEP_MS
 from zmqim.topology import parse
 from zmqim.topology.values import Topology
 
 STAMP_SLACK_MS: Final = 10
 """Error of a stamp, because the clocks count whole milliseconds."""
+REWIND_US = 3 * SECOND
+"""Time in which all partitions go back to a confirmed clock."""
 LOOK_US = 100 * MS
 """Interval at which conditions are checked."""
 SETUP_US_MAX = 20 * SECOND
@@ -370,7 +373,9 @@ class Simulation:
             self._lose_zone_in_change()
         else:
             self._lose_zone()
+        self.nemesis.leaps.correct(confirms=True)
         self._probe()
+        self._sample_times(is_confirmed=True)
         self._dump()
         self._dump_lists()
         self._restore()
@@ -414,6 +419,8 @@ class Simulation:
     def _set_up(self) -> None:
         for node in self.everyone:
             node.wall_skew_ms = self.world.random.randint(-self.plan.skew_ms, self.plan.skew_ms)
+            if "clock_leap" in self.plan.faults:
+                node.check_clock()
             node.start()
         self._must(
             "gateways are ready", SETUP_US_MAX, lambda: all(g.core.ready for g in self.gateways)
@@ -1022,7 +1029,23 @@ class Simulation:
                 gauges.append(Gauge(now, node.name, "queue", most, bound))
         if self.plan.knows_clocks:
             self._sample_stamps()
+        self._sample_times(is_confirmed=False)
         self.world.after(SECOND, self._sample)
+
+    def _sample_times(self, *, is_confirmed: bool) -> None:
+        """Note how far each log is ahead of the right time, in a run whose clocks leap."""
+        excused = [node.clock.excused_ms for node in self.everyone if node.clock]
+        if not excused:
+            return
+        if is_confirmed:
+            self.world.run_until(self.world.now + REWIND_US)
+        now = self.world.now
+        bound = (0 if is_confirmed else max(excused)) + STEP_MS
+        for storage in self.storages:
+            for number, group in storage.core.partitions.items() if storage.is_alive else ():
+                ahead = ms_of(group.raft.log.hlc) - WALL_EPOCH_MS - now // MS
+                name = f"partition {number}"
+                self.history.times.append(Gauge(now, storage.name, name, ahead, bound))
 
     def _sample_stamps(self) -> None:
         now = self.world.now
@@ -1030,7 +1053,7 @@ class Simulation:
         bound = max(second, self.plan.skew_ms) + limits.CLOCK_JUMP_MS + STAMP_SLACK_MS
         for storage in self.storages:
             for number, group in storage.core.partitions.items() if storage.is_alive else ():
-                ahead = (group.raft.log.hlc >> HLC_COUNTER_BITS) - WALL_EPOCH_MS - now // MS
+                ahead = ms_of(group.raft.log.hlc) - WALL_EPOCH_MS - now // MS
                 name = f"partition {number}"
                 self.history.stamps.append(Gauge(now, storage.name, name, ahead, bound))
 

@@ -1,17 +1,19 @@
-"""The simulated cluster while clocks jump. One wrong clock must put no partition ahead."""
+"""The simulated cluster while clocks jump. Wrong clocks must put no partition ahead for good."""
 
 from __future__ import annotations
 
 from dataclasses import replace
+from random import Random
 from typing import Any
 
 import pytest
 from helpers.cores.seeds import seeds
+from helpers.mutants.clock_mutants import BelievesEveryReading, NeverRewinds
 from helpers.mutants.storage_mutants import Seeds, with_faults
 
 from zmqim.ids import NodeName
 from zmqim.raft.peers import Peers
-from zmqim.sim.cluster.faults import Plan, draw
+from zmqim.sim.cluster.faults import Plan, draw, draw_clocks
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import Simulation
 from zmqim.storage.core import StorageCore
@@ -45,3 +47,26 @@ def test_the_promises_hold_while_clocks_jump(seed: int) -> None:
 
 def test_a_leader_that_trusts_its_own_clock_is_found() -> None:
     assert Seeds(Cores(storage=TrustsItsClock), jumping).run("I-23 ") is not None
+
+
+def leaping(seed: int, replicas: int, cores: Cores) -> tuple[str, ...]:
+    """Return the violations of a run in which clocks leap by days and by centuries."""
+    plan = replace(draw_clocks(Random(seed)), storages=replicas, replicas=replicas)
+    return Simulation(seed, cores, plan).run().violations
+
+
+@pytest.mark.promise("P21")
+@pytest.mark.parametrize("replicas", [1, 3])
+@seeds(slow=range(2), soak=range(2, 40))
+def test_the_promises_hold_while_clocks_leap(seed: int, replicas: int) -> None:
+    assert leaping(seed, replicas, Cores()) == ()
+
+
+@pytest.mark.parametrize(
+    "cores",
+    [Cores(clock=BelievesEveryReading), Cores(storage=NeverRewinds)],
+    ids=["clock", "storage"],
+)
+def test_a_leap_that_leaves_a_trace_is_found(cores: Cores) -> None:
+    found = (one for seed in range(30) for one in leaping(seed, 1, cores))
+    assert any(one.startswith("I-36 ") for one in found)

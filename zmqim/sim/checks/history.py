@@ -482,6 +482,8 @@ class History:
     stamps: list[Gauge] = field(default_factory=list)
     """How many milliseconds the last stamp of a log was ahead of the right time, and how many the
     clocks allow."""
+    times: list[Gauge] = field(default_factory=list)
+    """The same in a run whose clocks leap."""
     stored: dict[ChannelKey, list[Seen]] = field(default_factory=dict)
     """The log of each channel at the end."""
     deaf: set[SessionKey] = field(default_factory=set)

@@ -355,6 +355,14 @@ def one_clock_is_outvoted(history: History) -> Complaints:
             yield f"{stamp.name} on {stamp.node} is {stamp.value} ms ahead, at most {stamp.bound}"
 
 
+def leaps_leave_no_trace(history: History) -> Complaints:
+    """P21: no partition takes the time of a leap, unless a process started during a leap of days.
+    After the operator's confirmation, no partition is ahead."""
+    for time in history.times:
+        if time.value > time.bound:
+            yield f"{time.name} on {time.node} is {time.value} ms ahead, at most {time.bound}"
+
+
 def replicas_are_equal(history: History) -> Complaints:
     """P1: replicas that applied the same log have the same state."""
     yield from history.differing
@@ -419,6 +427,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-32": changes_stay,
     "I-33": erased_stays_erased,
     "I-35": files_live_with_messages,
+    "I-36": leaps_leave_no_trace,
     "I-50": owners_stay_apart,
     "I-34": devices_catch_up,
     "I-60": phones_are_notified,

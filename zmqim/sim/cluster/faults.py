@@ -11,6 +11,7 @@ from typing import Any
 
 from zmqim.ids import NodeName
 from zmqim.limits import FAR_BEHIND_ENTRIES, MINUTE_MS, PROCESSES_MAX
+from zmqim.sim.cluster.clocks import ClockLeaps
 from zmqim.sim.cluster.network import Network, Weather
 from zmqim.sim.cluster.nodes import Node, StorageNode
 from zmqim.sim.cluster.outages import Outages
@@ -389,6 +390,15 @@ def draw_phones(random: Random) -> Plan:
     return replace(plan, phones=10, phone_changers=0, faults=faults, skew_ms=0, sizes=sizes)
 
 
+def draw_clocks(random: Random) -> Plan:
+    """Return a random plan with one or three replicas, in which clocks leap by days and by
+    centuries while processes restart."""
+    replicas = random.choice((1, 3))
+    faults = ("clock_leap", "clock_leap", "kill_storage", "kill_everyone")
+    plan = replace(draw_small(random), storages=replicas, replicas=replicas, readers=True)
+    return replace(plan, faults=faults, fault_pause_ms=(500, 2_000))
+
+
 def draw_logins(random: Random) -> Plan:
     """Return a random plan in which logins compete, at several gateways."""
     return replace(
@@ -483,6 +493,7 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "logins": draw_logins,
     "splits": draw_splits,
     "zones": draw_zones,
+    "clocks": draw_clocks,
 }
 """The kinds of runs, each with the function that draws its plans. The usual kind has no name."""
 
@@ -583,6 +594,9 @@ class Nemesis:
         self._nodes = nodes
         self._random = world.fork()
         self.outages = Outages(network, plan.zones, lambda: self._everyone)
+        self.leaps = ClockLeaps(
+            world, self._random, lambda: [node.clock for node in self._everyone if node.clock]
+        )
         self._do: dict[str, Callable[[], None]] = {
             "kill_gateway": lambda: self._kill("gateway"),
             "kill_router": lambda: self._kill("router"),
@@ -596,6 +610,7 @@ class Nemesis:
             "pause": self._pause,
             "disk_full": self._fill_disk,
             "clock": self._turn_clock,
+            "clock_leap": self.leaps.leap,
             "bury_storage": lambda: self._bury(self._random.choice(self._storages)),
             "damage_rows": self._damage_rows,
             "lose_disk": self._lose_disk,
@@ -606,7 +621,7 @@ class Nemesis:
             "kill_zone": lambda: self._fail_zone(self.outages.kill),
             "cut_zone": lambda: self._fail_zone(self.outages.cut),
         }
-        assert self._do.keys() == {*FAULTS, *DISK_FAULTS, *HOST_FAULTS, *ZONE_FAULTS}
+        assert self._do.keys() == {*FAULTS, *DISK_FAULTS, *HOST_FAULTS, *ZONE_FAULTS, "clock_leap"}
 
     @property
     def _everyone(self) -> list[Node[Any]]:
@@ -660,6 +675,7 @@ class Nemesis:
         """Stop the faults, heal the network and start all dead nodes."""
         self.is_stopped = True
         self.outages.end()
+        self.leaps.correct(confirms=False)
         self._network.heal_all()
         for node in self._nodes["storage"]:
             assert isinstance(node, StorageNode)

@@ -34,6 +34,7 @@ from zmqim.ring.document import RingDocument, ring_of
 from zmqim.router.core import RouterCore
 from zmqim.sim.checks.cluster.notices import deleted_events_in
 from zmqim.sim.checks.read_load import floods_a_gateway
+from zmqim.sim.cluster.clocks import HostClock
 from zmqim.sim.cluster.disk import Disk
 from zmqim.sim.cluster.network import Network, SimulatedSockets
 from zmqim.sim.world import MS, World
@@ -53,6 +54,7 @@ from zmqim.storage.effects import (
 from zmqim.storage.segments.full_seal import FullSeal, Step
 from zmqim.storage.sizes import Sizes
 from zmqim.store.interface import JournalBatch
+from zmqim.system.checked_clock import CheckedClock
 from zmqim.topology.values import Topology
 from zmqim.wkproto.packets import FromClient, FromServer
 
@@ -86,6 +88,7 @@ class Cores:
     gateway: type[GatewayCore] = GatewayCore
     router: type[RouterCore] = RouterCore
     storage: type[StorageCore] = StorageCore
+    clock: type[CheckedClock] = CheckedClock
 
 
 class Cluster(NamedTuple):
@@ -139,6 +142,8 @@ class Node(Generic[CoreT]):
         self.wall_skew_ms = 0
         self.wall_skew_ms_max = 0
         """The most that the wall clock was ever ahead."""
+        self.clock: HostClock | None = None
+        """The checked clock, in a run whose clocks leap."""
         self._is_poked = False
         self._busy_until = 0
         self._has_events = False
@@ -182,6 +187,8 @@ class Node(Generic[CoreT]):
             self._uuid = NodeUuid(self._random.randbytes(16))
         incarnation = Incarnation(self.life if self.role == Role.STORAGE else 1)
         self.world.note("start", self.name, self.life)
+        if self.clock is not None:
+            self.clock.start()
         self.core = self._make_core()
         opener = self.cluster.network.opener(self.name, self.poke)
 
@@ -199,6 +206,8 @@ class Node(Generic[CoreT]):
             open_wires,
             keep=self._keep,
         )
+        if self.clock is not None:
+            self.endpoint.hear_time = self.clock.hear
         self._joined()
         self.poke()
 
@@ -264,7 +273,14 @@ class Node(Generic[CoreT]):
 
     def wall(self) -> WallMilliseconds:
         """Return the process's wall clock."""
-        return WallMilliseconds(WALL_EPOCH_MS + self.world.now // MS + self.wall_skew_ms)
+        return WallMilliseconds(self._skewed() if self.clock is None else self.clock.read())
+
+    def check_clock(self) -> None:
+        """Give the node a clock that can leap. Call this before the first start."""
+        self.clock = HostClock(self.cluster.cores.clock, self.now, self._skewed)
+
+    def _skewed(self) -> int:
+        return WALL_EPOCH_MS + self.world.now // MS + self.wall_skew_ms
 
     @property
     def is_between_turns(self) -> bool:
@@ -534,6 +550,8 @@ class StorageNode(Node[StorageCore]):
         has_trimmed = self.full_seal.go_on(now)
         due = self.core.next_wake()
         if self._has_events or has_trimmed or (due is not None and due <= now):
+            if self.clock is not None:
+                self.core.clock_changed(self.clock.trust())
             effects = self.core.turn(now, self.wall())
             self._vain_turns = 0 if self._has_events or effects else self._vain_turns + 1
             assert self._vain_turns < VAIN_TURNS_MAX, f"{self.name} has turns without any work"
