@@ -121,7 +121,14 @@ V0_4: Final = Release(
     },
     topology_values={"listeners.events": "group.updated conversation.updated user.updated"},
 )
-V0_5: Final = Release(name="0.5", log_version=5, feature_level=6, disk_mark=7, backup_format=3)
+V0_5: Final = Release(
+    name="0.5",
+    log_version=5,
+    feature_level=6,
+    disk_mark=7,
+    backup_format=3,
+    topology_keys={"files": "versions_expire"},
+)
 
 RELEASES: Final = (
     V0_1,
