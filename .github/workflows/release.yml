@@ -26,24 +26,48 @@ jobs:
 
   wheels:
     needs: version
-    runs-on: ubuntu-24.04
     strategy:
       matrix:
-        debian: [12, 13] # Python 3.11 and 3.13. Other Pythons install the plain wheel.
-    container: debian:${{ matrix.debian }}
+        python: [cp311, cp312, cp313] # Other Pythons install the plain wheel.
+        processor: [x86_64, aarch64]
+    runs-on: ${{ matrix.processor == 'aarch64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     steps:
-      - run: |
-          apt-get update -qq
-          apt-get install -y -qq --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v5
-      - run: make wheel
-      - name: Keep only one copy of the plain wheel
-        if: matrix.debian != 12
-        run: rm dist/*-none-any.whl
-      - uses: actions/upload-artifact@v5
+      - uses: actions/setup-python@v6
         with:
-          name: wheels-${{ matrix.debian }}
+          python-version: "3.13"
+      - name: Build and try a compiled wheel, as pyproject.toml says
+        run: |
+          pip install 'cibuildwheel~=4.4'
+          cibuildwheel --only ${{ matrix.python }}-manylinux_${{ matrix.processor }} --output-dir dist
+      - uses: actions/upload-artifact@v6
+        with:
+          name: release-wheel-${{ matrix.python }}-${{ matrix.processor }}
           path: dist/*.whl
+          if-no-files-found: error
+
+  packages:
+    needs: version
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.13"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - name: Build the plain wheel
+        run: ZMQIM_COMPILE=0 pip wheel --no-deps --wheel-dir dist .
+      - name: Pack the JavaScript client
+        working-directory: javascript
+        run: |
+          npm ci
+          npm pack --pack-destination ../dist
+      - uses: actions/upload-artifact@v6
+        with:
+          name: release-packages
+          path: dist/*
           if-no-files-found: error
 
   images:
@@ -62,26 +86,27 @@ jobs:
             docker save --output "dist/$image-$version-image.tar" "$image:$version"
           done
           gzip dist/*.tar
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v6
         with:
-          name: images
+          name: release-images
           path: dist/*.tar.gz
           if-no-files-found: error
 
   draft:
-    needs: [test, wheels, images]
+    needs: [test, wheels, packages, images]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
+          pattern: release-*
           merge-multiple: true
       - name: Draft the release
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: |
-          sha256sum ./*.whl ./*.tar.gz >SHA256SUMS
+          sha256sum ./*.whl ./*.tgz ./*.tar.gz >SHA256SUMS
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag \
             --notes "CHANGELOG.md says what is new. Load an image with docker load." ./*
