@@ -1,5 +1,5 @@
 # make up      start a cluster on this machine and chat: see README.md
-# make test    run the tests, in 3 to 6 minutes on 2 cores
+# make test    run the quick tests, in 1 to 2 minutes on 2 cores
 # `make help` lists the rest.
 
 BIN := .venv/bin
@@ -11,22 +11,17 @@ ALL := .venv/.all
 COMPILED ?=
 JOBS ?= $(shell expr $$(nproc) \* 3 / 2)
 PYTEST := -m pytest -n $(JOBS) --dist loadfile --no-loadscope-reorder
+# With COVERAGE=1, `make test` also runs the other tests of the cores, and checks their coverage.
 COVERAGE ?=
-# With EXCEPT_COMPILED=1, `make test-all` leaves out the tests that `make test-compiled` runs.
-EXCEPT_COMPILED ?=
-SLOW := slow and not soak$(if $(EXCEPT_COMPILED), and (not compiled or plain_source))
-# Folders of tests/unit whose modules are compiled (setup.py) or call compiled modules.
-USING_COMPILED := backup bus chat gateway gossip http_api jsonrpc raft repair router search segments storage store wkproto wukongim
-COMPILED_FOLDERS := tests/clients tests/property tests/simulation $(addprefix tests/unit/,$(USING_COMPILED))
-# The other files that have tests with the marker `compiled`.
-COMPILED_FILES = $(filter-out $(addsuffix /%,$(COMPILED_FOLDERS)),$(shell grep -rlF --include='test_*.py' mark.compiled tests))
+# Runs a suite of tests/helpers/hooks/suites.py, and keeps the time of each test in build/tests.
+suite = $(PYTEST) --suite=$1 --junitxml=build/tests/$1.xml
 ifeq ($(COMPILED),1)
 # What these targets start finds the compiled packages before the source.
 up bench chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTHONPATH),:$(PYTHONPATH))
 NEEDED := .compiled/.installed
 endif
 
-.PHONY: help docs setup compiled wheel test-compiled up format lint lint-client test test-all sim processes check coverage bench compare side-by-side growth soak chaos pins clean
+.PHONY: help docs setup compiled wheel test-compiled test-plain up format lint lint-client test test-all sim processes check coverage bench compare side-by-side growth soak chaos pins clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
@@ -49,7 +44,7 @@ up: $(SERVER) $(NEEDED)  ## Start a cluster on this machine. TOPOLOGY=FILE picks
 setup: $(ALL)  ## Install all tools now. Each target also installs its own.
 
 .compiled/.installed: .venv/.compiler setup.py setup.cfg $(wildcard topology/*.toml) $(shell find zmqim -name '*.py' -o -name '*.c' -o -path 'zmqim/pages/*' -type f)
-	@echo "Compiling what runs for each message into .compiled; this takes two or three minutes ..."
+	@echo "Compiling what runs for each message into .compiled; this takes some minutes ..."
 	@rm -rf .compiled.new build/lib* build/bdist*
 	@PYTHONPATH= ZMQIM_COMPILE=1 $(BIN)/python -m pip install --quiet --disable-pip-version-check \
 	    --no-build-isolation --no-deps --target .compiled.new .
@@ -74,10 +69,9 @@ format: $(TESTS)  ## Format the source, and renew the table of limits.
 	@$(BIN)/python tools/limits.py --write
 
 lint: $(TESTS)  ## Check style, types and layers.
-	$(BIN)/ruff check .
-	$(BIN)/ruff format --check .
-	$(BIN)/mypy
-	$(BIN)/lint-imports
+	@failed=0; for check in "ruff check ." "ruff format --check ." mypy lint-imports; do \
+	    echo $$check; $(BIN)/$$check || failed=1; \
+	done; exit $$failed
 
 lint-client: $(ALL)  ## Check the types and style of the JavaScript client.
 	npm --prefix javascript run --silent check
@@ -85,27 +79,27 @@ lint-client: $(ALL)  ## Check the types and style of the JavaScript client.
 # The first collection compiles the tests and all that they import. Otherwise each worker of the
 # first run does that work. The run itself reports the errors.
 .venv/.collected: $(TESTS)
-	@PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest --collect-only >/dev/null || true
+	@PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest --suite=quick --collect-only >/dev/null || true
 	@touch $@
 
 test: .venv/.collected  ## Run the quick tests. JOBS=2 runs two at a time.
 ifneq ($(COVERAGE),1)
-	$(BIN)/python $(PYTEST) -m "not slow and not soak"
+	$(BIN)/python $(call suite,quick)
 else
 	$(BIN)/python -m coverage erase
-	$(BIN)/python -m coverage run $(PYTEST) -m "not slow and not soak"
-	$(BIN)/python -m coverage combine --quiet
-	$(BIN)/python -m coverage report
+	$(BIN)/python -m coverage run $(call suite,coverage); tests=$$?; \
+	    $(BIN)/python -m coverage combine --quiet && $(BIN)/python -m coverage report && exit $$tests
 endif
-	@echo "make test-all runs the other tests: slow ones, and those that need root, Node.js, Chromium, iptables, FUSE or libfaketime."
+	@echo "make test-all runs the other tests: slow ones, and those that need more than Python."
 
-test-all: $(ALL) .venv/.compiler lint-client  ## Run the slow tests. Some of them need root.
-	$(BIN)/python $(PYTEST) -m "$(SLOW)"
+test-all: $(ALL) .venv/.compiler lint-client  ## Run the other tests. Some of them need root.
+	$(BIN)/python $(call suite,slow)
 
-test-compiled: .compiled/.installed  ## Test the compiled packages.
-	PYTHONPATH=$(CURDIR)/.compiled ZMQIM_COMPILED=1 $(BIN)/python -P $(PYTEST) \
-	    -m "not soak and (not slow or compiled)" $(COMPILED_FILES) $(COMPILED_FOLDERS) \
-	    tests/unit/test_compiled.py --ignore tests/property/cluster/test_ring_laws.py
+test-compiled: $(ALL) .compiled/.installed  ## Test the compiled packages.
+	PYTHONPATH=$(CURDIR)/.compiled ZMQIM_COMPILED=1 $(BIN)/python -P $(call suite,compiled)
+
+test-plain: $(ALL) .venv/.compiler  ## Run the tests that coverage and test-compiled leave out.
+	$(BIN)/python $(call suite,plain)
 
 sim: $(TESTS)  ## Test the simulated cluster. SEEDS=1000 tries more seeds.
 	$(BIN)/python -m zmqim.sim --seeds $(or $(SEEDS),100) --jobs $$(nproc)
@@ -114,7 +108,7 @@ sim: $(TESTS)  ## Test the simulated cluster. SEEDS=1000 tries more seeds.
 processes: $(ALL)  ## Run only the tests with real processes and clients.
 	$(BIN)/python $(PYTEST) tests/processes tests/clients
 
-check: lint  ## Run lint, and check that each promise has a test.
+check: lint  ## Run lint, and check that each guarantee has a test.
 	$(BIN)/python tools/promises.py --check
 	$(BIN)/python tools/limits.py --check
 
@@ -123,7 +117,7 @@ docs: .venv/.docs  ## Build the manual as a site in build/site. A broken link is
 	$(BIN)/python -m sphinx --quiet --fail-on-warning --conf-dir tools/site --doctree-dir build/doctrees . build/site
 	@echo "Open file://$(CURDIR)/build/site/index.html"
 
-coverage:  ## Run the quick tests, and measure the coverage of the cores.
+coverage:  ## Run the quick tests and all tests of the cores, and check the coverage.
 	@$(MAKE) --no-print-directory test COVERAGE=1
 
 bench: $(SERVER) $(NEEDED)  ## Measure a fresh cluster. BENCH=idle picks one load.

@@ -10,13 +10,13 @@ import shutil
 import signal
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 from coverage import Coverage
-from helpers.hooks import dealing, left_out, surroundings
+from helpers.hooks import dealing, left_out, suites, surroundings
 from helpers.hooks.measuring import Measuring
 from helpers.real.chromium import Chromium
 from helpers.real.file_stores import file_place, seaweed  # noqa: F401 - fixtures
@@ -36,6 +36,10 @@ GC_THRESHOLDS = (50_000, 10, 10)
 # Without bytecode on disk, each of the thousands of processes here compiles the whole source again.
 sys.dont_write_bytecode = False
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--suite", choices=list(suites.SUITES), help="see helpers/hooks/suites.py")
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -58,30 +62,35 @@ def pytest_configure(config: pytest.Config) -> None:
     signal.signal(signal.SIGHUP, signal.SIG_DFL)
 
 
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    suite = config.getoption("suite")
+    if suite is None or suites.may_have(suite, os.path.relpath(collection_path, config.rootpath)):
+        return None
+    return True
+
+
 @pytest.hookimpl(wrapper=True)
 def pytest_collection_modifyitems(
     config: pytest.Config, items: list[pytest.Item]
 ) -> Iterator[None]:
-    if is_compiled():
-        apart = [item for item in items if _needs_plain_source(item)]
-        config.hook.pytest_deselected(items=apart)
-        items[:] = [item for item in items if item not in apart]
     for item in items:
-        has_own_cluster = isinstance(item, pytest.Function) and "new_cluster" in item.fixturenames
-        if has_own_cluster and not item.get_closest_marker("quick"):
+        if isinstance(item, pytest.Function) and "new_cluster" in item.fixturenames:
             item.add_marker("slow")
     left_out.apply(items)
+    if is_compiled():
+        _keep(config, items, lambda item: not suites.needs_plain_source(item))
+    if suite := config.getoption("suite"):
+        _keep(config, items, suites.SUITES[suite])
     yield  # pytest chooses the tests by their markers.
     config.stash[SHARING] = {item.path for item in items if "shared_clusters" in item.fixturenames}
     items.sort(key=lambda item: dealing.rank(item, config.stash[SHARING]))
 
 
-def _needs_plain_source(item: pytest.Item) -> bool:
-    """Return True if the test cannot run on compiled packages. Most tests of the simulation plant
-    mistakes, so they run there only with the marker `compiled`."""
-    if item.nodeid.startswith("tests/simulation/") and not item.get_closest_marker("compiled"):
-        return True
-    return item.get_closest_marker("plain_source") is not None
+def _keep(
+    config: pytest.Config, items: list[pytest.Item], is_chosen: Callable[[pytest.Item], bool]
+) -> None:
+    config.hook.pytest_deselected(items=[item for item in items if not is_chosen(item)])
+    items[:] = filter(is_chosen, items)
 
 
 def pytest_collection_finish() -> None:

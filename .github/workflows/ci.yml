@@ -11,8 +11,13 @@ permissions:
 
 jobs:
   test:
+    name: ${{ matrix.part }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [checks, quick, compiled, plain]
     container:
       image: debian:12
       # The tests make network namespaces and mounts, kill parents, and keep stores in /dev/shm.
@@ -29,8 +34,31 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
-      - uses: mamba-org/setup-micromamba@v2 # tools/setup.sh installs SeaweedFS with it.
+          node-version: 20 # the oldest version that the JavaScript client supports
+      - uses: mamba-org/setup-micromamba@v3 # tools/setup.sh installs SeaweedFS with it.
         with:
           init-shell: none
-      - run: bash .ci/run
+      - run: bash .ci/run ${{ matrix.part }}
+      - name: Keep the time of each test
+        if: ${{ !cancelled() && matrix.part != 'checks' }}
+        uses: actions/upload-artifact@v6
+        with:
+          name: tests-${{ matrix.part }}
+          path: build/tests
+
+  newest-python:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    container:
+      image: debian:13 # Python 3.13
+      options: --init --shm-size 4g
+    steps:
+      - run: |
+          apt-get update -qq
+          apt-get install -y -qq --no-install-recommends ca-certificates git make procps
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: make test
+        env:
+          ZMQIM_NOTHING_LEFT_OUT: 1

@@ -57,7 +57,7 @@ def sent(api: Api, count: int, first: int = 0) -> list[str]:
     return texts
 
 
-@pytest.mark.quick
+@pytest.mark.compiled
 def test_events_look_as_documented_and_nothing_secret_is_logged(
     tmp_path: Path, application: Application, new_cluster: ClusterMaker
 ) -> None:

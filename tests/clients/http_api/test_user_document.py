@@ -28,7 +28,6 @@ def calls_of(document):
             yield method.upper(), path, call
 
 
-@pytest.mark.quick
 def test_the_document_has_exactly_the_served_calls(document):
     served = set(MeRig(serves_backends=False).app._app._app._guard.calls)
     served |= {("GET", "/files/{file_id}"), ("GET", "/files/{file_id}/thumbnail")}

@@ -12,8 +12,8 @@ from zmqim.sim.run import run
 def seeds(
     quick: Iterable[int] = (), slow: Iterable[int] = (), soak: Iterable[int] = ()
 ) -> pytest.MarkDecorator:
-    """Run a test with each `seed`: in `make test`, in `make test-all`, or in `make soak`. CI runs
-    the slow seeds on the compiled packages, where they take a third less time."""
+    """Run a test with each `seed`. CI runs the quick seeds on the plain source, and the slow seeds
+    on the compiled packages, where they take a third less time. `make soak` runs the others."""
     return pytest.mark.parametrize(
         "seed",
         [

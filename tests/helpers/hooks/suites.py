@@ -1,0 +1,122 @@
+"""Sorts the tests into suites, which `pytest --suite=NAME` and the Makefile run.
+
+    quick     `make test`: the fast tests, and one real cluster from end to end
+    slow      `make test-all`: all other tests
+    coverage  `make coverage`: the quick tests, and those that count for the coverage
+    compiled  `make test-compiled`: the tests for the compiled packages
+    plain     `make test-plain`: the tests that are neither in `coverage` nor in `compiled`
+
+CI runs the last three, so it runs each test. Only a test in `coverage` can run twice: coverage
+needs the plain source, and mypyc changes what some lines do. No suite has the tests marked `soak`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+from helpers.hooks.measuring import MEASURED
+
+QUICK = (
+    "tests/clients/scenarios/test_every_capability.py",
+    "tests/simulation/seeds/test_seeds.py",
+    "tests/simulation/test_canaries.py",
+    "tests/tools/",
+    "tests/transcripts/",
+    "tests/unit/",
+)
+"""The places of the quick tests."""
+NOT_QUICK = (
+    "tests/tools/test_moves.py",
+    "tests/unit/bus/test_bus_endpoint.py",
+    "tests/unit/bus/test_bus_growing.py",
+    "tests/unit/bus/test_bus_keys.py",
+    "tests/unit/bus/test_zeromq_facts.py",
+    "tests/unit/files/test_thumbnails.py",
+    "tests/unit/gateway/plugins/test_gateway_addresses.py",
+    "tests/unit/http_api/channels/test_http_long_changes.py",
+    "tests/unit/http_api/conversations/test_sync_costs.py",
+    "tests/unit/http_api/files/",
+    "tests/unit/http_api/groups/test_group_rights.py",
+    "tests/unit/http_api/me/test_me_changes.py",
+    "tests/unit/http_api/test_http_listener.py",
+    "tests/unit/search/test_search_turns.py",
+    "tests/unit/sim/test_sim_lists.py",
+    "tests/unit/sim/test_sim_run.py",
+    "tests/unit/storage/segments/",
+    "tests/unit/storage/snapshots/",
+    "tests/unit/storage/test_storage_core.py::test_a_follower_with_long_turns",
+    "tests/unit/storage/test_storage_core.py::test_a_leader_that_dies_anywhere",
+    "tests/unit/storage/test_storage_released_logs.py",
+    "tests/unit/storage/test_storage_rowless.py",
+    "tests/unit/store/leveldb/",
+    "tests/unit/system/test_resolver.py",
+    "tests/unit/wkproto/test_native_cipher.py",
+    "tests/unit/wukongim/",
+)
+"""The places within QUICK whose tests take seconds."""
+USING_COMPILED = (
+    "tests/clients/",
+    "tests/property/",
+    "tests/unit/backup/",
+    "tests/unit/bus/",
+    "tests/unit/chat/",
+    "tests/unit/gateway/",
+    "tests/unit/gossip/",
+    "tests/unit/http_api/",
+    "tests/unit/jsonrpc/",
+    "tests/unit/raft/",
+    "tests/unit/repair/",
+    "tests/unit/router/",
+    "tests/unit/search/",
+    "tests/unit/segments/",
+    "tests/unit/storage/",
+    "tests/unit/store/",
+    "tests/unit/test_compiled.py",
+    "tests/unit/wkproto/",
+    "tests/unit/wukongim/",
+)
+"""The tests of modules that are compiled (setup.py) or that call compiled modules."""
+
+
+def needs_plain_source(item: pytest.Item) -> bool:
+    """Return True if the test cannot run on compiled packages. Most tests of the simulation plant
+    mistakes, so they run there only with the marker `compiled`."""
+    if item.nodeid.startswith("tests/simulation/") and not item.get_closest_marker("compiled"):
+        return True
+    return item.get_closest_marker("plain_source") is not None
+
+
+def _is_quick(item: pytest.Item) -> bool:
+    return _is_cheap_in(item, QUICK) and not item.nodeid.startswith(NOT_QUICK)
+
+
+def _is_for_coverage(item: pytest.Item) -> bool:
+    return _is_quick(item) or _is_cheap_in(item, MEASURED)
+
+
+def _is_for_compiled(item: pytest.Item) -> bool:
+    is_marked = item.get_closest_marker("compiled") is not None
+    return (is_marked or _is_cheap_in(item, USING_COMPILED)) and not needs_plain_source(item)
+
+
+def _is_cheap_in(item: pytest.Item, places: tuple[str, ...]) -> bool:
+    return item.nodeid.startswith(places) and item.get_closest_marker("slow") is None
+
+
+SUITES: dict[str, Callable[[pytest.Item], bool]] = {
+    "quick": _is_quick,
+    "slow": lambda item: not _is_quick(item),
+    "coverage": _is_for_coverage,
+    "compiled": _is_for_compiled,
+    "plain": lambda item: not _is_for_coverage(item) and not _is_for_compiled(item),
+}
+"""For each suite, a function that returns True if a test belongs to it."""
+PLACES = {"quick": QUICK, "coverage": QUICK + MEASURED}
+"""The suites that need only some files. Each worker imports every file that pytest collects."""
+
+
+def may_have(suite: str, path: str) -> bool:
+    """Return True if a file or folder may have tests of the suite."""
+    places = PLACES.get(suite, ("",))
+    return any(f"{path}/".startswith(place) or place.startswith(path) for place in places)
