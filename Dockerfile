@@ -53,13 +53,12 @@ HEALTHCHECK --interval=15s --timeout=20s --start-period=60s CMD ["zmqim", "probe
 ENTRYPOINT ["zmqim"]
 CMD ["up"]
 
+FROM installed AS restic
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends restic
+
 FROM server AS backup
-USER root
-RUN apt-get update -qq \
- && apt-get install -y -qq --no-install-recommends restic \
- && rm -rf /var/lib/apt/lists/*
+COPY --from=restic /usr/bin/restic /usr/local/bin/
 COPY deploy/backup/zmqim-backup /usr/local/bin/
-USER 10001:10001
 
 # The last stage is the default target.
 FROM server
