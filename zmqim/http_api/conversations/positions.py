@@ -34,8 +34,6 @@ ANNOUNCE_DEADLINE_MS: Final = 500
 """Maximum time for which a call tries to announce a position. When reached: no event is sent."""
 SKIPPED_ANNOUNCEMENTS: Final = 100
 """Number of positions that a gateway does not announce after it has found a channel too large."""
-LARGE_CHANNELS_MAX: Final = 10_000
-"""Maximum number of such channels that a gateway remembers. When reached: it forgets all."""
 
 
 class Position(NamedTuple):
@@ -53,8 +51,6 @@ async def announce(caller: Caller, read: AnnounceRead) -> None:
         key = route_key_of_channel(*channel)
         result = await try_read(caller, key, read, Announced, ANNOUNCE_DEADLINE_MS)
         if result is not None and result.is_too_large:
-            if len(skips_left) >= LARGE_CHANNELS_MAX:
-                skips_left.clear()
             skips_left[channel] = SKIPPED_ANNOUNCEMENTS
 
     if skips := skips_left.pop(channel, 0):

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import math
-from collections import OrderedDict
 from ipaddress import ip_network
 from time import monotonic
 from typing import Final
+
+from lru import LRU
 
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.workers.siblings import Siblings
@@ -32,7 +33,7 @@ class RateLimit:
         self._what = what
         self._per_second = per_second
         self._burst = burst
-        self._buckets: OrderedDict[str, tuple[float, float]] = OrderedDict()
+        self._buckets: LRU[str, tuple[float, float]] = LRU(NAMES_MAX)
         """The tokens of each name, and the time of this count."""
         self._siblings: Siblings | None = None
 
@@ -63,9 +64,6 @@ class RateLimit:
 
     def _charge(self, now: float, name: str, count: int) -> None:
         self._buckets[name] = (self._tokens(now, name) - count, now)
-        self._buckets.move_to_end(name)
-        if len(self._buckets) > NAMES_MAX:
-            self._buckets.popitem(last=False)
 
     def _tokens(self, now: float, name: str) -> float:
         tokens, counted_at = self._buckets.get(name, (self._burst, now))

@@ -20,6 +20,7 @@ from contextlib import asynccontextmanager
 from functools import lru_cache
 from typing import Final, NamedTuple, TypeVar
 
+from lru import LRU
 from msgspec.structs import replace
 
 from zmqim import limits
@@ -54,6 +55,12 @@ reached: the call is refused as busy."""
 VAIN_LOOKS_MAX = 2_000
 """Maximum number of looks at a long change while its partition logs nothing, as with a full disk.
 When reached: the call ends, and the change goes on later."""
+LARGE_CHANNELS_MAX: Final = 10_000
+"""Maximum number of channels that a listener knows as too large for announced reads. When
+reached: it forgets the least recent channel."""
+KNOWN_STREAMS_MAX: Final = 1_000
+"""Maximum number of users' streams whose message a listener remembers. When reached: it forgets the
+least recent stream, and reads its message again."""
 
 _AGAIN: Final = "send the same call again"
 _UNKNOWN: Final = "unknown_outcome"
@@ -136,8 +143,8 @@ class Shared:
         self.homes: dict[int, int] = {}
         """Partitions with the same value share a bundle, because the same storage answered them
         last time. A wrong value costs one more round."""
-        self.announcements_to_skip: dict[tuple[int, str], int] = {}
-        self.stream_message_ids: dict[tuple[int, str, str, int | str], int] = {}
+        self.announcements_to_skip: LRU[tuple[int, str], int] = LRU(LARGE_CHANNELS_MAX)
+        self.stream_message_ids: LRU[tuple[int, str, str, int | str], int] = LRU(KNOWN_STREAMS_MAX)
 
 
 class Caller:

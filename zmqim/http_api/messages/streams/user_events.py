@@ -22,9 +22,6 @@ from zmqim.http_api.messages.send import approved
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import check_bans_again
 
-KNOWN_STREAMS_MAX: Final = 1_000
-"""Maximum number of users' streams whose message a listener remembers. When reached: the listener
-forgets them, and reads each message again."""
 _STREAM_SETTING: Final = 2
 
 
@@ -63,10 +60,7 @@ async def _message_id(caller: Caller, event: AppendEvent) -> int:
     known, message = caller.shared.stream_message_ids, event.message_id or event.client_msg_no
     name = event.channel_type, event.channel_id, event.from_uid, message
     if name not in known:
-        message_id = await _read_message_id(caller, event)
-        if len(known) >= KNOWN_STREAMS_MAX:
-            known.clear()
-        known[name] = message_id
+        known[name] = await _read_message_id(caller, event)
     return known[name]
 
 
