@@ -16,8 +16,13 @@ GUARDS = (
     "gateway/plugin_calls.py",
     "http_api/dispatcher.py",
     "gateway/webhooks/calls/grpc_post.py",
+    "storage/partition/partition.py",
+    "storage/partition/replica.py",
+    "storage/reads/reader.py",
+    "storage/requests/proposals.py",
 )
-"""These modules keep a gateway alive after a fault in a plug-in, an HTTP call or a gRPC answer."""
+"""These modules keep a process alive after a fault in a plug-in, an HTTP call, a gRPC answer or a
+rule of the state machine."""
 LEFTOVERS = re.compile(r"\b(FIXME|TODO|XXX|HACK)\b")
 
 

@@ -49,7 +49,8 @@ def test_the_promise_holds_in_drawn_clusters(seed):
     "mistake",
     [
         pytest.param(
-            (Follower, "settle", lambda self, _: SETTLE(self, inf)), id="the position passes a debt"
+            (Follower, "settle", lambda self, _: SETTLE(self, inf)),
+            id="the position passes a work item",
         ),
         pytest.param((Delivery, "_needs_badge", lambda *_: False), id="a read leaves the badge"),
     ],

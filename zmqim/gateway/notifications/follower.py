@@ -7,10 +7,10 @@ from collections import deque
 from typing import Final
 
 from zmqim.chat.features.news.model import NOTIFIER, NewsPage, NewsQuery, Run
-from zmqim.gateway.notifications.debts import Debt, Name, joined
 from zmqim.gateway.notifications.stages.audience import BULK_MEMBERS_MIN, Audience
 from zmqim.gateway.notifications.stages.delivery import EVERY_LANE, OWED, Delivery
 from zmqim.gateway.notifications.tools import Tools
+from zmqim.gateway.notifications.work_items import Name, WorkItem, joined
 from zmqim.gateway.partitions.log_cursor import LogCursor
 
 BACKLOG_PAGES_MAX: Final = 4_096
@@ -35,11 +35,11 @@ class Follower:
         self._delivery = delivery
         self._last_ms = 0
         self._settled = 0
-        """The log index up to which no debt needs the log."""
+        """The log index up to which no work item needs the log."""
         self._wanted = 0
         """The log index up to which the stored position should follow."""
         self._steps: deque[tuple[float, int]] = deque(maxlen=_STEPS_KEPT)
-        """For each step that is not settled: the `taken_at` of its debts, and its last index."""
+        """For each unsettled step: the `taken_at` of its work items, and its last index."""
 
     async def step(self) -> None:
         """Read to the end of the log, and pass the news on."""
@@ -59,10 +59,10 @@ class Follower:
                 break
         now = asyncio.get_running_loop().time()
         for name, run in runs.items():
-            self._audience.add(name, Debt(now, {name: run}))
+            self._audience.add(name, WorkItem(now, {name: run}))
         for name in channels:
-            self._audience.add(name, Debt(now, recounts=True))
-        recount = Debt(now, recounts=True, is_bulk=len(uids) > BULK_MEMBERS_MIN)
+            self._audience.add(name, WorkItem(now, recounts=True))
+        recount = WorkItem(now, recounts=True, is_bulk=len(uids) > BULK_MEMBERS_MIN)
         for uid in uids:
             self._audience.users.add(uid, recount)
         if self._cursor.upto > before:
@@ -78,13 +78,13 @@ class Follower:
             return None
         now = asyncio.get_running_loop().time()
         if page.position > cursor.upto:
-            # Another notifier was here. It may have sent badges, and left debts in device rows.
+            # An earlier notifier may have sent badges, and left work items in device rows.
             self._delivery.forget_badges()
             for partition in reads.keys:
-                sweeps.add((partition, OWED), Debt(now))
+                sweeps.add((partition, OWED), WorkItem(now))
         if page.has_gap:
             self._tools.port.count("notifications_gaps")
-            gap = Debt(now, gaps={self._partition: max(self._last_ms, 1)})
+            gap = WorkItem(now, gaps={self._partition: max(self._last_ms, 1)})
             for partition in reads.keys:
                 sweeps.add((partition, EVERY_LANE), gap)
         cursor.advance(page.upto, page.position)
@@ -94,7 +94,7 @@ class Follower:
         return page
 
     def settle(self, oldest: float) -> bool:
-        """Take the `taken_at` of the oldest debt. Return True if the position should move."""
+        """Take the `taken_at` of the oldest work item. Return True if the position should move."""
         while self._steps and self._steps[0][0] < oldest:
             self._settled = self._steps.popleft()[1]
         return self._cursor.stored < min(self._settled, self._wanted) and not self._is_storing

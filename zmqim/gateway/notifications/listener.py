@@ -58,7 +58,7 @@ class NotificationsListener:
 
     def _gauges(self) -> Mapping[str, int]:
         shift = self._notifier.shift
-        waiting = 0 if shift is None else sum(1 for _ in shift.device_debts())
+        waiting = 0 if shift is None else sum(1 for _ in shift.device_work_items())
         return {"active": int(shift is not None), "devices_waiting": waiting}
 
     async def _answer(self, body: bytes) -> bytes:

@@ -12,13 +12,13 @@ from typing import Final
 
 from zmqim.chat.features.followers.model import Follow
 from zmqim.chat.features.news.model import NOTIFIER, NewsPage, NewsQuery
-from zmqim.gateway.notifications.debts import Debt, target_of
 from zmqim.gateway.notifications.port import candidates, notifier_of
 from zmqim.gateway.notifications.records import NotificationState, Record, RecordsCall
 from zmqim.gateway.notifications.services.values import Notification
 from zmqim.gateway.notifications.shift import Shift
 from zmqim.gateway.notifications.stages.plans import Planner
 from zmqim.gateway.notifications.tools import Tools
+from zmqim.gateway.notifications.work_items import WorkItem, target_of
 from zmqim.gateway.partitions.log_cursor import BEHIND_THE_LOG
 
 LOOK_SECONDS: Final = 0.5
@@ -94,8 +94,8 @@ class Notifier:
         found = {(one.uid, one.key): one for one in self._tools.records.find(call)}
         if self.shift is not None and call.channel is not None:
             uids = set(call.uids)
-            for target, debt in self.shift.device_debts():
-                run = debt.runs.get(call.channel) if target.uid in uids else None
+            for target, work_item in self.shift.device_work_items():
+                run = work_item.runs.get(call.channel) if target.uid in uids else None
                 if run is not None and run.first <= call.sequence <= run.last:
                     waiting = self._tools.record(target, NotificationState.WAITING, None)
                     found.setdefault((target.uid, target.key), waiting)
@@ -105,8 +105,8 @@ class Notifier:
         """Send a test with the real badge to each device of a user."""
         tools = self._tools
         (rows,) = await tools.reads.devices([uid])
-        debts = {target_of(uid, row): Debt(0, recounts=True) for row in rows or ()}
-        plans = await Planner(tools).plans(debts)
+        work_items = {target_of(uid, row): WorkItem(0, recounts=True) for row in rows or ()}
+        plans = await Planner(tools).plans(work_items)
         banned = [
             tools.record(one.target, NotificationState.BANNED, None)
             for one in plans

@@ -1,7 +1,7 @@
 """The work of a process from the moment when it becomes the notifier until it steps down.
 
-The stored positions never pass a debt, so the next notifier finds each debt again. If a device has
-waited for MARK_SECONDS, its row takes over this duty, and the positions move on.
+The stored positions never pass a work item, so the next notifier finds each work item again. If a
+device has waited for MARK_SECONDS, its row takes over this duty, and the positions move on.
 """
 
 from __future__ import annotations
@@ -14,20 +14,20 @@ from typing import Final
 
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.devices.model import MarkDevice
-from zmqim.gateway.notifications.debts import Debt, Target
 from zmqim.gateway.notifications.follower import Follower
 from zmqim.gateway.notifications.stages.acknowledgements import Acknowledgements
 from zmqim.gateway.notifications.stages.audience import Audience
 from zmqim.gateway.notifications.stages.delivery import Delivery
 from zmqim.gateway.notifications.tools import Tools
+from zmqim.gateway.notifications.work_items import Target, WorkItem
 from zmqim.gateway.partitions.log_cursor import poll_pause_ms, wait_for_poll
 from zmqim.limits import WEBHOOK_BOOK_MS
 
 MARK_SECONDS = 5.0
 """Time after which a waiting device no longer holds the logs."""
 MARKS_PER_SECOND_MAX: Final = 100
-"""Maximum number of devices per second whose debt the notifier stores, or clears. When reached: the
-other devices hold the logs longer."""
+"""Maximum number of devices per second whose work item the notifier stores, or clears. When
+reached: the other devices hold the logs longer."""
 
 
 class Shift:
@@ -48,32 +48,32 @@ class Shift:
         tasks.create_task(self._keep_positions())
         tasks.create_task(self._keep_marks())
 
-    def device_debts(self) -> Iterator[tuple[Target, Debt]]:
-        """Yield the debts of the devices that wait for an acknowledgement or for their service."""
-        for login, debt in self._acknowledgements.stage.debts():
-            yield login.target, debt
-        yield from self._delivery.debts()
+    def device_work_items(self) -> Iterator[tuple[Target, WorkItem]]:
+        """Yield the work items of devices that wait for an acknowledgement or a service."""
+        for login, work_item in self._acknowledgements.stage.work_items():
+            yield login.target, work_item
+        yield from self._delivery.work_items()
 
     def store_positions(self) -> list[asyncio.Task[None]]:
         """Begin to store the positions that can move."""
-        debts = chain(
-            self._audience.channels.debts(),
-            self._audience.users.debts(),
-            self._acknowledgements.stage.debts(),
-            self._delivery.sweeps.debts(),
+        work_items = chain(
+            self._audience.channels.work_items(),
+            self._audience.users.work_items(),
+            self._acknowledgements.stage.work_items(),
+            self._delivery.sweeps.work_items(),
             self._unmarked(),
         )
-        oldest = min((debt.taken_at for _, debt in debts), default=inf)
+        oldest = min((work_item.taken_at for _, work_item in work_items), default=inf)
         return [
             self._tasks.create_task(one.store()) for one in self._followers if one.settle(oldest)
         ]
 
-    def _unmarked(self) -> Iterator[tuple[Target, Debt]]:
+    def _unmarked(self) -> Iterator[tuple[Target, WorkItem]]:
         marks = self._delivery.marks
-        for target, debt in self._delivery.debts():
+        for target, work_item in self._delivery.work_items():
             mark = marks.get(target)
-            if not mark or debt.since_ms(mark) < mark:
-                yield target, debt
+            if not mark or work_item.since_ms(mark) < mark:
+                yield target, work_item
 
     async def _follow(self, follower: Follower) -> None:
         while self.is_reading:
@@ -96,7 +96,8 @@ class Shift:
             )
             old = (one for one in self._unmarked() if one[1].taken_at < before)
             changes = {
-                target: debt.since_ms(wall_ms) for target, debt in islice(old, MARKS_PER_SECOND_MAX)
+                target: work_item.since_ms(wall_ms)
+                for target, work_item in islice(old, MARKS_PER_SECOND_MAX)
             }
             paid = (target for target in marks if target not in self._delivery)
             changes.update(dict.fromkeys(islice(paid, MARKS_PER_SECOND_MAX), 0))

@@ -10,7 +10,6 @@ from msgspec.structs import replace
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.devices.model import DeviceRow, DropDevice
 from zmqim.chat.features.news.model import Run
-from zmqim.gateway.notifications.debts import Name, Target, device_of
 from zmqim.gateway.notifications.port import NotifierPort
 from zmqim.gateway.notifications.reads import Reads
 from zmqim.gateway.notifications.records import NotificationState, Record, Records
@@ -21,6 +20,7 @@ from zmqim.gateway.notifications.services.values import (
     Notification,
     Outcome,
 )
+from zmqim.gateway.notifications.work_items import Name, Target, device_of
 
 Send = Callable[[Device, Notification | BadgeUpdate], Awaitable[Answer]]
 

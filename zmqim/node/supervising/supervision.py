@@ -37,6 +37,7 @@ from enum import StrEnum
 from typing import NamedTuple
 
 from zmqim import limits
+from zmqim.backoff import growing_pause
 from zmqim.bus.messages import Role
 from zmqim.errors import (
     EXIT_DATA_DAMAGED,
@@ -169,7 +170,7 @@ class _Child:
     name: NodeName
     role: Role
     pause_min: int
-    pause: int
+    pauses: int = 0
     condition: Condition = Condition.WAITING
     deaths: int = 0
     """Number of crashes in a row before the process was ready."""
@@ -240,7 +241,7 @@ class Supervision:
     def _add(self, name: NodeName, role: Role) -> None:
         waits = self._is_replicated and role is Role.STORAGE
         pause = limits.RESTART_PAUSE_REPLICATED_MS if waits else limits.RESTART_PAUSE_MS_MIN
-        self._children[name] = _Child(name, role, pause, pause)
+        self._children[name] = _Child(name, role, pause)
 
     @property
     def stopping(self) -> bool:
@@ -315,7 +316,7 @@ class Supervision:
 
     def _count_as_ready(self, now: Milliseconds, child: _Child) -> list[Effect]:
         child.condition = Condition.READY
-        child.pause = child.pause_min
+        child.pauses = 0
         child.deaths = child.probation_ms = 0
         if child.name == self._renewed:
             self._renewed = None
@@ -353,8 +354,10 @@ class Supervision:
             child.condition = Condition.FAILED
             return [GiveUp(name), *self._all_failed_or_ready(), *self._renew(now)]
         child.condition = Condition.WAITING
-        child.restart_at = now + child.pause
-        child.pause = min(2 * child.pause, limits.RESTART_PAUSE_MS_MAX)
+        child.restart_at = now + growing_pause(
+            child.pauses, child.pause_min, limits.RESTART_PAUSE_MS_MAX
+        )
+        child.pauses += 1
         return []
 
     def _note_crash(self, child: _Child, ready_ms: int) -> None:
@@ -370,7 +373,7 @@ class Supervision:
         if self._stopping:
             return []
         # A process on probation stays on it. Otherwise a restart would make it count as ready.
-        child.deaths, child.pause, child.reported_at = 0, child.pause_min, None
+        child.deaths, child.pauses, child.reported_at = 0, 0, None
         if child.runs:
             child.condition = Condition.STARTING  # The life that now ends must not count as ready.
             if child.kill_at is None:

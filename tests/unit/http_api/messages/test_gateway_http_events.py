@@ -53,9 +53,10 @@ def test_blanks_are_part_of_the_uid_of_a_sender(rig: HttpRig) -> None:
 
 
 def test_the_sender_of_a_message_that_another_gateway_sent_is_read(
-    rig: HttpRig, monkeypatch: pytest.MonkeyPatch
+    request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("zmqim.http_api.messages.streams.senders.STREAM_SENDERS_MAX", 1)
+    rig: HttpRig = request.getfixturevalue("rig")  # The rig's cache takes the bound at its start.
     for number in ("n1", "n2"):
         start(rig, GROUP, number, from_uid=f"bot-{number}", is_stream=1)
     for number in ("n1", "n2", "n1"):

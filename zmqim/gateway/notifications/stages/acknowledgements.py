@@ -1,4 +1,4 @@
-"""Lets the debt of an absent device pass, and gives a connected device time to acknowledge.
+"""Lets the work item of an absent device pass, and gives a connected device time to acknowledge.
 
 The notifier asks all gateways, because a device may have acknowledged a message and left.
 """
@@ -15,12 +15,12 @@ from zmqim.bus.messages import CallKind
 from zmqim.chat.features.devices.model import DeviceRow
 from zmqim.chat.features.news.model import Run
 from zmqim.errors import DeadlinePassed
-from zmqim.gateway.notifications.debts import Debt, Name, Target, device_of, target_of
 from zmqim.gateway.notifications.port import live_gateways
 from zmqim.gateway.notifications.records import NotificationState
 from zmqim.gateway.notifications.stages.delivery import Delivery
 from zmqim.gateway.notifications.stages.stage import Stage
 from zmqim.gateway.notifications.tools import Tools
+from zmqim.gateway.notifications.work_items import Name, Target, WorkItem, device_of, target_of
 from zmqim.gateway.outbound.receipt_values import ABSENT, ACKNOWLEDGED, WAITING, ReceiptWanted
 
 RECEIPTS_MS: Final = (400, 2_000)
@@ -45,34 +45,40 @@ class _Question(NamedTuple):
 
 
 class Acknowledgements:
-    """Passes the unacknowledged part of each debt to the delivery."""
+    """Passes the unacknowledged part of each work item to the delivery."""
 
     def __init__(self, tasks: asyncio.TaskGroup, tools: Tools, delivery: Delivery) -> None:
         self.stage: Stage[_Login] = Stage(tasks, self._work, _BATCH, 20 * _BATCH)
         self._tools = tools
         self._delivery = delivery
 
-    def add(self, uid: str, row: DeviceRow, debt: Debt) -> None:
+    def add(self, uid: str, row: DeviceRow, work_item: WorkItem) -> None:
         target = target_of(uid, row)
-        if debt.recounts and not device_of(row).takes_badge_updates:
-            debt = debt._replace(recounts=False)
-        if debt.runs and len(self.stage) < WATCHED_DEVICES_MAX:
-            self.stage.add(_Login(target, row.device_flag, row.device_id), debt)
-        elif debt.runs or debt.recounts:
-            self._delivery.add(target, debt)
+        if work_item.recounts and not device_of(row).takes_badge_updates:
+            work_item = work_item._replace(recounts=False)
+        if work_item.runs and len(self.stage) < WATCHED_DEVICES_MAX:
+            self.stage.add(_Login(target, row.device_flag, row.device_id), work_item)
+        elif work_item.runs or work_item.recounts:
+            self._delivery.add(target, work_item)
 
-    async def _work(self, batch: dict[_Login, Debt]) -> None:
+    async def _work(self, batch: dict[_Login, WorkItem]) -> None:
         waiting = await self._settle(batch, is_last=False)
         if waiting:
-            newest_ms = max(run.last_ms for debt in waiting.values() for run in debt.runs.values())
+            newest_ms = max(
+                run.last_ms for work_item in waiting.values() for run in work_item.runs.values()
+            )
             age_ms = max(0, self._tools.wall_ms() - newest_ms)
             await asyncio.sleep(max(0, self._tools.settings.wait_ms - age_ms) / 1_000)
             await self._settle(waiting, is_last=True)
 
-    async def _settle(self, batch: dict[_Login, Debt], *, is_last: bool) -> dict[_Login, Debt]:
-        """Ask the gateways, and return the debts of the devices that may still acknowledge."""
+    async def _settle(
+        self, batch: dict[_Login, WorkItem], *, is_last: bool
+    ) -> dict[_Login, WorkItem]:
+        """Ask the gateways, and return the work items of the devices that may still acknowledge."""
         asked = [
-            _Question(login, *one) for login, debt in batch.items() for one in debt.runs.items()
+            _Question(login, *one)
+            for login, work_item in batch.items()
+            for one in work_item.runs.items()
         ]
         states: list[int] = []
         for first in range(0, len(asked), _BATCH):
@@ -89,12 +95,12 @@ class Acknowledgements:
                 connected.add(login)
         waiting = {}
         for login, runs in left.items():
-            debt = batch[login]._replace(runs=runs)
+            work_item = batch[login]._replace(runs=runs)
             if login in connected:
-                waiting[login] = debt
+                waiting[login] = work_item
                 continue
-            if runs or debt.recounts:
-                self._delivery.add(login.target, debt)
+            if runs or work_item.recounts:
+                self._delivery.add(login.target, work_item)
             self.stage.done(login)
         return waiting
 

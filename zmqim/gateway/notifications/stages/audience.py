@@ -10,9 +10,9 @@ from zmqim.chat.channels import members_channel, named_in, route_key_of_channel
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.devices.model import DeviceRow
 from zmqim.chat.features.members.model import MembersPage, MembersQuery
-from zmqim.gateway.notifications.debts import Debt, Name
 from zmqim.gateway.notifications.reads import Reads
 from zmqim.gateway.notifications.stages.stage import RETRY_SECONDS, Stage
+from zmqim.gateway.notifications.work_items import Name, WorkItem
 
 BULK_MEMBERS_MIN = 200
 """Number of members above which the notifications of a channel give way to all others."""
@@ -28,10 +28,13 @@ _WITHOUT_MEMBERS: Final = (ChannelType.PERSON, ChannelType.AGENT)
 
 
 class Audience:
-    """Passes each debt to `found`, for each device."""
+    """Passes each work item to `found`, for each device."""
 
     def __init__(
-        self, tasks: asyncio.TaskGroup, reads: Reads, found: Callable[[str, DeviceRow, Debt], None]
+        self,
+        tasks: asyncio.TaskGroup,
+        reads: Reads,
+        found: Callable[[str, DeviceRow, WorkItem], None],
     ) -> None:
         self.channels: Stage[Name] = Stage(tasks, self._read_members, 1, _CHANNELS_AT_ONCE)
         self.users: Stage[str] = Stage(tasks, self._read_devices, _PAGE, 2 * _PAGE)
@@ -42,48 +45,50 @@ class Audience:
     def is_full(self) -> bool:
         return max(len(self.channels), len(self.users)) >= WAITING_USERS_MAX
 
-    def add(self, name: Name, debt: Debt) -> None:
+    def add(self, name: Name, work_item: WorkItem) -> None:
         """Take the news of a channel."""
         if name[0] in _WITHOUT_MEMBERS:
-            self._pass_on(name, debt, list(named_in(*name)))
+            self._pass_on(name, work_item, list(named_in(*name)))
         else:
-            self.channels.add(name, debt)
+            self.channels.add(name, work_item)
 
-    def _pass_on(self, name: Name, debt: Debt, uids: list[str]) -> None:
-        sender = "" if debt.recounts else debt.runs[name].sender
+    def _pass_on(self, name: Name, work_item: WorkItem, uids: list[str]) -> None:
+        sender = "" if work_item.recounts else work_item.runs[name].sender
         for uid in uids:
             if uid != sender:
-                self.users.add(uid, debt)
+                self.users.add(uid, work_item)
 
-    async def _read_members(self, batch: dict[Name, Debt]) -> None:
-        ((name, debt),) = batch.items()
+    async def _read_members(self, batch: dict[Name, WorkItem]) -> None:
+        ((name, work_item),) = batch.items()
         after, named = "", named_in(*name)
         while True:
             query = MembersQuery(*members_channel(*name), after, _PAGE, may_be_short=True)
             page = await self._reads.page(route_key_of_channel(*name), query, MembersPage)
             if page is None and not after:
-                self.channels.done(name, debt, RETRY_SECONDS)
+                self.channels.done(name, work_item, RETRY_SECONDS)
                 return
             if page is None:
                 await asyncio.sleep(RETRY_SECONDS)
                 continue
-            debt = debt._replace(is_bulk=page.count > BULK_MEMBERS_MIN)
-            while len(self.users) >= WAITING_USERS_MAX // (2 if debt.is_bulk else 1):
+            work_item = work_item._replace(is_bulk=page.count > BULK_MEMBERS_MIN)
+            while len(self.users) >= WAITING_USERS_MAX // (2 if work_item.is_bulk else 1):
                 await asyncio.sleep(RETRY_SECONDS)
-            self._pass_on(name, debt, [uid for uid in page.uids if uid not in named])
+            self._pass_on(name, work_item, [uid for uid in page.uids if uid not in named])
             if not page.more:
                 break
             after = page.next_after
-        self._pass_on(name, debt, list(named))
-        self.channels.done(name, pause=page.count / MEMBERS_PER_SECOND_MAX if debt.is_bulk else 0)
+        self._pass_on(name, work_item, list(named))
+        self.channels.done(
+            name, pause=page.count / MEMBERS_PER_SECOND_MAX if work_item.is_bulk else 0
+        )
 
-    async def _read_devices(self, batch: dict[str, Debt]) -> None:
+    async def _read_devices(self, batch: dict[str, WorkItem]) -> None:
         answers = await self._reads.devices(list(batch))
-        for (uid, debt), rows in zip(batch.items(), answers, strict=True):
+        for (uid, work_item), rows in zip(batch.items(), answers, strict=True):
             if rows is None:
-                # As bulk, the users of a silent partition do not share batches with new debts.
-                self.users.done(uid, debt._replace(is_bulk=True), RETRY_SECONDS)
+                # As bulk, the users of a silent partition do not share batches with new work items.
+                self.users.done(uid, work_item._replace(is_bulk=True), RETRY_SECONDS)
                 continue
             for row in rows:
-                self._found(uid, row, debt)
+                self._found(uid, row, work_item)
             self.users.done(uid)

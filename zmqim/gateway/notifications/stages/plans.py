@@ -1,4 +1,4 @@
-"""Decides what a device gets for its debt, from the present state of the user's conversations.
+"""Decides what a device gets for its work item, from the present state of the user's conversations.
 
 The badge is counted anew each time, so no lost or repeated event can leave it wrong.
 """
@@ -31,11 +31,11 @@ from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_s
 from zmqim.chat.features.news.model import Receiver, Run, Unread, UnreadWanted
 from zmqim.chat.features.overview.model import SettingsPage, SettingsQuery
 from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
-from zmqim.gateway.notifications.debts import EVERY_PARTITION, Debt, Name, Target, joined
 from zmqim.gateway.notifications.records import NotificationState
 from zmqim.gateway.notifications.services.values import Notification
 from zmqim.gateway.notifications.texts import hidden_text, text_of
 from zmqim.gateway.notifications.tools import Tools
+from zmqim.gateway.notifications.work_items import EVERY_PARTITION, Name, Target, WorkItem, joined
 from zmqim.gateway.stored_message import channel_shown
 from zmqim.ids import ms_of, seconds_of
 from zmqim.limits import HEADS_PER_QUERY_MAX
@@ -71,11 +71,11 @@ class Due(NamedTuple):
 
 
 @dataclass(slots=True)
-class Plan:
+class DevicePlan:
     """The next calls for one device."""
 
     target: Target
-    debt: Debt
+    work_item: WorkItem
     row: DeviceRow | None = None
     """None if the device gets nothing now."""
     has_lost_token: bool = False
@@ -89,13 +89,13 @@ class Plan:
     names: dict[str, str] = field(default_factory=dict)
     later_runs: dict[Name, Run] = field(default_factory=dict)
     later_gaps: dict[int, int] = field(default_factory=dict)
-    """`later_runs` and `later_gaps` are the parts of the debt that need another plan."""
+    """`later_runs` and `later_gaps` are the parts of the work item that need another plan."""
     pause: float = 0
     """Seconds for which the device's next plan must wait."""
 
     def postpone(self) -> None:
         self.is_counted = False
-        self.later_runs, self.later_gaps = dict(self.debt.runs), dict(self.debt.gaps)
+        self.later_runs, self.later_gaps = dict(self.work_item.runs), dict(self.work_item.gaps)
 
     def notification(self, due: Due, *, with_content: bool) -> Notification:
         assert self.row is not None
@@ -122,7 +122,7 @@ class Plan:
 
 
 class _Asked(NamedTuple):
-    plan: Plan
+    plan: DevicePlan
     wanted: UnreadWanted
     is_listed: bool
 
@@ -130,7 +130,7 @@ class _Asked(NamedTuple):
 class _Owner(NamedTuple):
     """The first answers for a plan. None stands for a silent partition."""
 
-    plan: Plan
+    plan: DevicePlan
     receiver: Receiver | None
     claim: Claim | None
 
@@ -143,12 +143,12 @@ class Planner:
         self._reads = tools.reads
         self._deleting_marks_read = tools.port.context.topology.chat.deleting_marks_read
 
-    async def plans(self, batch: dict[Target, Debt]) -> list[Plan]:
+    async def plans(self, batch: dict[Target, WorkItem]) -> list[DevicePlan]:
         """Return all plans at once."""
         return await self._complete(await self._owners(batch))
 
     async def hand_out(
-        self, batch: dict[Target, Debt], take: Callable[[list[Plan]], Awaitable[None]]
+        self, batch: dict[Target, WorkItem], take: Callable[[list[DevicePlan]], Awaitable[None]]
     ) -> None:
         """Give the plans to `take` in two parts, so that long lists do not delay short ones."""
         quick: list[_Owner] = []
@@ -161,15 +161,15 @@ class Planner:
 
         await asyncio.gather(*(finish(part) for part in (quick, slow) if part))
 
-    async def _owners(self, batch: dict[Target, Debt]) -> list[_Owner]:
-        plans = [Plan(target, debt) for target, debt in batch.items()]
+    async def _owners(self, batch: dict[Target, WorkItem]) -> list[_Owner]:
+        plans = [DevicePlan(target, work_item) for target, work_item in batch.items()]
         receivers, claims = await asyncio.gather(
             self._reads.receivers([one.uid for one in batch]),
             self._reads.claims([one.key for one in batch]),
         )
         return [_Owner(*one) for one in zip(plans, receivers, claims, strict=True)]
 
-    async def _complete(self, owners: list[_Owner]) -> list[Plan]:
+    async def _complete(self, owners: list[_Owner]) -> list[DevicePlan]:
         plans = [one.plan for one in owners]
         asked: list[_Asked] = []
         for plan, receiver, claim in owners:
@@ -188,9 +188,9 @@ class Planner:
             plan.due.sort(key=lambda due: due.message.hlc)
         return plans
 
-    async def _begin(self, plan: Plan, receiver: Receiver, claim: Claim) -> list[_Asked]:
+    async def _begin(self, plan: DevicePlan, receiver: Receiver, claim: Claim) -> list[_Asked]:
         """Find the device, and return the conversations to count."""
-        target, debt = plan.target, plan.debt
+        target, work_item = plan.target, plan.work_item
         found = [one for one in receiver.devices if key_of(one.service, one.token) == target.key]
         if not found:
             return []
@@ -203,14 +203,14 @@ class Planner:
             return []
         if receiver.is_banned:
             plan.is_banned = True
-            for name, run in debt.runs.items():
+            for name, run in work_item.runs.items():
                 self._tools.skip(target, NotificationState.BANNED, name, run)
             return []
         quiet = {(kind, name): notify for kind, name, notify in receiver.quiet}
-        muted = [name for name in debt.runs if quiet.get(name) == "none"]
+        muted = [name for name in work_item.runs if quiet.get(name) == "none"]
         for name in muted:
-            self._tools.skip(target, NotificationState.MUTED, name, debt.runs[name])
-        if len(muted) == len(debt.runs) and not (debt.recounts or debt.gaps):
+            self._tools.skip(target, NotificationState.MUTED, name, work_item.runs[name])
+        if len(muted) == len(work_item.runs) and not (work_item.recounts or work_item.gaps):
             return []
         rows = await self._conversations(plan, receiver)
         if rows is None:
@@ -222,11 +222,11 @@ class Planner:
         return [
             self._question(plan, name, row, needs_mention=name in quiet)
             for name, row in rows.items()
-            if (row.present or name in debt.runs) and quiet.get(name) != "none"
+            if (row.present or name in work_item.runs) and quiet.get(name) != "none"
         ]
 
     async def _conversations(
-        self, plan: Plan, receiver: Receiver
+        self, plan: DevicePlan, receiver: Receiver
     ) -> dict[Name, ConversationRow] | None:
         """Return the user's rows, and a row for each run. Return None without an answer."""
         uid, key = plan.target.uid, route_key_of_user(plan.target.uid)
@@ -237,20 +237,20 @@ class Planner:
             if page is None:
                 return None
             rows, after = rows + page.rows, page.next
-        if after and plan.debt.runs:
-            named = SettingsQuery(uid, list(plan.debt.runs)[:HEADS_PER_QUERY_MAX])
+        if after and plan.work_item.runs:
+            named = SettingsQuery(uid, list(plan.work_item.runs)[:HEADS_PER_QUERY_MAX])
             more = await self._reads.page(key, named, SettingsPage)
             if more is None:
                 return None
             rows += more.rows
-        found = {name: ConversationRow(*name) for name in plan.debt.runs}
+        found = {name: ConversationRow(*name) for name in plan.work_item.runs}
         for row in rows:
             if row.channel_type != _TEMPORARY:
                 found[row.channel_type, row.channel_id] = corrected_for_named_user(uid, row)
         return found
 
     def _question(
-        self, plan: Plan, name: Name, row: ConversationRow, *, needs_mention: bool
+        self, plan: DevicePlan, name: Name, row: ConversationRow, *, needs_mention: bool
     ) -> _Asked:
         if row.deleted and self._deleting_marks_read:
             row = with_deleted_as_read(row)
@@ -258,15 +258,15 @@ class Planner:
         wanted = UnreadWanted(
             plan.target.uid, *name, floor, row.deleted, row.marked_count, needs_mention
         )
-        if plan.debt.gaps and self._gap_ms(plan, name) < _NEWEST:
+        if plan.work_item.gaps and self._gap_ms(plan, name) < _NEWEST:
             wanted = replace(wanted, last=_NEWEST)
-        elif run := plan.debt.runs.get(name):
+        elif run := plan.work_item.runs.get(name):
             wanted = replace(wanted, first=run.first, last=run.last)
         return _Asked(plan, wanted, row.present)
 
-    def _gap_ms(self, plan: Plan, name: Name) -> int:
+    def _gap_ms(self, plan: DevicePlan, name: Name) -> int:
         """Return the time from which all unread messages of a channel are due, or `_NEWEST`."""
-        gaps, partition = plan.debt.gaps, self._reads.partition_of(route_key_of_channel(*name))
+        gaps, partition = plan.work_item.gaps, self._reads.partition_of(route_key_of_channel(*name))
         return min(gaps.get(partition, _NEWEST), gaps.get(EVERY_PARTITION, _NEWEST))
 
     def _count(self, asked: _Asked, unread: Unread | None) -> None:
@@ -278,8 +278,10 @@ class Planner:
         if not wanted.last:
             return
         name = wanted.channel_type, wanted.channel_id
-        run = plan.debt.runs.get(name)
-        if unread is None or (unread.count and not is_listed and _expects_row(plan.debt, name)):
+        run = plan.work_item.runs.get(name)
+        if unread is None or (
+            unread.count and not is_listed and _expects_row(plan.work_item, name)
+        ):
             if run is not None:
                 plan.later_runs[name] = run
             if wanted.last == _NEWEST:
@@ -295,9 +297,9 @@ class Planner:
                 plan.target, state if belongs else NotificationState.NOT_MEMBER, name, run
             )
 
-    def _add_due(self, plan: Plan, name: Name, message: MessageRow, unread: Unread) -> None:
+    def _add_due(self, plan: DevicePlan, name: Name, message: MessageRow, unread: Unread) -> None:
         assert plan.row is not None
-        ms, run = ms_of(message.hlc), plan.debt.runs.get(name)
+        ms, run = ms_of(message.hlc), plan.work_item.runs.get(name)
         if run is None or not run.first <= message.sequence <= run.last:
             is_new = run is not None and message.sequence > run.last
             if not is_new and ms < max(self._gap_ms(plan, name), plan.row.first_ms):
@@ -306,7 +308,7 @@ class Planner:
             run = joined(run or found, found)
         if self._tools.wall_ms() - ms > self._tools.settings.ttl_seconds * 1_000:
             self._tools.skip(plan.target, NotificationState.TOO_OLD, name, run)
-            plan.debt = plan.debt._replace(recounts=True)
+            plan.work_item = plan.work_item._replace(recounts=True)
         else:
             plan.due.append(Due(name, run, message, decode_send(message.operation), unread))
 
@@ -318,7 +320,9 @@ def _has_long_list(receiver: Receiver | None) -> bool:
     return bool(receiver.next) or counts > QUICK_COUNTS_MAX
 
 
-def _expects_row(debt: Debt, name: Name) -> bool:
+def _expects_row(work_item: WorkItem, name: Name) -> bool:
     """Return True if the channel's partition may not have reported the member yet."""
     has_rows = name[0] not in TYPES_WITHOUT_CONVERSATION and not is_topic(*name)
-    return has_rows and asyncio.get_running_loop().time() - debt.taken_at < ROW_WAIT_SECONDS_MAX
+    return (
+        has_rows and asyncio.get_running_loop().time() - work_item.taken_at < ROW_WAIT_SECONDS_MAX
+    )

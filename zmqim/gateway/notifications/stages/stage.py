@@ -1,4 +1,4 @@
-"""The debts that wait for one step, at most one for each key."""
+"""The work items that wait for one step, at most one for each key."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from collections.abc import Callable, Coroutine, Iterator
 from itertools import chain
 from typing import Final, Generic, TypeVar
 
-from zmqim.gateway.notifications.debts import Debt
+from zmqim.gateway.notifications.work_items import WorkItem
 
 GATHER_SECONDS: Final = 0.02
-"""Time for which a stage collects debts, so that they share their requests."""
+"""Time for which a stage collects work items, so that they share their requests."""
 RETRY_SECONDS: Final = 1.0
 """Pause after a partition has not answered."""
 
@@ -21,14 +21,14 @@ _KeyT = TypeVar("_KeyT")
 class Stage(Generic[_KeyT]):
     """Gives batches to `work`, which must call `done` once for each key.
 
-    A key is in one batch at a time. Bulk debts have batches and a bound of their own, so they never
-    hold up the others.
+    A key is in one batch at a time. Bulk work items have batches and a bound of their own, so they
+    never hold up the others.
     """
 
     def __init__(
         self,
         tasks: asyncio.TaskGroup,
-        work: Callable[[dict[_KeyT, Debt]], Coroutine[None, None, None]],
+        work: Callable[[dict[_KeyT, WorkItem]], Coroutine[None, None, None]],
         batch_max: int,
         open_max: int,
     ) -> None:
@@ -41,8 +41,8 @@ class Stage(Generic[_KeyT]):
             False: OrderedDict(),
             True: OrderedDict(),
         }
-        self._waiting: dict[_KeyT, Debt] = {}
-        self._open: dict[_KeyT, Debt] = {}
+        self._waiting: dict[_KeyT, WorkItem] = {}
+        self._open: dict[_KeyT, WorkItem] = {}
         self._resting: set[_KeyT] = set()
         self._changed = asyncio.Event()
         tasks.create_task(self._run())
@@ -53,17 +53,17 @@ class Stage(Generic[_KeyT]):
     def __contains__(self, key: _KeyT) -> bool:
         return key in self._waiting or key in self._open
 
-    def debts(self) -> Iterator[tuple[_KeyT, Debt]]:
-        """Yield all unfinished debts. A key can have two."""
+    def work_items(self) -> Iterator[tuple[_KeyT, WorkItem]]:
+        """Yield all unfinished work items. A key can have two."""
         return chain(self._open.items(), self._waiting.items())
 
-    def add(self, key: _KeyT, debt: Debt) -> None:
+    def add(self, key: _KeyT, work_item: WorkItem) -> None:
         earlier = self._waiting.get(key)
-        self._waiting[key] = debt if earlier is None else earlier.merged(debt)
+        self._waiting[key] = work_item if earlier is None else earlier.merged(work_item)
         self._offer(key)
 
-    def done(self, key: _KeyT, rest: Debt | None = None, pause: float = 0) -> None:
-        """End the work on a key. Its `rest` and its later debts wait for `pause` seconds."""
+    def done(self, key: _KeyT, rest: WorkItem | None = None, pause: float = 0) -> None:
+        """End the work on a key. Its `rest` and its later work items wait for `pause` seconds."""
         if rest is not None:
             self.add(key, rest)
         self._room[self._open.pop(key).is_bulk] += 1

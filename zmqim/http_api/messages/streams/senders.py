@@ -6,6 +6,8 @@ senders of messages that it sent or read. Its workers tell each other these send
 
 from __future__ import annotations
 
+from lru import LRU
+
 from zmqim.http_api.workers.siblings import Siblings
 
 STREAM_SENDERS_MAX = 10_000
@@ -20,15 +22,15 @@ class StreamSenders:
     """The senders of the newest messages with a stream."""
 
     def __init__(self, siblings: Siblings) -> None:
-        self._senders: dict[_Name, str] = {}
+        self._senders: LRU[_Name, str] = LRU(STREAM_SENDERS_MAX)
         self._siblings = siblings
-        siblings.serve("new sender", tuple[_Name, str], lambda news: self._keep(*news))
+        siblings.serve("new sender", tuple[_Name, str], self._take)
         siblings.serve("sender", tuple[int, str, str], lambda name: self._senders.get(name, ""))
 
     def note(self, channel_type: int, channel_id: str, client_msg_no: str, sender: str) -> None:
         """Remember the sender of a message."""
         name = channel_type, channel_id, client_msg_no
-        self._keep(name, sender)
+        self._senders[name] = sender
         self._siblings.tell("new sender", (name, sender))
 
     async def find(self, channel_type: int, channel_id: str, client_msg_no: str) -> str:
@@ -39,11 +41,9 @@ class StreamSenders:
         # The news may still be on its way, or this worker has started since.
         senders, _ = await self._siblings.ask("sender", name, str)
         if sender := max(senders.values()):
-            self._keep(name, sender)
+            self._senders[name] = sender
         return sender
 
-    def _keep(self, name: _Name, sender: str) -> None:
-        senders = self._senders
-        if len(senders) >= STREAM_SENDERS_MAX:
-            del senders[next(iter(senders))]
-        senders[name] = sender
+    def _take(self, news: tuple[_Name, str]) -> None:
+        name, sender = news
+        self._senders[name] = sender

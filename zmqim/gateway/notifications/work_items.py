@@ -1,6 +1,6 @@
-"""A *debt* says what the notifier must still look at for a channel, a user or a device.
+"""A *work item* says what the notifier must still look at for a channel, a user or a device.
 
-A debt has no content, and two debts merge into one. So a backlog grows with the number of
+A work item has no content, and two work items merge into one. So a backlog grows with the number of
 conversations, and not with the number of messages.
 """
 
@@ -19,8 +19,8 @@ Name = tuple[int, str]
 EVERY_PARTITION: Final = -1
 
 
-class Debt(NamedTuple):
-    """Many receivers share a debt, so nobody changes its mappings."""
+class WorkItem(NamedTuple):
+    """Many receivers share a work item, so nobody changes its mappings."""
 
     taken_at: float
     """The loop's time when the oldest part came from the log."""
@@ -30,17 +30,17 @@ class Debt(NamedTuple):
     gaps: Mapping[int, int] = MappingProxyType({})
     """By partition: the time from which any unread message may lack its notification."""
     is_bulk: bool = False
-    """True if the debt is one of very many, so that other debts go first."""
+    """True if the work item is one of very many, so that other work items go first."""
     failures: int = 0
 
-    def merged(self, other: Debt) -> Debt:
-        """Return one debt for both."""
+    def merged(self, other: WorkItem) -> WorkItem:
+        """Return one work item for both."""
         runs, gaps = dict(self.runs), dict(self.gaps)
         for name, run in other.runs.items():
             runs[name] = joined(runs.get(name, run), run)
         for partition, ms in other.gaps.items():
             gaps[partition] = min(ms, gaps.get(partition, ms))
-        return Debt(
+        return WorkItem(
             min(self.taken_at, other.taken_at),
             runs,
             self.recounts or other.recounts,
