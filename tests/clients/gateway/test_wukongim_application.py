@@ -8,6 +8,7 @@ from http.client import HTTPConnection
 
 import pytest
 from helpers.clients.http_calls import Api
+from helpers.clients.http_examples import PATHS_OF_0_4
 from helpers.clients.raw_client import RawClient, token_for
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from helpers.real.wukongim_application import WukongimApplication
@@ -80,7 +81,7 @@ def test_only_wukongims_calls_are_open_or_take_its_key(cluster):
     for route in ROUTES:
         if route.path in ("/health", "/healthz", "/readyz"):
             continue
-        is_ours = route.path.startswith(OUR_CALLS)
+        is_ours = route.path.startswith(OUR_CALLS) or route.path not in PATHS_OF_0_4
         for api, is_refused in (
             (Api(first, headers={}), is_ours),
             (Api(second, "k"), is_ours),

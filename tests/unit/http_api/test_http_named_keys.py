@@ -10,10 +10,9 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from helpers.clients.http_examples import EXAMPLES, OPEN_PATHS, SCOPES
+from helpers.clients.http_examples import EXAMPLES, OPEN_PATHS, PATHS_OF_0_4, SCOPES
 from helpers.cores.http_rig import KEY, HttpRig
 from helpers.real.running_cluster import wait_for
-from helpers.repository import ROOT
 
 from zmqim.cli import main
 from zmqim.commands.parts.browser_link import new_link
@@ -24,6 +23,19 @@ from zmqim.http_api.scopes import Scope
 from zmqim.node.folders import DataFolder
 
 PROTECTED = [name for name in EXAMPLES if name.split()[1] not in OPEN_PATHS]
+READING_POSTS = """
+/channel/members /channel/messagesync /channel/messagesyncbatch /channel/messageupdates
+/channel/pins /cluster/channel /cluster/connections /cluster/dead_letters /cluster/message
+/cluster/message/here /cluster/user /conversation/channels /conversation/list /conversation/overview
+/conversation/retry /conversation/sync /conversation/syncByChannels /conversation/syncMessages
+/file/sign /message /message/eventsync /message/receipts /message/sync /messages
+/notifications/devices /notifications/services /plugins/wk.plugin.search/search
+/plugins/wk.plugin.search/usersearch /route/batch /user/blocked /user/onlinestatus /user/profiles
+"""
+SENDING_POSTS = """
+/file/copy /file/upload /message/event /message/react /message/send /message/sendbatch
+/notifications/test
+"""
 
 
 class Operator:
@@ -167,18 +179,13 @@ def test_a_wrong_command_says_what_is_wrong(
     assert expected in operator.keys(*words, code=2)
 
 
-def test_the_page_about_the_api_lists_the_calls_of_each_scope() -> None:
-    page = (ROOT / "docs/build/http.md").read_text()
-    [rows] = re.findall(r"\| scope \| calls \|\n\|---\|---\|\n((?:\|.*\n)+)", page)
-    listed = {}
-    for row in rows.splitlines():
-        _, scope, calls, _ = row.split("|")
-        listed.update(dict.fromkeys(re.findall(r"`(/[^`]*)`", calls), scope.strip(" `")))
-    assert listed == {
-        name.removeprefix("POST "): scope
-        for name, scope in SCOPES.items()
-        if name.startswith("POST ") and scope is not Scope.MANAGE
-    }
+def test_released_calls_keep_their_scopes() -> None:
+    for name, scope in SCOPES.items():
+        method, path = name.split()
+        if method == "POST" and path in PATHS_OF_0_4:
+            other = Scope.SEND if path in SENDING_POSTS.split() else Scope.MANAGE
+            assert scope is (Scope.READ if path in READING_POSTS.split() else other), name
+    assert {*READING_POSTS.split(), *SENDING_POSTS.split()} <= PATHS_OF_0_4
 
 
 def test_keys_are_accepted_again_once_their_file_can_be_read(

@@ -36,7 +36,7 @@ GivenStreamSenders = Annotated[StreamSenders, Given]
 GivenGateway = Annotated[WholeGateway, Given]
 """Has the sessions and figures of all workers of the gateway."""
 GivenPort = Annotated[GatewayPort, Given]
-"""This process: the gateway, or one of its workers."""
+"""This process: the gateway, or one of its workers. Its requests pass no budget of a user."""
 GivenIncoming = Annotated[IncomingFile, Given]
 """The body of an upload. The handler begins before the bytes have come."""
 GivenUploads = Annotated[UploadPlaces, Given]

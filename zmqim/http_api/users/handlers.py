@@ -11,7 +11,7 @@ from zmqim.chat.channels import SYSTEM_UID, route_key_of_user
 from zmqim.chat.codes import Reason
 from zmqim.chat.operations import SetToken
 from zmqim.gateway.sessions.tokens import SALT_BYTES, token_hash
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenPort
+from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok, Text
@@ -99,10 +99,10 @@ async def device_quit(data: DeviceQuitRequest, caller: GivenCaller) -> Ok:
     ),
 )
 async def online_status(
-    data: Annotated[list[Text], Meta(max_length=HTTP_LIST_MAX)], port: GivenPort
+    data: Annotated[list[Text], Meta(max_length=HTTP_LIST_MAX)], caller: GivenCaller
 ) -> list[OnlineDevice] | Ok:
     """Return the devices of these users that are online, with one row for each connection. If the
     list of users is empty, the answer is `{"status": 200}`, as in WuKongIM."""
     if not data:
         return Ok()
-    return [OnlineDevice(one.uid, one.device_flag) for one in await port.online_sessions(data)]
+    return [OnlineDevice(one.uid, one.device_flag) for one in await caller.online_sessions(data)]

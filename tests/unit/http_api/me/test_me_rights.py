@@ -5,6 +5,7 @@ import functools
 
 import msgspec
 import pytest
+from helpers.clients.http_examples import PATHS_OF_0_4
 from helpers.clients.me_rig import ALL_FEATURES, NOTIFICATIONS, MeRig, outcome
 from helpers.cores.search_rig import SearchRig
 
@@ -33,6 +34,8 @@ ONLY_MEMBERS = {
     "/message/pin", "/message/receipts", "/channel/messageupdates",
     "/channel/members",
     "/message/event",
+    *(one.path for one in CALLS
+      if one.path not in PATHS_OF_0_4 and one.for_users not in ("own", "history")),
 }  # fmt: skip
 SEARCH = "/plugins/wk.plugin.search/usersearch"
 REVIEWED_FIELDS = """
