@@ -198,7 +198,7 @@ class StorageWorld:
         for _ in range(TURNS_MAX):
             if self.core.serving:
                 break
-            self.turn()
+            self.turn(max(1, (self.core.next_wake() or 0) - self.now))
         assert self.core.serving
         self.core.peer_up(self.now, router_peer())
         self.core.view_changed(self.now, View((), (ROUTER,), (STORAGE,)))
