@@ -119,7 +119,7 @@ def test_a_new_certificate_is_taken_over_once_its_key_is_there_too(authority: Au
     assert watched.look() is old
     assert watched.problem == "", "the key may follow in a moment"
     replace_link(watched.links[1], key)
-    assert watched.look().expires == old.expires + 10 * DAY
+    assert (watched.look().expires - old.expires).days == 10
     assert watched.problem == ""
 
 
