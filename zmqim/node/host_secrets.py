@@ -13,13 +13,10 @@ from typing import Final
 import msgspec
 
 from zmqim.errors import UsageError
-from zmqim.limits import KB
 from zmqim.topology import Topology
-from zmqim.topology.secrets import Secret, secrets_in
+from zmqim.topology.secrets import SECRET_BYTES_MAX, Secret, secrets_in
 
 SECRETS_QUESTION: Final = "secrets"
-SECRET_BYTES_MAX: Final = 256 * KB
-"""Maximum size of one secret. When reached: the secret counts as unreadable."""
 
 
 class HostSecret(msgspec.Struct, frozen=True):

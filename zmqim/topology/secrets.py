@@ -17,12 +17,15 @@ from typing import Final
 
 from zmqim.errors import UsageError
 from zmqim.formats.saved_text import as_seen, read_secret_file
+from zmqim.limits import KB
 from zmqim.system.paths import absolute_path
 from zmqim.topology.http_settings import wukongim_key_of
 from zmqim.topology.parser import API_KEY_VARIABLE
 from zmqim.topology.values import Gateway, Listener, Topology
 
 BUS_KEY_VARIABLE: Final = "ZMQIM_BUS_KEY"
+SECRET_BYTES_MAX: Final = 256 * KB
+"""Maximum size of one secret. When reached: the secret counts as unreadable."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -180,12 +183,13 @@ class Secret:
         return read_secret_file(path, f"The {self.kind.title} in")
 
     def content(self, data: Path) -> bytes:
-        """Return the same as `value`, but a file byte for byte."""
+        """Return the same as `value`, but a file byte for byte, up to one byte too many."""
         path = self.path(data)
         if path is None or self._given():
             return os.fsencode(self._given())
         try:
-            return path.read_bytes()
+            with path.open("rb") as file:
+                return file.read(SECRET_BYTES_MAX + 1)
         except FileNotFoundError:
             return b""
         except OSError as error:

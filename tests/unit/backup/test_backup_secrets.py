@@ -19,9 +19,9 @@ from zmqim.errors import UsageError
 from zmqim.gateway.secret_files import secret_of
 from zmqim.http_api.named_keys import NamedKey, read_keys, text_of
 from zmqim.node.folders import DataFolder
-from zmqim.node.host_secrets import SECRET_BYTES_MAX, secrets_answer, secrets_in_answer
+from zmqim.node.host_secrets import secrets_answer, secrets_in_answer
 from zmqim.topology import parse
-from zmqim.topology.secrets import secrets_in
+from zmqim.topology.secrets import SECRET_BYTES_MAX, secrets_in
 
 FOLDER = Path("backups")
 WITHOUT_BUCKET = EVERY_SECRET.replace(
@@ -141,6 +141,14 @@ def test_each_host_gets_its_own_tls_key_and_all_get_each_named_key(capsys):
     assert not Path("keys/key").exists()
 
 
+def test_the_older_file_of_another_host_brings_back_no_revoked_key(capsys):
+    save(ALL | {"named_keys": named_keys("shop", "revoked")}, host="host-2")
+    save(ALL | {"named_keys": named_keys("shop")}, time="2026-01-01T11:00:00Z")
+    found = restore(capsys)["named_keys"]
+    assert [one.name for one in read_keys(Path(found["place"]))] == ["shop"]
+    assert [Path(one).parent.name for one in found["copies"]] == ["host-1", "host-2"]
+
+
 def test_the_newest_secrets_win_unless_the_operator_names_a_backup():
     save({"jwt": b"first", "fcm": b"unreadable later"})
     save({"jwt": b"second"}, day=2)
@@ -187,6 +195,32 @@ def test_root_writes_to_no_path_that_the_backup_of_another_user_names(capsys):
     assert {path.stat().st_uid for path in written} == {65_534}
 
 
+@pytest.mark.needs_root
+@pytest.mark.parametrize("user", [0, 1_000])
+def test_nobody_writes_the_secrets_of_another_user_to_their_paths(capsys, monkeypatch, user):
+    os.chown(save(ALL), 65_534, 65_534)
+    monkeypatch.setattr(os, "geteuid", lambda: user)
+    assert restore(capsys)["jwt"]["state"] == "set_aside"
+    assert not Path("keys").exists()
+
+
+def test_a_foreign_backup_gets_no_folder_and_no_keys_of_this_machine():
+    def for_files(text):
+        saved = values_for(backup_set([FOLDER]).main, read_secrets([FOLDER])[0], is_named=False)
+        restorer = SecretRestorer(parse(text, "t.toml"), DataFolder("new"), saved, "it is foreign")
+        with restorer.topology_for_files() as topology:
+            return secret_of(topology.files)
+
+    Path("keys").mkdir()
+    Path("keys/s3").write_text("of this:machine")
+    with pytest.raises(UsageError, match="it is foreign"):
+        for_files(EVERY_SECRET)
+    save({"files": b"old:keys\n"})
+    assert for_files(EVERY_SECRET) == b"old:keys"
+    with pytest.raises(UsageError, match="it is foreign"):
+        for_files(EVERY_SECRET.replace("[files]", '[files]\nfolder = "/elsewhere"'))
+
+
 def test_damaged_secrets_fail_the_check_and_the_restore_takes_older_ones(capsys):
     save(ALL)
     path = save({"jwt": b"new"}, day=2)
@@ -214,7 +248,9 @@ def test_remove_keeps_the_secrets_of_kept_backups_and_the_newest_of_each_host(ca
 
 def test_the_supervisor_names_each_secret_that_it_cannot_give():
     Path("keys/apns").mkdir(parents=True)
-    Path("keys/fcm").write_bytes(b"x" * (SECRET_BYTES_MAX + 1))
+    Path("keys/fcm").write_bytes(b"x" * 2 * SECRET_BYTES_MAX)
+    [fcm] = [one for one in secrets_in(TOPOLOGY) if one.name == "fcm"]
+    assert len(fcm.content(Path("data"))) == SECRET_BYTES_MAX + 1
     Path("keys/jwt").write_bytes(b"\xff bytes")
     answer = json.loads(json.dumps(secrets_answer(TOPOLOGY, "host-1", Path("data"))))
     found = {one.name: one for one in secrets_in_answer(answer)}

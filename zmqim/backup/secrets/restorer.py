@@ -30,6 +30,9 @@ from zmqim.topology.secrets import BUCKET_KEYS, NAMED_KEYS, Secret, secrets_in
 STALE_AFTER: Final = timedelta(days=1)
 """Age, against the best value of a shared secret, from which the value of another host does not
 count. That host has left the cluster, or makes no more backups."""
+MERGED_WITHIN: Final = timedelta(minutes=5)
+"""Time within which two hosts count as saved together, so that their named keys are merged. An
+older file may have a key that the operator has revoked since."""
 
 
 class SecretState(StrEnum):
@@ -61,7 +64,7 @@ class SecretRestorer:
     def __init__(
         self, topology: Topology, data: DataFolder, saved: SavedValues, refusal: str = ""
     ) -> None:
-        """With a `refusal`, this is the reason why nothing may be written outside of `data`."""
+        """With a `refusal`, this is the reason why no path outside of `data` may be written."""
         self._topology = topology
         self._data = data
         self._saved = saved
@@ -71,10 +74,24 @@ class SecretRestorer:
     @contextmanager
     def topology_for_files(self) -> Iterator[Topology]:
         """Yield the topology with which the restore reaches the bucket. If this machine lacks the
-        keys of the bucket, a file in memory has those of the backup."""
+        keys of the bucket, a file in memory has those of the backup.
+
+        After a refusal, the topology may neither name a folder for the files, nor send the keys of
+        this machine to its endpoint.
+        """
         topology = self._topology
         keys = next((one for one in secrets_in(topology) if one.kind is BUCKET_KEYS), None)
-        values = self._values_of(keys) if keys and not self._present(keys) else []
+        values = (
+            self._values_of(keys) if keys and (self._refusal or not self._present(keys)) else []
+        )
+        has_folder = topology.files is not None and topology.files.has_own_folder
+        if self._refusal and (has_folder or (keys and not values)):
+            raise UsageError(
+                f"The backup names a place for its files, but {self._refusal}. Nothing was"
+                " restored.",
+                hint="Name a topology file after DIR. Or read the topology in the backup's"
+                " manifest, and take over the folder with `chown -R`.",
+            )
         if topology.files is None or not values:
             yield topology
             return
@@ -164,11 +181,13 @@ def _file_name(name: str) -> str:
 
 
 def _merged_keys(values: Sequence[SavedValue]) -> list[SavedValue]:
-    """Return one file with the named keys of all hosts. An operator may have added a key on only
-    one host."""
-    if len(values) > 1:
+    """Return the values, with one file for the hosts that were saved together with the best one.
+    An operator may have added a key on only one host."""
+    close = [one for one in values if abs(one.at - values[0].at) <= MERGED_WITHIN]
+    if len(close) > 1:
         with suppress(msgspec.MsgspecError, UnicodeError):
-            files = [msgspec.json.decode(one.content, type=list[NamedKey]) for one in values]
+            files = [msgspec.json.decode(one.content, type=list[NamedKey]) for one in close]
             keys = {key.sha256: key for file in files for key in file}
-            return [values[0]._replace(content=text_of(list(keys.values())))]
+            merged = values[0]._replace(content=text_of(list(keys.values())))
+            return [merged, *(one for one in values if one not in close)]
     return list(values)

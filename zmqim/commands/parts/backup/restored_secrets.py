@@ -9,7 +9,7 @@ from pathlib import Path
 from shlex import quote
 from typing import Any
 
-from zmqim.backup.folder import TIME_FORMAT, BackupSet, manifest_paths
+from zmqim.backup.folder import TIME_FORMAT, BackupSet, manifest_paths, secrets_paths
 from zmqim.backup.secrets.restorer import RestoredSecret, SecretRestorer, SecretState
 from zmqim.backup.secrets.saved import read_secrets, values_for
 from zmqim.commands.parts.backup.choice import folders_of
@@ -18,9 +18,7 @@ from zmqim.topology import Topology
 from zmqim.topology.secrets import API_KEY, BUS_KEY
 
 _NEW_KEY = {API_KEY: "keys new", BUS_KEY: "keys bus new"}
-_FOREIGN_BACKUP = (
-    "root writes there only if you name TOPOLOGY, because another user owns the backup"
-)
+_FOREIGN_BACKUP = "another user owns the backup, and you have named no TOPOLOGY"
 
 
 def secret_restorer(
@@ -33,10 +31,10 @@ def secret_restorer(
         print(f"Warning: {error.what} The restore goes on without it.", file=sys.stderr)
     saved = values_for(found.main, files, is_named=bool(arguments["--name"]))
     # The owner of a backup chooses the paths in its topology, and the bytes of its secrets.
-    is_foreign = (
-        os.geteuid() == 0
-        and not arguments["TOPOLOGY"]
-        and any(path.stat().st_uid for one in folders for path in (one, *manifest_paths(one)))
+    is_foreign = not arguments["TOPOLOGY"] and any(
+        path.stat().st_uid not in (0, os.geteuid())
+        for one in folders
+        for path in (one, *manifest_paths(one), *secrets_paths(one))
     )
     return SecretRestorer(topology, data, saved, _FOREIGN_BACKUP if is_foreign else "")
 
