@@ -55,6 +55,9 @@ class Host:
         self.run("restic", "restore", "latest", "--target", str(target))
         return target
 
+    def snapshots(self):
+        return len(json.loads(self.run("restic", "snapshots", "--json")))
+
     def upload(self, name):
         api = Api(self.cluster.http, self.cluster.api_key)
         query = f"from_uid=ann&channel_id=bob&channel_type=1&client_msg_no={name}"
@@ -165,14 +168,11 @@ def test_a_missing_repository_or_cluster_fails_the_recipe(host, tmp_path):
 
 @pytest.mark.needs_restic
 def test_messages_leave_although_a_file_is_lost_and_no_snapshot_is_forgotten(host):
-    def snapshots():
-        return len(json.loads(host.run("restic", "snapshots", "--json")))
-
     files = host.cluster.data / "files"
     known = set(files.rglob("*"))
     host.upload("lost")
     new = {path: path.read_bytes() for path in set(files.rglob("*")) - known if path.is_file()}
-    count = snapshots()
+    count = host.snapshots()
     for path in new:
         path.unlink()
     try:
@@ -180,7 +180,17 @@ def test_messages_leave_although_a_file_is_lost_and_no_snapshot_is_forgotten(hos
     finally:
         for path, content in new.items():
             path.write_bytes(content)
-    assert snapshots() == count + 1
+    assert host.snapshots() == count + 1
+
+
+@pytest.mark.needs_restic
+def test_a_second_run_keeps_the_snapshot_of_its_day_and_a_failed_one_adds_none(host):
+    count = host.snapshots()
+    for _ in range(2):
+        host.run(*host.command)
+    host.before("zmqim", "*create*", "exit 1")
+    host.run(*host.command, code=1)
+    assert host.snapshots() == count + 2
 
 
 def test_the_cron_job_may_enter_exactly_the_pods_of_a_rendered_cluster():
