@@ -28,4 +28,9 @@ def test_pytest_enters_each_folder_on_the_way_to_the_tests_of_a_suite(suite: str
     paths = {str(path) for file in wanted for path in (file, *file.parents[:-1])}
     assert paths
     assert [path for path in paths if not suites.may_have(suite, path)] == []
-    assert not suites.may_have(suite, "tests/processes")
+    assert not suites.may_have(suite, "tests/processes/kinds/test_supervisor.py")
+
+
+def test_a_file_with_the_marker_compiled_is_collected_wherever_it_is() -> None:
+    path = Path("tests/processes/chaos/test_chaos.py")
+    assert all(suites.may_have("compiled", str(one)) for one in (path, *path.parents))

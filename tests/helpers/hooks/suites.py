@@ -13,9 +13,11 @@ needs the plain source, and mypyc changes what some lines do. No suite has the t
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import cache
 
 import pytest
 from helpers.hooks.measuring import MEASURED
+from helpers.repository import ROOT
 
 QUICK = (
     "tests/clients/scenarios/test_every_capability.py",
@@ -107,8 +109,9 @@ def _is_for_coverage(item: pytest.Item) -> bool:
 
 
 def _is_for_compiled(item: pytest.Item) -> bool:
-    is_marked = item.get_closest_marker("compiled") is not None
-    return (is_marked or _is_cheap_in(item, USING_COMPILED)) and not needs_plain_source(item)
+    if needs_plain_source(item) or not may_have("compiled", item.nodeid.partition("::")[0]):
+        return False
+    return item.get_closest_marker("compiled") is not None or _is_cheap_in(item, USING_COMPILED)
 
 
 def _is_cheap_in(item: pytest.Item, places: tuple[str, ...]) -> bool:
@@ -123,11 +126,19 @@ SUITES: dict[str, Callable[[pytest.Item], bool]] = {
     "plain": lambda item: not _is_for_coverage(item) and not _is_for_compiled(item),
 }
 """For each suite, a function that returns True if a test belongs to it."""
-PLACES = {"quick": QUICK, "coverage": QUICK + MEASURED}
+PLACES = {
+    "quick": QUICK,
+    "coverage": QUICK + MEASURED,
+    "compiled": (*USING_COMPILED, "tests/simulation/"),
+}
 """The suites that need only some files. Each worker imports every file that pytest collects."""
 
 
+@cache
 def may_have(suite: str, path: str) -> bool:
     """Return True if a file or folder may have tests of the suite."""
     places = PLACES.get(suite, ("",))
-    return any(f"{path}/".startswith(place) or place.startswith(path) for place in places)
+    if any(f"{path}/".startswith(place) or place.startswith(path) for place in places):
+        return True
+    file = ROOT / path
+    return suite == "compiled" and (file.is_dir() or b"mark.compiled" in file.read_bytes())
