@@ -146,11 +146,17 @@ def _missing(running: Running) -> str:
     away = [one for one in found["processes"] if one["state"] != "alive"]
     if away:
         return ", ".join(f"{one['name']} is {one['state']}" for one in away)
-    short = [one["id"] for one in found["partitions"] if one["fully_replicated"] is False]
+    # A partition that has stopped on all replicas needs the restart, and has no clients to lose.
+    live = [one for one in found["partitions"] if not _has_stopped(one)]
+    short = [one["id"] for one in live if one["fully_replicated"] is False]
     numbers = [one for one in short if isinstance(one, int)]
     if numbers:
         return f"not fully replicated: partitions {ranges(numbers)}"
     return "the meta group is not fully replicated" if short else ""
+
+
+def _has_stopped(partition: Mapping[str, Any]) -> bool:
+    return {one["state"] for one in partition["voters"]} == {"stopped"}
 
 
 def _restart(running: Running, name: str, seconds: float) -> bool:

@@ -88,6 +88,9 @@ def test_the_cluster_serves_beside_a_stopped_partition_and_recover_leaves_the_en
         assert words in cluster.output()
         metrics = metrics_of_host(running_cluster(cluster.data))
         assert b'zmqim_storage_replicas_stopped{node="storage-1"} 1.0' in metrics
+        for words_of_command in (("backup", "create", "backups"), ("restart", "--all")):
+            done = zmqim(*words_of_command, "--data", str(cluster.data), cwd=tmp_path)
+            assert done.returncode == 0, done.stderr
         cluster.down()
 
         command = ("recover", str(cluster.topology), "--data", str(cluster.data), "--force")

@@ -31,6 +31,7 @@ from zmqim.node.status.partition_problems import Surroundings
 from zmqim.node.status.partitions import partitions_of
 from zmqim.storage.core import StorageCore
 from zmqim.storage.sizes import Sizes
+from zmqim.storage.snapshots.backup_choice import acknowledged_ends
 
 BAD, OTHER = group_in(0, 4), group_in(1, 4)
 KEY = route_key_of_channel(GROUP, BAD)
@@ -248,6 +249,9 @@ def test_if_all_replicas_stop_they_keep_their_rows_and_status_names_the_entry(
     trio.run(15_000)
     assert {trio.group(name).raft.term for name in NAMES} == terms
     assert all(trio.group(name).raft.has_rows for name in NAMES)
+    reports = {str(name): {"partitions": trio[name].core.statuses(trio.now)} for name in NAMES}
+    assert acknowledged_ends(reports)[0] == index - 1, "a backup has the rows before the entry"
+    assert 0 not in acknowledged_ends({**reports, THREE: {}})
     assert isinstance(trio.write(AddMembers(GROUP, trio.channel(1), ["bob"]), 1), Done)
     (leader,) = [name for name in NAMES if trio.group(name).raft.lead is not None]
     assert trio.answered(trio.ask(leader, MembersQuery(GROUP, group))).result == STOPPED

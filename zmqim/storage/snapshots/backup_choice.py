@@ -23,7 +23,8 @@ def acknowledged_ends(answers: Mapping[str, Mapping[str, Any]]) -> dict[int, int
     """Return a log index for each partition. No later entry was acknowledged before the storages
     were asked. `answers` has the status of each storage that answered, by name.
 
-    A partition is missing unless a majority of its voters confirms its leader.
+    A partition is missing unless a majority of its voters confirms its leader, or all its voters
+    have stopped at the same entry.
     """
     replicas: dict[int, dict[str, GroupStatus]] = defaultdict(dict)
     for storage, answer in answers.items():
@@ -34,8 +35,18 @@ def acknowledged_ends(answers: Mapping[str, Mapping[str, Any]]) -> dict[int, int
         partition: leader["applied"]
         for partition, groups in replicas.items()
         for leader in groups.values()
-        if leader.get("serving") and _is_confirmed(leader, groups)
+        if (leader.get("serving") or _have_all_stopped(leader, groups))
+        and _is_confirmed(leader, groups)
     }
+
+
+def _have_all_stopped(leader: GroupStatus, groups: Mapping[str, GroupStatus]) -> bool:
+    """Return True if no voter has applied more than a stopped leader. A voter that does not answer
+    may have led before, and acknowledged later entries."""
+    voters = [groups.get(one["name"]) for one in leader.get("voters", [])]
+    return bool(voters) and all(
+        one is not None and "stop" in one and one["applied"] == leader["applied"] for one in voters
+    )
 
 
 def _is_confirmed(leader: GroupStatus, groups: Mapping[str, GroupStatus]) -> bool:
