@@ -146,7 +146,7 @@ def _run(
     )
     logger.info("starting", incarnation=identity.incarnation, pid=os.getpid())
     if me.role is not Role.ROUTER:
-        CLOCK.start(data.run, logger.warning, saves=me.role is Role.STORAGE)
+        CLOCK.start(data.run, logger.warning, saves=False)  # A storage saves once it has its logs.
     gc.freeze()  # The imports leave too little garbage to search for it first.
     try:
         go_first()  # Ask after the imports, so that they do not delay other processes.

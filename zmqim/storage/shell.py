@@ -23,7 +23,7 @@ from zmqim.bus.messages import Load
 from zmqim.bus.replication import LOG_VERSION
 from zmqim.bus.sockets import Sockets
 from zmqim.errors import DamagedData
-from zmqim.ids import Milliseconds
+from zmqim.ids import Milliseconds, ms_of
 from zmqim.limits import DAY_MS, DURABLE_MARK_MS, MB
 from zmqim.meta.birth import BirthCore, Phase
 from zmqim.process import ProcessContext
@@ -111,6 +111,10 @@ def _run(context: ProcessContext) -> None:
     )
     # Open existing data before any message is sent, so that damaged data joins no cluster.
     opened = None if birth.phase is Phase.WAITING else _open(context, ring, birth)
+    logged = [ms_of(one.log.hlc) for one in opened[1].multi_raft.cores.values()] if opened else []
+    CLOCK.start(
+        context.data / "run", context.logger.warning, saves=True, logged_ms=max(logged, default=0)
+    )
     endpoint = Endpoint(
         identity,
         topology,

@@ -31,6 +31,8 @@ LEAP_WAIT_MS_MAX: Final = 7 * DAY_MS
 """Maximum time that the operator has to notice a wrong leap. When reached: it counts as age."""
 LEAPS_MAX: Final = 16
 """Maximum number of leaps that a clock remembers. When reached: it forgets the oldest."""
+REWIND_MS_MIN: Final = 10 * MINUTE_MS
+"""A partition that is ahead by less than this time waits for the clock, and so saves an era."""
 REWIND_OPEN_MS: Final = 10 * MINUTE_MS
 """Time after a confirmation in which the time of partitions may go back."""
 
@@ -42,6 +44,11 @@ class Leap(NamedTuple):
     to_ms: int
     was_running: bool
     """True if the process ran before the leap, with a time that was too early."""
+
+    def cut_at(self, wall_ms: int) -> Leap:
+        """Return the part of this leap that is left after the clock went back to `wall_ms`."""
+        to_ms = min(self.to_ms, wall_ms)
+        return Leap(self.size_ms - (self.to_ms - to_ms), to_ms, self.was_running)
 
 
 class Trust(NamedTuple):
@@ -58,12 +65,10 @@ class Trust(NamedTuple):
         A recent leap does not count as age. The leap may be wrong. Or the leap is right, and the
         data from just before it has too early a time.
         """
-        sizes = [
-            size
-            for size, to_ms, was_running in self.leaps
-            if wall_ms - to_ms < max(keep_ms if was_running else 0, min(size, LEAP_WAIT_MS_MAX))
-        ]
-        return wall_ms - max(sizes, default=0)
+        for size, to_ms, was_running in reversed(self.leaps):
+            if wall_ms - to_ms < max(keep_ms if was_running else 0, min(size, LEAP_WAIT_MS_MAX)):
+                wall_ms -= size
+        return wall_ms
 
 
 class CheckedClock:
@@ -134,5 +139,6 @@ class CheckedClock:
         if gap >= LEAP_MS_MIN and (self.is_known or was_running):
             self._leaps = (*self._leaps, Leap(gap, now + self._offset, was_running))[-LEAPS_MAX:]
         elif gap < -STEP_MS:
-            self._leaps = tuple([one for one in self._leaps if one.to_ms <= now + self._offset])
+            left = [one.cut_at(now + self._offset) for one in self._leaps]
+            self._leaps = tuple([one for one in left if one.size_ms >= LEAP_MS_MIN])
         self.is_known, self._is_starting = True, False

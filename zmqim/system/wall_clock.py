@@ -60,17 +60,25 @@ class WallClock:
         self._doubt_ms = 0
         self._confirmed_ms = 0
 
-    def start(self, folder: Path, warn: Callable[[str], object], *, saves: bool) -> None:
-        """Check all further readings. `folder` has the files. With `saves`, keep the time there."""
+    def start(
+        self, folder: Path, warn: Callable[[str], object], *, saves: bool, logged_ms: int = 0
+    ) -> None:
+        """Check all further readings. `folder` has the files. With `saves`, keep the time there.
+
+        `logged_ms` is the time of a storage's newest log entry. It takes the place of a missing
+        file, unless it is in the future: then a wrong clock of 0.4 may have written it.
+        """
+        reading = time.time_ns() // 1_000_000
         last = _LastTime()
         with suppress(OSError, msgspec.DecodeError):
             last = msgspec.json.decode((folder / LAST_TIME_NAME).read_bytes(), type=_LastTime)
         if not FIRST_MS <= last.time_ms < END_MS:
-            last = _LastTime()
+            last = _LastTime(logged_ms if FIRST_MS <= logged_ms < min(reading, END_MS) else 0)
         now = _now()
         self._checked = CheckedClock(now, last.time_ms, last.leaps)
         self._folder, self._warn, self._saves = folder, warn, saves
-        self._check(now, time.time_ns() // 1_000_000)
+        self.trust = Trust(leaps=last.leaps)
+        self._check(now, reading)
 
     def read(self) -> WallMilliseconds:
         """Return the believed time."""
@@ -122,6 +130,13 @@ class WallClock:
             self._warn(self.problems()[0])
         elif doubt_before and not self._doubt_ms:
             self._warn(f"zmqim follows the clock of this host again: {time_text(reading)}.")
+        leaps = self.trust.leaps
+        if self._saves and leaps and leaps[-1].to_ms == reading and leaps != before.leaps:
+            self._warn(
+                f"The time has gone from {time_text(reading - leaps[-1].size_ms)} to"
+                f" {time_text(reading)} at once. If this is wrong, correct the clock before zmqim"
+                " removes messages and files by it."
+            )
         if self._saves and checked.is_known and (now >= self._save_at or self.trust != before):
             self._save_at = now + SAVE_MS
             self._save(_LastTime(reading - self._doubt_ms, self.trust.leaps))

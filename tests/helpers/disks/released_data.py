@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import tarfile
+import time
 from pathlib import Path
 
 from helpers.repository import TESTS
+
+from zmqim.system.wall_clock import LAST_TIME_NAME
 
 DATA = TESTS / "data"
 NAMES = sorted(path.stem for path in DATA.glob("*.json"))
@@ -18,3 +21,7 @@ def unpack(name: str, folder: Path) -> None:
         # Python 3.11.2 of Debian 12 has no filters, and `extractall` knows no argument for them.
         tar.extraction_filter = getattr(tarfile, "data_filter", None)
         tar.extractall(folder)
+    if name in NAMES:
+        # Otherwise a storage doubts the clock once the folder is older than 400 days.
+        (folder / "run").mkdir(exist_ok=True)
+        (folder / "run" / LAST_TIME_NAME).write_text(f'{{"time_ms": {int(time.time() * 1_000)}}}')

@@ -97,6 +97,7 @@ def test_a_jump_and_a_start_with_a_wrong_clock_leave_no_trace(new_cluster: Clust
         set_year(cluster, 2250)
         wait_for(lambda: "has jumped to 2250-0" in problems(cluster), 30, "the doubt")
         check_new_message(cluster, "in 2250")
+    (cluster.data / "run" / "clock.json").unlink()  # A folder of 0.4 has no such file.
     set_year(cluster, 2080)
     with running(cluster):
         assert "If it is right, run `zmqim clock confirm`" in problems(cluster)

@@ -58,6 +58,7 @@ from zmqim.errors import (
     DiskError,
     UsageError,
 )
+from zmqim.ids import ERA_MS, stamp_in_era
 from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import partition_of
 from zmqim.store.folder.files import create_folder
@@ -544,3 +545,12 @@ def test_a_restore_that_fails_at_the_key_can_be_repeated(
     assert (data.path.exists(), data.secrets.exists()) == (was_killed, was_killed)
     restore(backup_set([tmp_path]), topology, data, lambda size: None, finish=finish)
     assert data.api_key.read_text() == "k" * 16 + "\n"
+
+
+def test_the_content_epoch_is_a_time_also_after_a_rewind(tmp_path: Path) -> None:
+    old = OldCluster()
+    old.clock += stamp_in_era(1, 0)
+    old.add(*PEOPLE)
+    old.deliver()
+    write_backup(tmp_path, old.save(tmp_path, *range(OLD_PARTITIONS)))
+    assert 0 < restored(tmp_path, 1, 1).states[0].changes.epoch < ERA_MS

@@ -117,9 +117,20 @@ def test_messages_with_too_early_a_time_get_their_whole_lifetime() -> None:
     assert trust.without_leaps(TODAY + 30 * DAY_MS, 30 * DAY_MS) == TODAY + 30 * DAY_MS
 
 
-def started(folder: Path) -> tuple[WallClock, list[str]]:
+def test_two_leaps_add_up_and_a_small_step_back_leaves_the_rest_of_a_leap() -> None:
+    first = Leap(10 * DAY_MS, TODAY + 10 * DAY_MS, False)
+    clock = CheckedClock(0, first.to_ms, (first,))
+    assert error(clock, 0, 20 * DAY_MS) == 20 * DAY_MS
+    assert clock.trust(0).without_leaps(TODAY + 20 * DAY_MS, 0) == TODAY
+    ahead = 20 * DAY_MS - 2 * HOUR_MS
+    assert [error(clock, now, ahead) for now in (1, PROBATION_MS + 1)] == [20 * DAY_MS, ahead]
+    now = PROBATION_MS + 1
+    assert clock.trust(now).without_leaps(TODAY + now + ahead, 0) == TODAY
+
+
+def started(folder: Path, logged_ms: int = 0) -> tuple[WallClock, list[str]]:
     clock, warnings = WallClock(), list[str]()
-    clock.start(folder, warnings.append, saves=True)
+    clock.start(folder, warnings.append, saves=True, logged_ms=logged_ms)
     return clock, warnings
 
 
@@ -143,3 +154,17 @@ def test_the_last_time_and_the_confirmation_come_from_the_files_of_the_host(tmp_
 def test_a_damaged_file_counts_as_a_first_start(tmp_path: Path, content: str) -> None:
     (tmp_path / LAST_TIME_NAME).write_text(content)
     assert started(tmp_path)[0].problems() == []
+
+
+@pytest.mark.parametrize(("days", "is_doubted", "leaps"), [(401, True, 0), (90, False, 1)])
+def test_without_the_file_a_storage_checks_the_clock_against_its_logs(
+    tmp_path: Path, days: int, is_doubted: bool, leaps: int
+) -> None:
+    clock, warnings = started(tmp_path, time.time_ns() // 1_000_000 - days * DAY_MS)
+    assert (clock.trust.is_doubted, len(clock.trust.leaps)) == (is_doubted, leaps)
+    assert ["orrect the clock" in one for one in warnings] == [True]
+
+
+def test_logs_that_are_ahead_do_not_put_the_clock_in_doubt(tmp_path: Path) -> None:
+    clock, warnings = started(tmp_path, time.time_ns() // 1_000_000 + YEAR_MS)
+    assert (clock.trust, warnings) == (Trust(), [])

@@ -34,7 +34,7 @@ from zmqim.chat.features.users.rows import Users
 from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.heads import Heads
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys
-from zmqim.ids import HLC_COUNTER_BITS, NodeUuid, PartitionId
+from zmqim.ids import NodeUuid, PartitionId, ms_of
 from zmqim.limits import HEADS_CACHED_MAX, MB
 from zmqim.meta.record import born
 from zmqim.raft.entry import CHAIN, NO_OP, OPERATION, Entry, chain_of, encode_entry
@@ -164,7 +164,7 @@ class NewStorages:
     def begin_epoch(self, hlc: int) -> None:
         """Give all partitions a new content epoch: the present time in milliseconds. A counter in
         the backup would give two restores of this backup the same epoch."""
-        epoch = max(time.time_ns() // 1_000_000, (hlc >> HLC_COUNTER_BITS) + 1)
+        epoch = max(time.time_ns() // 1_000_000, ms_of(hlc) + 1)
         for partition in self.partitions:
             partition.view.put(partition.keys.prefix + EPOCH.key_of(), body_of_number(epoch))
 

@@ -22,7 +22,7 @@ from zmqim.backup.restoring.former_layouts import is_unstarted
 from zmqim.backup.restoring.gaps import Lost
 from zmqim.backup.restoring.new_storages import NewStorages
 from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import era_of, stamp_in_era
 from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import ranges
 from zmqim.storage.snapshots.backup import SETTLED_MS
@@ -194,7 +194,8 @@ def write_storages(
         moments = {source.manifest.time: source.manifest.at for source in sources}
         # Partitions from different moments may lack any report between these moments.
         settled = given.settled if len(moments) == 1 else dict.fromkeys(applied, 0)
-        since = int(min(moments.values()).timestamp() * 1_000) - SETTLED_MS << HLC_COUNTER_BITS
+        since_ms = int(min(moments.values()).timestamp() * 1_000) - SETTLED_MS
+        since = stamp_in_era(min(era_of(one.clock) for one in old.values()), since_ms)
         Agreement(new, applied, settled, since, hlc).reach(given.reports, progress)
         logs = [sorted(set(log)) for log in given.unconfirmed]
         index = max(applied.values()) + max(map(len, logs)) + 2

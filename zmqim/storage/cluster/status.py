@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final, TypedDict
 
-from zmqim.ids import ms_of
+from zmqim.ids import ERA_MAX, era_of, ms_of
 from zmqim.limits import CLOCK_JUMP_MS, DAY_MS, MINUTE_MS
 from zmqim.raft.core import RaftCore
 from zmqim.raft.groups import MultiRaft
@@ -14,6 +14,7 @@ from zmqim.raft.state import Role
 from zmqim.ring.partitions import ranges
 from zmqim.storage.partition.replica import Stop
 from zmqim.storage.rule_errors import text_of
+from zmqim.system.checked_clock import REWIND_MS_MIN
 
 _SENDING: Final = {
     Sending.PROBING: "probing",
@@ -120,11 +121,17 @@ def stamp_problems(multi_raft: MultiRaft, now: int, wall_ms: int) -> list[str]:
     }
     if not ahead:
         return []
+    if max(ahead.values()) < REWIND_MS_MIN:
+        advice = "wait for these minutes"
+    elif all(era_of(multi_raft.cores[one].log.hlc) >= ERA_MAX for one in ahead):
+        advice = "wait, or restore an earlier backup: these partitions cannot go back again"
+    else:
+        advice = "run `zmqim clock confirm` on that host, after the end of any upgrade"
     return [
         f"The time of partitions {ranges(sorted(ahead))} is up to {_duration(max(ahead.values()))}"
         " ahead of the clock, because a clock was ahead or is behind now. Until the clock catches"
         " up, new messages there get a time in the future and do not expire. Check the clock of"
-        f" {multi_raft.peers.me}. If it is right, run `zmqim clock confirm` on that host."
+        f" {multi_raft.peers.me}. If it is right, {advice}."
     ]
 
 

@@ -12,13 +12,12 @@ from typing import Final
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.partition.model import Rewind
 from zmqim.ids import END_MS, ERA_MAX, ERA_MS, era_of, ms_of
-from zmqim.limits import CLOCK_JUMP_MS, MINUTE_MS
+from zmqim.limits import CLOCK_JUMP_MS
 from zmqim.raft.peers import Peers
 from zmqim.releases import V0_5
 from zmqim.storage.partition.partition import Partition
+from zmqim.system.checked_clock import REWIND_MS_MIN
 
-AHEAD_MS_MIN: Final = 10 * MINUTE_MS
-"""A partition that is ahead by less than this time waits for the clock, and so saves an era."""
 LOOK_MS: Final = 1_000
 """Time between two looks at all partitions."""
 
@@ -61,5 +60,5 @@ class Rewinder:
 
     def _is_wrong(self, partition_ms: int, stamp_ms: int) -> bool:
         """Return True if the time of a partition is ahead, and not the clock behind."""
-        is_ahead = partition_ms - stamp_ms >= AHEAD_MS_MIN
+        is_ahead = partition_ms - stamp_ms >= REWIND_MS_MIN
         return is_ahead and (self._peers.trust.may_rewind or partition_ms >= END_MS)

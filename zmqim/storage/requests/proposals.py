@@ -22,7 +22,7 @@ from zmqim.chat.encoding import Operation, encode
 from zmqim.chat.features.files.model import SweepFiles
 from zmqim.chat.features.messages.rows import TransientIds
 from zmqim.chat.features.search.model import SearchQuery
-from zmqim.chat.features.users.model import LogOut
+from zmqim.chat.features.users.model import LogOut, NoteJwt
 from zmqim.chat.later_rules import GUARD, for_friends_only, unguarded
 from zmqim.chat.machine.rule_book import LOOK_AHEAD_OF
 from zmqim.chat.notices import MessageNotice
@@ -334,7 +334,7 @@ class Proposals:
             if not self.rule_gate.admits(replica, operation):
                 self._refuse_write(replica, source, item, OutcomeCode.UNAVAILABLE)
                 return
-            if isinstance(operation, (SweepFiles, LogOut)):
+            if isinstance(operation, (SweepFiles, LogOut, NoteJwt)):
                 operation = self._with_sure_time(replica, wall_ms, operation)
                 body = encode(operation)
                 size = len(body)
@@ -478,9 +478,12 @@ class Proposals:
                 self._refuse_not_leader(source, item, replica)
 
     def _with_sure_time(
-        self, replica: Partition, wall_ms: int, operation: SweepFiles | LogOut
+        self, replica: Partition, wall_ms: int, operation: SweepFiles | LogOut | NoteJwt
     ) -> Operation:
         """Add the leader's time if a stamp could end files too early, or lock a user out."""
+        if isinstance(operation, NoteJwt):
+            # The next logout refuses all JWTs up to this time, and no rewind would lower it.
+            return replace(operation, issued_ms=min(operation.issued_ms, wall_ms + 2 * STEP_MS))
         trust = self._multi_raft.peers.trust
         is_ahead = ms_of(replica.raft.log.hlc) > wall_ms + STEP_MS
         if isinstance(operation, LogOut):

@@ -13,10 +13,11 @@ from zmqim.chat.features.files.model import CleanUp, SweepFiles
 from zmqim.chat.features.gaps.model import GapPage, GapQuery
 from zmqim.chat.features.messages.model import MessagesBy, MessagesFound, Sent
 from zmqim.chat.features.partition.model import RaiseVersion, Rewind
-from zmqim.chat.features.users.model import LogOut, UserQuery, UserRow
+from zmqim.chat.features.users.model import LogOut, NoteJwt, UserQuery, UserRow
 from zmqim.chat.views.conversation_list import stamp_of_version, version_of
 from zmqim.ids import ERA_MAX, era_of, later_id, ms_of, stamp_in_era
-from zmqim.limits import DAY_MS
+from zmqim.limits import DAY_MS, MINUTE_MS
+from zmqim.storage.cluster.status import stamp_problems
 from zmqim.storage.outbound.gaps import answer_gateway
 from zmqim.storage.sizes import Sizes
 from zmqim.system.checked_clock import Leap, Trust
@@ -97,6 +98,30 @@ def test_after_the_last_era_the_time_stands_still() -> None:
         wrong = send(world, DAY_MS)
         confirm(world)
     assert (era_of(wrong.hlc), ms_of(send(world).hlc)) == (ERA_MAX, ms_of(wrong.hlc))
+    (problem,) = stamp_problems(world.core.multi_raft, world.now, world.wall_ms)
+    assert "cannot go back again" in problem
+
+
+@pytest.mark.parametrize("minutes", [5, 15])
+def test_status_asks_for_a_confirmation_only_if_it_helps(minutes: int) -> None:
+    world = chatting()
+    send(world, minutes * MINUTE_MS)
+    (problem,) = stamp_problems(world.core.multi_raft, world.now, world.wall_ms)
+    confirm(world)
+    has_helped = not stamp_problems(world.core.multi_raft, world.now, world.wall_ms)
+    assert ("zmqim clock confirm" in problem) == has_helped == (minutes > 10)
+
+
+@pytest.mark.parametrize("ahead_ms", [MINUTE_MS, 100 * DAY_MS])
+def test_a_logout_after_a_jwt_from_the_future_locks_out_for_minutes_at_most(ahead_ms: int) -> None:
+    world = chatting()
+    world.finish_upgrade()
+    began = world.wall_ms
+    world.write(user_key("ann"), NoteJwt("ann", began + ahead_ms))
+    world.write(user_key("ann"), LogOut("ann", 0))
+    row = world.query(user_key("ann"), UserQuery("ann", 0))
+    assert isinstance(row, UserRow)
+    assert began + MINUTE_MS <= row.logout_ms <= world.wall_ms + 2 * MINUTE_MS
 
 
 def test_a_gateway_finds_the_pushes_that_it_missed_around_a_rewind() -> None:
