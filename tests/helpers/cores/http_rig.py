@@ -13,6 +13,7 @@ from __future__ import annotations
 import base64
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack, nullcontext
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace, TracebackType
 from typing import Any, cast
@@ -222,11 +223,18 @@ class HttpRig:
     switches off the check of the key. `data` is the data folder, which may have named keys."""
 
     def __init__(
-        self, *, bench_is_on: bool = False, needs_key: bool = True, data: Path = Path("none")
+        self,
+        *,
+        bench_is_on: bool = False,
+        needs_key: bool = True,
+        data: Path = Path("none"),
+        partitions: int = 0,
     ) -> None:
         self.gateway = Rig()
         self.gateway.up()
         self.port = HttpPort(self.gateway, data)
+        if partitions:
+            self.port.context.topology = replace(self.port.context.topology, partitions=partitions)
         self.gateway_port = cast(GatewayPort, self.port)
         self.app = make_app(
             self.gateway_port, bench_is_on=bench_is_on, needs_key=needs_key, serves_users=True

@@ -17,9 +17,9 @@ FIELDS = ("content", "name", "file.name")
 
 class SearchRig(HttpRig):
     def __init__(self, folder):
-        super().__init__()
+        super().__init__(partitions=1)
         context = self.port.context
-        context.topology = replace(context.topology, search_fields=FIELDS, partitions=1)
+        context.topology = replace(context.topology, search_fields=FIELDS)
         self.folder, self.partition = folder, self.port.partition
         self.left_ms, self.has_room = 60_000, True
         self.report = None

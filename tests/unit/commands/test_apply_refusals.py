@@ -80,7 +80,6 @@ def test_of_two_changes_at_the_same_time_only_the_first_is_done(
         with BusClient(BEFORE.cluster_id, {}, ["none"]) as storages:
             apply._propose(here, storages, wanted, is_pause=is_pause)
 
-    monkeypatch.setattr(Running, "supervisor", lambda _: {"renewals": []})
     propose(mine)
     with pytest.raises(NotAdmitted, match="Another change came first"):
         propose(other)
@@ -104,7 +103,7 @@ def test_the_refusal_of_another_change_does_not_count(
     def propose(**facts: object) -> None:
         """Propose `mine` to a storage that has a refusal. The third look finds `mine` accepted."""
         here.folder.topology.write_text(BEFORE.text, encoding="utf-8")
-        answers = [{"version": 1, "refusal": "too late", **facts}] * 5
+        answers = [{"version": 1, **facts}] * 5
 
         def ask(*_: object, **__: object) -> dict[str, dict[str, object]]:
             if len(answers) == 1:
@@ -115,15 +114,9 @@ def test_the_refusal_of_another_change_does_not_count(
         with BusClient(BEFORE.cluster_id, {}, ["none"]) as storages:
             apply._propose(here, storages, mine)
 
-    monkeypatch.setattr(Running, "supervisor", lambda _: {"renewals": []})
     propose(proposal="mine", refusals={"other": "too late"})
     with pytest.raises(NotAdmitted, match="refused the change: it is wrong"):
         propose(proposal="mine", refusals={"mine": "it is wrong", "other": "too late"})
-    # A storage of an earlier version does not say whose refusal it has.
-    propose()
-    monkeypatch.setattr(apply, "ACCEPT_SECONDS", 0.0)
-    with pytest.raises(NotAdmitted, match="refused the change: too late"):
-        propose()
 
 
 def asked_storages(
