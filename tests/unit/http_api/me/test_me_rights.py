@@ -91,8 +91,9 @@ async def everybody(uids):
 
 
 class LenientRig(MeRig):
-    def __init__(self):
-        super().__init__(LENIENT + ALL_FEATURES + NOTIFICATIONS, needs_key=False)
+    def __init__(self, partitions=32):
+        settings = f"partitions = {partitions}\n{LENIENT}{ALL_FEATURES}{NOTIFICATIONS}"
+        super().__init__(settings, needs_key=False)
 
 
 class SearchingRig(SearchRig, LenientRig):
