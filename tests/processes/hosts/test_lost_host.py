@@ -115,7 +115,8 @@ class Operator:
 
         def is_made() -> bool:
             nonlocal token
-            token = self.run("host-1", "join", "--make-token", host).strip()
+            # Notes about further secrets come before the token.
+            token = self.run("host-1", "join", "--make-token", host).strip().rpartition("\n")[2]
             return token.startswith(f"shop.{host}.")
 
         wait_for(is_made, 60, lambda: token)
