@@ -429,7 +429,7 @@ def thaw(replica_class: type[Replica], frozen: Frozen) -> Replica:
     core._hard_state_unsaved = core._are_configs_unsaved = False
     core._late, core.lead = [], None
     core.far_behind = FAR_BEHIND_ENTRIES
-    core.has_forgotten = False
+    core.has_forgotten = core.is_stopped = False
     core._configure()
     if lead is not None:
         core.lead = _thaw_lead(core, lead)
