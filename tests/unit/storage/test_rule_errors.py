@@ -38,6 +38,9 @@ KEY = route_key_of_channel(GROUP, BAD)
 Bug = Callable[[Tables], object]
 
 
+pytestmark = pytest.mark.plain_source
+
+
 def raises(state: Tables) -> None:
     raise KeyError("bug")
 

@@ -64,7 +64,7 @@ class Changes:
     def __init__(self, rows: DeclaredRows, cached_max: int) -> None:
         """Cache at most `cached_max` counters."""
         self._rows = rows
-        self._counters: LRU[bytes, CounterRow] = LRU(cached_max)
+        self._counters: LRU[bytes, CounterRow] = LRU(max(cached_max, 1))
         self.epoch = _number_in(rows.get(EPOCH, ()))
         self.erasures = _number_in(rows.get(ERASURE, (0,)))
 

@@ -38,7 +38,7 @@ class Parking:
         """Cache the starts of at most `cached_max` queues."""
         self._rows = rows
         self._conversations = conversations
-        self._starts: LRU[str, int] = LRU(cached_max)
+        self._starts: LRU[str, int] = LRU(max(cached_max, 1))
         """By uid: a stamp below which the queue has no list, or 0 for an empty queue. A scan from
         an earlier key would make LevelDB step over all deleted rows."""
 
