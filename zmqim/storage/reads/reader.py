@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from functools import partial
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -28,6 +29,10 @@ from zmqim.storage.reads.slices import in_slices
 from zmqim.storage.requests.login_numbers import LoginNumbers
 from zmqim.storage.rule_errors import DISK_FAULTS, RuleErrors
 from zmqim.store.interface import JournalReader
+
+_PASSING: Final = (TooMuchWork, *DISK_FAULTS)
+"""Errors that are no bug of a rule. They need a bare `raise`: a frame that keeps an error by name
+forms a cycle with the traceback, and keeps the rows of the read in memory."""
 
 
 class _Unreadable(Exception):
@@ -84,6 +89,8 @@ class Reader:
             return b""
         try:
             return encode(self._ask(replica, query))
+        except _PASSING:
+            raise
         except Exception as error:  # noqa: BLE001 - a rule's bug must not end the storage
             return self._refusal(replica, error)
 
@@ -96,14 +103,14 @@ class Reader:
                         yield None
                     else:
                         page = encode(result)
+            except _PASSING:
+                raise
             except Exception as error:  # noqa: BLE001 - a rule's bug must not end the storage
                 page = self._refusal(replica, error)
         yield page
 
     def _refusal(self, replica: Partition, error: Exception) -> bytes:
-        """Return the answer to a read that raised, or raise an error that is not the rule's."""
-        if isinstance(error, (TooMuchWork, *DISK_FAULTS)):
-            raise error
+        """Return the answer to a read that raised."""
         if not isinstance(error, _Unreadable):
             self.rule_errors.note_request(self.now, replica.partition, error)
         return b""

@@ -1,5 +1,7 @@
 """A storage under a flood of reads. The tests count work, bytes and turns."""
 
+import gc
+
 import pytest
 from helpers.cores.storage_world import GROUP, StorageWorld, message, outcomes_in, result_of, ring
 from msgspec.structs import replace
@@ -18,6 +20,7 @@ from zmqim.chat.queries import (
     Together,
 )
 from zmqim.limits import KB, MB
+from zmqim.replicated.view import TooMuchWork
 from zmqim.storage.reads.scheduler import TRIAL_SLICES_MAX
 from zmqim.storage.reads.window import ASKER_BYTES_MAX, CONFIRMATION_MS_MAX, UNCONFIRMED_BYTES_MAX
 from zmqim.storage.requests.repeats import NO_ORIGIN
@@ -166,3 +169,19 @@ def test_a_full_queue_refuses_only_the_user_who_filled_it(monkeypatch):
     world.ask(HISTORY, user="bob")
     refused = [one.request for one in world.drain() if one.code == OutcomeCode.BUSY]
     assert refused == [one.request for one in flood[3:]]
+
+
+def test_a_read_that_is_too_large_for_one_slice_leaves_no_cycle_with_its_rows():
+    def kept():
+        return sum(type(one) is TooMuchWork for one in gc.get_objects())
+
+    world = Flooded()
+    gc.collect()
+    before = kept()
+    gc.disable()
+    try:
+        world.ask(HISTORY)
+        world.drain()
+        assert kept() == before
+    finally:
+        gc.enable()
