@@ -79,7 +79,7 @@ class CheckedClock:
         self.is_known = last_ms > 0
         """False until the clock has any idea of the time."""
         self.doubt_ms = 0
-        """How far the last reading was ahead of the believed time. 0 if the reading is believed."""
+        """The last reading minus the believed time. 0 if the clock believes the reading."""
         self._offset = (last_ms or FIRST_MS) - now
         self._leaps = leaps
         self._is_starting = True

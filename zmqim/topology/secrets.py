@@ -40,7 +40,7 @@ class SecretKind:
     is_shared: bool
     """True if all hosts that need the secret need the same value."""
     loss: str
-    """What stops working without the old value."""
+    """The functions that stop working without the old value."""
     data_file: str = ""
     """Its file in the data folder, if the topology names no other place."""
 

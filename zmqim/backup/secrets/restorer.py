@@ -36,7 +36,7 @@ older file may have a key that the operator has revoked since."""
 
 
 class SecretState(StrEnum):
-    """What a restore did with a secret."""
+    """The outcome of a restore for one secret."""
 
     RESTORED = "restored"
     """Its place has the value of the backup."""
