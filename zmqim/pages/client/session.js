@@ -1,6 +1,6 @@
 // Connects the inner parts of a client: it hands out what arrives, and starts each catch-up.
 
-import { asChatError, nullIfRefused } from "./errors.js";
+import { asChatError } from "./errors.js";
 import { Addresses } from "./files/addresses.js";
 import { Uploads } from "./files/uploads.js";
 import { channelIn, pushedMessage } from "./message.js";
@@ -14,9 +14,12 @@ import { Rooms } from "./state/rooms.js";
 /** @typedef {import("./message.js").Json} Json */
 
 const CHECK_SECONDS = 60;
+const WISHES = { enabled: true, receipts: true };
 
 export class Session {
   revision = 0;
+  /** @type {Record<string, boolean | undefined>} The WISHES that the last gateway has granted. */
+  granted = {};
   /** @type {Set<{name: keyof Events, listener: (value: any) => void}>} */
   listeners = new Set();
   /** @type {Rooms} */
@@ -123,8 +126,9 @@ export class Session {
   }
 
   async #catchUp() {
-    const wish = { type: "message_updates.enable", data: { enabled: true, receipts: true } };
-    await this.connection.request("event", wish).catch(nullIfRefused);
+    const granted = await this.connection.enable(WISHES).catch(() => null);
+    if (!granted) return; // The socket is lost, and the next one catches up.
+    this.granted = granted;
     for (const room of this.rooms.all) room.markOld();
     this.people.markOld();
     await this.rooms.readAll();

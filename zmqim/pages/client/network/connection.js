@@ -18,6 +18,7 @@ import { browserId } from "./browser_id.js";
 
 const PING_MS = 25_000;
 const SILENCE_MS_MAX = 10_000;
+const READY = "message_updates.ready";
 const WRONG_TOKEN = 2;
 const BANNED = 19;
 /** After so many failures without any open socket, the client blames the address. */
@@ -40,6 +41,8 @@ export class Connection {
   #socket = null;
   /** @type {Map<string, {method: string, sent: string, resolve: Function, reject: Function}>} */
   #waiting = new Map();
+  /** @type {{resolve: Function, reject: Function} | null} */
+  #enabling = null;
   #requests = 0;
   #attempt = 0;
   #failures = 0;
@@ -99,6 +102,20 @@ export class Connection {
     return new Promise((resolve, reject) =>
       this.#waiting.set(id, { method, sent, resolve, reject }),
     );
+  }
+
+  /**
+   * Ask for events. Return the wishes that this gateway grants: it leaves out those it does not know.
+   * @param {Record<string, boolean>} wishes
+   * @returns {Promise<Record<string, boolean | undefined>>}
+   */
+  enable(wishes) {
+    return new Promise((resolve, reject) => {
+      this.#enabling = { resolve, reject };
+      this.request("event", { type: "message_updates.enable", data: wishes }).catch((error) =>
+        error.isTemporary ? reject(error) : resolve({}),
+      );
+    });
   }
 
   /** Give up this socket, and connect again after a pause. */
@@ -179,6 +196,8 @@ export class Connection {
       const ack = { jsonrpc: "2.0", method: "recvack", params: { header, messageId, messageSeq } };
       this.#socket?.send(JSON.stringify(ack));
     }
+    if (method === "event" && params.type === READY)
+      this.#enabling?.resolve(JSON.parse(params.data));
     if (asked) {
       this.#waiting.delete(id);
       if (error) asked.reject(new ChatError("refused", error.message, { reason: error.code }));
@@ -204,6 +223,7 @@ export class Connection {
     socket?.close();
     for (const { reject } of this.#waiting.values()) reject(lost());
     this.#waiting.clear();
+    this.#enabling?.reject(lost());
   }
 
   /**
