@@ -119,7 +119,10 @@ V0_4: Final = Release(
         "me": "features stream_uids",
         "jwt": "jwks_url uid_claim audience_claim device_level_claim disconnect_at_expiry",
     },
-    topology_values={"listeners.events": "group.updated conversation.updated user.updated"},
+    topology_values={
+        "listeners.events": "group.updated conversation.updated user.updated",
+        "me.features": "profiles groups members settings blocks",
+    },
 )
 V0_5: Final = Release(
     name="0.5",
@@ -128,6 +131,7 @@ V0_5: Final = Release(
     disk_mark=7,
     backup_format=3,
     topology_keys={"files": "versions_expire"},
+    topology_values={"me.features": "joining reports account"},
 )
 
 RELEASES: Final = (

@@ -14,6 +14,7 @@ one process of each kind, which only this machine can reach.
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shutil
@@ -298,9 +299,9 @@ def _without_new_rights(wanted: Topology, last: Topology, data: DataFolder) -> T
     """Return `wanted`, but without the rights that only an upgrade of the quickstart has added."""
     if not _is_quickstart(wanted):
         return wanted
-    text = wanted.text
-    if not last.me.features:
-        text = re.sub(r"(?m)^features = .*\n", "", text)
+    kept = [name for name in wanted.me.features if name in last.me.features]
+    line = f"features = {json.dumps(kept)}\n" if kept else ""
+    text = re.sub(r"(?m)^features = .*\n", line, wanted.text)
     if last.files is None:
         text = re.sub(r"(?m)^\[files\].*\n", "", text)
     if last.notifications is None:

@@ -26,6 +26,9 @@ class UserFeature(StrEnum):
     MEMBERS = "members"
     SETTINGS = "settings"
     BLOCKS = "blocks"
+    JOINING = "joining"
+    REPORTS = "reports"
+    ACCOUNT = "account"
 
 
 @dataclass(frozen=True, slots=True)

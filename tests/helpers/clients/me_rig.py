@@ -1,5 +1,6 @@
 """The HTTP rig, with users who call /me/."""
 
+import json
 import time
 
 from helpers.cores.http_rig import TOPOLOGY, HttpRig
@@ -8,8 +9,9 @@ from zmqim.gateway.jwts.checker import JwtChecker
 from zmqim.gateway.jwts.keys import local_keys
 from zmqim.http_api.app import make_app
 from zmqim.topology import parse
+from zmqim.topology.user_settings import UserFeature
 
-ALL_FEATURES = 'me.features = ["profiles", "groups", "members", "settings", "blocks"]\n'
+ALL_FEATURES = f"me.features = {json.dumps(list(UserFeature))}\n"
 NOTIFICATIONS = 'notifications.webhook = { url = "http://127.0.0.1:9/", secret_env = "UNUSED" }\n'
 
 

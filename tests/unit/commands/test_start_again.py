@@ -79,6 +79,14 @@ def test_the_quickstart_of_a_new_version_gives_users_no_new_right(tmp_path):
     assert started(tmp_path, read_learned(new), new) == read_learned(new)
 
 
+def test_the_quickstart_of_a_new_version_keeps_the_features_of_the_last_start(tmp_path):
+    new = shipped("quickstart.toml").read_text()
+    last = read_learned(new.replace(', "joining", "reports", "account"', ""))
+    for _ in range(2):
+        last = started(tmp_path, last, new)
+        assert last.me.features == ("profiles", "groups", "members", "settings", "blocks")
+
+
 def test_only_a_real_change_of_the_file_is_named(tmp_path: Path) -> None:
     last = changed(TWO_HOSTS)
     file = TWO_HOSTS.replace("days = 90", "days = 365")
