@@ -18,6 +18,7 @@ from typing import Final
 
 from zmqim.gateway.budgets.prices import LOGIN_WORK
 from zmqim.gateway.budgets.slowed import LOGINS, SlowedUsers
+from zmqim.gateway.usage import Usage
 from zmqim.gateway.wheel import Wheel
 
 WORK_PER_MS: Final = 25
@@ -67,6 +68,7 @@ class Budgets:
 
     def __init__(self, wheel: Wheel, count: Callable[[str], None]) -> None:
         self.slowed = SlowedUsers(count)
+        self.usage = Usage()
         self.audiences: dict[bytes, int] = {}
         """By route key: the number of sessions here that got the channel's last push."""
         self._wheel = wheel

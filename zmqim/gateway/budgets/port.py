@@ -7,6 +7,7 @@ from collections.abc import Callable
 
 from zmqim.gateway.budgets.ledger import Budgets, Job
 from zmqim.gateway.budgets.slowed import REQUESTS, Slowed
+from zmqim.gateway.usage import Use
 
 
 class BudgetPort:
@@ -44,6 +45,14 @@ class BudgetPort:
     def note_slowed(self, uid: str, cause: str) -> None:
         """Show operators that a user had to wait, or was refused."""
         self._budgets.slowed.add(self._clock(), uid, cause)
+
+    def note_use(self, uid: str, sent: int = 0, stored_bytes: int = 0, refused: int = 0) -> None:
+        """Count for operators what a user has sent, stored or been refused."""
+        self._budgets.usage.add(self._clock(), uid, sent, stored_bytes, refused)
+
+    def usage(self, minutes: int) -> list[Use]:
+        """Return these counts for the last `minutes`."""
+        return self._budgets.usage.recent(self._clock(), minutes)
 
     def slowed(self) -> list[Slowed]:
         """Return the users who were slowed down lately."""
