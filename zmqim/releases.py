@@ -130,7 +130,14 @@ V0_5: Final = Release(
     feature_level=6,
     disk_mark=7,
     backup_format=3,
-    topology_keys={"files": "versions_expire"},
+    topology_keys={
+        "": "public",
+        "files": "versions_expire",
+        "public": (
+            "channel_types messages_per_minute bytes_per_day file_bytes_per_day strangers_per_day "
+            "additions_per_day connections_per_user logins_per_address exempt_uids words_file"
+        ),
+    },
     topology_values={"me.features": "joining reports account"},
 )
 

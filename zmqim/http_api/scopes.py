@@ -33,3 +33,14 @@ class Right(StrEnum):
     """As WRITE, and `stream_uids` in `[me]` has the user."""
     EDIT = "edit"
     RECALL = "recall"
+
+
+class Cost(StrEnum):
+    """The limits of `[public]` that a user's call counts towards."""
+
+    FREE = "free"
+    """The call stores nothing, or a user at a limit must still have it."""
+    BYTES = "bytes"
+    """The writes of the call count as stored bytes."""
+    MESSAGE = "message"
+    """Other people see the change, so the call also counts as one message."""

@@ -36,6 +36,7 @@ from zmqim.topology.listeners import (
     read_listener,
 )
 from zmqim.topology.notification_settings import read_notifications
+from zmqim.topology.public_settings import read_public
 from zmqim.topology.user_settings import read_jwt, read_me
 from zmqim.topology.values import (
     CHANNEL_TYPES,
@@ -70,7 +71,7 @@ _TOP_KEYS = (
     "cluster", "id", "replicas", "partitions", "bus_port", "insecure_bus", "encrypt_bus",
     "api_key_file", "data", "host", "gateway", "router", "storage", "limits", "retention",
     "before_send", "trusted_proxies", "replace_after", "metrics", "chat", TABLE,
-    "check_tokens", "datasource", "search", "me", "jwt", "files", "notifications",
+    "check_tokens", "datasource", "search", "me", "jwt", "files", "notifications", "public",
 )  # fmt: skip
 
 
@@ -145,6 +146,7 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
         jwt=read_jwt(root.table("jwt"), read_http_url) if "jwt" in root else None,
         files=read_files(root.table("files"), len(hosts), read_http_url) if has_files else None,
         notifications=read_notifications(root, read_http_url),
+        public=read_public(root.table("public"), CHANNEL_TYPES) if "public" in root else None,
         check_tokens=root.flag("check_tokens", True),
         datasource=read_datasource(root.table("datasource")) if "datasource" in root else "",
     )

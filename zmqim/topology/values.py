@@ -20,6 +20,7 @@ from zmqim.layout import FIRST_VERSION, Layout
 from zmqim.topology import http_settings, webhook_settings
 from zmqim.topology.file_settings import FileSettings
 from zmqim.topology.notification_settings import NotificationSettings
+from zmqim.topology.public_settings import PublicSettings
 from zmqim.topology.user_settings import JwtSettings, MeSettings
 
 _ANY_IPV4: Final = re.compile(r"(0x)?0+(\.(0x)?0+){0,3}", re.IGNORECASE)
@@ -255,6 +256,7 @@ class Topology:
     jwt: JwtSettings | None = None
     notifications: NotificationSettings | None = None
     files: FileSettings | None = None
+    public: PublicSettings | None = None
     search_fields: tuple[str, ...] = ()
     """The payload fields in the search index; empty if search is off."""
     text: str = field(default="", repr=False, compare=False)

@@ -15,7 +15,7 @@ from typing import Any, Concatenate, Final, Generic, NamedTuple, ParamSpec, Type
 
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ChannelFields
 from zmqim.http_api.document.example import Example
-from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.topology.user_settings import UserFeature
 
 BODY: Final = "data"
@@ -63,6 +63,18 @@ class Route:
     """The fields that name the channels in which a user needs this right."""
     feature: UserFeature | None = None
     """The word in `[me] features` without which users lack the call."""
+    cost: Cost | None = None
+    """What the call costs a user under `[public]`, if that differs from `user_cost`'s rule."""
+
+    @property
+    def user_cost(self) -> Cost:
+        """The declared cost. Without one a read is free, and most changes count as a message."""
+        if self.cost is not None:
+            return self.cost
+        if self.scope is Scope.READ:
+            return Cost.FREE
+        is_quiet = self.for_users in (Right.HISTORY, Right.RECALL, Right.STREAM)
+        return Cost.BYTES if is_quiet else Cost.MESSAGE
 
 
 class Reply(NamedTuple, Generic[ContentT]):

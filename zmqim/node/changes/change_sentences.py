@@ -169,6 +169,8 @@ def _other_changes(before: Topology, after: Topology) -> Iterator[str]:
     elif before.notifications and not after.notifications:
         yield "[notifications] is switched off: devices stay registered, but get nothing"
     yield from _file_changes(before.files, after.files)
+    if after.public != before.public:
+        yield "users get the limits of the new [public]" if after.public else "[public] is removed"
     if after.search_fields and after.search_fields != before.search_fields:
         yield f"[search] builds an index of the payload fields {', '.join(after.search_fields)}"
     elif before.search_fields and not after.search_fields:

@@ -78,6 +78,7 @@ def _settings(topology: Topology, process: Process) -> tuple[object, ...]:
             topology.jwt,
             topology.notifications,
             topology.files,
+            topology.public,
             topology.datasource,
             topology.trusted_proxies,
             topology.api_key_file,
