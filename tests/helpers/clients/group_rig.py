@@ -6,12 +6,13 @@ from helpers.clients.me_rig import ALL_FEATURES, MeRig, outcome
 
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.notices import EventNotice, decode_pushed
+from zmqim.releases import CURRENT
 
 
 class GroupRig(MeRig):
     def __init__(self, settings=ALL_FEATURES):
         super().__init__(f"me.calls_per_second = 10_000\n{settings}\n")
-        self.port.partition.apply(RaiseVersion(4))
+        self.port.partition.apply(RaiseVersion(CURRENT.log_version))
         self._tokens = {}
         self.group = self.done(
             "/group/create", owner="owner", name="Team", members=["admin", "member"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from enum import StrEnum, auto
 from typing import NamedTuple, assert_never
 
-from zmqim.sim.checks.group_roles import Move, Places, moved, seen
+from zmqim.sim.checks.group_roles import Group, Move, moved, seen
 
 
 class Action(StrEnum):
@@ -48,7 +48,7 @@ class Subject(NamedTuple):
     token: str = ""
     is_banned: bool = False
     members: frozenset[str] = frozenset()
-    places: Places = frozenset()
+    group: Group = Group()
 
 
 def step(state: Subject, request: Request) -> tuple[Subject, object]:
@@ -75,10 +75,10 @@ def step(state: Subject, request: Request) -> tuple[Subject, object]:
         case Action.LOG_IN:
             answer = state.token == request.name and not state.is_banned
         case Action.MANAGE:
-            places, answer = moved(state.places, Move(*request.name.split()))
-            state = state._replace(places=places)
+            group, answer = moved(state.group, Move(*request.name.split()))
+            state = state._replace(group=group)
         case Action.READ_ROLES:
-            answer = seen(state.places, request.name)
+            answer = seen(state.group, request.name)
         case _:
             assert_never(request.action)
     return state, answer

@@ -1,11 +1,9 @@
-"""A model of the roles in a group (P18). It shares no code with the rules."""
+"""A model of the roles in a group (P18, P22). It shares no code with the rules."""
 
 from __future__ import annotations
 
 from typing import Final, NamedTuple
 
-Places = frozenset[tuple[str, str]]
-"""Each member with a role."""
 ROLES: Final = ("owner", "admin", "member")
 
 
@@ -17,29 +15,45 @@ class Move(NamedTuple):
     target: str
 
 
-def moved(places: Places, move: Move) -> tuple[Places, bool]:
-    """Return the members after a move, and True if the group accepts the move."""
+class Group(NamedTuple):
+    """The members, and the owners and admins in the order in which they got a role."""
+
+    members: frozenset[str] = frozenset()
+    roles: tuple[tuple[str, str], ...] = ()
+    has_heir: bool = False
+    """True once a user has named an owner. From then on the last owner may leave."""
+
+
+def moved(group: Group, move: Move) -> tuple[Group, bool]:
+    """Return the group after a move, and True if the group accepts the move."""
     if move.kind == "create":
-        return places or frozenset({(move.actor, "owner"), (move.target, "member")}), True
-    roles = dict(places)
+        new = Group(frozenset({move.actor, move.target}), ((move.actor, "owner"),))
+        return group if group.members else new, True
+    members, roles, has_heir = set(group.members), dict(group.roles), group.has_heir
     own = roles.get(move.actor)
     if move.kind == "leave":
         is_allowed = True
+        members.discard(move.actor)
         roles.pop(move.actor, None)
+        if has_heir and "owner" not in roles.values():
+            roles[next(iter(roles), min(members))] = "owner"
     elif move.kind == "add":
-        is_allowed = own in ("owner", "admin")
-        roles.setdefault(move.target, "member")
+        is_allowed = own is not None
+        members.add(move.target)
     elif move.kind == "remove":
-        lost = roles.pop(move.target, "member")
-        is_allowed = own == "owner" or (own == "admin" and lost == "member")
+        members.discard(move.target)
+        lost = roles.pop(move.target, None)
+        is_allowed = own == "owner" or (own == "admin" and lost is None)
     else:
-        is_allowed = own == "owner" and move.target in roles
+        is_allowed = own == "owner" and move.target in members
+        has_heir = has_heir or (move.kind == "owner" and roles.get(move.target) != "owner")
         roles[move.target] = move.kind
     if is_allowed and "owner" in roles.values():
-        return frozenset(roles.items()), True
-    return places, False
+        ranked = tuple(one for one in roles.items() if one[1] != "member")
+        return Group(frozenset(members), ranked, has_heir), True
+    return group, False
 
 
-def seen(places: Places, uid: str) -> tuple[Places, bool]:
+def seen(group: Group, uid: str) -> tuple[frozenset[tuple[str, str]], bool]:
     """Return the owners and admins, and True if `uid` is a member."""
-    return frozenset(one for one in places if one[1] != "member"), uid in dict(places)
+    return frozenset(group.roles), uid in group.members

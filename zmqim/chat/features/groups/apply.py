@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from zmqim.chat.features.access.apply import access_of
 from zmqim.chat.features.files.avatars import choose_avatar, end_avatar
+from zmqim.chat.features.groups.heirs import has_heir, note_succession
 from zmqim.chat.features.groups.model import (
     ADMIN,
     DAY_MS,
@@ -80,6 +81,7 @@ def _create(state: Tables, channel: Channel, change: ChangeGroup) -> Change | De
     if channel.exists:  # The id is random, so this is a repeat.
         return _DISBANDED if channel.head.disband else ACCEPTED
     state.heads.changed(channel)
+    note_succession(state, channel, has_heir=False)
     group = GroupRow(change.patch.applied_to(NO_PROFILE), {change.owner: OWNER}, is_owned=True)
     return _add(state, channel, group, replace(change, uids=[change.owner, *change.uids]))
 
@@ -104,7 +106,8 @@ def _remove(
     state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
 ) -> Change | Decision:
     owners = {uid for uid, role in group.roles.items() if role == OWNER}
-    if owners and owners.issubset(change.uids):
+    is_last = bool(owners) and owners.issubset(change.uids)
+    if is_last and not (change.kind == "leave" and has_heir(state, channel)):
         return _LAST_OWNER
     put_group(state, channel, group)
     made = remove_members(state, RemoveMembers(GROUP_TYPE, change.channel_id, change.uids), change)
@@ -157,6 +160,8 @@ def _set_role(
         return _LAST_OWNER
     if len(roles) > GROUP_ROLES_MAX:
         return Decision("group_full", f"a group has at most {GROUP_ROLES_MAX} owners and admins")
+    if change.uid and change.role == OWNER:
+        note_succession(state, channel, has_heir=True)
     group.roles, group.is_owned = roles, True
     return Change(None, [record(state, channel, group, change)], ACCEPTED)
 

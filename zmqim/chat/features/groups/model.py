@@ -44,6 +44,10 @@ RESERVATIONS: Final = RowKind(
     b"gr", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
 )
 """A list with each `Reservation` of the user's last day."""
+SUCCESSION: Final = RowKind(
+    b"hg", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""One byte: 1 if the group has got an heir (`zmqim.chat.features.groups.heirs`)."""
 
 
 class GroupRow(msgspec.Struct, array_like=True):
@@ -135,7 +139,7 @@ def _check_reserve(reserve: ReserveGroup) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[GROUP, RESERVATIONS],
+    rows=[GROUP, RESERVATIONS, SUCCESSION],
     operations=[
         OperationKind(
             ChangeGroup,

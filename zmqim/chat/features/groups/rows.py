@@ -13,13 +13,15 @@ from zmqim.chat.features.announcements.model import (
     GROUP_UPDATED,
     announcement,
 )
+from zmqim.chat.features.groups.heirs import note_succession
 from zmqim.chat.features.groups.model import GROUP, GROUP_TYPE, MEMBER, OWNER, ChangeGroup, GroupRow
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.partition.model import Derived
-from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX
+from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX, NO_PROFILE
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import DENY_TAG, MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
+from zmqim.releases import V0_5
 
 _HEIRS_MAX: Final = 200
 """Number of members among whom a group looks for its next owner. All replicas must use the same."""
@@ -76,6 +78,7 @@ def after_members(
         return []
     for uid in removed:
         group.roles.pop(uid, None)
+    forget_if_ended(state, channel, group)
     name = channel.head.channel_id
     events: list[Derived] = []
     for uids, kind, own_kind in ((removed, "remove", "left"), (added, "add", "joined")):
@@ -89,6 +92,13 @@ def after_members(
         change = replace(cause or ChangeGroup(GROUP_TYPE, name, "", kind), uids=named)
         events.append(record(state, channel, group, change))
     return events + _pass_on(state, channel, group, "")
+
+
+def forget_if_ended(state: Tables, channel: Channel, group: GroupRow) -> None:
+    """Take the profile out of `group` if the group is disbanded and has no member."""
+    head = channel.head
+    if head.disband and not head.member_count and state.version.number >= V0_5.log_version:
+        group.profile = NO_PROFILE
 
 
 def end_role(state: Tables, channel: Channel, uid: str) -> list[Derived]:
@@ -114,5 +124,6 @@ def _pass_on(state: Tables, channel: Channel, group: GroupRow, last_choice: str)
     members = state.sets.page(MEMBER_TAG, channel, "", _HEIRS_MAX).uids
     heir = min([*group.roles, *members], key=drawbacks)
     group.roles[heir] = OWNER
+    note_succession(state, channel, has_heir=True)
     change = ChangeGroup(GROUP_TYPE, channel.head.channel_id, "", "set_role", [heir], role=OWNER)
     return [record(state, channel, group, change)]

@@ -13,6 +13,7 @@ from zmqim.chat.features.conversations.model import (
 from zmqim.chat.features.conversations.rows import membership_reports
 from zmqim.chat.features.deletions.apply import erase_messages, erase_rows
 from zmqim.chat.features.deletions.model import EraseUser
+from zmqim.chat.features.groups.ending import end_group
 from zmqim.chat.features.groups.rows import after_members, end_role
 from zmqim.chat.features.members.apply import forget_member
 from zmqim.chat.features.owners.model import (
@@ -72,7 +73,10 @@ def _forget(state: Tables, operation: ForgetUser) -> Change | None:
     # Another erasure at the same time may have reported that the member stays.
     reports = membership_reports(heads, channel, index, [], uids, partitions)
     notice = forget_member(state, channel, uid)
-    return Change(notice, reports + after_members(state, channel, [], uids, None))
+    events = after_members(state, channel, [], uids, None)
+    if member.present:
+        end_group(state, channel)
+    return Change(notice, reports + events)
 
 
 def _end(state: Tables, operation: EndErasure) -> Change:

@@ -1,0 +1,38 @@
+"""Tells whether the owner of a group has inherited it.
+
+The last owner must name another owner before leaving. But nobody asks an heir, so an heir may just
+leave. Otherwise a stranger could add a user to a group, go, and leave the user with it.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.groups.model import SUCCESSION
+from zmqim.chat.features.owners.rows import NO_FENCE
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import MEMBER_TAG
+from zmqim.chat.machine.tables import Tables
+from zmqim.releases import V0_5
+
+_ROWS_READ: Final = 1_000
+"""Number of members among whom a group of 0.4 looks for an erased one. All replicas must use the
+same."""
+
+
+def note_succession(state: Tables, channel: Channel, *, has_heir: bool) -> None:
+    """Store whether a user has become an owner without asking for it."""
+    if state.version.number >= V0_5.log_version:
+        state.rows.put(SUCCESSION, (channel.chan16,), bytes([has_heir]))
+
+
+def has_heir(state: Tables, channel: Channel) -> bool:
+    """Return True if the group has got an owner from another user, or from the loss of an owner."""
+    if state.version.number < V0_5.log_version:
+        return False
+    body = state.rows.get(SUCCESSION, (channel.chan16,))
+    if body is not None:
+        return bool(body[0])
+    # 0.4 kept no record. An erased member may have been the owner.
+    members = state.sets.rows(MEMBER_TAG, channel, "", _ROWS_READ)
+    return any(state.owners.fence(uid) != NO_FENCE for uid, _ in members)
