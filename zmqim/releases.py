@@ -138,7 +138,10 @@ V0_5: Final = Release(
             "additions_per_day connections_per_user logins_per_address exempt_uids words_file"
         ),
     },
-    topology_values={"me.features": "joining reports account"},
+    topology_values={
+        "me.features": "joining reports account",
+        "listeners.events": "user.erased",
+    },
 )
 
 RELEASES: Final = (

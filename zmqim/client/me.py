@@ -151,6 +151,7 @@ class Me:
     members = _own(Backend.members)
     set_conversation = _own(Backend.set_conversation)
     overview = _own(Backend.overview)
+    export_data = _own(Backend.export_data)
     upload = _own(Backend.upload)
     copy_payload = _own(Backend.copy_payload)
     set_avatar = _own(Backend.set_avatar)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.account.places import ExportPlaces
 from zmqim.http_api.cluster.load_history import LoadHistory
 from zmqim.http_api.cluster.sealed import WithSealedCalls
 from zmqim.http_api.dispatcher import Dispatcher
@@ -52,6 +53,7 @@ def make_app(
         "json_cache": json_cache,
         "stream_senders": StreamSenders(siblings),
         "gateway": WholeGateway(port, siblings, load_history or LoadHistory()),
+        "exports": ExportPlaces(siblings),
         "port": port,
         "signer": signer,
         "uploads": UploadPlaces(),

@@ -30,7 +30,7 @@ USER_ONLINE = "user.onlinestatus"
 EVENTS = (MESSAGE_STORED, MESSAGE_OFFLINE, USER_ONLINE)
 """The events of a webhook that names none."""
 MESSAGE_UPDATED = "msg.updated"
-ANNOUNCED = ("group.updated", "conversation.updated", "user.updated")
+ANNOUNCED = ("group.updated", "conversation.updated", "user.updated", "user.erased")
 """The events that devices get too (`zmqim.chat.features.announcements`)."""
 ALL_EVENTS = (*EVENTS, MESSAGE_UPDATED, *ANNOUNCED)
 GAP = "webhook.gap"

@@ -218,6 +218,10 @@ class HttpPort:
         return {**core.counters.read(), **core.gauges()}
 
 
+async def _joined(parts: Any) -> bytes:
+    return b"".join([part async for part in parts])
+
+
 class HttpRig:
     """Sends HTTP calls with the API key. `bench_is_on` switches on /bench/v1. `needs_key` false
     switches off the check of the key. `data` is the data folder, which may have named keys."""
@@ -254,6 +258,8 @@ class HttpRig:
         request = Request(sent.method, sent.url.path, sent.url.query, headers, body, ORIGIN)
         with nullcontext(self._loop) if self._loop else start_blocking_portal() as loop:
             response = loop.call(self.app, request)
+            if response.stream is not None and response.stream.size is None:
+                response = response._replace(body=loop.call(_joined, response.stream.parts))
         content = b"" if sent.method == "HEAD" else response.body
         return httpx.Response(response.status, headers=response.headers, content=content)
 

@@ -51,6 +51,15 @@ class FileCalls(ABC):
         }
         return await self._upload("/file/upload", query, file, progress)
 
+    async def export_data(
+        self, uid: str, path: str | os.PathLike[str], *, progress: Progress | None = None
+    ) -> None:
+        """Write a zip file with the user's own data. The size for `progress` is 0: unknown."""
+        body = {"uid": uid}
+        await self._transfer(
+            lambda to: to.save(f"{to.prefix}/user/export", Path(path), progress, body)
+        )
+
     async def copy_payload(
         self,
         uid: str,

@@ -32,6 +32,7 @@ Source = str | os.PathLike[str] | bytes
 Progress = Callable[[int, int], object]
 """A function that gets the number of transferred bytes, and the size of the file."""
 
+Json = Mapping[str, Any]
 _Result = TypeVar("_Result")
 
 
@@ -68,33 +69,39 @@ class Transfers:
 
         return await self._with_retries(attempt)
 
-    async def download(self, path: str, file: BinaryIO, progress: Progress | None) -> None:
-        """GET a file, and write it into `file`."""
+    async def download(
+        self, path: str, file: BinaryIO, progress: Progress | None, body: Json | None = None
+    ) -> None:
+        """GET a file, and write it into `file`. With a `body`, POST that call in place of a GET."""
+        method, shown = ("GET", "/me/files/") if body is None else ("POST", path)
 
         async def attempt(api: str) -> None:
             file.truncate(file.seek(0))
             async with (
-                self._session(api, "/me/files/", progress) as (session, advance),
-                session.get(api + path, allow_redirects=False) as answer,
+                self._session(api, shown, progress) as (session, advance),
+                session.request(method, api + path, json=body, allow_redirects=False) as answer,
             ):
                 if answer.status != 200:
-                    await http.json_of(answer, f"{api}/me/files/")
+                    await http.json_of(answer, api + shown)
                     raise ZmqimError(f"{api} answered a download with status {answer.status}")
                 async for piece in answer.content.iter_chunked(PIECE_BYTES):
                     await asyncio.to_thread(file.write, piece)
                     advance(file.tell(), answer.content_length or 0)
 
-        await self._with_retries(attempt)
+        # A call with a body can have a rate of a few in a day, so a pause would not help.
+        await (self._with_retries if body is None else self._at_any_gateway)(attempt)
 
-    async def save(self, path: str, target: Path, progress: Progress | None) -> None:
-        """GET a file. `target` changes only when the file is whole."""
+    async def save(
+        self, path: str, target: Path, progress: Progress | None, body: Json | None = None
+    ) -> None:
+        """Download a file. `target` changes only when the file is whole."""
         if target.exists() and not target.is_file():
             raise UsageError(f"{target} is not a regular file. Give the path of the new file.")
         target.parent.mkdir(parents=True, exist_ok=True)
         part = target.with_name(f".{token_hex(8)}.part")
         try:
             with part.open("xb") as file:
-                await self.download(path, file, progress)
+                await self.download(path, file, progress, body)
             part.replace(target)
         finally:
             part.unlink(missing_ok=True)

@@ -54,7 +54,7 @@ def offline_body(row: MessageRow, uids: Sequence[str]) -> bytes:
 
 
 def announced_body(events: Sequence[Announce]) -> bytes:
-    """Return the body of group.updated, conversation.updated or user.updated."""
+    """Return the body of an event that a rule has announced, such as group.updated."""
     return _encode(
         [
             {

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from functools import cached_property
 from typing import Any, Final
 
@@ -13,13 +13,17 @@ from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.body import BodyReader
 from zmqim.http_api.calls.dependencies import CALLER, INCOMING, ORIGIN
 from zmqim.http_api.calls.query import values_of
-from zmqim.http_api.calls.route import BODY, Reply, Route
+from zmqim.http_api.calls.route import BODY, Reply, Route, ZipDownload
 from zmqim.http_api.calls.signature import signature_of
 from zmqim.http_api.files.uploads.incoming import IncomingFile
 from zmqim.http_api.partitions.caller import Caller
-from zmqim.http_api.wire.exchange import JSON_HEADERS, Request, Response
+from zmqim.http_api.wire.exchange import JSON_HEADERS, Request, Response, Stream
 
 _encode: Final = msgspec.json.Encoder().encode
+_ZIP_HEADERS: Final = (
+    (b"content-type", b"application/zip"),
+    (b"content-disposition", b'attachment; filename="export.zip"'),
+)
 
 
 class Call:
@@ -59,6 +63,9 @@ class Call:
 
 def response_of(answer: object) -> Response:
     """Return the response for the result of a handler."""
+    if isinstance(answer, ZipDownload):
+        stream = Stream(None, _pieces_of(answer), answer.rest.aclose)
+        return Response(200, _ZIP_HEADERS, stream=stream)
     if not isinstance(answer, Reply):
         return Response(200, JSON_HEADERS, _encode(answer))
     content, kind = answer.content, answer.media_type
@@ -66,6 +73,12 @@ def response_of(answer: object) -> Response:
         kind += "; charset=utf-8"
     body = content if isinstance(content, bytes) else _encode(content)
     return Response(answer.status, [(b"content-type", kind.encode())], body)
+
+
+async def _pieces_of(download: ZipDownload) -> AsyncIterator[bytes]:
+    yield download.first
+    async for piece in download.rest:
+        yield piece
 
 
 def client_of(port: GatewayPort, request: Request) -> str:

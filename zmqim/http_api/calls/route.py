@@ -9,7 +9,7 @@ the handler. A field of a request or an answer gets its description with `calls.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncGenerator, Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any, Concatenate, Final, Generic, NamedTuple, ParamSpec, TypeVar
 
@@ -83,6 +83,14 @@ class Reply(NamedTuple, Generic[ContentT]):
     content: ContentT
     status: int = 200
     media_type: str = "application/json"
+
+
+class ZipDownload(NamedTuple):
+    """An answer that the gateway makes while the client takes it."""
+
+    first: bytes
+    rest: AsyncGenerator[bytes]
+    """Runs after the handler has returned, so it reads through `Caller.step`."""
 
 
 def _decorator(

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple, get_args, get_origin, get_type_hints
 import msgspec
 
 from zmqim.http_api.calls.dependencies import INCOMING, Given
-from zmqim.http_api.calls.route import BODY, Handler, Reply
+from zmqim.http_api.calls.route import BODY, Handler, Reply, ZipDownload
 
 
 class Signature(NamedTuple):
@@ -24,6 +24,7 @@ class Signature(NamedTuple):
     """Names of the parameters that are no part of the request."""
     answers: tuple[Any, ...]
     """The answer has one of these types."""
+    gives_zip: bool = False
 
     @property
     def takes_file(self) -> bool:
@@ -44,6 +45,8 @@ def signature_of(handler: Handler) -> Signature:
     ]
     query = msgspec.defstruct("Query", fields, kw_only=True) if fields else None
     answer = hints["return"]
+    if answer is ZipDownload:
+        return Signature(hints.get(BODY), query, given, (bytes,), gives_zip=True)
     if get_origin(answer) is Reply:
         (answer,) = get_args(answer)
     answers = get_args(answer) if isinstance(answer, UnionType) else (answer,)

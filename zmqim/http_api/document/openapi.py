@@ -192,10 +192,11 @@ def _call_of(route: Route, body: Json, answer: Json) -> Json:
     """Return the parts of a call that its handler declares. `body` and `answer` are schemas."""
     types = signature_of(route.fn)
     description = " ".join((route.fn.__doc__ or "").split())
-    is_text = types.answers == (bytes,)
-    content = (
-        {"text/plain": {"schema": {"type": "string"}}} if is_text else {_JSON: {"schema": answer}}
-    )
+    content = {_JSON: {"schema": answer}}
+    if types.gives_zip:
+        content = {"application/zip": {"schema": {"type": "string", "format": "binary"}}}
+    elif types.answers == (bytes,):
+        content = {"text/plain": {"schema": {"type": "string"}}}
     call: Json = {
         "tags": [route.tag],
         "summary": description.partition(". ")[0].removesuffix("."),

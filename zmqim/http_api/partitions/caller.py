@@ -15,8 +15,8 @@ from __future__ import annotations
 import asyncio
 import secrets
 from collections import deque
-from collections.abc import AsyncIterator, Awaitable, Coroutine, Iterable, Sequence
-from contextlib import asynccontextmanager
+from collections.abc import AsyncIterator, Awaitable, Coroutine, Iterable, Iterator, Sequence
+from contextlib import asynccontextmanager, closing, contextmanager
 from functools import lru_cache
 from typing import Final, NamedTuple, TypeVar
 
@@ -210,6 +210,16 @@ class Caller:
         async with self.shared.large_round:
             # This caller never waits for memory. The call that has the memory may want the lock.
             yield Caller(self.shared)
+
+    @contextmanager
+    def step(self) -> Iterator[Caller]:
+        """Yield the caller for one step of a download, which outlasts its call. A user pays for
+        each step, and gets the memory of its reads back after it."""
+        if self._meter is None:
+            yield Caller(self.shared)
+            return
+        with closing(Meter(self.uid, self.port, self.shared.memory)) as meter:
+            yield Caller(self.shared, self.user, meter)
 
     def _body_of(self, operation: Operation) -> bytes:
         friends_only = self.chat.friends_only

@@ -285,8 +285,12 @@ class HttpConnection(asyncio.Protocol):
         is_whole = False
         try:
             if not self._transport.is_closing():
-                self._transport.write(_head_of(response, self._end_body(request)))
-                is_whole = stream.parts is None or await self._send(stream.parts) == stream.size
+                is_last, parts = self._end_body(request), stream.parts
+                self._transport.write(_head_of(response, is_last))
+                if parts is not None and stream.size is None and not is_last:
+                    parts = _as_chunks(parts)
+                sent = stream.size if parts is None else await self._send(parts)
+                is_whole = sent is not None and stream.size in (sent, None)
         finally:
             self._written = None
             if not is_whole:  # The transport must let go of a file before the file closes.
@@ -296,15 +300,16 @@ class HttpConnection(asyncio.Protocol):
         if self._end_body(request):
             self._close_after_response()
 
-    async def _send(self, parts: AsyncIterator[bytes | FileSlice]) -> int:
-        """Send parts until they end or the client leaves. Return the number of bytes."""
+    async def _send(self, parts: AsyncIterator[bytes | FileSlice]) -> int | None:
+        """Send all parts, and return the number of bytes. Return None if they broke off, or if the
+        client has left."""
         transport, size = self._transport, 0
         written = self._written = asyncio.Event()
         self._advance()
-        with suppress(OSError):  # The client has left.
+        with suppress(OSError):
             async for part in parts:
                 if transport.is_closing():
-                    break
+                    return None
                 if isinstance(part, FileSlice):
                     await aiofastnet.sendfile(self._loop, transport, *part)
                     size += part.size
@@ -313,7 +318,8 @@ class HttpConnection(asyncio.Protocol):
                     size += len(part)
                 if not self._may_write:
                     await written.wait()
-        return size
+            return size
+        return None
 
     def _write(self, response: Response, *, is_last: bool, with_body: bool = True) -> None:
         transport = self._transport
@@ -408,12 +414,22 @@ def _invite(transport: asyncio.Transport) -> None:
         transport.write(_CONTINUE)
 
 
+async def _as_chunks(parts: AsyncIterator[bytes | FileSlice]) -> AsyncIterator[bytes]:
+    async for part in parts:
+        assert isinstance(part, bytes)
+        yield b"%x\r\n%b\r\n" % (len(part), part) if part else b""
+    yield b"0\r\n\r\n"
+
+
 def _head_of(response: Response, is_last: bool) -> bytes:
     lines = [_STATUS_LINES[response.status], _date_line(int(time.time()))]
     lines += [b"%b: %b\r\n" % one for one in response.headers]
     if response.status not in _WITHOUT_LENGTH:
         size = len(response.body) if response.stream is None else response.stream.size
-        lines.append(b"content-length: %d\r\n" % size)
+        if size is not None:
+            lines.append(b"content-length: %d\r\n" % size)
+        elif not is_last:  # HTTP/1.0 has no chunks. There the body ends with the connection.
+            lines.append(b"transfer-encoding: chunked\r\n")
     lines.append(b"connection: close\r\n\r\n" if is_last else b"\r\n")
     return b"".join(lines)
 

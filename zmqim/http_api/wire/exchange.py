@@ -173,10 +173,15 @@ class FileSlice(NamedTuple):
     size: int
 
 
+class BrokenOff(OSError):
+    """The parts of a `Stream` cannot go on. The connection is cut, so that the client notices."""
+
+
 class Stream(NamedTuple):
     """A long body. The connection asks for a part when the client has taken the part before."""
 
-    size: int
+    size: int | None
+    """None if the size is not known yet. Then all parts are bytes."""
     parts: AsyncIterator[bytes | FileSlice] | None = None
     """None in the answer to a HEAD. If the parts end early, the connection is closed."""
     close: Callable[[], Awaitable[None]] | None = None

@@ -8,7 +8,7 @@ from typing import Any, cast
 import jsonschema_rs
 import pytest
 from helpers.clients.http_examples import EXAMPLES, OPEN_PATHS
-from helpers.cores.http_rig import HttpRig
+from helpers.cores.http_rig import KEY, HttpRig
 
 from zmqim.http_api.document.field_words import FIELD_WORDS
 
@@ -120,6 +120,8 @@ def test_each_example_gets_an_answer_that_the_document_lists(
     if method == "GET":
         status = rig.status_of(path, **cast(Json, request or {}))
     else:
-        status, _ = rig.post(path, request)
+        status = rig.client.post(
+            path, json={} if request is None else request, headers={"token": KEY}
+        ).status_code
     assert str(status) in calls[name]["responses"]
     assert status < 500

@@ -19,6 +19,7 @@ from zmqim.chat.schema.feature import Content, Feature, OperationKind, Route, Se
 GROUP_UPDATED: Final = "group.updated"
 CONVERSATION_UPDATED: Final = "conversation.updated"
 USER_UPDATED: Final = "user.updated"
+USER_ERASED: Final = "user.erased"
 
 
 class Announce(Operation, tag=100, frozen=True):

@@ -10,6 +10,7 @@ from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.features.access.apply import access_of
 from zmqim.chat.features.changes.feed import is_deleted
 from zmqim.chat.features.files.model import (
+    BY_UPLOADER,
     CHARGED_BYTES_MIN,
     FILE,
     FILES_PAGE_MAX,
@@ -28,6 +29,7 @@ from zmqim.chat.features.files.model import (
     FilesQuery,
     ReserveFile,
     SweepFiles,
+    UploadsQuery,
     Usage,
     UsageQuery,
     decode_file,
@@ -183,6 +185,15 @@ def _files(state: Tables, query: FilesQuery, hlc: int) -> FilesPage:
     return FilesPage(shown, rows[-1].file_id if len(rows) == limit else "")
 
 
+def _uploads(state: Tables, query: UploadsQuery, hlc: int) -> FilesPage:
+    created, _, file_id = query.after.partition(":")
+    after = (int(created), file_id) if query.after else ()
+    keys = [key for key, _ in state.rows.scan(BY_UPLOADER, (query.uid,), FILES_PAGE_MAX, after)]
+    rows = [state.files.get(key[2]) for key in keys]
+    shown = [row for row in rows if row is not None and _is_served(state, row, hlc)]
+    return FilesPage(shown, f"{keys[-1][1]}:{keys[-1][2]}" if len(keys) == FILES_PAGE_MAX else "")
+
+
 def _usage(state: Tables, query: UsageQuery, hlc: int) -> Usage:
     return Usage(state.partition, state.files.usage(query.uid))
 
@@ -194,6 +205,12 @@ RULES: Final[Rules] = Rules(
         AbandonFile: _abandon,
         SweepFiles: _sweep,
     },
-    queries={FileQuery: _file, FilesQuery: _files, UsageQuery: _usage, CleanUpQuery: _clean_up},
+    queries={
+        FileQuery: _file,
+        FilesQuery: _files,
+        UploadsQuery: _uploads,
+        UsageQuery: _usage,
+        CleanUpQuery: _clean_up,
+    },
     look_ahead={ReserveFile: _earlier_message},
 )

@@ -9,6 +9,7 @@ A late or repeated operation undoes nothing, because a file never returns to an 
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
 import msgspec
@@ -201,6 +202,14 @@ class FilesQuery(Query, tag=12, frozen=True):
     every: bool = False
 
 
+class UploadsQuery(Query, tag=220, frozen=True):
+    """List the stored files of one user in a partition. Answer: `FilesPage`. `after` is
+    `next_after` of the page before."""
+
+    uid: str
+    after: str = ""
+
+
 class UsageQuery(Query, tag=13, frozen=True):
     """Read the bytes that the files of a user count in a partition. Answer: `Usage`."""
 
@@ -273,6 +282,12 @@ def _check_confirm(confirm: ConfirmFile) -> None:
         check_count(digest, _SHA256_BYTES, "bytes in a hash")
 
 
+def _check_uploads(query: UploadsQuery) -> None:
+    check_ids(query)
+    if query.after and not re.fullmatch("[0-9]{1,19}:[0-9a-z]{1,64}", query.after):
+        raise WireError("`after` is not the `next_after` of a page")
+
+
 def _check_sweep(sweep: SweepFiles) -> None:
     check_count(sweep.removed, FILES_PAGE_MAX, "files in one operation")
 
@@ -333,6 +348,7 @@ FEATURE: Final = Feature(
     queries=[
         QueryKind(FileQuery, check_ids, is_small=True),
         QueryKind(FilesQuery, no_check),
+        QueryKind(UploadsQuery, _check_uploads),
         QueryKind(UsageQuery, check_ids, is_small=True),
         QueryKind(CleanUpQuery, no_check),
     ],

@@ -5,7 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.chat.channels import named_in
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.announcements.model import USER_ERASED, announcement
 from zmqim.chat.features.conversations.model import (
     ConversationRow,
     decode_conversation,
@@ -31,6 +33,7 @@ from zmqim.chat.features.parking.model import WATCHER
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.limits import CONVERSATIONS_PAGE_MAX
+from zmqim.releases import V0_5
 
 
 def _prepare(state: Tables, operation: PrepareErasure) -> None:
@@ -87,7 +90,11 @@ def _end(state: Tables, operation: EndErasure) -> Change:
     state.rows.put(OWNER, (uid,), encode(owner))
     for row in rows:
         state.conversations.put(uid, row)
-    return Change(notice)
+    if state.version.number < V0_5.log_version:
+        return Change(notice)
+    body: dict[str, object] = {"uid": uid, "version": state.applied.index}
+    event = announcement(int(ChannelType.PERSON), f"{uid}@{uid}", uid, USER_ERASED, body)
+    return Change(notice, [event])
 
 
 def _latest(owner: OwnerRow, operation: EndErasure) -> OwnerRow:

@@ -1,0 +1,131 @@
+"""The export of a user's data, through a real listener and a real file store."""
+
+import asyncio
+import io
+import json
+from base64 import b64encode
+from dataclasses import replace
+from zipfile import BadZipFile, ZipFile
+
+import httpx
+import pytest
+from helpers.clients.file_rig import BACKEND, TEAM, FileRig
+from helpers.clients.me_rig import MeRig, outcome
+
+from zmqim.chat.features.files.model import FILES_PAGE_MAX
+from zmqim.client import Me
+from zmqim.http_api.account.archive import safe_name
+from zmqim.http_api.account.own_data import PAGE_ROWS, OwnData
+from zmqim.http_api.account.places import EXPORTS_PER_DAY_MAX
+
+FEATURES = 'me.features = ["account"]\n'
+
+
+@pytest.fixture
+def rig(file_place):
+    with FileRig(file_place, FEATURES) as found:
+        context = found.port.context
+        context.topology = replace(context.topology, partitions=1)  # The rig has no more.
+        found.client = found.listen(me="yes")
+        yield found
+
+
+def ask(rig, by="ann", headers=(), **body):
+    path = "/me/user/export" if by else "/user/export"
+    return rig.client.post(path, json=body, headers={**rig.login_of(by), **dict(headers)})
+
+
+def unpacked(content):
+    with ZipFile(io.BytesIO(content)) as archive:
+        files = {name: archive.read(name) for name in archive.namelist()}
+    return {name: one if "/" in name else json.loads(one) for name, one in files.items()}
+
+
+def send(rig, uid, payload, **channel):
+    fields = {"from_uid": uid, "payload": b64encode(payload).decode()}
+    return rig.done("/message/send", **(channel or TEAM), **fields)
+
+
+def test_an_export_has_all_own_data_and_nothing_of_others(rig):
+    rig.done("/user/profile_set", uid="ann", name="安")
+    rig.done("/user/block", uid="ann", uids=["eve"])
+    rig.done("/group/update", **TEAM, name="The team")
+    rig.done("/conversations/settings", **TEAM, uid="ann", pinned=True)
+    for payload in (b'{"type": 1, "content": "\\u4f60\\u597d"}', b"plain", b"\xff\x00"):
+        send(rig, "ann", payload)
+    send(rig, "bob", b"a secret of bob")
+    rig.stored(b"a file of bob", "bob")
+    _, recall = rig.sent_file(b"recalled")
+    recall()
+    kept = rig.stored(b"kept", name="猫.txt")["file_id"]
+    send(rig, "ann", b"private", channel_id="bob", channel_type=1)
+
+    response = ask(rig)
+    assert response.headers["content-type"] == "application/zip"
+    found = unpacked(response.content)
+    assert found.pop("profile.json")["name"] == "安"
+    assert found.pop("settings.json")["blocked"] == ["eve"]
+    assert found.pop("groups.json") == [{**TEAM, "name": "The team", "role": "owner"}]
+    pinned = {one["channel_id"]: one["pinned"] for one in found.pop("conversations.json")}
+    assert pinned == {"team": True, "bob": False}
+    contents = [(one["channel_id"], *[*one.items()][-1]) for one in found.pop("messages.json")]
+    assert sorted(contents, key=lambda one: one[0]) == [
+        ("bob", "payload_text", "private"),
+        ("team", "payload", {"type": 1, "content": "你好"}),
+        ("team", "payload_text", "plain"),
+        ("team", "payload_base64", "/wA="),
+    ]
+    assert [one["path"] for one in found.pop("files.json")] == [f"files/{kept}/猫.txt"]
+    assert found == {f"files/{kept}/猫.txt": b"kept"}
+
+
+def test_an_export_has_all_pages_also_of_a_group_that_the_user_has_left(rig):
+    for number in range(PAGE_ROWS + 1):
+        send(rig, "bob", b"%d" % number)
+    for number in range(FILES_PAGE_MAX + 1):
+        rig.stored(b"%d" % number, BACKEND, from_uid="bob")
+    rig.done("/channel/subscriber_remove", **TEAM, subscribers=["bob"])
+    # With this header, as with HTTP/1.0, the body ends with the connection.
+    found = unpacked(ask(rig, BACKEND, {"connection": "close"}, uid="bob").content)
+    assert [one["payload"] for one in found["messages.json"]] == list(range(PAGE_ROWS + 1))
+    assert len({found[one["path"]] for one in found["files.json"]}) == FILES_PAGE_MAX + 1
+    assert found["groups.json"] == []
+
+
+def test_a_user_exports_only_the_own_data_and_only_a_few_times_a_day(rig, tmp_path):
+    assert outcome(ask(rig, uid="bob")) == (403, "backend_only")
+    me = Me(str(rig.client.base_url), "ann", "secret")
+    for _ in range(EXPORTS_PER_DAY_MAX):
+        asyncio.run(me.export_data(tmp_path / "ann.zip"))
+    assert unpacked((tmp_path / "ann.zip").read_bytes())["profile.json"]["uid"] == "ann"
+    refused = ask(rig)
+    assert outcome(refused) == (429, "too_many_requests")
+    assert int(refused.headers["retry-after"]) > 3_600
+    assert outcome(ask(rig, "bob")) == outcome(ask(rig, BACKEND, uid="ann")) == 200
+
+
+def test_a_logout_breaks_the_download_off(rig, monkeypatch):
+    send(rig, "ann", b"hello")
+    groups = OwnData.groups
+
+    async def groups_after_a_logout(self):
+        await asyncio.to_thread(rig.done, "/user/device_quit", uid="ann", device_flag=-1)
+        async for page in groups(self):
+            yield page
+
+    monkeypatch.setattr(OwnData, "groups", groups_after_a_logout)
+    with pytest.raises((httpx.TransportError, BadZipFile)):
+        unpacked(ask(rig).content)
+
+
+def test_users_need_the_feature():
+    rig = MeRig()
+    assert outcome(rig.call(rig.log_in("ann"), "/user/export")) == (403, "feature_off")
+
+
+@pytest.mark.parametrize(
+    ("name", "safe"),
+    [("../../x", "_.._x"), ("..", "file"), ("c:\\a?.txt", "c__a_.txt"), ("猫" * 99, "猫" * 66)],
+)
+def test_a_name_stays_in_its_folder(name, safe):
+    assert safe_name(name) == safe

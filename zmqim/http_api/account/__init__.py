@@ -1,0 +1,1 @@
+"""A user's own account: its export as a zip file, and its erasure."""

@@ -1,0 +1,98 @@
+"""Turns the data of a user into the pieces of a zip file."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncGenerator, AsyncIterator
+from contextlib import suppress
+from typing import Final, cast
+
+from zmqim.chat.features.files.model import FileRow
+from zmqim.files.errors import ObjectMissing, StoreError
+from zmqim.gateway.stored_message import channel_shown
+from zmqim.http_api.account.archive import Archive, safe_name
+from zmqim.http_api.account.own_data import Json, OwnData, time_of
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.files.port import PortWithFiles
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.wire.exchange import BrokenOff
+from zmqim.ids import seconds_of
+
+EXPORTED_FILES_MAX: Final = 20_000
+"""Maximum number of files in the export of a user. When reached: `files.json` lists the others
+without a `path`."""
+
+
+class Export:
+    """One export of the user `uid`."""
+
+    def __init__(self, caller: Caller, uid: str) -> None:
+        self._port = cast(PortWithFiles, caller.port)  # The topology guards each use of files.
+        self._uid = uid
+        self._data = OwnData(caller, uid)
+        self._archive = Archive()
+        self._exported: set[str] = set()
+        """The ids of the files in the archive."""
+
+    async def begin(self) -> bytes:
+        """Return the first piece, or raise `Problem`. The caller can still refuse the call."""
+        profile, settings = await self._data.profile(), await self._data.settings()
+        await anext(self._data.uploads())  # A storage of an earlier release refuses this query.
+        add = self._archive.add_object
+        return add("profile.json", profile) + add("settings.json", settings)
+
+    async def rest(self) -> AsyncGenerator[bytes]:
+        """Yield all further pieces. Raise `BrokenOff` if some data cannot be read."""
+        data, add = self._data, self._archive.add_list
+        try:
+            for pieces in (
+                add("conversations.json", data.conversations()),
+                add("groups.json", data.groups()),
+                add("messages.json", data.messages()),
+                self._files(),
+                add("files.json", self._file_list()),
+            ):
+                async for piece in pieces:
+                    yield piece
+        except (Problem, StoreError) as error:
+            self._port.context.logger.warning("export_failed", error=str(error))
+            raise BrokenOff from None
+        yield self._archive.finish()
+
+    async def _files(self) -> AsyncIterator[bytes]:
+        if self._port.context.topology.files is None:
+            return
+        async for rows in self._data.uploads():
+            for row in rows[: EXPORTED_FILES_MAX - len(self._exported)]:
+                await self._data.check_login()
+                with suppress(ObjectMissing):  # A recall has removed the file meanwhile.
+                    async with self._port.files.open(row.file_id) as reading:
+                        async for piece in self._archive.add_file(_path_of(row), reading.chunks):
+                            yield piece
+                    self._exported.add(row.file_id)
+
+    async def _file_list(self) -> AsyncIterator[list[Json]]:
+        async for rows in self._data.uploads():
+            yield [self._described(row) for row in rows]
+
+    def _described(self, row: FileRow) -> Json:
+        to = row.attachment
+        return {
+            "file_id": row.file_id,
+            "path": _path_of(row) if row.file_id in self._exported else None,
+            "name": row.info.name,
+            "content_type": row.info.media_type,
+            "size": row.info.size,
+            "time": time_of(seconds_of(row.created)),
+            "is_avatar": row.is_avatar,
+            "channel_id": (
+                to.channel_id
+                if row.is_avatar
+                else channel_shown(to.channel_type, to.channel_id, self._uid)
+            ),
+            "channel_type": to.channel_type,
+            "client_msg_no": to.client_msg_no,
+        }
+
+
+def _path_of(row: FileRow) -> str:
+    return f"files/{row.file_id}/{safe_name(row.info.name)}"

@@ -1,0 +1,40 @@
+"""The call that exports the data of a user."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from zmqim.http_api.account.export import Export
+from zmqim.http_api.account.places import ExportPlaces
+from zmqim.http_api.calls.channel_fields import NO_CHANNEL
+from zmqim.http_api.calls.dependencies import Given, GivenCaller
+from zmqim.http_api.calls.route import ZipDownload, post
+from zmqim.http_api.conversations.shapes import UidRequest
+from zmqim.http_api.document.example import Example
+from zmqim.http_api.partitions.names import check_uid
+from zmqim.http_api.scopes import Right, Scope
+from zmqim.topology.user_settings import UserFeature
+
+
+@post(
+    "/user/export",
+    scope=Scope.READ,
+    for_users=Right.OWN,
+    feature=UserFeature.ACCOUNT,
+    channels=NO_CHANNEL,
+    tag="users",
+    task="Export the data of a user | download account gdpr zip",
+    example=Example({"uid": "demo-alice"}, "the bytes of a zip file", "The user's data."),
+)
+async def export_user(
+    data: UidRequest, caller: GivenCaller, exports: Annotated[ExportPlaces, Given]
+) -> ZipDownload:
+    """Return a zip file with a user's profile, settings, conversations, groups, own messages and
+    uploaded files. If the download breaks off, repeat the call."""
+    check_uid(data.uid)
+    export = Export(caller, data.uid)
+    first = await export.begin()
+    if caller.user is None:
+        return ZipDownload(first, export.rest())
+    exports.admit(data.uid)
+    return ZipDownload(first, exports.held_by(export.rest()))

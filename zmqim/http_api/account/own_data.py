@@ -1,0 +1,220 @@
+"""Reads all data of one user from the partitions, a page at a time, as JSON values."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from datetime import UTC, datetime
+from typing import Any, Final, TypeVar
+
+import msgspec
+
+from zmqim.backoff import growing_pause
+from zmqim.chat.channels import SYSTEM_UIDS, route_key_of_channel, route_key_of_user
+from zmqim.chat.codes import ChannelType, ListName
+from zmqim.chat.encoding import Query, Value
+from zmqim.chat.features.conversations.model import (
+    ConversationRow,
+    ConversationsPage,
+    ConversationsQuery,
+    HeadsPage,
+    HeadsQuery,
+    HeadView,
+    HeadWanted,
+)
+from zmqim.chat.features.devices.model import DevicesPage, DevicesQuery
+from zmqim.chat.features.files.model import FileRow, FilesPage, UploadsQuery
+from zmqim.chat.features.members.model import ListQuery, MembersPage
+from zmqim.chat.features.messages.model import MessagesPage, MessagesQuery, decode_send
+from zmqim.chat.features.overview.model import DEFAULT_SETTINGS, SettingsPage, SettingsQuery
+from zmqim.chat.features.profiles.model import Profiles, ProfilesQuery
+from zmqim.chat.features.users.model import UserQuery, UserRow
+from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.partitions.caller import Caller, StorageTooOld
+from zmqim.http_api.users.profile_fields import extra_of
+from zmqim.limits import MEMBERS_PER_ENTRY_MAX
+
+ResultT = TypeVar("ResultT", bound=Value)
+Json = dict[str, Any]
+
+PAGE_ROWS: Final = 100
+READ_RETRIES_MAX: Final = 4
+"""Maximum number of retries of one read of an export. When reached: the download breaks off."""
+_WITH_SNAPSHOTS: Final = 2
+_UPWARDS: Final = 1
+
+
+class OwnData:
+    """The data of `uid`. Each method can raise `Problem`."""
+
+    def __init__(self, caller: Caller, uid: str) -> None:
+        self._caller = caller
+        self._uid = uid
+        self._home = route_key_of_user(uid)
+
+    async def profile(self) -> Json:
+        found = await self._read(self._home, ProfilesQuery([self._uid]), Profiles)
+        one = found.rows[0].profile
+        return {
+            "uid": self._uid,
+            "name": one.name,
+            "avatar": one.avatar,
+            "extra": extra_of(one.extra),
+        }
+
+    async def settings(self) -> Json:
+        """Return the settings of the account. Tokens are secrets, and stay out."""
+        user = await self._read(self._home, UserQuery(self._uid, 0), UserRow)
+        devices = await self._read(self._home, DevicesQuery([self._uid]), DevicesPage)
+        return {
+            "allow_stranger": user.allow_stranger,
+            "blocked": await self._list(ListName.DENY),
+            "allowed": await self._list(ListName.ALLOW),
+            "devices": [
+                {"service": one.service, "device_id": one.device_id, "language": one.language}
+                for one in devices.rows[0]
+            ],
+        }
+
+    async def conversations(self) -> AsyncIterator[list[Json]]:
+        async for rows in self._conversation_rows():
+            channels = [(row.channel_type, row.channel_id) for row in rows]
+            page = await self._read(self._home, SettingsQuery(self._uid, channels), SettingsPage)
+            settings = {(kind, name): one for kind, name, one in page.settings}
+            yield [
+                self._channel(row)
+                | {"read_message_seq": row.read}
+                | msgspec.structs.asdict(settings.get(channel, DEFAULT_SETTINGS))
+                for row, channel in zip(rows, channels, strict=True)
+            ]
+
+    async def groups(self) -> AsyncIterator[list[Json]]:
+        async for rows in self._conversation_rows():
+            for row in rows:
+                is_group = row.present and row.channel_type == ChannelType.GROUP
+                if is_group and (summary := (await self._head(row)).card):
+                    name = summary.profile.name if summary.profile else ""
+                    yield [self._channel(row) | {"name": name, "role": summary.role}]
+
+    async def messages(self) -> AsyncIterator[list[Json]]:
+        """Yield the messages that the user has sent, in their present version."""
+        async for rows in self._conversation_rows():
+            for row in rows:
+                async for page in self._messages_in(row):
+                    yield page
+
+    async def uploads(self) -> AsyncIterator[list[FileRow]]:
+        for key in keys_of_partitions(self._caller.partition_count).values():
+            query = UploadsQuery(self._uid)
+            while True:
+                page = await self._read(key, query, FilesPage)
+                yield page.rows
+                if not page.next_after:
+                    break
+                query = UploadsQuery(self._uid, page.next_after)
+
+    async def check_login(self) -> None:
+        """Raise `Problem` if a ban, a logout or an erasure has ended the login of the caller."""
+        if user := self._caller.user:
+            row = await self._read(self._home, UserQuery(user.uid, user.device_flag), UserRow)
+            if row.endings != user.endings:
+                raise Problem(401, "no_access_token", "the login has ended")
+
+    async def _list(self, which: int) -> list[str]:
+        uids: list[str] = []
+        while True:
+            after = uids[-1] if uids else ""
+            query = ListQuery(ChannelType.PERSON, self._uid, which, after, MEMBERS_PER_ENTRY_MAX)
+            page = await self._read(self._home, query, MembersPage)
+            uids += page.uids
+            if not page.more:
+                return uids
+
+    async def _conversation_rows(self) -> AsyncIterator[list[ConversationRow]]:
+        """Yield the rows of all conversations, also of those that the user has left or deleted."""
+        after = b""
+        while True:
+            query = ConversationsQuery(self._uid, after, PAGE_ROWS)
+            page = await self._read(self._home, query, ConversationsPage)
+            if rows := [row for row in page.rows if _is_conversation(row)]:
+                yield rows
+            if not (after := page.next):
+                return
+
+    async def _head(self, row: ConversationRow) -> HeadView:
+        wanted = HeadWanted(row.channel_type, row.channel_id, row.read)
+        query = HeadsQuery(self._uid, [wanted], with_cards=True)
+        key = route_key_of_channel(row.channel_type, row.channel_id)
+        return (await self._read(key, query, HeadsPage)).heads[0]
+
+    async def _messages_in(self, row: ConversationRow) -> AsyncIterator[list[Json]]:
+        kind, name = row.channel_type, row.channel_id
+        start, last = 1, (await self._head(row)).sent
+        while start <= last:
+            query = MessagesQuery(
+                kind, name, "", start, last + 1, PAGE_ROWS, _UPWARDS, streams=_WITH_SNAPSHOTS
+            )
+            page = await self._read(route_key_of_channel(kind, name), query, MessagesPage)
+            own = [one for one in page.messages if decode_send(one.operation).from_uid == self._uid]
+            if own:
+                await self.check_login()
+            shown = stored_messages(own, page.streams, name, basic=False)
+            yield [
+                self._channel(row) | _content_of(message, decode_send(stored.operation).payload)
+                for message, stored in zip(shown, own, strict=True)
+                if not message.is_deleted
+            ]
+            if not (page.more and page.messages):
+                return
+            start = page.messages[-1].sequence + 1
+
+    def _channel(self, row: ConversationRow) -> Json:
+        shown = channel_shown(row.channel_type, row.channel_id, self._uid)
+        return {"channel_id": shown, "channel_type": row.channel_type}
+
+    async def _read(self, key: bytes, query: Query, expected: type[ResultT]) -> ResultT:
+        """Read as a step of its own, and outlast an election."""
+        retries = 0
+        while True:
+            try:
+                with self._caller.step() as caller:
+                    return await caller.read(key, query, expected)
+            except Problem as problem:
+                is_final = problem.status != 503 or isinstance(problem, StorageTooOld)
+                if is_final or retries == READ_RETRIES_MAX:
+                    raise
+            await asyncio.sleep(growing_pause(retries, 0.5, 4.0))
+            retries += 1
+
+
+def time_of(seconds: int) -> datetime:
+    """Return a time that JSON shows in a readable form."""
+    return datetime.fromtimestamp(seconds, UTC)
+
+
+def _is_conversation(row: ConversationRow) -> bool:
+    """Return False for the lists of a backend, which a user must not learn."""
+    is_system = (row.channel_type, row.channel_id) == SYSTEM_UIDS
+    return not is_system and row.channel_type != ChannelType.TEMPORARY
+
+
+def _content_of(message: StoredMessage, payload: bytes) -> Json:
+    content: Json = {
+        "message_id": message.message_idstr,
+        "message_seq": message.message_seq,
+        "client_msg_no": message.client_msg_no,
+        "time": time_of(message.timestamp),
+    }
+    if message.event_meta is not None:
+        content["stream"] = {one.event_key: one.snapshot for one in message.event_meta.events}
+    try:
+        # The second encoding turns escapes into readable characters.
+        return content | {"payload": msgspec.Raw(msgspec.json.encode(msgspec.json.decode(payload)))}
+    except (ValueError, msgspec.DecodeError, RecursionError):
+        pass
+    try:
+        return content | {"payload_text": payload.decode()}
+    except UnicodeDecodeError:
+        return content | {"payload_base64": message.payload}
