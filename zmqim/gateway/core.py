@@ -155,6 +155,7 @@ class GatewayCore:
             self.counters,
             bounds,
             self._trail,
+            self.budgets.usage,
             friends_only,
         )
         self._pacer = Pacer(self.budgets, self._sessions, self._sender, self._wheel, self._serve)

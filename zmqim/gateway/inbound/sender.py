@@ -61,6 +61,7 @@ from zmqim.gateway.requests.routers import ITEM_OVERHEAD_BYTES, Routers
 from zmqim.gateway.requests.system_uids import SystemUids
 from zmqim.gateway.sessions.sessions import Session, Sessions
 from zmqim.gateway.trail import Trail
+from zmqim.gateway.usage import Usage
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import NodeName, without_era
 from zmqim.telemetry.durations import Durations
@@ -101,6 +102,7 @@ class Sender:
         counters: Counters,
         bounds: Limits,
         trail: Trail,
+        usage: Usage,
         friends_only: bool,
     ) -> None:
         self._sessions = sessions
@@ -112,6 +114,7 @@ class Sender:
         self._random = random
         self._counters = counters
         self._trail = trail
+        self._usage = usage
         self._friends_only = friends_only
         self._per_second = bounds.sends_per_second
         self._burst = 1_000 * bounds.send_burst
@@ -229,6 +232,7 @@ class Sender:
     def refuse(self, session: Session, packet: Send | BadSend, reason: int) -> None:
         """Answer a SEND with a refusal."""
         self._counters.sends_refused += 1
+        self._usage.add(session.inbound.tokens_at, session.uid, 0, 0, 1)
         answer = Sendack(0, packet.client_seq, 0, reason, packet.client_msg_no, packet.flags)
         self._sessions.tell(session, answer)
 
@@ -412,8 +416,10 @@ class Sender:
         inbound.send_bytes_done += waiting.size
         if reason == 1:
             self._counters.sends_acknowledged += 1
+            self._usage.add(now, session.uid, 1, waiting.size if sequence else 0, 0)
         else:
             self._counters.sends_refused += 1
+            self._usage.add(now, session.uid, 0, 0, 1)
         self._trail.note_send(now, session, waiting, message_id, sequence, reason)
         self._sessions.tell(
             session,

@@ -37,6 +37,9 @@ LOGIN_BYTES_MAX: Final = 16 * KB
 BODY_BYTES_MAX: Final = 256 * KB
 """Maximum size of any other body. When reached: status 413."""
 
+_REFUSALS: Final = (403, 409, 413, 429)
+"""The statuses that operators see in a user's count of refusals."""
+
 
 class Guard:
     """The users of one listener, and their calls."""
@@ -73,6 +76,14 @@ class Guard:
         if call.route is login:
             return await self._log_in(call, request)
         claims = self._tokens.claims_of(header(request.headers, b"authorization"), wall_clock_ms())
+        try:
+            return await self._admit(call, request, claims)
+        except Problem as problem:
+            if problem.status in _REFUSALS:
+                self.users.port.budgets.note_use(claims.uid, refused=1)
+            raise
+
+    async def _admit(self, call: Call, request: Request, claims: Claims) -> Response:
         run = partial(self._run, call, request, claims)
         async with self._gate.entered(claims.uid, claims.login_hash):
             if call.types.takes_file:

@@ -87,6 +87,7 @@ async def send_message(
         raise stopped(send_again(operation)) from None
     if isinstance(result, Rejected):
         return SendAnswer(SendData(0, "0", operation.client_msg_no, 0, result.reason))
+    note_sent(port, operation)
     if operation.setting & STREAM_SETTING:
         number, sender = operation.client_msg_no, operation.from_uid
         stream_senders.note(data.channel_type, data.channel_id, number, sender)
@@ -100,6 +101,13 @@ async def send_message(
             1 if isinstance(result, SentBeforeErasure) else UNSET,
         )
     )
+
+
+def note_sent(port: GatewayPort, message: SendMessage) -> None:
+    """Count a backend's message for the user in whose name it was sent."""
+    if message.from_uid != SYSTEM_UID:
+        is_stored = not message.flags & MessageFlag.NO_PERSIST
+        port.budgets.note_use(message.from_uid, 1, len(message.payload) if is_stored else 0)
 
 
 async def check_bans(caller: Caller, uid: str) -> None:

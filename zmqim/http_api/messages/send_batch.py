@@ -30,6 +30,7 @@ from zmqim.http_api.messages.send import (
     check_bans,
     commit,
     flags_of,
+    note_sent,
     payload_of,
     sender_of,
 )
@@ -128,3 +129,5 @@ class _Batch:
                 self._failed[uid] = sentence_of(result.reason)
             elif isinstance(result, SentBeforeErasure):
                 self._failed[uid] = "an erased message has this client_msg_no; nothing was stored"
+            else:
+                note_sent(self._port, copy)

@@ -20,6 +20,7 @@ from zmqim.gateway.plugin import (
     SessionTotals,
     TracedMessage,
 )
+from zmqim.gateway.usage import Use, heaviest, summed
 from zmqim.http_api.cluster.load_history import LoadHistory, LoadPoint
 from zmqim.http_api.workers.siblings import Siblings, check_answered
 from zmqim.ids import gateway_of
@@ -35,6 +36,14 @@ class SessionsQuery(NamedTuple):
     offset: int
     limit: int
     is_whole_uid: bool = False
+
+
+class UsageQuery(NamedTuple):
+    """Asks for the counts of `uid`, or without a uid for the highest `limit` of each kind."""
+
+    minutes: int
+    limit: int
+    uid: str
 
 
 class Figures(NamedTuple):
@@ -68,6 +77,7 @@ class WholeGateway:
         siblings.serve("dismiss", tuple[int, str, bool], lambda one: port.dismiss_session(*one))
         siblings.serve("trace", TracedMessage, self._own_trace)
         siblings.serve("slowed", object, lambda _: port.budgets.slowed())
+        siblings.serve("usage", UsageQuery, self._own_usage)
         siblings.serve("figures", object, self._own_figures)
         siblings.serve("metrics", object, self._own_metrics)
         siblings.serve("history", object, lambda _: list(history.points))
@@ -116,6 +126,11 @@ class WholeGateway:
             merged[row.uid, row.cause] = Slowed(row.uid, row.cause, times, age_ms)
         return list(merged.values())
 
+    async def usage(self, query: UsageQuery) -> tuple[list[Use], list[str]]:
+        """Return the counts of users, and the workers whose counts are missing."""
+        lists, silent = await self._siblings.ask("usage", query, list[Use])
+        return summed(use for uses in lists.values() for use in uses), silent
+
     async def figures(self) -> Figures:
         """Return the sums, and the longest uptime. Raise `Problem` if a worker is silent."""
         parts = (await self._siblings.ask("figures", None, Figures)).of_all()
@@ -162,6 +177,12 @@ class WholeGateway:
 
     def _own_trace(self, message: TracedMessage) -> MessageTrace:
         return self._port.trace(message)
+
+    def _own_usage(self, query: UsageQuery) -> list[Use]:
+        uses = self._port.budgets.usage(query.minutes)
+        if query.uid:
+            return [use for use in uses if use.uid == query.uid]
+        return heaviest(uses, query.limit)
 
     def _own_figures(self, _: object) -> Figures:
         port = self._port

@@ -143,6 +143,7 @@ class Receiver:
     async def _confirm(self, upload: Upload, info: FileInfo) -> StoredFile:
         await self._rows.confirm(upload, info)
         self._port.count("file_uploads")
+        self._port.budgets.note_use(self._to.uid, stored_bytes=info.size + info.thumbnail_size)
         url = url_of(self._settings, upload.file_id)
         return StoredFile(
             upload.file_id,

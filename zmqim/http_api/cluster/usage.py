@@ -1,0 +1,93 @@
+"""The call that shows who has sent, stored and been refused most."""
+
+from __future__ import annotations
+
+from typing import Annotated, Final
+
+import msgspec
+from msgspec import Meta, Struct
+
+from zmqim.formats.json_reader import JsonObject
+from zmqim.gateway.usage import KEPT_OF_PERIOD, USAGE_MINUTES_MAX, Use, heaviest, summed
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenGateway
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.calls.shapes import Flag, OptionalText, about
+from zmqim.http_api.cluster.gateways import ask_others
+from zmqim.http_api.document.example import Example
+from zmqim.http_api.partitions.files import FileRows
+from zmqim.http_api.partitions.names import check_uid
+from zmqim.http_api.scopes import Scope
+from zmqim.http_api.workers.whole_gateway import UsageQuery
+
+_PATH: Final = "/cluster/usage"
+
+
+class UsageRequest(JsonObject):
+    """Body of /cluster/usage."""
+
+    minutes: Annotated[
+        int,
+        Meta(ge=1, le=USAGE_MINUTES_MAX),
+        about("The counts cover this time, and up to 15 minutes before it."),
+    ] = 60
+    limit: Annotated[
+        int, Meta(ge=1, le=KEPT_OF_PERIOD), about("Number of users for each of the three counts.")
+    ] = 10
+    uid: Annotated[OptionalText, about("Only this user.")] = ""
+    only_here: Annotated[Flag, about("1: only the counts of this gateway.")] = False
+
+
+class UserUsage(Struct):
+    """The counts of one user."""
+
+    uid: str
+    sent: Annotated[int, about("Accepted messages, also those of backends in the user's name.")]
+    stored_bytes: Annotated[int, about("Bytes of messages, changes and uploads, for one replica.")]
+    refused: Annotated[int, about("Refused messages, and refused calls under /me/.")]
+
+
+class ClusterUsage(Struct):
+    """Answer of /cluster/usage."""
+
+    users: Annotated[list[UserUsage], about("The users, with the most stored bytes first.")]
+    silent: Annotated[list[str], about("The gateways and workers whose counts are missing.")]
+    file_bytes: Annotated[int, about("With `uid`: bytes of all files that the user has now.")] = 0
+
+
+@post(
+    _PATH,
+    scope=Scope.READ,
+    tag="cluster",
+    task="Find the busiest users | spam top disk",
+    example=Example(
+        {"minutes": 60, "limit": 10},
+        {
+            "users": [{"uid": "demo-alice", "sent": 3, "stored_bytes": 412, "refused": 0}],
+            "silent": [],
+            "file_bytes": 0,
+        },
+        "The users with the highest counts.",
+    ),
+)
+async def cluster_usage(
+    data: UsageRequest, caller: GivenCaller, gateway: GivenGateway
+) -> ClusterUsage:
+    """Return the users who have sent, stored or been refused most lately, at all gateways. A
+    gateway keeps the counts in memory, and forgets the lowest counts first."""
+    if data.uid:
+        check_uid(data.uid)
+    # A user who is spread over several processes need not be among the first in each of them.
+    uses, silent = await gateway.usage(UsageQuery(data.minutes, KEPT_OF_PERIOD, data.uid))
+    if not data.only_here:
+        body = {"minutes": data.minutes, "limit": KEPT_OF_PERIOD, "uid": data.uid, "only_here": 1}
+        others = await ask_others(caller.port, _PATH, body)
+        silent += others.silent
+        for answer in others.answers.values():
+            part = msgspec.convert(answer, ClusterUsage)
+            uses += [Use(one.uid, one.sent, one.stored_bytes, one.refused) for one in part.users]
+            silent += part.silent
+    found = sorted(heaviest(summed(uses), data.limit), key=lambda use: -use.stored_bytes)
+    usage = ClusterUsage([UserUsage(*use) for use in found], silent)
+    if data.uid and not data.only_here:
+        usage.file_bytes = await FileRows(caller, caller.partition_count, 0).used_by(data.uid)
+    return usage
