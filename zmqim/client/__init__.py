@@ -1,7 +1,7 @@
 """The Python SDK (docs/build/python-sdk.md): `Client` is a user's session. `Backend` makes the
 calls of your server program, and `Me` those of one user."""
 
-from zmqim.client.answers import Changes, Hits, Receipts
+from zmqim.client.answers import Changes, Hits, Purge, Receipts
 from zmqim.client.backend import (
     ALL_DEVICES,
     APP,
@@ -41,6 +41,7 @@ __all__ = [
     "NotRunning",
     "OverviewRow",
     "Profile",
+    "Purge",
     "Reaction",
     "Receipts",
     "RefusedByServer",

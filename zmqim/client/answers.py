@@ -1,4 +1,4 @@
-"""The pages that the calls for changes, receipts and search return."""
+"""The answers of the calls for changes, receipts, search and purges."""
 
 from __future__ import annotations
 
@@ -29,6 +29,18 @@ class Receipts(NamedTuple):
     cursor: str
     """The cursor for the next page."""
     has_more: bool
+
+
+class Purge(NamedTuple):
+    """The progress of a user's purge."""
+
+    step: str
+    """In their order: "waiting", "groups", "erasure" and "done". Without a purge: "none"."""
+    groups: int
+    channels: int
+    """The numbers of groups that the purge has ended, and of channels that it has cleaned."""
+    problem: str
+    """Why the purge has paused, or empty. It goes on by itself."""
 
 
 class Hits(NamedTuple):

@@ -13,12 +13,13 @@ from functools import partial, update_wrapper
 from secrets import token_hex
 from ssl import SSLContext
 from typing import Any, Concatenate, NamedTuple, ParamSpec, TypeVar
+from urllib.parse import urlencode
 
 from msgspec.structs import replace
 
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.client import http
-from zmqim.client.answers import Changes, Hits, Receipts
+from zmqim.client.answers import Changes, Hits, Purge, Receipts
 from zmqim.client.core import refusal
 from zmqim.client.files.calls import FileCalls, send_with_files
 from zmqim.client.files.transfer import Progress, Source, Transfers
@@ -110,6 +111,20 @@ class Backend(GroupCalls, FileCalls):
     async def log_out(self, uid: str, *, device_flag: int = ALL_DEVICES) -> None:
         """Remove the user's tokens and end the sessions, on all devices or on those with a flag."""
         await self.call("/user/device_quit", {"uid": uid, "device_flag": device_flag})
+
+    async def purge(self, uid: str) -> Purge:
+        """Ban a user, and begin to remove all that the user caused: messages, files, the groups
+        that the user made, and the user's conversations in other people's lists."""
+        answer = await self.call("/user/purge", {"uid": uid})
+        return Purge(*(answer[name] for name in Purge._fields))
+
+    async def purge_progress(self, uid: str) -> Purge:
+        """Return how far the user's last purge has come."""
+        path = f"/user/purge?{urlencode({'uid': uid})}"
+        answer = await http.call(
+            self._api, path, None, key=self._api_key, ssl_context=self._ssl_context
+        )
+        return Purge(*(answer[name] for name in Purge._fields))
 
     async def online(self, uids: Iterable[str]) -> set[str]:
         """Return the users of `uids` who are online."""
@@ -472,6 +487,8 @@ class BlockingBackend:
     call = _blocking(Backend.call)
     set_token = _blocking(Backend.set_token)
     log_out = _blocking(Backend.log_out)
+    purge = _blocking(Backend.purge)
+    purge_progress = _blocking(Backend.purge_progress)
     online = _blocking(Backend.online)
     websocket_address = _blocking(Backend.websocket_address)
     create_group = _blocking(Backend.create_group)

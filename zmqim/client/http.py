@@ -76,17 +76,18 @@ def is_temporary(error: ZmqimError) -> bool:
 async def call(
     api: str | Sequence[str],
     path: str,
-    body: Mapping[str, Any] | list[Any],
+    body: Mapping[str, Any] | list[Any] | None,
     *,
     key: str = "",
     access_token: str = "",
     deadline_seconds: float = DEADLINE_SECONDS,
     ssl_context: SSLContext | None = None,
 ) -> Any:
-    """POST `body` as JSON to `path` of the API at `api`, and return the answer's JSON. `api` may
-    name several gateways, as in `addresses_of`. With `ssl_context`, the certificate of an
-    ``https://`` address is checked against that context. A call under /me/ has a user's
-    `access_token` in place of the `key`.
+    """POST `body` as JSON to `path` of the API at `api`, or GET the path if `body` is None. Return
+    the answer's JSON. `api` may name several gateways, as in `addresses_of`.
+
+    With `ssl_context`, the certificate of an ``https://`` address is checked against that context.
+    A call under /me/ has a user's `access_token` in place of the `key`.
 
     Raise `RefusedByServer` if the API refused the call. Its `reason` is -1 if there is no WKProto
     reason. Raise `NotRunning` if no address answers, `DeadlinePassed` if the answer takes too long,
@@ -100,7 +101,7 @@ async def call(
                 # A machine that is switched off must leave some time for the other addresses.
                 open_seconds = CLIENT_OPEN_MS_MAX / 1000 if count < len(apis) else None
                 try:
-                    return await _post(one, path, body, headers, ssl_context, open_seconds)
+                    return await _request(one, path, body, headers, ssl_context, open_seconds)
                 except NotRunning as error:
                     nobody = error
     except TimeoutError:
@@ -108,10 +109,10 @@ async def call(
     raise nobody
 
 
-async def _post(
+async def _request(
     api: str,
     path: str,
-    body: Mapping[str, Any] | list[Any],
+    body: Mapping[str, Any] | list[Any] | None,
     headers: Mapping[str, str],
     ssl_context: SSLContext | None,
     open_seconds: float | None,
@@ -120,7 +121,8 @@ async def _post(
     with clear_errors(api, path):
         async with (
             aiohttp.ClientSession(headers=headers, timeout=timeout) as session,
-            session.post(
+            session.request(
+                "GET" if body is None else "POST",
                 f"{api.rstrip('/')}{path}",
                 json=body,
                 allow_redirects=False,

@@ -19,6 +19,7 @@ from zmqim.http_api.pages import WithPages, read_client, read_pages
 from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.http_api.partitions.json_cache import JsonCache
 from zmqim.http_api.routes import ROUTES
+from zmqim.http_api.users.erasure_jobs.runner import ErasureJobs
 from zmqim.http_api.wire.exchange import Application
 from zmqim.http_api.workers.siblings import Siblings
 from zmqim.http_api.workers.whole_gateway import WholeGateway
@@ -35,6 +36,7 @@ def make_app(
     wukongim_key: Callable[[], bytes] | None = bytes,
     load_history: LoadHistory | None = None,
     siblings: Siblings | None = None,
+    erasure_jobs: ErasureJobs | None = None,
 ) -> Application:
     """Return the application for one HTTP listener of a gateway.
 
@@ -54,6 +56,7 @@ def make_app(
         "stream_senders": StreamSenders(siblings),
         "gateway": WholeGateway(port, siblings, load_history or LoadHistory()),
         "exports": ExportPlaces(siblings),
+        "erasure_jobs": erasure_jobs or ErasureJobs(port),
         "port": port,
         "signer": signer,
         "uploads": UploadPlaces(),

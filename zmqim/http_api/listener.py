@@ -22,6 +22,7 @@ from zmqim.http_api.app import make_app
 from zmqim.http_api.calls.cors import WithCors
 from zmqim.http_api.cluster.load_history import LoadHistory
 from zmqim.http_api.page_files import page_files
+from zmqim.http_api.users.erasure_jobs.runner import ErasureJobs
 from zmqim.http_api.wire.connection import HTTP_PAUSE_MS_MAX, Connections, HttpConnection
 from zmqim.http_api.workers.siblings import Siblings
 from zmqim.system.process_limits import file_shares
@@ -58,6 +59,8 @@ class HttpListener:
         self._bound = ""
         self._load_history = LoadHistory()
         self._recorder: asyncio.Task[None] | None = None
+        self._erasure_jobs = ErasureJobs(port)
+        self._job_watch: asyncio.Task[None] | None = None
         self._entrance: Entrance | None = None
         self._siblings = Siblings(port, urlsplit(url).port or 0)
         key = self._wukongim_key = _WukongimKey(settings)
@@ -69,6 +72,7 @@ class HttpListener:
             has_pages=settings.get("pages") != "no",
             load_history=self._load_history,
             siblings=self._siblings,
+            erasure_jobs=self._erasure_jobs,
             serves_users="me" in settings,
             serves_backends="me_only" not in settings,
             wukongim_key=None if settings.get("wukongim_key") == "no" else lambda: key.secret,
@@ -101,6 +105,7 @@ class HttpListener:
         self._bound = f"{host}:{number}"
         await self._entrance.open(bound, self._connections.places)
         self._recorder = asyncio.create_task(self._load_history.record(self._port.processes))
+        self._job_watch = asyncio.create_task(self._erasure_jobs.watch())
         if place := self._wukongim_key.place:
             logger, title = self._port.context.logger, f"{place.title} of {self._url}"
             watch = watch_of(place, self._wukongim_key, self._port, logger, title)
@@ -140,7 +145,7 @@ class HttpListener:
     async def close(self) -> None:
         """Wait a few seconds until open requests have their answers."""
         self.stop_accepting()
-        for task in (self._recorder, self._key_watch):
+        for task in (self._recorder, self._job_watch, self._key_watch):
             if task is not None:
                 task.cancel()
         await self._wait_for_answers(LAST_SECONDS)

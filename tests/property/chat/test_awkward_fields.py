@@ -23,6 +23,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.changes import model as changes
 from zmqim.chat.features.devices import model as devices
+from zmqim.chat.features.erasure_jobs import model as erasure_jobs
 from zmqim.chat.features.files import model as files
 from zmqim.chat.features.files.ids import make_file_id
 from zmqim.chat.features.groups import model as groups
@@ -71,6 +72,8 @@ OPERATIONS = [
     long_changes.Disband(GROUP, "g"),
     ops.DeleteMessages(GROUP, "g", [1]),
     ops.EraseUser("ada"),
+    erasure_jobs.StartErasureJob("ada", True),
+    erasure_jobs.LeaseErasureJob("ada", bytes(16), 0),
     owners.BeginErasure("ada", 5),
     owners.PrepareErasure(),
     owners.ForgetUser(GROUP, "g", "ada", 5),

@@ -12,6 +12,7 @@ from zmqim.chat.features.commands import apply as commands
 from zmqim.chat.features.conversations import apply as conversations
 from zmqim.chat.features.deletions import apply as deletions
 from zmqim.chat.features.devices import apply as devices
+from zmqim.chat.features.erasure_jobs import apply as erasure_jobs
 from zmqim.chat.features.files import apply as files
 from zmqim.chat.features.followers import apply as followers
 from zmqim.chat.features.gaps import apply as gaps
@@ -53,6 +54,7 @@ ALL_RULES: Final[list[Rules]] = [
     gaps.RULES,
     deletions.RULES,
     owners.RULES,
+    erasure_jobs.RULES,
     sealing.RULES,
     search.RULES,
     announcements.RULES,

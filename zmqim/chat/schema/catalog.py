@@ -13,6 +13,7 @@ from zmqim.chat.features.commands import model as commands
 from zmqim.chat.features.conversations import model as conversations
 from zmqim.chat.features.deletions import model as deletions
 from zmqim.chat.features.devices import model as devices
+from zmqim.chat.features.erasure_jobs import model as erasure_jobs
 from zmqim.chat.features.files import model as files
 from zmqim.chat.features.followers import model as followers
 from zmqim.chat.features.gaps import model as gaps
@@ -54,6 +55,7 @@ FEATURES: Final = (
     gaps.FEATURE,
     deletions.FEATURE,
     owners.FEATURE,
+    erasure_jobs.FEATURE,
     sealing.FEATURE,
     search.FEATURE,
     announcements.FEATURE,

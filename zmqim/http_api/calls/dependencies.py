@@ -12,6 +12,7 @@ from zmqim.http_api.files.uploads.places import UploadPlaces
 from zmqim.http_api.messages.streams.senders import StreamSenders
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.json_cache import JsonCache
+from zmqim.http_api.users.erasure_jobs.runner import ErasureJobs
 from zmqim.http_api.wire.exchange import Origin
 from zmqim.http_api.workers.whole_gateway import WholeGateway
 
@@ -33,6 +34,8 @@ GivenJsonCache = Annotated[JsonCache, Given]
 """Keeps the JSON of messages and conversations."""
 GivenStreamSenders = Annotated[StreamSenders, Given]
 """Knows the senders of messages with a stream."""
+GivenErasureJobs = Annotated[ErasureJobs, Given]
+"""Starts purges and erasures that go on after a crash."""
 GivenGateway = Annotated[WholeGateway, Given]
 """Has the sessions and figures of all workers of the gateway."""
 GivenPort = Annotated[GatewayPort, Given]

@@ -8,6 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqim.chat.features.access.apply import access_of
+from zmqim.chat.features.erasure_jobs.rows import note_maker
 from zmqim.chat.features.files.avatars import choose_avatar, end_avatar
 from zmqim.chat.features.groups.heirs import has_heir, note_succession
 from zmqim.chat.features.groups.model import (
@@ -82,6 +83,7 @@ def _create(state: Tables, channel: Channel, change: ChangeGroup) -> Change | De
         return _DISBANDED if channel.head.disband else ACCEPTED
     state.heads.changed(channel)
     note_succession(state, channel, has_heir=False)
+    note_maker(state, channel, change.owner)
     group = GroupRow(change.patch.applied_to(NO_PROFILE), {change.owner: OWNER}, is_owned=True)
     return _add(state, channel, group, replace(change, uids=[change.owner, *change.uids]))
 

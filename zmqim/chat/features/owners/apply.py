@@ -15,6 +15,7 @@ from zmqim.chat.features.conversations.model import (
 from zmqim.chat.features.conversations.rows import membership_reports
 from zmqim.chat.features.deletions.apply import erase_messages, erase_rows
 from zmqim.chat.features.deletions.model import EraseUser
+from zmqim.chat.features.erasure_jobs.rows import after_erasure
 from zmqim.chat.features.groups.ending import end_group
 from zmqim.chat.features.groups.rows import after_members, end_role
 from zmqim.chat.features.members.apply import forget_member
@@ -87,6 +88,7 @@ def _end(state: Tables, operation: EndErasure) -> Change:
     owner = _latest(state.owners.owner(uid), operation)
     rows = _rows_of_next_owner(state, operation)
     notice = erase_rows(state, uid)
+    after_erasure(state, uid, operation.number)
     state.rows.put(OWNER, (uid,), encode(owner))
     for row in rows:
         state.conversations.put(uid, row)

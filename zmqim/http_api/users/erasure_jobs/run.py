@@ -1,0 +1,196 @@
+"""One run of an erasure job. This module has no clock or event loop, so the simulator runs it too.
+
+Each step may be repeated, so the run after a crash begins with the first step. A run sends requests
+only in the first half of its lease, and each request ends within a quarter of the lease. So a
+gateway that wakes up after a long pause does not erase the next owner of the uid.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from typing import Final, NamedTuple
+
+from zmqim.bus.messages import OutcomeCode
+from zmqim.chat.channels import route_key_of_channel, route_key_of_user
+from zmqim.chat.codes import ListAction
+from zmqim.chat.features.deletions.model import DeleteMessages
+from zmqim.chat.features.erasure_jobs.model import (
+    DONE,
+    ERASURE,
+    GROUPS,
+    NO_JOB,
+    PROBLEM_CHARACTERS_MAX,
+    WAITING,
+    ErasureJob,
+    ErasureJobQuery,
+    LeaseErasureJob,
+    MadeGroups,
+    MadeGroupsQuery,
+)
+from zmqim.chat.features.groups.model import GROUP_TYPE
+from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband
+from zmqim.chat.features.members.model import ChannelQuery, ChannelRow
+from zmqim.gateway.plugin import Answer
+from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.partitions.batches import request_id
+from zmqim.http_api.partitions.caller import Caller, Shared
+from zmqim.http_api.partitions.set_changes import change_set
+from zmqim.http_api.users.eraser import Eraser, Together
+
+LEASE_MS: Final = 20_000
+"""Time without a renewal after which another gateway takes a job."""
+JOB_ATTEMPTS_MAX: Final = 30
+"""Maximum number of attempts for one request of an erasure job. When reached: the job pauses, and
+begins again within a minute."""
+RETRY_MS: Final = 1_000
+_RENEWALS_PER_LEASE: Final = 20
+_DEFINITE: Final = (OutcomeCode.DONE, OutcomeCode.BAD_REQUEST)
+
+
+class RunTools(NamedTuple):
+    """The functions in which a gateway and the simulator differ."""
+
+    clock_ms: Callable[[], int]
+    sleep_ms: Callable[[int], Awaitable[object]]
+    together: Together
+    log_out: Callable[[Caller, str], Awaitable[int]]
+    """Ends all logins of a user, and returns the number for the erasure."""
+    lease_ms: int = LEASE_MS
+
+
+class _Progress(NamedTuple):
+    step: str = WAITING
+    groups: int = 0
+    channels: int = 0
+    number: int = 0
+
+
+class _RetryingCaller(Caller):
+    """Retries each request, because one timeout must not end a long run."""
+
+    def __init__(
+        self,
+        shared: Shared,
+        tools: RunTools,
+        may_send: Callable[[bytes], Awaitable[bool]] | None = None,
+    ) -> None:
+        super().__init__(shared)
+        self._tools = tools
+        self._may_send = may_send
+
+    async def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        answer = Answer(OutcomeCode.UNAVAILABLE, b"")
+        for _ in range(JOB_ATTEMPTS_MAX):
+            if self._may_send is not None and not await self._may_send(key):
+                break
+            answer = await self.port.ask(
+                kind, key, body, min(deadline_ms, self._tools.lease_ms // 4)
+            )
+            if answer.code in _DEFINITE:
+                break
+            await self._tools.sleep_ms(RETRY_MS)
+        return answer
+
+
+class JobRun:
+    """Does the job of `uid`, if no other run has its lease. `runner` is a new random name."""
+
+    def __init__(self, shared: Shared, uid: str, runner: bytes, tools: RunTools) -> None:
+        self._uid = uid
+        self._runner = runner
+        self._tools = tools
+        self._key = route_key_of_user(uid)
+        self._lease_caller = _RetryingCaller(shared, tools)
+        self._caller = _RetryingCaller(shared, tools, self._may_send)
+        self._eraser: Eraser | None = None
+        self._step = WAITING
+        self._groups: set[str] = set()
+        self._number = 0
+        self._stored = _Progress()
+        self._last_renewal = 0
+        """`ErasureJob.renewed` before this run."""
+        self._leased_at = 0
+        self._renews_at = 0
+        self._is_lost = False
+
+    async def run(self) -> str:
+        """Do all steps. Return the reason of a failure, or an empty string."""
+        try:
+            job = await self._lease_caller.read(self._key, ErasureJobQuery(self._uid), ErasureJob)
+            if job.step in (NO_JOB, DONE):
+                return ""
+            self._last_renewal = job.renewed
+            if job.renewed:
+                await self._tools.sleep_ms(self._tools.lease_ms)
+            job = await self._renew()
+            if not self._is_lost:
+                await self._work(is_purge=job.is_purge)
+        except Problem as problem:
+            if self._step != WAITING and not self._is_lost:
+                await self._renew(problem.msg[:PROBLEM_CHARACTERS_MAX])
+                return problem.msg
+        return ""
+
+    async def _work(self, *, is_purge: bool) -> None:
+        caller, uid, tools = self._caller, self._uid, self._tools
+        if is_purge:  # The erasure deletes the rows that name the maker of a group.
+            self._step = GROUPS
+            keys = keys_of_partitions(caller.partition_count).values()
+            await tools.together(map(self._end_groups_in, keys))
+        self._step = ERASURE
+        self._number = await tools.log_out(caller, uid)
+        count = caller.partition_count
+        self._eraser = Eraser(caller, count, uid, tools.together, leaves=True)
+        await self._eraser.erase(self._number)
+
+    async def _end_groups_in(self, key: bytes) -> None:
+        after = b""
+        while True:
+            page = await self._caller.read(key, MadeGroupsQuery(self._uid, after), MadeGroups)
+            for channel_id in page.channel_ids:
+                await _end_group(self._caller, channel_id)
+                self._groups.add(channel_id)
+            if not (after := page.next):
+                return
+
+    async def _may_send(self, key: bytes) -> bool:
+        """Return True if the run may send a request now. Renew the lease when that is due."""
+        clock_ms, half = self._tools.clock_ms, self._tools.lease_ms // 2
+        # The entry that finishes the job goes to the user's partition, and needs the last progress.
+        has_news = key == self._key and self._progress() != self._stored
+        if not self._is_lost and (has_news or clock_ms() >= self._renews_at):
+            await self._renew()
+        while not self._is_lost and clock_ms() >= self._leased_at + half:
+            await self._renew()
+        return not self._is_lost
+
+    def _progress(self) -> _Progress:
+        channels = 0
+        return _Progress(self._step, len(self._groups), channels, self._number)
+
+    async def _renew(self, problem: str = "") -> ErasureJob:
+        """Store the progress, and renew the lease. Note if the run has lost its job."""
+        asked_at, lease_ms = self._tools.clock_ms(), self._tools.lease_ms
+        self._renews_at = asked_at + lease_ms // _RENEWALS_PER_LEASE
+        progress = self._progress()
+        lease = LeaseErasureJob(self._uid, self._runner, self._last_renewal, *progress, problem)
+        job = ErasureJob()
+        with suppress(Problem):
+            job = await self._lease_caller.change(self._key, lease, ErasureJob)
+        self._is_lost |= job.runner != self._runner
+        self._stored = progress
+        self._leased_at = max(self._leased_at, asked_at)
+        return job
+
+
+async def _end_group(caller: Caller, channel_id: str) -> None:
+    """Close a group, delete all its messages, and remove all its members."""
+    group = GROUP_TYPE, channel_id
+    key = route_key_of_channel(*group)
+    await caller.write(key, Disband(*group, request_id()))
+    last = (await caller.read(key, ChannelQuery(*group), ChannelRow)).last_sequence
+    if last:
+        await caller.write(key, DeleteMessages(*group, [], last, request_id()))
+    await change_set(caller, key, ChangeSet(*group, MEMBERS, ListAction.REMOVE_ALL, []))

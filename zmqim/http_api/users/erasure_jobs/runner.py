@@ -1,0 +1,102 @@
+"""Runs erasure jobs in an HTTP listener: those of its own calls, and those of dead gateways."""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+import time
+from functools import partial
+from typing import Final
+
+from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.features.erasure_jobs.model import (
+    RUNNER_BYTES,
+    ErasureJob,
+    OpenJobs,
+    OpenJobsQuery,
+    StartErasureJob,
+)
+from zmqim.chat.features.users.rows import EVERY_FLAG
+from zmqim.gateway.clean_up.steps import share_of
+from zmqim.gateway.partitions.asking import try_read
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.http_api.partitions.batches import request_id
+from zmqim.http_api.partitions.caller import Caller, Shared, write_together
+from zmqim.http_api.users.erasure_jobs.run import JobRun, RunTools
+from zmqim.http_api.users.logout import end_logins
+
+LOOK_SECONDS: Final = 15
+"""Interval at which one of the gateways looks for a partition's unfinished jobs."""
+RUNS_MAX: Final = 4
+"""Maximum number of erasure jobs that a listener runs at once. When reached: further jobs wait."""
+WAITING_JOBS_MAX: Final = 1_000
+"""Maximum number of erasure jobs in a listener's queue. When reached: a later look finds the
+others."""
+
+_TOOLS: Final = RunTools(
+    clock_ms=lambda: time.monotonic_ns() // 1_000_000,
+    sleep_ms=lambda ms: asyncio.sleep(ms / 1_000),
+    together=write_together,
+    log_out=lambda caller, uid: end_logins(caller, uid, EVERY_FLAG),
+)
+
+
+class ErasureJobs:
+    """The runner of one listener. Its requests pass no budget of a user."""
+
+    def __init__(self, port: GatewayPort) -> None:
+        topology = port.context.topology
+        self._port = port
+        self._shared = Shared(port, topology.partitions, topology.chat)
+        self._waiting: dict[str, None] = {}
+        self._runs: dict[str, asyncio.Task[None]] = {}
+
+    async def start(self, caller: Caller, uid: str, *, is_purge: bool) -> ErasureJob:
+        """Store a job, and begin its work. Raise `Problem` unless the partition confirms the job.
+
+        Without `is_purge`, the job does the work of /user/erase with `leave_channels`.
+        """
+        start = StartErasureJob(uid, is_purge, request_id())
+        job = await caller.change(route_key_of_user(uid), start, ErasureJob)
+        self._take([uid])
+        return job
+
+    async def watch(self) -> None:
+        """Look for jobs until cancelled. Then end the runs, as a crash would."""
+        try:
+            while True:
+                await asyncio.sleep(LOOK_SECONDS)
+                await self.look(int(time.time() // LOOK_SECONDS))
+        finally:
+            self._waiting.clear()
+            for run in self._runs.values():
+                run.cancel()
+
+    async def look(self, round_number: int) -> None:
+        """Begin a run for each job in this gateway's share of the partitions. A run ends if the
+        job's gateway renews its lease."""
+        port, keys = self._port, keys_of_partitions(self._shared.partition_count)
+        share = share_of(port.name, port.view().gateways, len(keys), round_number)
+        reads = [try_read(port, keys[one], OpenJobsQuery(), OpenJobs) for one in share]
+        self._take([uid for jobs in await asyncio.gather(*reads) if jobs for uid in jobs.uids])
+
+    def _take(self, uids: list[str]) -> None:
+        self._waiting |= dict.fromkeys(uids[: WAITING_JOBS_MAX - len(self._waiting)])
+        ready = [uid for uid in self._waiting if uid not in self._runs]
+        for uid in ready[: RUNS_MAX - len(self._runs)]:
+            del self._waiting[uid]
+            self._runs[uid] = asyncio.create_task(self._run(uid))
+            self._runs[uid].add_done_callback(partial(self._ended, uid))
+
+    async def _run(self, uid: str) -> None:
+        problem = await JobRun(self._shared, uid, secrets.token_bytes(RUNNER_BYTES), _TOOLS).run()
+        if problem:
+            logger = self._port.context.logger
+            logger.warning("the erasure of a user has paused, and goes on soon", problem=problem)
+
+    def _ended(self, uid: str, run: asyncio.Task[None]) -> None:
+        del self._runs[uid]
+        if not run.cancelled():
+            self._take([])
+            run.result()  # The event loop logs an error.
