@@ -23,6 +23,7 @@ Commands:
   recover   continue with what is left after most storages were lost
   segment   check, repair, show or export stored messages
   files     check uploaded files, or move them to S3
+  user      find the users who send most, show a user, or purge one
   webhooks  show, replay or drop events that an application did not accept
   notifications
             test the devices of a user, or create a key for Web Push
@@ -88,6 +89,7 @@ COMMANDS = (
     "recover",
     "segment",
     "files",
+    "user",
     "webhooks",
     "notifications",
     "keys",

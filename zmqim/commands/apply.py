@@ -49,6 +49,7 @@ from zmqim.commands.parts.change_progress import (
     topology_before,
 )
 from zmqim.commands.parts.change_warnings import warnings_of
+from zmqim.commands.parts.confirmation import confirm
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, UsageError, ZmqimError
 from zmqim.formats.saved_text import read_saved_text
 from zmqim.ids import NodeName
@@ -107,7 +108,7 @@ def run(arguments: Mapping[str, Any]) -> int:
             _show_rest(running, present, is_quiet=is_json)
         return EXIT_OK
     if not (arguments["--yes"] or arguments["--pause"] or arguments["--resume"]):
-        _confirm()
+        confirm("Make these changes?")
     with running.bus() as bus:
         _propose(running, bus, wanted, is_pause=arguments["--pause"] or arguments["--resume"])
         if arguments["--pause"] and not is_json:
@@ -218,20 +219,6 @@ def _replica_bytes(running: Running, present: Topology) -> int:
 
 def _names(running: Running, present: Topology) -> list[str]:
     return [process.name for process in present.processes(running.host)]
-
-
-def _confirm() -> None:
-    if not sys.stdin.isatty():
-        raise UsageError(
-            "Nothing was changed: nobody confirmed it.",
-            hint="Run this on a terminal, or add --yes.",
-        )
-    try:
-        answer = input("Make these changes? [y/N] ").strip().lower()
-    except EOFError:
-        answer = ""
-    if answer not in ("y", "yes"):
-        raise UsageError("Nothing was changed.")
 
 
 def _proposer(bus: BusClient, present: int) -> NodeName | None:

@@ -41,9 +41,9 @@ class Access:
         """The address of the API that a command shows to people."""
         return self.apis[0] if self.apis else ""
 
-    async def ask(self, path: str, body: Mapping[str, Any]) -> Any:
-        """POST to the API. Another gateway may get the call again, so use this only for calls that
-        may be repeated."""
+    async def ask(self, path: str, body: Mapping[str, Any] | None = None) -> Any:
+        """POST to the API, or GET without a body. Another gateway may get the call again, so use
+        this only for calls that may be repeated."""
         return await call(self.apis, path, body, key=self.key, ssl_context=self.ssl_context)
 
     async def login(self, uid: str) -> Client:
