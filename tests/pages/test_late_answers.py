@@ -298,7 +298,7 @@ def test_a_late_answer_does_not_replace_a_newer_view_of_the_console(tab: Tab) ->
         page.click("text=Ban")
         page.click("dialog .row.end button:last-child")
 
-    tab.hold("/conversation/sync")
+    tab.hold("/conversation/overview")
     ban()
     tab.wait_held()
     tab.post("/channel/info", channel_id=tab.uid, channel_type=1, send_ban=1)

@@ -4,6 +4,7 @@
 import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { listChannels } from "./lists.js";
+import { deleteButton, disbandButton } from "./measures.js";
 import { sendButton, shortText, wayLink } from "./texts_of_messages.js";
 import { say } from "./texts.js";
 import { action, attempt, facts, field, fill, go, link, number, section, table, time } from "./tools.js";
@@ -46,7 +47,7 @@ async function read(channel, again) {
   ]);
   return [
     ...(state ? stateOf(channel, state, again) : []),
-    section(say("messages"), tableOfMessages(channel, messages)),
+    section(say("messages"), tableOfMessages(channel, messages, again)),
   ];
 }
 
@@ -96,7 +97,7 @@ function stateOf(channel, state, again) {
         ["flags", flags.join(", ") || "–"],
       ]),
     ),
-    element("div", { class: "row" }, sendButton(channel, again), banButton(channel, state, again)),
+    element("div", { class: "row" }, sendButton(channel, again), banButton(channel, state, again), state.exists && !state.disband ? disbandButton(channel, again) : null),
     section(say("members"), members, more),
   ];
 }
@@ -129,14 +130,15 @@ function banButton(channel, state, then) {
   );
 }
 
-const tableOfMessages = (channel, messages) =>
+const tableOfMessages = (channel, messages, again) =>
   table(
-    ["sequence", "time", "user", "text", ""],
+    ["sequence", "time", "user", "text", "", ""],
     messages.toReversed().map((one) => [
       number(one.message_seq),
       time(1_000 * one.timestamp),
       one.from_uid ? link("user", one.from_uid) : say("system"),
       element("span", { class: "text" }, shortText(one)),
       wayLink(one, channel),
+      deleteButton(one, channel, again),
     ]),
   );

@@ -11,6 +11,7 @@ import { showLetters } from "./letters.js";
 import { showMessage } from "./message.js";
 import { showSearch } from "./search.js";
 import { say } from "./texts.js";
+import { showUsage } from "./usage.js";
 import { showUser } from "./user.js";
 
 /** For each view its icon, the function that fills the page, and perhaps another title. The function
@@ -19,6 +20,7 @@ import { showUser } from "./user.js";
 const VIEWS = {
   health: ["pulse", showHealth],
   connections: ["people", showConnections],
+  usage: ["disk", showUsage],
   user: ["person", showUser, "users"],
   channel: ["chat", showChannel, "channels"],
   search: ["search", showSearch],

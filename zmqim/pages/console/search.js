@@ -4,6 +4,7 @@ import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { highlighted } from "../highlights.js";
 import { decoded } from "../client/payloads.js";
+import { deleteButton } from "./measures.js";
 import { say } from "./texts.js";
 import { editMark, wayLink } from "./texts_of_messages.js";
 import { field, fill, go, link, number, pager, table, time } from "./tools.js";
@@ -48,18 +49,21 @@ export function showSearch(place, [words = "", from = "", channel = "", type = "
     return [
       element("p", { class: "muted", role: "status" }, notes.filter(Boolean).join(" ")),
       ...pager(answer.page, hasMore && !isLast, (to) => go("search", words, from, channel, type, payloadField, to)),
-      table(["text", "from", "channel", "time", ""], answer.messages.map((one) => rowOf(one, payloadField))),
+      table(["text", "from", "channel", "time", "", ""], answer.messages.map((one) => rowOf(one, payloadField))),
     ];
   });
 }
 
 function rowOf(message, payloadField) {
   const html = payloadField.split(".").reduce((part, name) => part?.[name], decoded(message.payload));
+  const channel = { type: message.channel_type, id: message.channel_id };
+  const button = deleteButton(message, channel, () => button.closest("tr")?.remove());
   return [
     element("span", { class: "text hit" }, editMark(message), highlighted(String(html ?? ""), LEAD_LENGTH)),
     message.from_uid ? link("user", message.from_uid) : say("system"),
     link("channel", message.channel_type, message.channel_id),
     time(1_000 * message.timestamp),
-    wayLink(message, { type: message.channel_type, id: message.channel_id }),
+    wayLink(message, channel),
+    button,
   ];
 }

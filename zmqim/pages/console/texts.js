@@ -73,6 +73,18 @@ export const say = textsOf({
   sent: ["Sent", "已发送"],
   received: ["Received", "已接收"],
 
+  // The busiest users
+  usage: ["Busiest users", "最活跃的用户"],
+  aboutUsage: [
+    "Each gateway counts in steps of 15 minutes, and forgets its counts when it restarts.",
+    "每个网关以 15 分钟为单位计数，重启后计数清零。",
+  ],
+  most_sent: ["Sent most", "发送最多"],
+  most_stored_bytes: ["Stored most", "存储最多"],
+  most_refused: ["Refused most", "被拒绝最多"],
+  storedBytes: ["Stored", "已存储"],
+  refusals: ["Refused", "被拒绝"],
+
   // A user
   users: ["Users", "用户"],
   uid: ["User (uid)", "用户（uid）"],
@@ -87,7 +99,14 @@ export const say = textsOf({
   mute: ["may not send", "已禁言"],
   unknownUser: ["has never logged in", "从未登录"],
   erasedUser: ["was erased", "已被删除"],
-  conversations: ["Conversations", "会话"],
+  fileBytes: ["Files in the store", "已存储的文件"],
+  dayBytes: ["Stored, last day", "最近一天存储"],
+  daySent: ["Sent, last day", "最近一天发送"],
+  dayRefused: ["Refused, last day", "最近一天被拒绝"],
+  conversations: ["Other conversations", "其他会话"],
+  someConversations: ["The user has more conversations than the tables show.", "此用户还有表格中未显示的会话。"],
+  role: ["Role", "角色"],
+  member: ["member", "成员"],
   unread: ["Unread", "未读"],
   last: ["Last message", "最后一条消息"],
   banUser: ["Ban", "封禁"],
@@ -144,6 +163,38 @@ export const say = textsOf({
   sendAsSystem: ["Send a message", "发送系统消息"],
   aboutSend: ["{id} gets this message from the system account.", "{id} 将收到来自系统账号的这条消息。"],
   isSent: ["The message is sent.", "消息已发送。"],
+
+  // Measures
+  noUndo: ["Nothing can undo this.", "此操作无法撤销。"],
+  deleteMessage: ["Delete", "删除"],
+  aboutDeleteMessage: ["Everybody loses this message and its files for good.", "此消息及其文件将对所有人永久删除。"],
+  deleteMessageDone: ["The message is deleted.", "消息已删除。"],
+  disband: ["Disband", "解散"],
+  aboutDisband: [
+    "Nobody can send to {id} or join it any more. The members still see the old messages.",
+    "任何人都无法再向 {id} 发送消息或加入。成员仍可查看旧消息。",
+  ],
+  disbandDone: ["The group is disbanded.", "群组已解散。"],
+  erase: ["Erase", "删除用户"],
+  aboutErase: [
+    "The messages, files, profile and logins of {uid} are deleted for good, and so is a ban. Then a new user can have this uid.",
+    "{uid} 的消息、文件、资料和登录信息将被永久删除，封禁也随之解除。之后新用户可以使用此 uid。",
+  ],
+  leaveChannels: ["Also leave all groups", "同时退出所有群组"],
+  eraseDone: ["The user is erased.", "用户已删除。"],
+  purge: ["Ban and purge", "封禁并清除"],
+  aboutPurge: [
+    "{uid} is banned, and loses all messages and files. Each group that {uid} made ends, with the messages of all its members. Other people lose the conversations that only {uid} wrote to.",
+    "{uid} 将被封禁，其所有消息和文件将被删除。{uid} 创建的每个群组连同所有成员的消息都将被清除。其他人列表中只有 {uid} 发言的会话也将消失。",
+  ],
+  purgeDone: ["The user is banned, and the purge has begun.", "用户已被封禁，清除已开始。"],
+  purge_waiting: ["The purge waits for a gateway", "清除任务正在等待网关"],
+  purge_groups: ["The purge ends the user's groups", "正在清除该用户创建的群组"],
+  purge_erasure: ["The purge removes messages, files and conversations", "正在清除消息、文件和会话"],
+  purge_done: ["Purged at {time}", "已于 {time} 清除完毕"],
+  purgeCounts: ["Groups ended: {groups}. Channels cleaned: {channels}.", "已清除群组：{groups}。已清理频道：{channels}。"],
+  purgeGoesOn: ["You can close this page. The cluster goes on.", "可以关闭此页面，集群会继续处理。"],
+  purgePaused: ["Paused: {problem}. The cluster tries again soon.", "已暂停：{problem}。集群稍后会重试。"],
 
   // Search
   words: ["Words", "关键词"],

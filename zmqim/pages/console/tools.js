@@ -14,6 +14,13 @@ export const number = (value) => numbers.format(value);
 export const time = (ms) => (ms ? times.format(ms) : "–");
 export const device = (flag) => DEVICES[flag] ?? String(flag);
 
+/** Return a size in the largest unit that fits, for example "1.5 MB". */
+export function bytes(size) {
+  const units = [[1e9, "GB"], [1e6, "MB"], [1e3, "kB"], [1, "B"]];
+  const [step, unit] = units.find(([step]) => size >= step) ?? units.at(-1);
+  return `${number(Math.round((10 * size) / step) / 10)} ${unit}`;
+}
+
 /** Return a duration in the largest unit that fits, for example "5 min". */
 export function duration(ms) {
   const units = [[86_400_000, "day"], [3_600_000, "hour"], [60_000, "minute"], [1_000, "second"]];
@@ -102,8 +109,11 @@ export const section = (heading, ...children) =>
 
 const addressOf = (words) => `#/${words.map(encodeURIComponent).join("/")}`;
 
+/** Return a link to another view, with the text `name` if there is one. */
+export const namedLink = (name, ...words) => element("a", { href: addressOf(words) }, name || words.at(-1));
+
 /** Return a link to another view. */
-export const link = (...words) => element("a", { href: addressOf(words) }, words.at(-1));
+export const link = (...words) => namedLink("", ...words);
 
 /** Open a view. If the view is open already, it reads everything again. */
 export function go(...words) {

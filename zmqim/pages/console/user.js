@@ -1,15 +1,21 @@
-// The list of users, or one user: devices, bans and conversations, and what an operator can do.
+// The list of users, or one user: devices, bans, stored bytes and conversations, and what an operator can do.
 
 import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { tableOf } from "./connections.js";
 import { listUsers } from "./lists.js";
+import { eraseButton, purgeButton } from "./measures.js";
 import { notificationsOf } from "./notifications.js";
+import { progressOf, purgeCard } from "./purge.js";
 import { sendButton, shortText } from "./texts_of_messages.js";
 import { say } from "./texts.js";
-import { action, attempt, badge, device, failure, field, fill, go, link, number, section, silentOf, table, time } from "./tools.js";
+import { action, attempt, badge, bytes, device, facts, failure, field, fill, go, namedLink, number, section, silentOf, table, time } from "./tools.js";
 
 const TYPING_MS = 250;
+const DAY_MINUTES = 1_440;
+const CONVERSATIONS_SHOWN = 500;
+const PERSON = 1;
+const GROUP = 2;
 
 export function showUser(place, [uid]) {
   const form = element(
@@ -38,11 +44,13 @@ export function showUser(place, [uid]) {
 }
 
 async function read(uid, again) {
-  const [state, online, conversations] = await Promise.all([
+  const [state, online, usage, conversations, purge] = await Promise.all([
     call("/cluster/user", { uid }),
     call("/cluster/connections", { uid, whole_uid: 1, limit: 200 }),
-    // The conversations need many partitions. The buttons also work without them.
-    call("/conversation/sync", { uid, version: 0, msg_count: 1 }).then((rows) => tableOfConversations(uid, rows), failure),
+    // The next two calls need many partitions. The buttons also work without them.
+    call("/cluster/usage", { uid, minutes: DAY_MINUTES }).then(factsOf, failure),
+    call("/conversation/overview", { uid, limit: CONVERSATIONS_SHOWN }).then((page) => sectionsOf(uid, page), (refusal) => [failure(refusal)]),
+    progressOf(uid),
   ]);
   const connections = online.connections.filter((one) => one.uid === uid);
   return [
@@ -60,10 +68,14 @@ async function read(uid, again) {
       sendButton({ id: uid, type: 1 }),
       banButton(state, again),
       [...new Set(connections.map((one) => one.device_flag))].map((flag) => logoutButton(uid, flag, again)),
+      eraseButton(uid, again),
+      purgeButton(uid, again),
     ),
+    ...(purge && purge.step !== "none" ? [purgeCard(uid, purge, again)] : []),
+    usage,
     section(say("connections"), tableOf(connections), ...silentOf(online)),
     notificationsOf(uid),
-    section(say("conversations"), conversations),
+    ...conversations,
   ];
 }
 
@@ -97,16 +109,41 @@ function logoutButton(uid, flag, then) {
   return action("logout", element("p", {}, say("aboutLogout", values)), logOut, { label: say("logout", values) });
 }
 
-const tableOfConversations = (uid, conversations) =>
-  table(
-    ["channel", "unread", "last", "text"],
-    conversations.map((one) => [
-      link("channel", one.channel_type, one.channel_type === 1 ? pair(uid, one.channel_id) : one.channel_id),
-      number(one.unread),
-      time(1_000 * one.timestamp),
-      element("span", { class: "text" }, one.recents[0] ? shortText(one.recents[0]) : ""),
-    ]),
-  );
+function factsOf({ users: [day = { sent: 0, stored_bytes: 0, refused: 0 }], file_bytes }) {
+  const rows = [
+    ["fileBytes", bytes(file_bytes)],
+    ["dayBytes", bytes(day.stored_bytes)],
+    ["daySent", number(day.sent)],
+    ["dayRefused", number(day.refused)],
+  ];
+  return element("section", { class: "card" }, facts(rows));
+}
+
+/** Return the user's groups, and the other conversations. */
+function sectionsOf(uid, page) {
+  const rows = page.conversations.toSorted((a, b) => b.active_at - a.active_at);
+  const isCut = page.next_cursor || page.unresolved.length;
+  const nameOf = (one) =>
+    namedLink(one.title, "channel", one.channel_type, one.channel_type === PERSON ? pair(uid, one.channel_id) : one.channel_id);
+  const newsOf = (one) => [
+    number(one.unread),
+    time(one.active_at),
+    element("span", { class: "text" }, one.last_message ? shortText(one.last_message) : ""),
+  ];
+  const groupOf = (one) => [
+    element("span", { class: "text" }, nameOf(one), " ", one.disbanded && badge("", say("disbanded"))),
+    say(one.role),
+    one.member_count ? number(one.member_count) : "–",
+    ...newsOf(one),
+  ];
+  const groups = rows.filter((one) => one.channel_type === GROUP).map(groupOf);
+  const others = rows.filter((one) => one.channel_type !== GROUP).map((one) => [nameOf(one), ...newsOf(one)]);
+  return [
+    ...(isCut ? [element("p", { class: "hint" }, say("someConversations"))] : []),
+    section(say("groups"), table(["profileName", "role", "members", "unread", "last", "text"], groups)),
+    section(say("conversations"), table(["channel", "unread", "last", "text"], others)),
+  ];
+}
 
 /** The id of a person channel without a reader has both uids. */
 const pair = (uid, other) => `${uid}@${other}`;
