@@ -140,7 +140,7 @@ V0_5: Final = Release(
     },
     topology_values={
         "me.features": "joining reports account",
-        "listeners.events": "user.erased",
+        "listeners.events": "user.erased report.created report.resolved",
     },
 )
 

@@ -18,6 +18,7 @@ from zmqim.client.files.shapes import Attachment, StoredFile
 from zmqim.client.groups import Member, OverviewRow, Profile
 from zmqim.client.me import Me
 from zmqim.client.messages import Message, Reaction, Sent, text_payload
+from zmqim.client.reports import AuditEntry, Report
 from zmqim.errors import DeadlinePassed, NotRunning, RefusedByServer, UsageError, ZmqimError
 
 __all__ = [
@@ -26,6 +27,7 @@ __all__ = [
     "PC",
     "WEB",
     "Attachment",
+    "AuditEntry",
     "Backend",
     "BlockingBackend",
     "Changes",
@@ -45,6 +47,7 @@ __all__ = [
     "Reaction",
     "Receipts",
     "RefusedByServer",
+    "Report",
     "Sent",
     "StoredFile",
     "UsageError",

@@ -32,6 +32,7 @@ from zmqim.client.messages import (
     payload_bytes,
     text_payload,
 )
+from zmqim.client.reports import ReportCalls
 from zmqim.errors import UsageError
 from zmqim.limits import CLIENT_API_MS_MAX, CLIENT_BATCH_MS_MAX
 
@@ -57,7 +58,7 @@ class Conversation(NamedTuple):
     """The newest messages, in ascending order."""
 
 
-class Backend(GroupCalls, FileCalls):
+class Backend(GroupCalls, ReportCalls, FileCalls):
     """The HTTP API of a cluster, for a program with asyncio.
 
         backend = Backend("http://127.0.0.1:5001", api_key)
@@ -530,6 +531,10 @@ class BlockingBackend:
     read_file = _blocking(Backend.read_file)
     upload = _blocking(Backend.upload)
     copy_payload = _blocking(Backend.copy_payload)
+    report = _blocking(Backend.report)
+    reports = _blocking(Backend.reports)
+    resolve_report = _blocking(Backend.resolve_report)
+    audit_log = _blocking(Backend.audit_log)
     set_avatar = _blocking(Backend.set_avatar)
     set_group_avatar = _blocking(Backend.set_group_avatar)
     register_device = _blocking(Backend.register_device)

@@ -10,7 +10,7 @@ Usage:
   zmqim keys bus (show | new | use | forget) [--data DIR]
 
 Options:
-  --scope SCOPES  What the key may do: read, send and manage, with commas between them.
+  --scope SCOPES  What the key may do: read, send, manage and moderate, with commas between them.
   --json          Print one line of JSON instead of a table.
   --data DIR      The data folder of the cluster [default: zmqim-data].
   -h --help       Show this.
@@ -168,7 +168,7 @@ def _list(data: DataFolder, *, as_json: bool) -> None:
         rows = [
             {
                 "name": key.name,
-                "scopes": key.scopes,
+                "scopes": key.all_scopes,
                 "created": key.created,
                 "expires": key.expires,
             }
@@ -185,7 +185,7 @@ def _list(data: DataFolder, *, as_json: bool) -> None:
             if key.expires
             else "you revoke it"
         )
-        table.add_row(key.name, ", ".join(key.scopes), key.created, until)
+        table.add_row(key.name, ", ".join(key.all_scopes), key.created, until)
     print_table(table)
 
 

@@ -30,6 +30,7 @@ from zmqim.errors import DeadlinePassed, WireError, ZmqimError
 from zmqim.files.store import FileStore
 from zmqim.files.thumbnails import Thumbnails
 from zmqim.gateway.budgets.port import BudgetPort
+from zmqim.gateway.clean_up.records import drop_old_records
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.effects import (
     Answered,
@@ -251,6 +252,7 @@ class Shell:
         if context.topology.files is not None:
             store = self.files = open_store(context.topology, context.data)
             self._call_application(watch_store(store, self))
+        self._call_application(drop_old_records(self))
         if context.topology.chat.v2_commands:
             self._core.send_v2_commands()
         if url := context.topology.datasource:

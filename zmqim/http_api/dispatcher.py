@@ -20,12 +20,15 @@ from zmqim.http_api.named_keys import NamedKeys, shown_key
 from zmqim.http_api.not_built import instead_of
 from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.http_api.partitions.memory import Holding
-from zmqim.http_api.scopes import Scope
+from zmqim.http_api.scopes import ApiKey, Scope
 from zmqim.http_api.wire.exchange import JSON_HEADERS, Headers, Request, Response, refusal
 
 _NO_STORE: Final = (b"cache-control", b"no-store")
 _EXPOSED: Final = b"access-control-expose-headers"
 _EPOCH: Final = b"x-wk-content-epoch"
+_NO_KEY: Final = ApiKey("no_key")
+_CLUSTER_KEY: Final = ApiKey("api_key")
+_WUKONGIM_KEY: Final = ApiKey("wukongim_key")
 
 
 class Dispatcher:
@@ -92,9 +95,7 @@ class Dispatcher:
 
     async def _serve(self, call: Call, request: Request) -> Response:
         route, backends = call.route, self._backends
-        wukongim_key = None if self._wukongim_key is None else self._wukongim_key()
-        if route.needs_key and not (route.of_wukongim and has_key(request.headers, wukongim_key)):
-            self._check_key(request.headers, route.scope)
+        key = self._key_of(request.headers, route)
         if not self._bench_is_on and route.path.startswith(BENCH_PATH):
             raise Problem(
                 404,
@@ -106,7 +107,7 @@ class Dispatcher:
         values = await call.read(request)
         holding = Holding(backends.memory) if route.scope is Scope.READ else None
         try:
-            answer = await call.run(Caller(backends, holding=holding), request, values)
+            answer = await call.run(Caller(backends, holding=holding, key=key), request, values)
             return _with_epoch(response_of(answer), route, backends)
         finally:
             if holding is not None:
@@ -130,11 +131,17 @@ class Dispatcher:
         )
         return refused._replace(headers=[*refused.headers, allow])
 
-    def _check_key(self, headers: Headers, needed: Scope) -> None:
-        """Raise `Problem` if a request lacks the API key, and has no named key with this scope."""
+    def _key_of(self, headers: Headers, route: Route) -> ApiKey:
+        """Return the key of a request. Raise `Problem` unless the key allows the call."""
+        if self._key is None or not route.needs_key:
+            return _NO_KEY
         if has_key(headers, self._key):
-            return
-        named = self._named_keys.find(headers)
+            return _CLUSTER_KEY
+        if route.of_wukongim and self._wukongim_key is None:
+            return _NO_KEY
+        if route.of_wukongim and self._wukongim_key and has_key(headers, self._wukongim_key()):
+            return _WUKONGIM_KEY
+        named, needed = self._named_keys.find(headers), route.scope
         if named is None:
             raise Problem(
                 401,
@@ -143,13 +150,14 @@ class Dispatcher:
                 hint="send it in the header `token` or as `Authorization: Bearer`; "
                 "`zmqim keys show` prints it",
             )
-        if needed not in named.scopes:
+        if needed not in named.scopes and not (route.for_moderators and named.moderates):
             raise Problem(
                 403,
                 "no_scope",
                 f"this call needs the scope {needed}, which the API key {named.name!r} lacks",
                 hint="use another key: `zmqim keys add NAME --scope SCOPES` makes one",
             )
+        return ApiKey(named.name, named.all_scopes)
 
 
 def _with_epoch(response: Response, route: Route, shared: Shared) -> Response:

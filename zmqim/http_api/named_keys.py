@@ -46,6 +46,14 @@ class NamedKey(msgspec.Struct, frozen=True, omit_defaults=True):
     """Date in UTC, such as ``2026-12-21``."""
     expires: int = 0
     """Second since 1970 from which the key is no longer valid. 0: never."""
+    moderates: bool = False
+    """True for the scope `moderate`. It stands apart, because 0.4 accepts no key of a file with an
+    unknown scope."""
+
+    @property
+    def all_scopes(self) -> tuple[Scope, ...]:
+        """The scopes, with `moderate`."""
+        return (*self.scopes, Scope.MODERATE) if self.moderates else self.scopes
 
     @property
     def is_valid(self) -> bool:

@@ -35,6 +35,8 @@ _PAGE_ORDER: Final = (
     "conversations.receipts",
     "conversations.commands",
     "notifications.handlers",
+    "moderation.reports",
+    "moderation.audit",
     "server.handlers",
     "server.connections",
     "server.webhooks",

@@ -1,12 +1,13 @@
 """The scopes of named API keys, and the rights of users.
 
 A key with the scope `read` reads data, one with `send` sends messages, and one with `manage`
-does everything else. Each call declares its scope.
+does everything else. Each call declares its scope. `moderate` allows a few calls of these scopes.
 """
 
 from __future__ import annotations
 
 from enum import StrEnum
+from typing import Final, NamedTuple
 
 
 class Scope(StrEnum):
@@ -15,6 +16,18 @@ class Scope(StrEnum):
     READ = "read"
     SEND = "send"
     MANAGE = "manage"
+    MODERATE = "moderate"
+
+
+FULL_SCOPES: Final = (Scope.READ, Scope.SEND, Scope.MANAGE)
+"""The scopes that together allow each call."""
+
+
+class ApiKey(NamedTuple):
+    """The key with which a backend makes a call. Only built-in names have a ``_``."""
+
+    name: str
+    scopes: tuple[Scope, ...] = tuple(Scope)
 
 
 class Right(StrEnum):

@@ -46,5 +46,5 @@ class SharedSecrets:
         if secret.kind is NAMED_KEYS:
             # Keys that expire belong to the links for browsers, which each host makes for itself.
             keys = [key for key in read_keys(file_in(self._data)) if not key.expires]
-            return repr(sorted((key.sha256, sorted(map(str, key.scopes))) for key in keys))
+            return repr(sorted((key.sha256, sorted(map(str, key.all_scopes))) for key in keys))
         return "\n".join(secret.value(self._data).splitlines())

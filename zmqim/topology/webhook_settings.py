@@ -30,8 +30,15 @@ USER_ONLINE = "user.onlinestatus"
 EVENTS = (MESSAGE_STORED, MESSAGE_OFFLINE, USER_ONLINE)
 """The events of a webhook that names none."""
 MESSAGE_UPDATED = "msg.updated"
-ANNOUNCED = ("group.updated", "conversation.updated", "user.updated", "user.erased")
-"""The events that devices get too (`zmqim.chat.features.announcements`)."""
+ANNOUNCED = (
+    "group.updated",
+    "conversation.updated",
+    "user.updated",
+    "user.erased",
+    "report.created",
+    "report.resolved",
+)
+"""The events that rules announce (`zmqim.chat.features.announcements`)."""
 ALL_EVENTS = (*EVENTS, MESSAGE_UPDATED, *ANNOUNCED)
 GAP = "webhook.gap"
 """The event that reports messages which the webhook missed. `events` cannot switch it off."""

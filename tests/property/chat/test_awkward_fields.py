@@ -21,6 +21,7 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import EventType, ListAction, ListName
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.announcements.model import Announce
+from zmqim.chat.features.audit.model import Action, RecordAction
 from zmqim.chat.features.changes import model as changes
 from zmqim.chat.features.devices import model as devices
 from zmqim.chat.features.erasure_jobs import model as erasure_jobs
@@ -32,10 +33,11 @@ from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.owners import model as owners
 from zmqim.chat.features.parking import model as parking
 from zmqim.chat.features.profiles import model as profiles
+from zmqim.chat.features.reports import model as reports
 from zmqim.chat.features.send_bans.model import SetSendBan
 from zmqim.chat.features.users.model import AddUser, LogOut, NoteJwt
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery
-from zmqim.chat.results import ConversationsPage, MessagesPage, Sent
+from zmqim.chat.results import ConversationsPage, MessageRow, MessagesPage, Sent
 from zmqim.chat.schema import catalog
 from zmqim.chat.schema.feature import Sender
 from zmqim.gateway.stored_message import stored_messages
@@ -108,6 +110,14 @@ OPERATIONS = [
     files.ConfirmFile(FILE_ID, files.FileInfo(1), 1_000),
     files.AbandonFile(FILE_ID),
     files.SweepFiles([files.Removal(FILE_ID, 1)]),
+    files.HoldFiles(GROUP, "g", 1, 1_000),
+    reports.server_report(FRESH, "word", (GROUP, "g"), profile=profiles.Profile("Ada")),
+    reports.server_report(
+        "ada", "", (GROUP, FRESH), message=MessageRow(1, 1, 1, 0, encode(MESSAGE))
+    ),
+    reports.ResolveReport(1, "dismissed", "note", "ada", "g", "key"),
+    reports.DropOldRecords(1),
+    RecordAction(Action("ban", "/channel/info", "key", "ada", GROUP, "g", ["bob"], 1)),
     ops.Follow("hook"),
     ops.FollowerMoved("hook", 1),
     ops.Unfollow("hook"),

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from helpers.clients.http_examples import EXAMPLES, OPEN_PATHS, PATHS_OF_0_4, SCOPES
+from helpers.clients.http_examples import EXAMPLES, FOR_MODERATORS, OPEN_PATHS, PATHS_OF_0_4, SCOPES
 from helpers.cores.http_rig import KEY, HttpRig
 from helpers.real.running_cluster import wait_for
 
@@ -85,7 +85,7 @@ def test_a_key_can_make_exactly_the_calls_of_its_scope(
     key = operator.keys("add", "shop", "--scope", scope)
     for name in PROTECTED:
         answer = answer_to(rig, name, key)
-        if SCOPES[name] is scope:
+        if SCOPES[name] is scope or (scope is Scope.MODERATE and name in FOR_MODERATORS):
             assert answer[0] not in (401, 403), name
         else:
             assert answer == (403, "no_scope"), name

@@ -7,6 +7,7 @@ from typing import Final
 from zmqim.chat.encoding import Operation, Query
 from zmqim.chat.features.access import apply as access
 from zmqim.chat.features.announcements import apply as announcements
+from zmqim.chat.features.audit import apply as audit
 from zmqim.chat.features.changes import apply as changes
 from zmqim.chat.features.commands import apply as commands
 from zmqim.chat.features.conversations import apply as conversations
@@ -28,6 +29,7 @@ from zmqim.chat.features.parking import apply as parking
 from zmqim.chat.features.partition import apply as partition
 from zmqim.chat.features.profiles import apply as profiles
 from zmqim.chat.features.receipts import apply as receipts
+from zmqim.chat.features.reports import apply as reports
 from zmqim.chat.features.sealing import apply as sealing
 from zmqim.chat.features.search import apply as search
 from zmqim.chat.features.send_bans import apply as send_bans
@@ -63,6 +65,8 @@ ALL_RULES: Final[list[Rules]] = [
     files.RULES,
     devices.RULES,
     news.RULES,
+    reports.RULES,
+    audit.RULES,
     profiles.RULES,
     partition.RULES,
 ]

@@ -8,6 +8,7 @@ from zmqim.chat.channels import CHANNEL_TYPE_MAX, route_key_of_head, route_key_o
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.access import model as access
 from zmqim.chat.features.announcements import model as announcements
+from zmqim.chat.features.audit import model as audit
 from zmqim.chat.features.changes import model as changes
 from zmqim.chat.features.commands import model as commands
 from zmqim.chat.features.conversations import model as conversations
@@ -29,6 +30,7 @@ from zmqim.chat.features.parking import model as parking
 from zmqim.chat.features.partition import model as partition
 from zmqim.chat.features.profiles import model as profiles
 from zmqim.chat.features.receipts import model as receipts
+from zmqim.chat.features.reports import model as reports
 from zmqim.chat.features.sealing import model as sealing
 from zmqim.chat.features.search import model as search
 from zmqim.chat.features.send_bans import model as send_bans
@@ -64,6 +66,8 @@ FEATURES: Final = (
     files.FEATURE,
     devices.FEATURE,
     news.FEATURE,
+    reports.FEATURE,
+    audit.FEATURE,
     profiles.FEATURE,
     partition.FEATURE,
 )

@@ -11,7 +11,7 @@ import time
 from typing import Final
 
 from zmqim.commands.parts.key_file import add_key
-from zmqim.http_api.scopes import Scope
+from zmqim.http_api.scopes import FULL_SCOPES
 from zmqim.node.folders import DataFolder
 from zmqim.topology import Listener, Topology, is_loopback
 from zmqim.topology.values import is_any_address
@@ -43,7 +43,7 @@ def new_link(data: DataFolder, listener: Listener) -> str:
         return address
     name = f"link-{secrets.token_hex(4)}"
     expires = int(time.time()) + LINK_SECONDS
-    return f"{address}#key={add_key(data, name, tuple(Scope), size=KEY_BYTES, expires=expires)}"
+    return f"{address}#key={add_key(data, name, FULL_SCOPES, size=KEY_BYTES, expires=expires)}"
 
 
 def _with_pages(topology: Topology, host: str) -> list[Listener]:

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from zmqim.errors import DamagedData, UsageError
 from zmqim.http_api.named_keys import NamedKey, file_in, hash_of, read_keys, text_of
-from zmqim.http_api.scopes import Scope
+from zmqim.http_api.scopes import FULL_SCOPES, Scope
 from zmqim.node.folders import DataFolder, write_whole
 
 NAMED_KEYS_MAX = 100
@@ -37,7 +37,9 @@ def add_key(
             )
         secret = secrets.token_urlsafe(size)
         today = f"{datetime.now(UTC):%Y-%m-%d}"
-        made = NamedKey(name, scopes, hash_of(secret.encode()), today, expires)
+        usual = tuple(one for one in scopes if one in FULL_SCOPES)
+        digest = hash_of(secret.encode())
+        made = NamedKey(name, usual, digest, today, expires, Scope.MODERATE in scopes)
         write_whole(path, text_of([*keys, made]))
     return secret
 

@@ -16,6 +16,7 @@ from zmqim.http_api.calls.query import values_of
 from zmqim.http_api.calls.route import BODY, Reply, Route, ZipDownload
 from zmqim.http_api.calls.signature import signature_of
 from zmqim.http_api.files.uploads.incoming import IncomingFile
+from zmqim.http_api.moderation.recorder import audited
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.wire.exchange import JSON_HEADERS, Request, Response, Stream
 
@@ -58,7 +59,8 @@ class Call:
         given = {**self._given, CALLER: caller, ORIGIN: request.origin}
         if self.types.takes_file:
             given[INCOMING] = IncomingFile(request, check_again)
-        return self.route.fn(**values, **{name: given[name] for name in self.types.given})
+        running = self.route.fn(**values, **{name: given[name] for name in self.types.given})
+        return audited(caller, self.route, values, running) if self.route.audit else running
 
 
 def response_of(answer: object) -> Response:

@@ -13,6 +13,7 @@ from collections.abc import AsyncGenerator, Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any, Concatenate, Final, Generic, NamedTuple, ParamSpec, TypeVar
 
+from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ChannelFields
 from zmqim.http_api.document.example import Example
 from zmqim.http_api.scopes import Cost, Right, Scope
@@ -44,6 +45,10 @@ class Route:
     task: str = ""
     """The name on the page /docs, and after a bar further words for its search. Without a name, the
     page shows the first clause of the handler's docstring."""
+    for_moderators: bool = False
+    """True if the scope `moderate` allows the call too."""
+    audit: Audit | None = None
+    """The call's entry in the audit log, if it gets one."""
     may_lack: bool = False
     """True if the call is about something that may not exist, so that it can answer 404."""
     may_conflict: bool = False

@@ -12,6 +12,7 @@ from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband, 
 from zmqim.chat.operations import SetUser, UpsertChannel
 from zmqim.chat.queries import ListQuery, OutboxQuery
 from zmqim.chat.results import Done
+from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import Route, get, post
@@ -50,6 +51,7 @@ def upsert_of(data: ChannelRequest) -> UpsertChannel:
 @post(
     "/channel",
     scope=Scope.MANAGE,
+    audit=Audit("ban", lambda data: data.ban or data.send_ban or data.disband),
     of_wukongim=True,
     tag="channels",
     task="Create a group or channel | new room 创建群",
@@ -81,6 +83,8 @@ async def create_channel(data: ChannelCreateRequest, caller: GivenCaller) -> Ok:
 @post(
     "/channel/info",
     scope=Scope.MANAGE,
+    for_moderators=True,
+    audit=Audit("ban"),
     of_wukongim=True,
     tag="channels",
     task="Ban or configure a channel or user | group flags unban",
@@ -111,6 +115,7 @@ async def _change_info(data: ChannelRequest, caller: Caller) -> Ok:
 @post(
     "/channel/delete",
     scope=Scope.MANAGE,
+    audit=Audit("disband"),
     of_wukongim=True,
     tag="channels",
     task="Disband a group | close 解散",
@@ -220,6 +225,10 @@ async def wait_for_outbox(caller: Caller, key: bytes) -> None:
         ) from problem
 
 
+_BAN_IN_CHANNEL: Final = Audit("ban", lambda data: data.channel_type != ChannelType.PERSON)
+"""A user's own blacklist is private, and no measure of a moderator."""
+
+
 def _list_changes(which: ListName, name: str, *tasks: str) -> list[Route]:
     async def add(data: ListRequest, caller: GivenCaller) -> Ok:
         return await _change_list(
@@ -259,6 +268,8 @@ def _list_changes(which: ListName, name: str, *tasks: str) -> list[Route]:
         route = post(
             f"/channel/{name}_{suffix}",
             scope=Scope.MANAGE,
+            for_moderators=which is ListName.DENY and suffix in ("add", "remove"),
+            audit=_BAN_IN_CHANNEL if which is ListName.DENY else None,
             of_wukongim=True,
             tag="lists",
             task=task,

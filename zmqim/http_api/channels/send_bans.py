@@ -11,6 +11,7 @@ from zmqim.chat.channels import route_key_of_head
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.features.send_bans.model import ANY_VERSION, SendBan, SendBanQuery, SetSendBan
 from zmqim.formats.json_reader import JsonObject
+from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
@@ -94,6 +95,7 @@ class ChannelBanAnswer(Struct):
 @get(
     "/user/send_ban",
     scope=Scope.READ,
+    for_moderators=True,
     of_wukongim=True,
     tag="users",
     task="See whether a user is muted",
@@ -108,6 +110,8 @@ async def user_send_ban(uid: Uid, caller: GivenCaller) -> UserBanAnswer:
 @post(
     "/user/send_ban",
     scope=Scope.MANAGE,
+    for_moderators=True,
+    audit=Audit("mute"),
     may_conflict=True,
     of_wukongim=True,
     tag="users",
@@ -141,6 +145,7 @@ async def channel_send_ban(
 @post(
     "/channel/send_ban",
     scope=Scope.MANAGE,
+    audit=Audit("mute"),
     may_conflict=True,
     of_wukongim=True,
     tag="channels",

@@ -17,6 +17,7 @@ from zmqim.http_api.calls.signature import signature_of
 from zmqim.http_api.document.field_words import FIELD_WORDS
 from zmqim.http_api.document.file_calls import FILE_BODY
 from zmqim.http_api.document.reference_page import reference_page, scope_sentence
+from zmqim.http_api.scopes import Scope
 from zmqim.http_api.wire.exchange import (
     Request,
     Response,
@@ -55,7 +56,7 @@ _REFUSALS: Final = {
             {"msg": "this call needs the scope manage, which the API key 'shop' lacks",
              "status": 403, "code": "no_scope",
              "hint": "use another key: `zmqim keys add NAME --scope SCOPES` makes one"}),
-    "404": ("There is no such gateway, channel, message, file or dead letter.",
+    "404": ("There is no such gateway, channel, message, file, report or dead letter.",
             {"msg": "there is no gateway with node_id 7", "status": 404,
              "code": "not_found", "hint": "the topology has 2, counted from 1"}),
     "408": ("The bytes of an upload come too slowly.",
@@ -70,7 +71,7 @@ _REFUSALS: Final = {
     "422": ("A message of this kind cannot be changed.",
             {"msg": "a command cannot be changed", "status": 422, "code": "message_not_updatable",
              "hint": "send a new message"}),
-    "429": ("The message has too many edits.",
+    "429": ("The message has too many edits, or the user too many reports.",
             {"msg": "a message can be edited at most 1000 times", "status": 429,
              "code": "resource_exhausted", "hint": "send a new message, or use a stream"}),
     "500": ("A fault of the server. The gateway's log has the details.",
@@ -258,6 +259,9 @@ def _complete_call(route: Route, call: Json) -> None:
     else:
         scope = route.scope
         call["security"] = [{"key": [scope]}, {"bearer": [scope]}]
+        if route.for_moderators:
+            call["security"] += [{"key": [Scope.MODERATE]}, {"bearer": [Scope.MODERATE]}]
+            call["description"] += " The scope `moderate` allows it too."
         if route.for_users:
             call["description"] += f" Users call it as /me{path}."
         call["description"] += scope_sentence(scope)
@@ -278,6 +282,7 @@ def _refusal_statuses(route: Route, call: Json) -> list[str]:
         *(["409"] if route.may_conflict else []),
         *(["413"] if has_body else []),
         *(["422", "429"] if route.tag == "changes" and route.may_lack else []),
+        *(["429"] if route.path == "/report/create" else []),
         "500",
         *(["503"] if not route.is_local else []),
         *(["507"] if route.tag == "files" and route.may_conflict else []),

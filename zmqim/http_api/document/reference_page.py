@@ -27,6 +27,7 @@ _GROUPS: Final = {
     "channels": "Channels",
     "groups": "Groups and members",
     "users": "Users",
+    "moderation": "Reports and audit log",
     "notifications": "Notifications",
     "me": "Calls only for users",
     "lists": "Black- and whitelists",

@@ -23,6 +23,11 @@ def url_of(settings: FileSettings, file_id: str) -> str:
     return f"{settings.public_url}{FILES_PATH}{file_id}"
 
 
+def kept_name(file_id: str) -> str:
+    """Return the name under which the address for a report's moderators is signed."""
+    return f"kept.{file_id}"
+
+
 class Signer:
     """Signs short-lived addresses. Its key follows from the API key, so all gateways have it."""
 

@@ -15,6 +15,7 @@ from zmqim.chat.queries import ErasureQuery, MessagesBy
 from zmqim.chat.results import Erasure, MessagesFound
 from zmqim.gateway.partitions.asking import try_read
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import get, post
@@ -36,6 +37,8 @@ ID_DEADLINE_MS: Final = 500
 @post(
     "/message/delete",
     scope=Scope.MANAGE,
+    for_moderators=True,
+    audit=Audit("delete"),
     tag="messages",
     task="Delete messages | remove",
     example=Example({**TEAM, "message_seqs": [17]}, DONE, "The messages are deleted."),
@@ -87,6 +90,7 @@ async def _id_at(caller: Caller, kind: int, channel_id: str, sequence: int) -> i
 @post(
     "/channel/clear",
     scope=Scope.MANAGE,
+    audit=Audit("delete"),
     tag="messages",
     task="Clear the history of a channel | delete messages group",
     example=Example({**TEAM, "message_seq": 17}, DONE, "All messages up to there are deleted."),
@@ -105,6 +109,7 @@ async def clear_channel(data: ChannelClearRequest, caller: GivenCaller) -> Ok:
 @post(
     "/user/erase",
     scope=Scope.MANAGE,
+    audit=Audit("erase"),
     tag="users",
     task="Erase a user | delete account gdpr",
     example=Example({"uid": "demo-former-user"}, DONE, "The user's messages and data are deleted."),

@@ -42,6 +42,7 @@ from zmqim.http_api.calls.slices import Slices
 from zmqim.http_api.me.admission.meter import Meter
 from zmqim.http_api.partitions.channel_queues import ChannelQueues
 from zmqim.http_api.partitions.memory import AnswerMemory, Holding
+from zmqim.http_api.scopes import ApiKey
 from zmqim.ring.partitions import partition_of
 from zmqim.topology.user_settings import UserFeature
 from zmqim.topology.values import ChatSettings
@@ -156,6 +157,7 @@ class Caller:
         user: User | None = None,
         meter: Meter | None = None,
         holding: Holding | None = None,
+        key: ApiKey | None = None,
     ) -> None:
         self.shared = shared
         self.port = shared.port
@@ -163,6 +165,8 @@ class Caller:
         self.partition_count = shared.partition_count
         self.user = user
         self.uid = user.uid if user else ""
+        self.key = key
+        self.key_name = key.name if key else ""
         self._meter = meter
         self._holding = holding
 

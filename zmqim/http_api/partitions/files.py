@@ -123,11 +123,13 @@ class FileRows:
         with suppress(Problem):
             await self._caller.write(self._key_of(upload.file_id), AbandonFile(upload.file_id))
 
-    async def look_up(self, file_id: str, reader: str = "") -> FileRow | None:
+    async def look_up(
+        self, file_id: str, reader: str = "", *, with_held: bool = False
+    ) -> FileRow | None:
         """Return a stored file. Return None if it has ended, or if `reader` may not read it."""
         if not is_file_id(file_id):
             return None
-        query = FileQuery(file_id, reader)
+        query = FileQuery(file_id, reader, with_held)
         page = await self._caller.read(self._key_of(file_id), query, FilesPage)
         return page.rows[0] if page.rows else None
 

@@ -111,6 +111,7 @@ async def set_profile(data: ProfileRequest, caller: GivenCaller) -> Ok:
 @post(
     "/user/profiles",
     scope=Scope.READ,
+    for_moderators=True,
     for_users=Right.OWN,
     feature=UserFeature.PROFILES,
     channels=NO_CHANNEL,

@@ -47,6 +47,7 @@ msg_count on only_unread order_by_last page page_size payload payload_types pull
 start_message_seq start_time topic uid unread update_cursor version
 avatar extra members name notify owner pinned role uids
 as_client event_id event_type headers occurred_at visibility
+comment note outcome reason report_id status target_uid
 app auth device_flag device_id is_fid language p256dh sandbox service token
 """
 SHOW_HISTORY = {
@@ -147,6 +148,8 @@ def test_each_call_as_each_kind_of_user(rig, kind, name):
     assert not (is_temporary and everywhere[0]["total"])
 
     for route in CALLS:
+        if route.tag == "moderation":
+            continue  # See test_report_rights.py.
         if route.feature == "groups":
             continue  # These calls need roles: see test_group_rights.py.
         for token in (stranger, removed):

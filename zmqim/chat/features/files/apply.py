@@ -7,14 +7,18 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.chat.codes import ChannelType, Reason
+from zmqim.chat.encoding import encode
 from zmqim.chat.features.access.apply import access_of
 from zmqim.chat.features.changes.feed import is_deleted
 from zmqim.chat.features.files.model import (
+    BY_MESSAGE,
     BY_UPLOADER,
     CHARGED_BYTES_MIN,
     FILE,
     FILES_PAGE_MAX,
     FILES_PER_MESSAGE_MAX,
+    HELD,
+    HOLD,
     STORED,
     UPLOADING,
     AbandonFile,
@@ -27,6 +31,8 @@ from zmqim.chat.features.files.model import (
     FileRow,
     FilesPage,
     FilesQuery,
+    HoldFiles,
+    MessageFilesQuery,
     ReserveFile,
     SweepFiles,
     UploadsQuery,
@@ -34,7 +40,7 @@ from zmqim.chat.features.files.model import (
     UsageQuery,
     decode_file,
 )
-from zmqim.chat.features.files.rows import bound_to, place_of
+from zmqim.chat.features.files.rows import bound_to, number_in, place_of
 from zmqim.chat.features.groups.model import GROUP_TYPE
 from zmqim.chat.features.groups.rows import group_of, moderates
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
@@ -131,6 +137,13 @@ def _abandon(state: Tables, abandon: AbandonFile) -> None:
     state.file_endings.end(FileRow(abandon.file_id, UPLOADING), state.applied.hlc)
 
 
+def _hold(state: Tables, hold: HoldFiles) -> None:
+    place = state.heads.find(hold.channel_type, hold.channel_id).chan16, hold.sequence
+    if state.rows.scan(BY_MESSAGE, place, 1):
+        until_ms = max(hold.until_ms, number_in(state.rows.get(HOLD, place)))
+        state.rows.put(HOLD, place, encode(until_ms))
+
+
 def _sweep(state: Tables, sweep: SweepFiles) -> CleanUp:
     for removal in sweep.removed:
         row = state.files.get(removal.file_id)
@@ -157,7 +170,15 @@ def _file(state: Tables, query: FileQuery, hlc: int) -> FilesPage:
     row = state.files.get(query.file_id)
     if row is None or not _is_served(state, row, hlc):
         return FilesPage([])
+    if row.stage == HELD and not query.with_held:
+        return FilesPage([])
     return FilesPage([row] if not query.uid or _may_read(state, query.uid, row) else [])
+
+
+def _of_message(state: Tables, query: MessageFilesQuery, hlc: int) -> FilesPage:
+    chan16 = state.heads.find(query.channel_type, query.channel_id).chan16
+    rows = state.files.listed(BY_MESSAGE, (chan16, query.sequence))
+    return FilesPage([row for row in rows if _is_served(state, row, hlc)])
 
 
 def _is_served(state: Tables, row: FileRow, hlc: int) -> bool:
@@ -204,6 +225,7 @@ RULES: Final[Rules] = Rules(
         ConfirmFile: _confirm,
         AbandonFile: _abandon,
         SweepFiles: _sweep,
+        HoldFiles: _hold,
     },
     queries={
         FileQuery: _file,
@@ -211,6 +233,7 @@ RULES: Final[Rules] = Rules(
         UploadsQuery: _uploads,
         UsageQuery: _usage,
         CleanUpQuery: _clean_up,
+        MessageFilesQuery: _of_message,
     },
     look_ahead={ReserveFile: _earlier_message},
 )

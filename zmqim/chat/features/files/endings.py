@@ -9,6 +9,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from msgspec.structs import replace
+
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.deletions.retention import Retention
 from zmqim.chat.features.files.model import (
@@ -20,7 +22,10 @@ from zmqim.chat.features.files.model import (
     ENDED,
     ERASED_UPLOADER,
     FILES_PAGE_MAX,
+    HELD,
+    HOLD,
     REMOVALS,
+    STORED,
     UPLOADING,
     FileRow,
     Removal,
@@ -66,11 +71,16 @@ class FileEndings:
         self._files.put(ended(row, hlc))
 
     def end_messages(self, chan16: bytes, sequences: list[int], hlc: int) -> None:
-        """End the files of these messages."""
+        """End the files of these messages, unless a report holds them."""
         if sequences and self._rows.scan(BY_MESSAGE, (chan16,), 1):
             for sequence in sequences:
+                until = number_in(self._rows.get(HOLD, (chan16, sequence))) << HLC_COUNTER_BITS
                 for row in self._files.listed(BY_MESSAGE, (chan16, sequence)):
-                    self.end(row, hlc)
+                    if row.stage == STORED and until > without_era(hlc):
+                        expires = min(until, row.expires or until)
+                        self._files.put(replace(row, stage=HELD, expires=expires))
+                    elif row.stage != HELD:
+                        self.end(row, hlc)
 
     def end_beginning(self, chan16: bytes, upto: int) -> None:
         """End the files of all messages up to the sequence `upto`."""

@@ -41,6 +41,9 @@ _SHA256_BYTES: Final = 32
 UPLOADING: Final = 0
 STORED: Final = 1
 ENDED: Final = 2
+HELD: Final = 3
+"""The stage between STORED and ENDED of a file whose reported message is deleted. Only moderators
+read the file."""
 
 
 def _kind(tag: bytes, backup: Backup, *key: Part) -> RowKind:
@@ -67,6 +70,15 @@ BY_AGE: Final = _kind(b"ft", Backup.FOR_REPLAY, Part.NUMBER, Part.NUMBER, Part.T
 AVATARS: Final = _kind(b"fa", Backup.FOR_REPLAY, *_CHANNEL_NAME, Part.TEXT)
 BY_END: Final = _kind(b"fd", Backup.FOR_REPLAY, Part.NUMBER, Part.TEXT)
 REMOVALS: Final = _kind(b"fx", Backup.FOR_REPLAY, Part.NUMBER, Part.TEXT)
+HOLD: Final = RowKind(
+    b"mh",
+    (Part.CHANNEL, Part.SEQUENCE),
+    Backup.COPIED,
+    with_message=Fate.DELETED,
+    with_user=Fate.KEPT,
+)
+"""The time in milliseconds until which a report holds the files of a message. The feature of
+reports lists this row, because no other row depends on it."""
 
 
 class Attachment(Value, frozen=True):
@@ -116,7 +128,7 @@ class FileRow(Value, frozen=True):
 
     @property
     def is_stored(self) -> bool:
-        return self.stage == STORED
+        return self.stage in (STORED, HELD)
 
     @property
     def is_avatar(self) -> bool:
@@ -183,6 +195,23 @@ class SweepFiles(Operation, tag=5, frozen=True):
     """The leader sets this time if it is unsure of a later one. Files that end later stay."""
 
 
+class HoldFiles(Operation, tag=203, frozen=True):
+    """Keep the files of a reported message until `until_ms`, if the message is deleted before."""
+
+    channel_type: int
+    channel_id: str
+    sequence: int
+    until_ms: int
+
+
+class MessageFilesQuery(Query, tag=203, frozen=True):
+    """Read the stored and held files of a message. Answer: `FilesPage`."""
+
+    channel_type: int
+    channel_id: str
+    sequence: int
+
+
 class FileQuery(Query, tag=11, frozen=True):
     """Read a stored file that has not ended. Answer: `FilesPage`.
 
@@ -191,6 +220,7 @@ class FileQuery(Query, tag=11, frozen=True):
 
     file_id: str
     uid: str = ""
+    with_held: bool = False
 
 
 class FilesQuery(Query, tag=12, frozen=True):
@@ -288,6 +318,11 @@ def _check_uploads(query: UploadsQuery) -> None:
         raise WireError("`after` is not the `next_after` of a page")
 
 
+def _check_message(request: HoldFiles | MessageFilesQuery) -> None:
+    check_ids(request)
+    _check_numbers(request.sequence, getattr(request, "until_ms", 0))
+
+
 def _check_sweep(sweep: SweepFiles) -> None:
     check_count(sweep.removed, FILES_PAGE_MAX, "files in one operation")
 
@@ -308,6 +343,15 @@ FEATURE: Final = Feature(
         REMOVALS,
     ],
     operations=[
+        OperationKind(
+            HoldFiles,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.NONE,
+            _check_message,
+            log_version=5,
+            may_be_late=True,
+        ),
         OperationKind(
             ReserveFile,
             Sender.GATEWAY,
@@ -347,6 +391,7 @@ FEATURE: Final = Feature(
     ],
     queries=[
         QueryKind(FileQuery, check_ids, is_small=True),
+        QueryKind(MessageFilesQuery, _check_message, is_small=True),
         QueryKind(FilesQuery, no_check),
         QueryKind(UploadsQuery, _check_uploads),
         QueryKind(UsageQuery, check_ids, is_small=True),

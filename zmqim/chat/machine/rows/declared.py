@@ -50,6 +50,16 @@ class DeclaredRows:
         rows = self._view.scan(start, stop, limit=limit)
         return [(kind.values_of(key[PREFIX_BYTES:]), body) for key, body in rows]
 
+    def last(
+        self, kind: RowKind, values: KeyValues, limit: int, before: int = 0
+    ) -> list[tuple[list[Any], bytes]]:
+        """Return rows as `scan` does, but descending. The part after `values` is a number, which
+        lies below `before` unless that is 0."""
+        start = self._prefix + kind.key_of(*values)
+        stop = self._prefix + kind.key_of(*values, before) if before else key_above(start)
+        rows = self._view.scan(start, stop, reverse=True, limit=limit)
+        return [(kind.values_of(key[PREFIX_BYTES:]), body) for key, body in rows]
+
     def delete(self, kind: RowKind, values: KeyValues) -> None:
         """Delete the rows whose keys begin with `values`."""
         for found, _ in self.scan(kind, values, None):

@@ -7,7 +7,7 @@ from http import HTTPStatus
 import msgspec
 
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.files.addresses import Signer
+from zmqim.http_api.files.addresses import Signer, kept_name
 from zmqim.http_api.files.problems import file_not_found
 from zmqim.http_api.files.shapes import SignedFiles
 from zmqim.http_api.messages.expiry import wall_clock_ms
@@ -23,6 +23,10 @@ class PrivateAccess:
         self._app = app
         self._signer = signer
         self._paths = ("/me/file/sign", "/file/sign") if checks_keys else ("/me/file/sign",)
+
+    def is_moderator(self, file_id: str, access: str) -> bool:
+        """Return True if the address comes from /report/context, so that it opens a held file."""
+        return bool(access) and self._signer.allows(access, kept_name(file_id), wall_clock_ms())
 
     async def refusal_of(self, request: Request, file_id: str, access: str) -> Response | None:
         """Return None if the caller may read the file."""

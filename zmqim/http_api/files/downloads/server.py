@@ -72,12 +72,13 @@ class WithDownloads:
             raise file_not_found()
         query = dict(parse_qsl(request.query.decode("latin-1")))
         settings, rows = settings_of(self._port), file_rows(self._caller)
+        is_moderator = self._access.is_moderator(file_id, query.get("access", ""))
         async with self._places.turn(self._client_of(request)):
-            row = await rows.look_up(file_id)
+            row = await rows.look_up(file_id, with_held=is_moderator)
         if row is None:
             raise file_not_found()
         is_avatar = not row.attachment.client_msg_no
-        if settings.private and not is_avatar:
+        if settings.private and not is_avatar and not is_moderator:
             refused = await self._access.refusal_of(request, file_id, query.get("access", ""))
             if refused is not None:
                 return refused

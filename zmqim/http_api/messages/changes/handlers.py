@@ -19,6 +19,7 @@ from zmqim.chat.features.changes.model import (
     RecallMessage,
     Refusal,
 )
+from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem, bad_request
@@ -138,6 +139,7 @@ async def pin(data: PinRequest, caller: GivenCaller) -> ChangeAnswer:
 @post(
     "/message/recall",
     scope=Scope.MANAGE,
+    audit=Audit("delete"),
     for_users=Right.RECALL,
     channels=ONE_CHANNEL,
     may_lack=True,

@@ -1,0 +1,1 @@
+"""The audit log: who deleted, banned, muted, erased or changed a role."""

@@ -1,0 +1,106 @@
+"""Rows, operations and queries of the audit log. The partition of the reports has all entries."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.features.reports.model import (
+    PAGE_ROWS_MAX,
+    check_number,
+    check_texts,
+    moderation_row,
+)
+from zmqim.chat.schema.checks import check_count, check_ids
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Part
+from zmqim.limits import KB
+
+AUDIT_DAYS_MAX: Final = 190
+"""Maximum age of an audit entry. When reached: the entry goes."""
+AUDIT_ENTRIES_MAX = 500_000
+"""Maximum number of audit entries of API keys, and again of users. When reached: the oldest entry
+of the same sort goes."""
+AUDIT_LIST_MAX: Final = 200
+"""Maximum number of uids or messages that an audit entry names. When reached: it names the first
+ones."""
+_DETAILS_BYTES_MAX: Final = 16 * KB
+
+BY_KEY: Final = 0
+BY_USER: Final = 1
+ENTRY: Final = moderation_row(b"ae", Part.NUMBER, Part.NUMBER)
+"""By BY_KEY or BY_USER, and by stamp: a serial number and the `Action`. So users cannot push out
+the entries of operators."""
+
+
+class Action(Value, frozen=True):
+    """One call. `key` is empty for a user's own call. `details` is a JSON object."""
+
+    name: str
+    call: str
+    key: str = ""
+    actor: str = ""
+    channel_type: int = 0
+    channel_id: str = ""
+    uids: list[str] = msgspec.field(default_factory=list)
+    uid_count: int = 0
+    details: bytes = b"{}"
+    is_certain: bool = True
+
+
+class RecordAction(Operation, tag=205, frozen=True):
+    """Add an entry to the audit log."""
+
+    action: Action
+    request_id: bytes = b""
+
+
+class AuditQuery(Query, tag=205, frozen=True):
+    """Read entries with stamps below `before`, unless it is 0, newest first. With a `uid` or a
+    channel, read only the entries that name it. Answer: `AuditPage`."""
+
+    uid: str = ""
+    channel_type: int = 0
+    channel_id: str = ""
+    before: int = 0
+    limit: int = PAGE_ROWS_MAX
+
+
+class AuditPage(Result, tag=205, frozen=True):
+    """Entries with their stamps. With `next_before` a page follows, also after an empty page."""
+
+    entries: list[tuple[int, Action]]
+    next_before: int = 0
+
+
+def _check_record(record: RecordAction) -> None:
+    action = record.action
+    check_count(action.uids, AUDIT_LIST_MAX, "uids")
+    check_texts([action.name, action.call, action.key, action.actor, action.channel_id])
+    check_texts(action.uids)
+    check_count(action.details, _DETAILS_BYTES_MAX, "bytes in details")
+
+
+def _check_query(query: AuditQuery) -> None:
+    check_ids(query)
+    check_number(query.before, "before")
+
+
+FEATURE: Final = Feature(
+    rows=[ENTRY],
+    operations=[
+        OperationKind(
+            RecordAction,
+            Sender.GATEWAY,
+            Route.ANY,
+            Content.NONE,
+            _check_record,
+            log_version=5,
+            may_be_late=True,
+        )
+    ],
+    queries=[QueryKind(AuditQuery, _check_query)],
+    results=[AuditPage],
+)

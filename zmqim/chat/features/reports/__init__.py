@@ -1,0 +1,1 @@
+"""Reports about messages, users and groups, with a copy of the reported version."""

@@ -1,0 +1,328 @@
+"""Rows, operations and queries of reports (ADR 0057).
+
+One partition has all reports. A gateway reads the evidence in the partition of the reported thing,
+and then files the report. The id of a report is the stamp of its log entry.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.encoding import Operation, Query, Result, Value, encode
+from zmqim.chat.features.files.model import HOLD
+from zmqim.chat.features.messages.model import MessageRow, decode_send
+from zmqim.chat.features.profiles.model import Profile
+from zmqim.chat.features.streams.model import StreamView
+from zmqim.chat.schema.checks import ID_CHARACTERS_MAX, check_channel_type, check_count, check_ids
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.errors import WireError
+from zmqim.limits import KB
+
+DAY_MS: Final = 86_400_000
+REPORT_DAYS_MAX: Final = 90
+"""Maximum age of a report, open or resolved. When reached: the report and its evidence go."""
+REPORTS_MAX = 50_000
+"""Maximum number of reports per cluster. When reached: the oldest resolved report goes, and without
+one the new report gets status 429."""
+REPORTS_OF_USER_MAX = 1_000
+"""Maximum number of reports about one user. When reached: as for REPORTS_MAX."""
+REPORTS_PER_DAY_MAX = 50
+"""Maximum number of reports in 24 hours per reporter, or without a reporter per reported user. When
+reached: status 429."""
+COMMENT_CHARACTERS_MAX: Final = 1_000
+"""Maximum length of the comment of a report, and of a moderator's note. When reached: status
+400."""
+EVIDENCE_BYTES_MAX: Final = 256 * KB
+"""Maximum size of the copy in a report. When reached: the copy lacks the message's stream."""
+PAGE_ROWS_MAX: Final = 100
+"""Maximum number of reports or audit entries per page. When reached: status 400."""
+
+MODERATION: Final = "#moderation"
+"""The owner of the rows of all reports and audit entries. No user can have this uid."""
+REPORTS_KEY: Final = route_key_of_user(MODERATION)
+"""The route key of the partition with these rows."""
+
+MESSAGE: Final = "message"
+USER: Final = "user"
+GROUP: Final = "group"
+WORDS: Final = "words"
+"""The reason of the reports that the server files itself."""
+USER_ERASED: Final = "user_erased"
+"""The outcome of a report that was open when its user was erased."""
+REPORT_CREATED: Final = "report.created"
+REPORT_RESOLVED: Final = "report.resolved"
+
+
+def moderation_row(tag: bytes, *parts: Part) -> RowKind:
+    """Declare rows whose keys begin with MODERATION."""
+    key = (Part.USER, *parts)
+    return RowKind(tag, key, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT)
+
+
+REPORT: Final = moderation_row(b"mr", Part.NUMBER)
+"""The `Report` with this id."""
+EVIDENCE: Final = moderation_row(b"me", Part.NUMBER, Part.NUMBER, Part.NUMBER)
+"""The `Evidence` by channel type, time of the message and id. Type and time are 0 for a profile."""
+LISTED: Final = moderation_row(b"ml", Part.TEXT, Part.NUMBER, Part.NUMBER)
+"""An index: the name of a list, 1 for an open report or else 0, and the id."""
+REPORT_COUNT: Final = moderation_row(b"mc")
+
+
+class Evidence(Value, frozen=True):
+    """The reported version of a message, or of the profile of a user or a group."""
+
+    message: MessageRow | None = None
+    stream: StreamView | None = None
+    profile: Profile | None = None
+
+
+NO_EVIDENCE: Final = Evidence()
+
+
+class Report(Value, frozen=True):
+    """Row `mr`. A report without an `outcome` is open. `sent` and `resolved` are stamps."""
+
+    kind: str
+    reason: str
+    comment: str = ""
+    reporter: str = ""
+    target_uid: str = ""
+    channel_type: int = 0
+    channel_id: str = ""
+    message_id: int = 0
+    sequence: int = 0
+    sent: int = 0
+    outcome: str = ""
+    note: str = ""
+    resolved: int = 0
+    resolver: str = ""
+    resolver_key: str = ""
+
+
+class FileReport(Operation, tag=200, frozen=True):
+    """Store a report, unless its reporter has already reported this version. Result: `Filed`.
+
+    The owner numbers are as in `SendMessage`. So a late report brings back nothing of an erased
+    user.
+    """
+
+    report: Report
+    evidence: Evidence
+    target_owner: int = -1
+    reporter_owner: int = -1
+
+
+class Filed(Result, tag=200, frozen=True):
+    """The id of the report, or the code and the sentence of a refusal."""
+
+    report_id: int
+    code: str = ""
+    text: str = ""
+
+
+class ResolveReport(Operation, tag=201, frozen=True):
+    """Give an open report its outcome. Result: `Decision`.
+
+    With a `uid`, an admin of the group `channel_id` acts. `key` names the API key of a backend.
+    """
+
+    report_id: int
+    outcome: str
+    note: str = ""
+    uid: str = ""
+    channel_id: str = ""
+    key: str = ""
+
+
+class DropOldRecords(Operation, tag=202, frozen=True):
+    """Delete some reports, copies and audit entries that are too old. Result: `OldRecords`.
+
+    The earlier of `now_ms` and the entry's stamp counts. `retention_days` are the topology's.
+    """
+
+    now_ms: int
+    retention_days: tuple[tuple[int, int], ...] = ()
+
+
+class OldRecordsQuery(Query, tag=202, frozen=True):
+    """Ask whether `DropOldRecords` has work. Answer: `OldRecords`."""
+
+    now_ms: int
+    retention_days: tuple[tuple[int, int], ...] = ()
+
+
+class OldRecords(Result, tag=202, frozen=True):
+    """Whether records are left that are too old."""
+
+    is_due: bool
+
+
+class EvidenceQuery(Query, tag=200, frozen=True):
+    """Read what `uid` reports: a message, else the user `target_uid`, else a group. An empty `uid`
+    may see everything. Answer: `Found`."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    message_id: int = 0
+    target_uid: str = ""
+
+
+class Found(Result, tag=203, frozen=True):
+    """The evidence and the owner number of a message's sender, or a refusal."""
+
+    evidence: Evidence = NO_EVIDENCE
+    owner: int = -1
+    code: str = ""
+    text: str = ""
+
+
+class ReportsQuery(Query, tag=201, frozen=True):
+    """Read reports with ids below `before`, unless it is 0, newest first. Answer: `ReportsPage`.
+
+    With a `uid`, the page has this user's own reports, or with a channel those for this admin.
+    """
+
+    uid: str = ""
+    channel_type: int = 0
+    channel_id: str = ""
+    with_open: bool = True
+    with_resolved: bool = True
+    before: int = 0
+    limit: int = PAGE_ROWS_MAX
+
+
+class ReportsPage(Result, tag=201, frozen=True):
+    """Reports with their ids. A page of a user's own reports has no evidence."""
+
+    reports: list[tuple[int, Report, Evidence]]
+    next_before: int = 0
+    """`before` of the next page, or 0 on the last page."""
+
+
+def report_of(base: Report, evidence: Evidence) -> Report:
+    """Return a new report about `evidence`. A message gives the report its user and its place."""
+    message = evidence.message
+    if message is None:
+        return base
+    send = decode_send(message.operation)
+    return Report(
+        MESSAGE,
+        base.reason,
+        base.comment,
+        base.reporter,
+        send.from_uid,
+        base.channel_type,
+        base.channel_id,
+        message.message_id,
+        message.sequence,
+        message.hlc,
+    )
+
+
+def server_report(
+    uid: str,
+    comment: str,
+    channel: tuple[int, str] = (0, ""),
+    *,
+    message: MessageRow | None = None,
+    profile: Profile | None = None,
+    of_group: bool = False,
+) -> FileReport:
+    """Return the server's own report about a message of `uid`, or about a name that `uid` chose."""
+    evidence, kind = Evidence(message, None, profile), GROUP if of_group else USER
+    base = Report(kind, WORDS, comment[:COMMENT_CHARACTERS_MAX], "", uid, channel[0], channel[1])
+    owner = -1 if message is None else decode_send(message.operation).owner
+    return FileReport(report_of(base, evidence), evidence, owner)
+
+
+def check_texts(texts: list[str]) -> None:
+    """Reject a text that is longer than the longest id."""
+    for text in texts:
+        check_count(text, ID_CHARACTERS_MAX, "characters in a text")
+
+
+def check_number(number: int, what: str) -> None:
+    """Reject a number that cannot stand in a key."""
+    if number < 0:
+        raise WireError(f"{what} must not be negative")
+
+
+def _check_filing(filing: FileReport) -> None:
+    report = filing.report
+    if report.kind not in (MESSAGE, USER, GROUP) or report.outcome:
+        raise WireError("a new report is about a message, a user or a group, and has no outcome")
+    check_channel_type(report.channel_type)
+    check_number(report.sent, "sent")
+    check_texts([report.reason, report.reporter, report.target_uid, report.channel_id])
+    check_count(report.comment, COMMENT_CHARACTERS_MAX, "characters in comment")
+    check_count(report.note + report.resolver + report.resolver_key, 0, "characters of an outcome")
+    check_count(encode(filing.evidence), EVIDENCE_BYTES_MAX, "bytes of evidence")
+    if filing.evidence.message is not None:
+        decode_send(filing.evidence.message.operation)
+
+
+def _check_resolving(resolve: ResolveReport) -> None:
+    if not resolve.outcome:
+        raise WireError("the outcome is missing")
+    check_number(resolve.report_id, "report_id")
+    check_texts([resolve.outcome, resolve.key])
+    check_count(resolve.note, COMMENT_CHARACTERS_MAX, "characters in note")
+
+
+def _check_ages(request: DropOldRecords | OldRecordsQuery) -> None:
+    check_count(request.retention_days, 256, "channel types")
+
+
+def _check_evidence(query: EvidenceQuery) -> None:
+    check_ids(query)
+    check_channel_type(query.channel_type)
+    check_number(query.message_id, "message_id")
+
+
+def _check_page(query: ReportsQuery) -> None:
+    check_ids(query)
+    check_number(query.before, "before")
+
+
+# A late copy undoes nothing: a repeat files no second report, and an outcome is final.
+FEATURE: Final = Feature(
+    rows=[REPORT, EVIDENCE, LISTED, REPORT_COUNT, HOLD],
+    operations=[
+        OperationKind(
+            FileReport,
+            Sender.GATEWAY,
+            Route.ANY,
+            Content.CARRIES,
+            _check_filing,
+            log_version=5,
+            may_be_late=True,
+        ),
+        OperationKind(
+            ResolveReport,
+            Sender.GATEWAY,
+            Route.ANY,
+            Content.CARRIES,
+            _check_resolving,
+            log_version=5,
+            may_be_late=True,
+        ),
+        OperationKind(
+            DropOldRecords,
+            Sender.GATEWAY,
+            Route.ANY,
+            Content.NONE,
+            _check_ages,
+            log_version=5,
+            may_be_late=True,
+        ),
+    ],
+    queries=[
+        QueryKind(EvidenceQuery, _check_evidence),
+        QueryKind(ReportsQuery, _check_page),
+        QueryKind(OldRecordsQuery, _check_ages, is_small=True),
+    ],
+    results=[Filed, Found, ReportsPage, OldRecords],
+)

@@ -1,0 +1,79 @@
+"""Finds and deletes the reports, copies and audit entries that are too old."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import CHANNEL_TYPE_MAX
+from zmqim.chat.features.audit.model import AUDIT_DAYS_MAX, BY_KEY, BY_USER, ENTRY
+from zmqim.chat.features.reports.model import (
+    DAY_MS,
+    EVIDENCE,
+    MODERATION,
+    REPORT,
+    REPORT_DAYS_MAX,
+    DropOldRecords,
+    OldRecords,
+    OldRecordsQuery,
+)
+from zmqim.chat.features.reports.rows import delete_report
+from zmqim.chat.machine.rows.declared import KeyValues
+from zmqim.chat.machine.tables import NUMBER_MAX, Tables
+from zmqim.chat.schema.row_kinds import RowKind
+from zmqim.ids import ms_of
+
+_STEP_ROWS: Final = 100
+"""Number of rows of each kind that one entry deletes. All replicas must use the same."""
+
+
+def drop_old(state: Tables, drop: DropOldRecords) -> OldRecords:
+    """Delete some old records, and return whether more are left."""
+    now_ms, days = min(drop.now_ms, ms_of(state.applied.hlc)), dict(drop.retention_days)
+    for kind, key in _old(state, now_ms, days, _STEP_ROWS):
+        if kind is REPORT:
+            delete_report(state, int(key[-1]))
+        else:
+            state.rows.delete_one(kind, key)
+    return OldRecords(bool(_old(state, now_ms, days, 1)))
+
+
+def find_old(state: Tables, query: OldRecordsQuery, hlc: int) -> OldRecords:
+    """Return whether `drop_old` has work."""
+    now_ms = min(query.now_ms, ms_of(hlc))
+    return OldRecords(bool(_old(state, now_ms, dict(query.retention_days), 1)))
+
+
+def _old(
+    state: Tables, now_ms: int, retention_days: dict[int, int], limit: int
+) -> list[tuple[RowKind, KeyValues]]:
+    by_stamp: list[tuple[RowKind, KeyValues, int]] = [
+        (REPORT, (MODERATION,), REPORT_DAYS_MAX),
+        (ENTRY, (MODERATION, BY_KEY), AUDIT_DAYS_MAX),
+        (ENTRY, (MODERATION, BY_USER), AUDIT_DAYS_MAX),
+    ]
+    found: list[tuple[RowKind, KeyValues]] = []
+    for kind, start, days in by_stamp:
+        for values, _ in state.rows.scan(kind, start, limit):
+            if state.version.latest_ms(values[-1]) + days * DAY_MS <= now_ms:
+                found.append((kind, tuple(values)))
+    if retention_days:
+        found += [(EVIDENCE, key) for key in _old_copies(state, now_ms, retention_days, limit)]
+    return found
+
+
+def _old_copies(
+    state: Tables, now_ms: int, retention_days: dict[int, int], limit: int
+) -> list[KeyValues]:
+    """Return the keys of some copies whose messages are too old for the retention."""
+    channel_type = 0
+    while channel_type < CHANNEL_TYPE_MAX:
+        first = state.rows.scan(EVIDENCE, (MODERATION,), 1, (channel_type, NUMBER_MAX))
+        if not first:
+            break
+        channel_type, sent_ms = first[0][0][1], first[0][0][2]
+        days = retention_days.get(channel_type, retention_days.get(0, 0))
+        upto = now_ms - days * DAY_MS
+        if days > 0 and sent_ms <= upto:
+            rows = state.rows.scan(EVIDENCE, (MODERATION, channel_type), limit)
+            return [tuple(values) for values, _ in rows if values[2] <= upto]
+    return []

@@ -1,0 +1,149 @@
+"""Reads and writes reports, and keeps their lists in step with them."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.reports.model import (
+    EVIDENCE,
+    LISTED,
+    MESSAGE,
+    MODERATION,
+    NO_EVIDENCE,
+    REPORT,
+    REPORT_COUNT,
+    Evidence,
+    Report,
+)
+from zmqim.chat.machine.rows.declared import KeyValues
+from zmqim.chat.machine.tables import Tables
+from zmqim.ids import ms_of
+
+ALL: Final = "all"
+"""The name of the list of all reports."""
+OPEN: Final = 1
+RESOLVED: Final = 0
+
+_decode_report: Final = msgspec.msgpack.Decoder(Report).decode
+_decode_evidence: Final = msgspec.msgpack.Decoder(Evidence).decode
+
+
+def by_reporter(uid: str) -> str:
+    """Return the name of the list of a user's own reports."""
+    return f"by#{uid}"
+
+
+def about_user(uid: str) -> str:
+    """Return the name of the list of the reports about a user and the user's messages."""
+    return f"about#{uid}"
+
+
+def in_channel(channel_type: int, channel_id: str) -> str:
+    """Return the name of the list of a channel's reports."""
+    return f"in#{channel_type}#{channel_id}"
+
+
+def same_source(report: Report) -> str:
+    """Return the name of the list whose rate a report counts towards."""
+    if report.reporter:
+        return by_reporter(report.reporter)
+    return f"auto#{report.target_uid or report.channel_id}"
+
+
+def same_target(report: Report) -> str:
+    """Return the name of the list of this reporter's reports about the same thing."""
+    place = f"{report.channel_type}#{report.channel_id}#{report.message_id}"
+    return f"of#{report.reporter}#{report.kind}#{report.target_uid}#{place}"
+
+
+def newest(state: Tables, name: str, stages: list[int], limit: int, before: int = 0) -> list[int]:
+    """Return the highest ids in a list, descending. `stages` has OPEN, RESOLVED or both."""
+    ids: list[int] = []
+    for stage in stages:
+        found = state.rows.last(LISTED, (MODERATION, name, stage), limit, before)
+        ids += [values[-1] for values, _ in found]
+    return sorted(ids, reverse=True)[:limit]
+
+
+def oldest_resolved(state: Tables, name: str) -> int:
+    """Return the lowest id of the resolved reports in a list, or 0."""
+    first = state.rows.scan(LISTED, (MODERATION, name, RESOLVED), 1)
+    return int(first[0][0][-1]) if first else 0
+
+
+def report_count(state: Tables) -> int:
+    return int.from_bytes(state.rows.get(REPORT_COUNT, (MODERATION,)) or b"", "big")
+
+
+def report_at(state: Tables, report_id: int) -> Report | None:
+    body = state.rows.get(REPORT, (MODERATION, report_id))
+    return None if body is None else _decode_report(body)
+
+
+def listed_report(state: Tables, report_id: int) -> Report:
+    """Return a report whose id comes from a list."""
+    report = report_at(state, report_id)
+    assert report is not None, "a report leaves its lists when it goes"
+    return report
+
+
+def evidence_of(state: Tables, report_id: int, report: Report) -> Evidence:
+    body = state.rows.get(EVIDENCE, _evidence_key(report_id, report))
+    return NO_EVIDENCE if body is None else _decode_evidence(body)
+
+
+def add_report(state: Tables, report_id: int, report: Report, evidence: Evidence) -> None:
+    _put(state, report_id, report)
+    state.rows.put(EVIDENCE, _evidence_key(report_id, report), encode(evidence))
+    _count(state, 1)
+
+
+def change_report(state: Tables, report_id: int, old: Report, new: Report) -> None:
+    if new != old:
+        _unlist(state, report_id, old)
+        _put(state, report_id, new)
+
+
+def delete_evidence(state: Tables, report_id: int, report: Report) -> None:
+    state.rows.delete_one(EVIDENCE, _evidence_key(report_id, report))
+
+
+def delete_report(state: Tables, report_id: int) -> None:
+    report = listed_report(state, report_id)
+    _unlist(state, report_id, report)
+    delete_evidence(state, report_id, report)
+    state.rows.delete_one(REPORT, (MODERATION, report_id))
+    _count(state, -1)
+
+
+def _put(state: Tables, report_id: int, report: Report) -> None:
+    state.rows.put(REPORT, (MODERATION, report_id), encode(report))
+    for key in _list_keys(report_id, report):
+        state.rows.put(LISTED, key, b"")
+
+
+def _unlist(state: Tables, report_id: int, report: Report) -> None:
+    for key in _list_keys(report_id, report):
+        state.rows.delete_one(LISTED, key)
+
+
+def _list_keys(report_id: int, report: Report) -> list[KeyValues]:
+    names = [ALL, same_source(report), same_target(report)]
+    if report.target_uid:
+        names.append(about_user(report.target_uid))
+    if report.channel_id:
+        names.append(in_channel(report.channel_type, report.channel_id))
+    stage = RESOLVED if report.outcome else OPEN
+    return [(MODERATION, name, stage, report_id) for name in names]
+
+
+def _evidence_key(report_id: int, report: Report) -> KeyValues:
+    channel_type = report.channel_type if report.kind == MESSAGE else 0
+    return MODERATION, channel_type, ms_of(report.sent), report_id
+
+
+def _count(state: Tables, step: int) -> None:
+    state.rows.put(REPORT_COUNT, (MODERATION,), (report_count(state) + step).to_bytes(4, "big"))

@@ -1,0 +1,123 @@
+"""The calls about reports and the audit log."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from typing import Any, Literal, NamedTuple
+
+from zmqim.client.messages import Message, message_of_row
+
+ReportReason = Literal["spam", "harassment", "inappropriate", "illegal", "other"]
+
+
+class Report(NamedTuple):
+    """A report. docs/build/reports.md describes the fields."""
+
+    report_id: str
+    kind: str
+    reason: str
+    comment: str
+    reporter: str
+    target_uid: str
+    channel_id: str
+    channel_type: int
+    message_seq: int
+    created_at_ms: int
+    message: Message | None
+    profile: dict[str, str] | None
+    status: str
+    outcome: str
+    note: str
+    resolved_by: str
+    resolved_with_key: str
+
+
+class AuditEntry(NamedTuple):
+    """A call that deleted, banned, muted, removed, erased or changed a role."""
+
+    time_ms: int
+    action: str
+    call: str
+    key: str
+    login_uid: str
+    channel_id: str
+    channel_type: int
+    uids: list[str]
+    details: dict[str, Any]
+    is_certain: bool
+
+
+class ReportCalls(ABC):
+    """A part of `Backend`. `uid` is the user who acts. With an empty `uid`, the API key acts."""
+
+    @abstractmethod
+    async def call(self, path: str, body: dict[str, Any] | list[Any]) -> Any:
+        """POST `body` as JSON, and return the answer."""
+
+    async def report(
+        self,
+        uid: str,
+        reason: ReportReason,
+        *,
+        message: Message | None = None,
+        user: str = "",
+        group: str = "",
+        comment: str = "",
+    ) -> str:
+        """Report a message, a user or a group, and return the report's id. With `user` and `group`,
+        the group's admins see the report about this user."""
+        body: dict[str, Any] = {"target_uid": user, "channel_id": group}
+        if message is not None:
+            body["channel_id"], body["channel_type"] = message.channel_id, message.channel_type
+            body["message_id"] = str(message.message_id)
+        body |= {"login_uid": uid, "reason": reason, "comment": comment}
+        return str((await self.call("/report/create", body))["report_id"])
+
+    async def reports(
+        self,
+        uid: str,
+        group: str = "",
+        *,
+        status: Literal["all", "open", "resolved"] = "all",
+        limit: int = 100,
+    ) -> list[Report]:
+        """Return the newest reports: the user's own, or those that an admin of `group` sees."""
+        body = {"login_uid": uid, "channel_id": group, "status": status}
+        rows = await self._newest("/report/list", body, "reports", limit)
+        for row in rows:
+            row["message"] = row["message"] and message_of_row(row["message"])
+        return [Report._make(row[name] for name in Report._fields) for row in rows]
+
+    async def resolve_report(
+        self,
+        uid: str,
+        report: Report,
+        outcome: Literal["action_taken", "dismissed"],
+        *,
+        note: str = "",
+    ) -> None:
+        """Close a report. The reporter can read `outcome` and `note`."""
+        body = {"login_uid": uid, "report_id": report.report_id, "outcome": outcome, "note": note}
+        await self.call("/report/resolve", {**body, "channel_id": report.channel_id if uid else ""})
+
+    async def audit_log(
+        self, uid: str, group: str = "", *, about: str = "", limit: int = 100
+    ) -> list[AuditEntry]:
+        """Return the newest audit entries, or those with the user `about` as actor or target. An
+        admin must name the `group`."""
+        body = {"login_uid": uid, "channel_id": group, "uid": about}
+        rows = await self._newest("/audit/list", body, "entries", limit)
+        return [AuditEntry._make(row[name] for name in AuditEntry._fields) for row in rows]
+
+    async def _newest(
+        self, path: str, body: dict[str, str], field: str, limit: int
+    ) -> list[dict[str, Any]]:
+        rows: list[dict[str, Any]] = []
+        cursor = ""
+        while len(rows) < limit:
+            wanted = min(limit - len(rows), 100)
+            page = await self.call(path, {**body, "cursor": cursor, "limit": wanted})
+            rows += page[field]
+            if not (cursor := page["next_cursor"]):
+                break
+        return rows

@@ -1,0 +1,38 @@
+"""Lets old reports and audit entries go. Each gateway does this, and a repeat does no harm."""
+
+from __future__ import annotations
+
+import asyncio
+from time import monotonic
+from typing import Final
+
+from zmqim.chat.features.reports.model import (
+    REPORTS_KEY,
+    DropOldRecords,
+    OldRecords,
+    OldRecordsQuery,
+)
+from zmqim.gateway.partitions.asking import try_read, try_write
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.system.wall_clock import CLOCK
+
+ROUND_SECONDS: Final = 3_600
+"""Time before a gateway's first look for old records, and between two looks."""
+
+
+async def drop_old_records(port: GatewayPort) -> None:
+    """Make a round each ROUND_SECONDS, until cancelled."""
+    started_ms, started = CLOCK.read(), monotonic()
+    while True:
+        await asyncio.sleep(ROUND_SECONDS)
+        # A clock that leaps ahead must not delete all reports.
+        steady_ms = started_ms + int((monotonic() - started) * 1_000)
+        await drop_records_at(port, min(CLOCK.read(), steady_ms))
+
+
+async def drop_records_at(port: GatewayPort, now_ms: int) -> None:
+    """Delete all records that are too old at `now_ms`. A failure waits for the next round."""
+    days = port.context.topology.retention_days
+    left: object = await try_read(port, REPORTS_KEY, OldRecordsQuery(now_ms, days), OldRecords)
+    while left == OldRecords(is_due=True):
+        left = await try_write(port, REPORTS_KEY, DropOldRecords(now_ms, days))

@@ -1,0 +1,23 @@
+"""The declaration with which a call gets an entry in the audit log:
+
+    @post("/group/mute", ..., audit=Audit("mute"))
+
+`zmqim.http_api.moderation.recorder` makes the entry from the fields of the request.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any, Literal
+
+ActionName = Literal["delete", "ban", "mute", "remove", "erase", "role", "disband"]
+
+
+@dataclass(frozen=True)
+class Audit:
+    """What a call does, in the words of the audit log."""
+
+    action: ActionName
+    only_if: Callable[[Any], object] | None = None
+    """Takes the request, and returns whether this call gets an entry."""

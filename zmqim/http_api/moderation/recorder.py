@@ -1,0 +1,120 @@
+"""Writes the audit entry of each call that declares one.
+
+An entry takes only ids, numbers and flags from a request, so it never has a user's text. The entry
+follows the call, and its failure never fails the call: the gateway's log gets the entry instead.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Mapping
+from http import HTTPStatus
+from typing import Any, Final
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqim.chat.channels import canonical_channel_id, route_key_of_channel
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.audit.model import AUDIT_LIST_MAX, Action, RecordAction
+from zmqim.chat.features.messages.model import MessagesBy, MessagesFound, decode_send
+from zmqim.chat.features.partition.model import Done
+from zmqim.chat.features.reports.model import REPORTS_KEY
+from zmqim.gateway.partitions.asking import try_read, try_write
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.route import BODY, Route
+from zmqim.http_api.partitions.batches import request_id
+from zmqim.http_api.partitions.caller import Caller
+
+ENTRY_WAIT_MS_MAX = 1_000
+"""Maximum time for which a call waits for its audit entry. When reached: the call answers, and the
+gateway goes on trying."""
+
+_CHOICES: Final = ("role",)
+"""The fields whose text is one of a few fixed words."""
+_MESSAGE_IDS: Final = ("message_id", "message_ids")
+"""JavaScript rounds such numbers, so an entry has them as text."""
+
+
+async def audited(
+    caller: Caller, route: Route, values: Mapping[str, Any], running: Awaitable[object]
+) -> object:
+    """Return the answer of a call. Record the call, unless it was refused."""
+    assert route.audit is not None
+    data = values.get(BODY)
+    if route.audit.only_if is not None and not route.audit.only_if(data):
+        return await running
+    fields = values if data is None else msgspec.structs.asdict(data)
+    action = _action_of(caller, route.audit.action, route.path, fields)
+    try:
+        answer = await running
+    except asyncio.CancelledError:
+        _log(caller.port, replace(action, is_certain=False))
+        raise
+    except Problem as problem:
+        if problem.status == HTTPStatus.SERVICE_UNAVAILABLE:
+            await _record(caller, replace(action, is_certain=False), 0)
+        raise
+    await _record(caller, action, int(fields.get("message_id") or 0))
+    return answer
+
+
+def _action_of(caller: Caller, name: str, path: str, fields: Mapping[str, Any]) -> Action:
+    actor = caller.uid or fields.get("login_uid", "")
+    kind, channel_id = fields.get("channel_type", 0), fields.get("channel_id", "")
+    uids = fields.get("uids") or ([fields["uid"]] if fields.get("uid") else [])
+    if kind == ChannelType.PERSON and not actor and "@" not in channel_id:
+        kind, channel_id, uids = 0, "", [channel_id]  # The call is about the user's own flags.
+    details = {key: _detail(key, value) for key, value in fields.items() if key != "channel_type"}
+    return Action(
+        name,
+        path,
+        caller.key_name,
+        actor,
+        kind,
+        canonical_channel_id(kind, channel_id, actor),
+        uids[:AUDIT_LIST_MAX],
+        len(uids),
+        msgspec.json.encode({key: value for key, value in details.items() if value is not None}),
+    )
+
+
+def _detail(name: str, value: object) -> object:
+    """Return a field as an entry shows it, or None if the entry leaves it out."""
+    if isinstance(value, list):
+        shown = [_detail(name, one) for one in value[:AUDIT_LIST_MAX]]
+        return shown if shown and None not in shown else None
+    if name in _MESSAGE_IDS or name in _CHOICES:
+        return str(value)
+    return int(value) if isinstance(value, int) else None
+
+
+async def _record(caller: Caller, action: Action, message_id: int) -> None:
+    """Store an entry. It passes no budget, so that a user at a limit cannot act unrecorded."""
+    task = asyncio.create_task(_store(caller.port, action, message_id))
+    caller.shared.hints.add(task)
+    task.add_done_callback(caller.shared.hints.discard)
+    await asyncio.wait([task], timeout=ENTRY_WAIT_MS_MAX / 1_000)
+
+
+async def _store(port: GatewayPort, action: Action, message_id: int) -> None:
+    if message_id and (author := await _author_of(port, action, message_id)):
+        if author == action.actor:
+            return  # A user who recalls an own message moderates nobody.
+        action = replace(action, uids=[author], uid_count=1)
+    if not isinstance(await try_write(port, REPORTS_KEY, RecordAction(action, request_id())), Done):
+        _log(port, action)
+
+
+async def _author_of(port: GatewayPort, action: Action, message_id: int) -> str:
+    channel = action.channel_type, action.channel_id
+    query = MessagesBy(*channel, message_ids=[message_id])
+    found = await try_read(port, route_key_of_channel(*channel), query, MessagesFound)
+    return decode_send(found.messages[0].operation).from_uid if found and found.messages else ""
+
+
+def _log(port: GatewayPort, action: Action) -> None:
+    port.count("audit_entries_lost")
+    fields = msgspec.structs.asdict(action) | {"details": action.details.decode()}
+    port.context.logger.info("the audit log may lack this entry", entry=fields)

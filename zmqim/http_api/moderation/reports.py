@@ -1,0 +1,327 @@
+"""Calls about reports."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.channels import (
+    peer_of,
+    route_key_of_channel,
+    route_key_of_user,
+    shown_sender,
+)
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.files.model import FilesPage, HoldFiles, MessageFilesQuery
+from zmqim.chat.features.messages.model import MessagesPage, MessagesQuery
+from zmqim.chat.features.profiles.model import Decision
+from zmqim.chat.features.reports.model import (
+    DAY_MS,
+    GROUP,
+    MESSAGE,
+    REPORT_DAYS_MAX,
+    REPORTS_KEY,
+    USER,
+    Evidence,
+    EvidenceQuery,
+    Filed,
+    FileReport,
+    Found,
+    Report,
+    ReportsPage,
+    ReportsQuery,
+    ResolveReport,
+    report_of,
+)
+from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
+from zmqim.chat.features.users.model import UserQuery, UserRow
+from zmqim.gateway.stored_message import StoredMessage, stored_messages
+from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenSigner
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.calls.shapes import Ok
+from zmqim.http_api.document import example
+from zmqim.http_api.document.example import DONE, TEAM, Example
+from zmqim.http_api.files.addresses import Signer, kept_name, url_of
+from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
+from zmqim.http_api.moderation.rights import moderated_channel
+from zmqim.http_api.moderation.shapes import (
+    ContextRequest,
+    CreatedReport,
+    CreateReportRequest,
+    KeptFile,
+    KeptProfile,
+    ListReportsRequest,
+    ReportContext,
+    Reports,
+    ResolveReportRequest,
+    ShownReport,
+)
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.decisions import check_bans
+from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid
+from zmqim.http_api.partitions.user_reader import profiles_of
+from zmqim.http_api.scopes import Cost, Right, Scope
+from zmqim.ids import ms_of
+from zmqim.topology.user_settings import UserFeature
+
+NEIGHBOURS: Final = 5
+"""Number of messages that /report/context shows before a reported message, and after it."""
+
+_REFUSALS: Final = {
+    "channel_not_accessible": (403, "a user reports only what the user can see"),
+    "channel_not_found": (404, ""),
+    "message_not_found": (404, "the message may be deleted; report its sender with target_uid"),
+    "report_not_found": (404, f"a report goes after {REPORT_DAYS_MAX} days"),
+    "not_a_member": (409, "leave out channel_id"),
+    "user_erased": (409, ""),
+    "already_resolved": (409, ""),
+    "too_many_reports": (429, "try again later"),
+}
+"""The status and the hint for each code of a refusal."""
+
+_ID: Final = "115816896921600000"
+_SHOWN: Final = {
+    "report_id": _ID,
+    "kind": "message",
+    "reason": "spam",
+    "comment": "",
+    "reporter": "demo-bob",
+    "target_uid": "demo-alice",
+    **TEAM,
+    "message_idstr": example.MESSAGE["message_idstr"],
+    "message_seq": 1,
+    "created_at_ms": 1767225600000,
+    "kept_until_ms": 1775001600000,
+    "message": example.MESSAGE,
+    "profile": None,
+    "status": "open",
+    "outcome": "",
+    "note": "",
+    "resolved_at_ms": 0,
+    "resolved_by": "",
+    "resolved_with_key": "",
+}
+_report_call: Final = partial(
+    post, for_users=Right.OWN, feature=UserFeature.REPORTS, channels=ONE_CHANNEL, tag="moderation"
+)
+
+
+@_report_call(
+    "/report/create",
+    scope=Scope.SEND,
+    cost=Cost.FREE,
+    may_lack=True,
+    may_conflict=True,
+    task="Report a message, a user or a group | flag abuse spam 举报",
+    example=Example(
+        {**TEAM, "message_id": _SHOWN["message_idstr"], "reason": "spam", "login_uid": "demo-bob"},
+        {"report_id": _ID},
+        "The report is stored.",
+    ),
+)
+async def create_report(data: CreateReportRequest, caller: GivenCaller) -> CreatedReport:
+    """Report the message `message_id`, the user `target_uid`, or else the group `channel_id`. The
+    server keeps the reported version for 90 days, also after a recall. A repeat gets the same
+    id."""
+    report = _draft_of(data)
+    await check_bans(caller, report.reporter, reaches_others=False)
+    reporter_owner = await _owner_of(caller, report.reporter)
+    found = await _evidence_for(caller, report, int(data.message_id))
+    report = report_of(report, found.evidence)
+    if report.reporter and report.reporter == report.target_uid:
+        raise bad_request("users cannot report themselves")
+    filing = FileReport(report, found.evidence, found.owner, reporter_owner)
+    filed = await caller.change(REPORTS_KEY, filing, Filed)
+    _raise_refusal(filed)
+    if report.kind == MESSAGE and caller.port.context.topology.files is not None:
+        channel = report.channel_type, report.channel_id
+        hold = HoldFiles(*channel, report.sequence, _end_of(filed.report_id))
+        await caller.write(route_key_of_channel(*channel), hold)
+    return CreatedReport(str(filed.report_id))
+
+
+@_report_call(
+    "/report/list",
+    scope=Scope.READ,
+    for_moderators=True,
+    task="List reports | review queue outcome",
+    example=Example({"status": "open"}, {"reports": [_SHOWN], "next_cursor": ""}, "A page."),
+)
+async def list_reports(data: ListReportsRequest, caller: GivenCaller) -> Reports:
+    """Return reports, newest first. `login_uid` gets the own reports with their outcomes. With
+    `channel_id`, an owner or admin gets the group's reports, except those about this user or about
+    the group itself."""
+    uid = data.login_uid
+    is_own = bool(uid) and not data.channel_id
+    channel = (0, "") if is_own else await moderated_channel(caller, data)
+    wanted = data.status != "resolved", data.status != "open"
+    query = ReportsQuery(uid, *channel, *wanted, int(data.cursor or 0), data.limit)
+    page = await caller.read(REPORTS_KEY, query, ReportsPage)
+    reports = [_shown(*row) for row in page.reports]
+    if uid:
+        reports = [_for_reporter(one, uid) if is_own else _for_admin(one) for one in reports]
+    return Reports(reports, str(page.next_before or ""))
+
+
+@post(
+    "/report/context",
+    scope=Scope.READ,
+    for_moderators=True,
+    may_lack=True,
+    tag="moderation",
+    task="See the neighbours and files of a reported message",
+    example=Example(
+        {"report_id": _ID}, {"messages": [example.MESSAGE], "files": []}, "The surroundings."
+    ),
+)
+async def report_context(
+    data: ContextRequest, caller: GivenCaller, signer: GivenSigner
+) -> ReportContext:
+    """Return the five messages before and after a reported message, and its files. Both lists are
+    empty for a report about a user or a group."""
+    report_id = int(data.report_id)
+    page = await caller.read(REPORTS_KEY, ReportsQuery(before=report_id + 1, limit=1), ReportsPage)
+    if not page.reports or page.reports[0][0] != report_id:
+        raise _refusal("report_not_found", f"there is no report {report_id}")
+    report = page.reports[0][1]
+    if report.kind != MESSAGE:
+        return ReportContext([], [])
+    return ReportContext(await _neighbours(caller, report), await _files(caller, signer, report))
+
+
+@_report_call(
+    "/report/resolve",
+    scope=Scope.MANAGE,
+    for_moderators=True,
+    may_lack=True,
+    may_conflict=True,
+    task="Resolve a report | dismiss close",
+    example=Example({"report_id": _ID, "outcome": "dismissed"}, DONE, "The report is resolved."),
+)
+async def resolve_report(data: ResolveReportRequest, caller: GivenCaller) -> Ok:
+    """Close a report with an outcome, which the reporter can read. The call deletes and bans
+    nothing."""
+    _, channel_id = await moderated_channel(caller, data)
+    resolve = ResolveReport(
+        int(data.report_id), data.outcome, data.note, data.login_uid, channel_id, caller.key_name
+    )
+    _raise_refusal(await caller.change(REPORTS_KEY, resolve, Decision))
+    return Ok()
+
+
+def _draft_of(data: CreateReportRequest) -> Report:
+    """Return the report without the facts of its message. Raise `Problem` for a wrong target."""
+    uid, target, has_message = data.login_uid, data.target_uid, bool(int(data.message_id))
+    for one in filter(None, (uid, target)):
+        check_uid(one)
+    if (has_message and target) or not (data.channel_id or target):
+        hint = "send channel_id with message_id, or target_uid, or the channel_id of a group"
+        raise bad_request("the report must name one message, user or group", hint)
+    report = Report(USER if target else GROUP, data.reason, data.comment, uid, target)
+    if not data.channel_id:
+        return report
+    if not has_message and not target:
+        check_group(data.channel_type, data.channel_id)
+    channel_id = channel_read_by(data.channel_type, data.channel_id, uid)
+    return replace(report, channel_type=data.channel_type, channel_id=channel_id)
+
+
+async def _evidence_for(caller: Caller, report: Report, message_id: int) -> Found:
+    found, target = Found(), report.target_uid
+    if report.channel_id:
+        channel = report.channel_type, report.channel_id
+        query = EvidenceQuery(*channel, report.reporter, message_id, target)
+        found = await caller.read(route_key_of_channel(*channel), query, Found)
+        _raise_refusal(found)
+    if not target:
+        return found
+    owner = await _owner_of(caller, target)  # Read first, so that no earlier profile can follow.
+    return Found(Evidence(profile=(await profiles_of(caller, [target]))[target]), owner)
+
+
+async def _owner_of(caller: Caller, uid: str) -> int:
+    if not uid:
+        return -1
+    return (await caller.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)).owner
+
+
+def _raise_refusal(result: Filed | Found | Decision) -> None:
+    if result.code:
+        raise _refusal(result.code, result.text)
+
+
+def _refusal(code: str, text: str) -> Problem:
+    status, hint = _REFUSALS[code]
+    return Problem(status, code, text, hint=hint)
+
+
+def _end_of(report_id: int) -> int:
+    return ms_of(report_id) + REPORT_DAYS_MAX * DAY_MS
+
+
+def _shown(report_id: int, report: Report, evidence: Evidence) -> ShownReport:
+    message, profile = None, evidence.profile
+    if evidence.message is not None:
+        streams = [evidence.stream] if evidence.stream else []
+        (message,) = stored_messages([evidence.message], streams, report.channel_id, basic=False)
+        message = replace(message, reactions=None)  # `mine` could give the reporter away.
+    return ShownReport(
+        str(report_id),
+        report.kind,
+        report.reason,
+        report.comment,
+        report.reporter,
+        shown_sender(report.target_uid),
+        report.channel_id,
+        report.channel_type,
+        str(report.message_id or ""),
+        report.sequence,
+        ms_of(report_id),
+        _end_of(report_id),
+        message,
+        None if profile is None else KeptProfile(profile.name, profile.avatar),
+        "resolved" if report.outcome else "open",
+        report.outcome,
+        report.note,
+        ms_of(report.resolved),
+        report.resolver,
+        report.resolver_key,
+    )
+
+
+def _for_reporter(shown: ShownReport, uid: str) -> ShownReport:
+    is_personal = shown.channel_type == ChannelType.PERSON
+    channel_id = peer_of(shown.channel_id, uid) if is_personal else shown.channel_id
+    return replace(shown, channel_id=channel_id, resolved_by="", resolved_with_key="")
+
+
+def _for_admin(shown: ShownReport) -> ShownReport:
+    return replace(shown, reporter="", resolved_with_key="")
+
+
+async def _neighbours(caller: Caller, report: Report) -> list[StoredMessage]:
+    channel = report.channel_type, report.channel_id
+    start, end = max(report.sequence - NEIGHBOURS, 1), report.sequence + NEIGHBOURS + 1
+    query = MessagesQuery(*channel, "", start, end, pull_mode=1, streams=WITH_SNAPSHOTS)
+    page = await caller.read(route_key_of_channel(*channel), query, MessagesPage)
+    rows = [row for row in page.messages if not has_expired(row, wall_clock_ms())]
+    return stored_messages(rows, page.streams, report.channel_id, basic=False)
+
+
+async def _files(caller: Caller, signer: Signer, report: Report) -> list[KeptFile]:
+    settings, channel = caller.port.context.topology.files, (report.channel_type, report.channel_id)
+    if settings is None:
+        return []
+    query = MessageFilesQuery(*channel, report.sequence)
+    page = await caller.read(route_key_of_channel(*channel), query, FilesPage)
+    expiry_ms = wall_clock_ms() + settings.link_seconds * 1_000
+    files = []
+    for row in page.rows:
+        access = signer.access_to(kept_name(row.file_id), expiry_ms)
+        url, info = f"{url_of(settings, row.file_id)}?access={access}", row.info
+        files.append(KeptFile(row.file_id, info.name, info.media_type, info.size, url))
+    return files

@@ -1,0 +1,28 @@
+"""Decides which user may act as a moderator of a group."""
+
+from __future__ import annotations
+
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.features.groups.model import Roles, RolesQuery
+from zmqim.http_api.moderation.shapes import ModeratorRequest
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.decisions import check_bans, problem_of
+from zmqim.http_api.partitions.names import channel_read_by, check_uid
+
+
+async def moderated_channel(caller: Caller, data: ModeratorRequest) -> tuple[int, str]:
+    """Return the channel of a request, or (0, ""). Raise `Problem` if `login_uid` acts, and is no
+    owner or admin there."""
+    uid, channel = data.login_uid, (0, "")
+    if uid:
+        check_uid(uid)
+    if data.channel_id:
+        channel = data.channel_type, channel_read_by(data.channel_type, data.channel_id, uid)
+    if not uid:
+        return channel
+    if data.channel_id:
+        roles = await caller.read(route_key_of_channel(*channel), RolesQuery(*channel, uid), Roles)
+        if roles.moderates:
+            await check_bans(caller, uid, reaches_others=False)
+            return channel
+    raise problem_of("role_too_low", "only an owner or an admin of the group may do this")

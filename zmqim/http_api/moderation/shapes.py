@@ -1,0 +1,179 @@
+"""Requests and answers of the calls about reports and the audit log."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any, Literal
+
+from msgspec import Meta, Struct
+
+from zmqim.chat.features.reports.model import COMMENT_CHARACTERS_MAX, PAGE_ROWS_MAX
+from zmqim.formats.json_reader import JsonObject
+from zmqim.gateway.stored_message import StoredMessage
+from zmqim.http_api.calls.audit import ActionName
+from zmqim.http_api.calls.shapes import OptionalText, TypeOfChannel, about
+from zmqim.http_api.messages.changes.shapes import Decimal
+from zmqim.http_api.users.profile_fields import Avatar, Name
+
+Comment = Annotated[str, Meta(max_length=COMMENT_CHARACTERS_MAX)]
+ReportId = Annotated[Decimal, about("The id of the report.")]
+NextCursor = Annotated[str, about("The `cursor` of the next page. Empty on the last page.")]
+KeyName = Annotated[
+    str, about("The name of the API key, or api_key, wukongim_key or no_key. Empty for a user.")
+]
+
+
+class CreateReportRequest(JsonObject, kw_only=True):
+    """Body of /report/create."""
+
+    reason: Annotated[
+        Literal["spam", "harassment", "inappropriate", "illegal", "other"],
+        about("Why the user reports."),
+    ]
+    comment: Annotated[Comment, about("The reporter's own words for the moderators.")] = ""
+    login_uid: Annotated[OptionalText, about("The reporter. Without it, the backend reports.")] = ""
+    channel_id: Annotated[
+        OptionalText, about("The reported group, or the channel of the message or user.")
+    ] = ""
+    channel_type: TypeOfChannel = 2
+    message_id: Annotated[Decimal, about("The reported message.")] = 0
+    target_uid: Annotated[OptionalText, about("The reported user.")] = ""
+
+
+class CreatedReport(Struct):
+    """Answer of /report/create."""
+
+    report_id: Annotated[str, about("The id of the report.")]
+
+
+class ModeratorRequest(JsonObject, kw_only=True):
+    """The fields with which an admin of a group acts."""
+
+    login_uid: Annotated[
+        OptionalText, about("The user who acts, and whose rights apply. Without it, the key acts.")
+    ] = ""
+    channel_id: Annotated[OptionalText, about("The channel. An admin must name the group.")] = ""
+    channel_type: TypeOfChannel = 2
+
+
+class PageRequest(ModeratorRequest, kw_only=True):
+    """The fields that choose a page."""
+
+    cursor: Annotated[
+        str, Meta(pattern="^[0-9]{0,19}$"), about("`next_cursor` of the page before.")
+    ] = ""
+    limit: Annotated[int, Meta(ge=1, le=PAGE_ROWS_MAX), about("Maximum number of rows.")] = 50
+
+
+class ListReportsRequest(PageRequest, kw_only=True):
+    """Body of /report/list."""
+
+    status: Annotated[Literal["all", "open", "resolved"], about("Which reports to list.")] = "all"
+
+
+class ResolveReportRequest(ModeratorRequest, kw_only=True):
+    """Body of /report/resolve."""
+
+    report_id: ReportId
+    outcome: Annotated[Literal["action_taken", "dismissed"], about("The moderator's decision.")]
+    note: Annotated[Comment, about("Words for the reporter.")] = ""
+
+
+class KeptProfile(Struct):
+    """A user or a group at the time of the report."""
+
+    name: Name
+    avatar: Avatar
+
+
+class ShownReport(Struct):
+    """One report."""
+
+    report_id: Annotated[str, about("The id of the report.")]
+    kind: Annotated[str, about("message, user or group.")]
+    reason: Annotated[str, about("The reporter's reason, or words for the server's own report.")]
+    comment: Annotated[str, about("The reporter's own words.")]
+    reporter: Annotated[str, about("Empty for a backend, an erased user, and in an admin's list.")]
+    target_uid: Annotated[str, about("The reported user, or the sender of the message.")]
+    channel_id: str
+    channel_type: int
+    message_idstr: str
+    message_seq: int
+    created_at_ms: Annotated[int, about("Time of the report, in milliseconds since 1970.")]
+    kept_until_ms: Annotated[int, about("Time from which the server deletes the report.")]
+    message: Annotated[
+        StoredMessage | None, about("The reported version. The reporter does not get it.")
+    ]
+    profile: Annotated[KeptProfile | None, about("The reported name and avatar.")]
+    status: Annotated[str, about("open or resolved.")]
+    outcome: Annotated[str, about("action_taken, dismissed or user_erased. Empty while open.")]
+    note: Annotated[str, about("The moderator's words for the reporter.")]
+    resolved_at_ms: Annotated[int, about("Time of the outcome, or 0.")]
+    resolved_by: Annotated[str, about("The admin who resolved the report.")]
+    resolved_with_key: KeyName
+
+
+class Reports(Struct):
+    """A page of reports."""
+
+    reports: Annotated[list[ShownReport], about("The reports, newest first.")]
+    next_cursor: NextCursor
+
+
+class ContextRequest(JsonObject):
+    """Body of /report/context."""
+
+    report_id: ReportId
+
+
+class KeptFile(Struct):
+    """A file of a reported message."""
+
+    file_id: Annotated[str, about("The id of the file.")]
+    name: Annotated[str, about("The name of the file.")]
+    content_type: Annotated[str, about("The media type of the file.")]
+    size: Annotated[int, about("Size in bytes.")]
+    url: Annotated[str, about("A short-lived address, which also works after a recall.")]
+
+
+class ReportContext(Struct):
+    """The surroundings of a reported message."""
+
+    messages: Annotated[list[StoredMessage], about("The message and its neighbours as of now.")]
+    files: Annotated[list[KeptFile], about("The files of the reported message.")]
+
+
+class AuditRequest(PageRequest, kw_only=True):
+    """Body of /audit/list."""
+
+    uid: Annotated[OptionalText, about("Only entries with this user as actor or target.")] = ""
+
+
+class AuditEntry(Struct):
+    """One call that deleted, banned, muted, removed, erased or changed a role."""
+
+    entry_id: Annotated[str, about("The id of the entry.")]
+    time_ms: Annotated[int, about("Time of the call, in milliseconds since 1970.")]
+    action: Annotated[ActionName, about("The sort of the call. The end of a ban is a ban too.")]
+    call: Annotated[str, about("The path of the call.")]
+    key: KeyName
+    login_uid: Annotated[str, about("The user who acted, or in whose name the key acted.")]
+    channel_id: str
+    channel_type: int
+    uids: Annotated[list[str], about("The first 200 users whom the call concerned.")]
+    uid_count: Annotated[int, about("Number of all these users.")]
+    details: Annotated[dict[str, Any], about("The numbers, flags and the role in the request.")]
+    is_certain: Annotated[bool, about("False if the call ended with status 503.")]
+
+
+class AuditEntries(Struct):
+    """A page of the audit log."""
+
+    entries: Annotated[list[AuditEntry], about("The entries, newest first.")]
+    next_cursor: NextCursor
+
+
+class ShownKey(Struct):
+    """The API key of a call."""
+
+    name: KeyName
+    scopes: Annotated[list[str], about("The scopes of the key.")]
