@@ -123,6 +123,10 @@ class Me:
         """POST `body` to any path below /me, for example "/online", and return the answer."""
         return await self.calls.call(path, body)
 
+    async def erase_account(self) -> None:
+        """Erase the user for good. All logins of the user end."""
+        await self.calls.call("/user/erase", {})
+
     conversations = _own(Backend.conversations)
     unread = _own(Backend.unread)
     mark_read = _own(Backend.mark_read)

@@ -1,16 +1,18 @@
-"""Find the users who send most, show a user, or purge one.
+"""Find the users who send most, and show, export or purge a user.
 
 Usage:
   zmqim user top [--minutes N] [--limit N] [--json] [--data DIR] [--api URL --key KEY]
   zmqim user show UID [--json] [--data DIR] [--api URL --key KEY]
+  zmqim user export UID FILE [--json] [--data DIR] [--api URL --key KEY]
   zmqim user purge UID [--yes] [--json] [--data DIR] [--api URL --key KEY]
 
 Commands:
-  top    Show who has sent, stored and been refused most, at all gateways.
-  show   Show a user's bans, stored bytes and groups.
-  purge  Ban a user, and remove all that the user caused: messages, files, the groups that the user
-         made, and the user's conversations in other people's lists. Nothing can undo this. The
-         command waits for the end, but the cluster also goes on without it.
+  top     Show who has sent, stored and been refused most, at all gateways.
+  show    Show a user's bans, stored bytes and groups.
+  export  Write a zip file with a user's profile, settings, groups, own messages and files.
+  purge   Ban a user, and remove all that the user caused: messages, files, the groups that the user
+          made, and the user's conversations in other people's lists. Nothing can undo this. The
+          command waits for the end, but the cluster also goes on without it.
 
 Options:
   --minutes N  Count the last N minutes, at most 1440 [default: 60].
@@ -18,6 +20,7 @@ Options:
   --yes        Do not ask first.
   --json       Print JSON. For top: {"users": [{"uid", "sent", "stored_bytes", "refused"}], ...}.
                For show: {"uid", "ban", "file_bytes", "last_day", "groups", "purge", ...}.
+               For export: {"uid", "file", "bytes"}.
                For purge: {"step", "groups", "channels", ...}.
   --data DIR   The data folder of the cluster [default: zmqim-data].
   --api URL    For a cluster on another machine: its HTTP API, http://HOST:PORT.
@@ -32,6 +35,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from zmqim.commands.parts.encodings import check_words
+from zmqim.commands.parts.user.export import export_user
 from zmqim.commands.parts.user.purge import purge_user
 from zmqim.commands.parts.user.views import show_top, show_user
 from zmqim.errors import EXIT_OK
@@ -44,6 +48,8 @@ def run(arguments: Mapping[str, Any]) -> int:
         asyncio.run(show_top(arguments))
     elif arguments["show"]:
         asyncio.run(show_user(arguments))
+    elif arguments["export"]:
+        export_user(arguments)
     else:
         purge_user(arguments)
     return EXIT_OK

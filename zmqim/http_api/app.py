@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.account.places import ExportPlaces
+from zmqim.http_api.account.rates import AccountRates
 from zmqim.http_api.cluster.load_history import LoadHistory
 from zmqim.http_api.cluster.sealed import WithSealedCalls
 from zmqim.http_api.dispatcher import Dispatcher
@@ -55,7 +55,7 @@ def make_app(
         "json_cache": json_cache,
         "stream_senders": StreamSenders(siblings),
         "gateway": WholeGateway(port, siblings, load_history or LoadHistory()),
-        "exports": ExportPlaces(siblings),
+        "account_rates": AccountRates(siblings),
         "erasure_jobs": erasure_jobs or ErasureJobs(port),
         "port": port,
         "signer": signer,

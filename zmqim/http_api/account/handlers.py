@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated
 
 from zmqim.http_api.account.export import Export
-from zmqim.http_api.account.places import ExportPlaces
+from zmqim.http_api.account.rates import AccountRates
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
 from zmqim.http_api.calls.dependencies import Given, GivenCaller
 from zmqim.http_api.calls.route import ZipDownload, post
@@ -27,7 +27,7 @@ from zmqim.topology.user_settings import UserFeature
     example=Example({"uid": "demo-alice"}, "the bytes of a zip file", "The user's data."),
 )
 async def export_user(
-    data: UidRequest, caller: GivenCaller, exports: Annotated[ExportPlaces, Given]
+    data: UidRequest, caller: GivenCaller, account_rates: Annotated[AccountRates, Given]
 ) -> ZipDownload:
     """Return a zip file with a user's profile, settings, conversations, groups, own messages and
     uploaded files. If the download breaks off, repeat the call."""
@@ -36,5 +36,5 @@ async def export_user(
     first = await export.begin()
     if caller.user is None:
         return ZipDownload(first, export.rest())
-    exports.admit(data.uid)
-    return ZipDownload(first, exports.held_by(export.rest()))
+    account_rates.admit_export(data.uid)
+    return ZipDownload(first, account_rates.held_by(export.rest()))

@@ -24,7 +24,7 @@ from zmqim.http_api.me.access_tokens import AccessTokens, Claims
 from zmqim.http_api.me.admission.gate import Gate
 from zmqim.http_api.me.failed_logins import FailedLogins, attempt_of
 from zmqim.http_api.me.own_calls import OWN_ROUTES, login
-from zmqim.http_api.me.policy import as_user, check_rights, user_field
+from zmqim.http_api.me.policy import as_user, check_feature, check_rights, user_field
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.http_api.wire.exchange import Body, Request, Response, header
@@ -117,6 +117,7 @@ class Guard:
         route, body = call.route, call.types.body
         values = await call.read(request)
         if route.for_users is None:  # A call that only users have checks the rights itself.
+            check_feature(caller, route)
             return await call.run(caller, request, values)
         fields = as_user(caller.uid, msgspec.structs.asdict(values[BODY]) if body else values)
         values = {BODY: body(**fields)} if body else fields

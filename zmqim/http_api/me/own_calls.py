@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Annotated, Final
 
-from zmqim.http_api.calls.dependencies import Given, GivenCaller
+from zmqim.chat.features.users.rows import EVERY_FLAG
+from zmqim.http_api.account.rates import AccountRates
+from zmqim.http_api.calls.dependencies import Given, GivenCaller, GivenErasureJobs
+from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.document.example import DONE, TEAM, Example
 from zmqim.http_api.me.access_tokens import AccessTokens, LoginAnswer, LoginRequest
 from zmqim.http_api.me.presence import OnlineRequest, OnlineUsers, online_users
 from zmqim.http_api.messages.expiry import wall_clock_ms
-from zmqim.http_api.scopes import Scope
-from zmqim.http_api.users.logout import log_out
+from zmqim.http_api.scopes import Cost, Scope
+from zmqim.http_api.users.logout import end_logins, log_out
+from zmqim.topology.user_settings import UserFeature
 
 PREFIX: Final = "/me"
 
@@ -68,6 +73,32 @@ async def logout(caller: GivenCaller) -> Ok:
     return Ok()
 
 
-OWN_ROUTES: Final = (login, online, logout)
+@post(
+    "/user/erase",
+    scope=Scope.MANAGE,
+    feature=UserFeature.ACCOUNT,
+    cost=Cost.FREE,
+    tag="me",
+    example=Example({}, DONE, "The user is logged out, and the erasure has begun."),
+)
+async def erase_account(
+    caller: GivenCaller,
+    erasure_jobs: GivenErasureJobs,
+    account_rates: Annotated[AccountRates, Given],
+) -> Ok:
+    """Erase the own account. End all logins and memberships of the user, and delete the user's
+    messages, files and data for good. The server finishes the work after the answer."""
+    assert caller.user is not None
+    if caller.user.send_ban:  # An erasure would lift the ban.
+        hint = "ask the operator to erase the account"
+        raise Problem(403, "banned", "the user has a send ban", hint=hint)
+    account_rates.admit_erasure(caller.uid)
+    await erasure_jobs.start(caller, caller.uid, is_purge=False)
+    with suppress(Problem):  # The job logs the user out too, a moment later.
+        await end_logins(caller, caller.uid, EVERY_FLAG)
+    return Ok()
+
+
+OWN_ROUTES: Final = (login, online, logout, erase_account)
 """The guard, the page /docs and the OpenAPI document of /me/ read this list. Each call is a
 POST, and checks the user's rights itself."""

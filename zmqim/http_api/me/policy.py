@@ -91,13 +91,18 @@ def shows_presence(channel_type: int, access: Access) -> bool:
     return (access.has_peer_written or access.is_friend) and not is_blocked
 
 
+def check_feature(caller: Caller, route: Route) -> None:
+    """Raise `Problem` if the topology has not switched the call on for users."""
+    if route.feature and not caller.has(route.feature):
+        hint = f'add "{route.feature}" to `features` in the table [me] of the topology'
+        raise Problem(403, "feature_off", "this call is switched off for users", hint=hint)
+
+
 async def check_rights(caller: Caller, route: Route, fields: Fields, wall_ms: int) -> None:
     """Raise `Problem` unless the user has the call's right in each channel of the request."""
     right = route.for_users
     assert right is not None
-    if route.feature and not caller.has(route.feature):
-        hint = f'add "{route.feature}" to `features` in the table [me] of the topology'
-        raise Problem(403, "feature_off", "this call is switched off for users", hint=hint)
+    check_feature(caller, route)
     if right is Right.STREAM and not caller.port.context.topology.me.may_stream(caller.uid):
         hint = "add the user to stream_uids in [me] of the topology"
         raise Problem(403, "may_not_stream", "the user may not stream", hint=hint)

@@ -16,7 +16,7 @@ from zmqim.chat.features.files.model import FILES_PAGE_MAX
 from zmqim.client import Me
 from zmqim.http_api.account.archive import safe_name
 from zmqim.http_api.account.own_data import PAGE_ROWS, OwnData
-from zmqim.http_api.account.places import EXPORTS_PER_DAY_MAX
+from zmqim.http_api.account.rates import EXPORTS_PER_DAY_MAX
 
 FEATURES = 'me.features = ["account"]\n'
 

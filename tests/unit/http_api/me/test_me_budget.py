@@ -39,6 +39,8 @@ ALICE = "demo-alice"
 MESSAGES, MESSAGE_BYTES = 20, 60_000
 READ_BYTES_MAX = PULL_BYTES_MAX + MESSAGES * MESSAGE_BYTES
 """A read ends after the channel that fills it."""
+ERASE = "/me/user/erase"
+"""A job of the server does the work, so test_me_erase.py checks the rate of this call."""
 BATCH = "/me/channel/messagesyncbatch"
 
 
@@ -178,7 +180,7 @@ def test_each_served_call_is_declared():
     assert {f"/me{path}" for _, path in served} == set(CALLS)
 
 
-@pytest.mark.parametrize("path", [path for path in CALLS if path not in FILE_CALLS])
+@pytest.mark.parametrize("path", [path for path in CALLS if path not in {*FILE_CALLS, ERASE}])
 def test_the_largest_calls_are_charged_and_put_little_ahead_of_another_user(path):
     check_largest_calls(path)
 

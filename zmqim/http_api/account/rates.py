@@ -1,4 +1,4 @@
-"""Bounds the exports of one listener."""
+"""Bounds the exports and erasures that users ask for at one listener."""
 
 from __future__ import annotations
 
@@ -14,23 +14,30 @@ OPEN_EXPORTS_MAX: Final = 16
 """Maximum number of exports that users download at once, per listener. When reached: status 429."""
 EXPORTS_PER_DAY_MAX: Final = 3
 """Maximum number of exports that a user begins in a day, per listener. When reached: status 429."""
+ERASURES_PER_DAY_MAX: Final = 3
+"""Maximum number of times that a uid erases itself in a day, per listener. When reached: status
+429."""
 _DAY_SECONDS: Final = 86_400
 
 
-class ExportPlaces:
-    """Counts the exports of users. Backends have no bound."""
+class AccountRates:
+    """Counts the calls of users. Backends have no bound."""
 
     def __init__(self, siblings: Siblings) -> None:
-        per_second = EXPORTS_PER_DAY_MAX / _DAY_SECONDS
-        self._rate = RateLimit("exports of this user", per_second, EXPORTS_PER_DAY_MAX)
-        self._rate.share_with(siblings)
+        self._exports = _daily("exports of this user", EXPORTS_PER_DAY_MAX, siblings)
+        self._erasures = _daily("erasures of this user", ERASURES_PER_DAY_MAX, siblings)
         self._open = 0
 
-    def admit(self, uid: str) -> None:
+    def admit_erasure(self, uid: str) -> None:
+        """Count an erasure, which reads in all partitions. Raise `TooManyRequests` above the
+        rate."""
+        self._erasures.take(monotonic(), uid)
+
+    def admit_export(self, uid: str) -> None:
         """Count a new export. Raise `TooManyRequests` if the user must wait."""
         if self._open >= OPEN_EXPORTS_MAX:
             raise TooManyRequests("exports at once", 60)
-        self._rate.take(monotonic(), uid)
+        self._exports.take(monotonic(), uid)
 
     async def held_by(self, pieces: AsyncGenerator[bytes]) -> AsyncGenerator[bytes]:
         """Yield the pieces of an export, and hold a place meanwhile."""
@@ -41,3 +48,9 @@ class ExportPlaces:
                     yield piece
         finally:
             self._open -= 1
+
+
+def _daily(what: str, count: int, siblings: Siblings) -> RateLimit:
+    rate = RateLimit(what, count / _DAY_SECONDS, count)
+    rate.share_with(siblings)
+    return rate
