@@ -48,6 +48,7 @@ class Export:
                 add("conversations.json", data.conversations()),
                 add("groups.json", data.groups()),
                 add("messages.json", data.messages()),
+                add("reports.json", data.reports()),
                 self._files(),
                 add("files.json", self._file_list()),
             ):

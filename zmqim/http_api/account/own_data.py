@@ -28,6 +28,7 @@ from zmqim.chat.features.members.model import ListQuery, MembersPage
 from zmqim.chat.features.messages.model import MessagesPage, MessagesQuery, decode_send
 from zmqim.chat.features.overview.model import DEFAULT_SETTINGS, SettingsPage, SettingsQuery
 from zmqim.chat.features.profiles.model import Profiles, ProfilesQuery
+from zmqim.chat.features.reports.model import REPORTS_KEY, ReportsPage, ReportsQuery
 from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
@@ -44,6 +45,7 @@ READ_RETRIES_MAX: Final = 4
 """Maximum number of retries of one read of an export. When reached: the download breaks off."""
 _WITH_SNAPSHOTS: Final = 2
 _UPWARDS: Final = 1
+_OF_REPORT: Final = ("kind", "reason", "comment", "target_uid", "outcome", "note")
 
 
 class OwnData:
@@ -104,6 +106,19 @@ class OwnData:
             for row in rows:
                 async for page in self._messages_in(row):
                     yield page
+
+    async def reports(self) -> AsyncIterator[list[Json]]:
+        """Yield the reports that the user has made, without the content of other people."""
+        query = ReportsQuery(self._uid)
+        while True:
+            page = await self._read(REPORTS_KEY, query, ReportsPage)
+            yield [
+                {"report_id": str(number)} | {name: getattr(report, name) for name in _OF_REPORT}
+                for number, report, _ in page.reports
+            ]
+            if not page.next_before:
+                return
+            query = ReportsQuery(self._uid, before=page.next_before)
 
     async def uploads(self) -> AsyncIterator[list[FileRow]]:
         for key in keys_of_partitions(self._caller.partition_count).values():

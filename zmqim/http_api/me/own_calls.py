@@ -7,6 +7,7 @@ from typing import Annotated, Final
 
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.http_api.account.rates import AccountRates
+from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.dependencies import Given, GivenCaller, GivenErasureJobs
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
@@ -78,6 +79,7 @@ async def logout(caller: GivenCaller) -> Ok:
     scope=Scope.MANAGE,
     feature=UserFeature.ACCOUNT,
     cost=Cost.FREE,
+    audit=Audit("erase"),
     tag="me",
     example=Example({}, DONE, "The user is logged out, and the erasure has begun."),
 )

@@ -59,12 +59,14 @@ def test_an_export_has_all_own_data_and_nothing_of_others(rig):
     recall()
     kept = rig.stored(b"kept", name="猫.txt")["file_id"]
     send(rig, "ann", b"private", channel_id="bob", channel_type=1)
+    rig.done("/report/create", login_uid="ann", target_uid="bob", reason="spam")
 
     response = ask(rig)
     assert response.headers["content-type"] == "application/zip"
     found = unpacked(response.content)
     assert found.pop("profile.json")["name"] == "安"
     assert found.pop("settings.json")["blocked"] == ["eve"]
+    assert [one["target_uid"] for one in found.pop("reports.json")] == ["bob"]
     assert found.pop("groups.json") == [{**TEAM, "name": "The team", "role": "owner"}]
     pinned = {one["channel_id"]: one["pinned"] for one in found.pop("conversations.json")}
     assert pinned == {"team": True, "bob": False}
