@@ -47,6 +47,7 @@ GROUPS = {
         "gateway/budgets",
         "gateway/outbound",
         "gateway/gaps",
+        "gateway/presence",
         "gateway/requests",
         "gateway/listeners/client_protocols.py",
         "wkproto",

@@ -251,6 +251,11 @@ EVENTS_PAGE_MAX = 2_000
 HEADS_PER_QUERY_MAX = 500
 """Maximum number of channels per query to a partition. When reached: the gateway sends another
 query."""
+SUBSCRIBED_CHANNELS_MAX = 200
+"""Maximum number of channels in a session's subscription to presence. When reached: the answer is
+an error."""
+SUBSCRIBED_GROUPS_MAX = 5
+"""Maximum number of groups among these channels. When reached: the answer is an error."""
 FOLLOWERS_MAX = 8
 """Maximum number of followers of a partition's log, such as webhooks. When reached: another one is
 refused."""

@@ -139,7 +139,7 @@ V0_5: Final = Release(
         ),
     },
     topology_values={
-        "me.features": "joining reports account",
+        "me.features": "joining reports account last_seen",
         "listeners.events": "user.erased report.created report.resolved",
     },
 )

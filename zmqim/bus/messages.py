@@ -480,9 +480,10 @@ class Announce(Body, frozen=True):
 
 
 class Withdraw(Body, frozen=True):
-    """Sessions that ended."""
+    """Sessions that ended. With `may_return` their gateway stops, so their apps will reconnect."""
 
     sessions: list[int]
+    may_return: bool = False
 
 
 class Kick(Body, frozen=True):
@@ -553,10 +554,16 @@ class PresenceShard(Body, frozen=True):
 
 
 class OnlineQuery(Body, frozen=True):
-    """A request for the open sessions of these users. The answer is an `OnlineAnswer`."""
+    """A request for the open sessions of these users. The answer is an `OnlineAnswer`.
+
+    With `follows` 0 the gateway begins to watch `uids`. With the `request` of its last query, it
+    adds `uids` to this watch and removes `dropped` (`zmqim.router.watches`).
+    """
 
     request: int
     uids: list[str]
+    follows: int = -1
+    dropped: list[str] = []
 
 
 class OnlineSession(Body, frozen=True):
@@ -568,11 +575,23 @@ class OnlineSession(Body, frozen=True):
     gateway: str
 
 
+class OnlineState(Body, frozen=True):
+    """A watched user. `left_ms` is the time since the user left, or -1 if that is unknown."""
+
+    uid: str
+    is_online: bool
+    left_ms: int
+
+
 class OnlineAnswer(Body, frozen=True):
-    """The open sessions of the users in an `OnlineQuery`, at all gateways linked to the router."""
+    """The open sessions of the users in an `OnlineQuery`, at all gateways linked to the router.
+
+    The answer for a watch has `states` instead: of these users, and of those who have changed.
+    """
 
     request: int
     sessions: list[OnlineSession]
+    states: list[OnlineState] | None = None
 
 
 class CallKind(IntEnum):

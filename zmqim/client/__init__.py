@@ -18,6 +18,7 @@ from zmqim.client.files.shapes import Attachment, StoredFile
 from zmqim.client.groups import Member, OverviewRow, Profile
 from zmqim.client.me import Me
 from zmqim.client.messages import Message, Reaction, Sent, text_payload
+from zmqim.client.presence import Presence
 from zmqim.client.reports import AuditEntry, Report
 from zmqim.errors import DeadlinePassed, NotRunning, RefusedByServer, UsageError, ZmqimError
 
@@ -42,6 +43,7 @@ __all__ = [
     "Message",
     "NotRunning",
     "OverviewRow",
+    "Presence",
     "Profile",
     "Purge",
     "Reaction",

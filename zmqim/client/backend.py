@@ -515,6 +515,7 @@ class BlockingBackend:
     profiles = _blocking(Backend.profiles)
     block = _blocking(Backend.block)
     blocked = _blocking(Backend.blocked)
+    hide_last_seen = _blocking(Backend.hide_last_seen)
     start_group = _blocking(Backend.start_group)
     add_to_group = _blocking(Backend.add_to_group)
     remove_from_group = _blocking(Backend.remove_from_group)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncIterable, AsyncIterator, Callable, Mapping, Sequence
+from collections.abc import AsyncIterable, AsyncIterator, Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from itertools import cycle
 from random import Random
@@ -46,6 +46,7 @@ from zmqim.client.messages import (
     text_payload,
 )
 from zmqim.client.open_streams import OpenStreams
+from zmqim.client.presence import Presence
 from zmqim.client.stream_writer import StreamWriter
 from zmqim.errors import DeadlinePassed, RefusedByServer, UsageError, WireError, ZmqimError
 from zmqim.limits import (
@@ -419,6 +420,18 @@ class Client:
         if not self._core.wants_events:
             raise UsageError("This client gets no events. Create it with events=True.")
         return self._events
+
+    def watch_presence(self, people: Iterable[str] = (), groups: Iterable[str] = ()) -> None:
+        """Watch who is online among these people and in these groups, in place of the earlier ones.
+        The event `presence.changed` then says that `presence` has news."""
+        if not self._core.wants_events:
+            raise UsageError("This client gets no events. Create it with events=True.")
+        self._core.watch_presence(people, groups)
+        self._perform_effects()
+
+    def presence(self, channel_id: str, channel_type: int = 1) -> Presence | None:
+        """Return who is online in a watched channel, or None while the client does not know."""
+        return self._core.watch.rows.get((channel_type, channel_id))
 
     async def history(
         self,

@@ -11,6 +11,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import Enum, auto
 from random import Random
@@ -23,6 +24,7 @@ from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import Reason
 from zmqim.client import events
 from zmqim.client.messages import Message, Sent, check_types
+from zmqim.client.presence import Watch
 from zmqim.errors import RefusedByServer, UsageError, ZmqimError
 from zmqim.limits import (
     CLIENT_CONNACK_MS_MAX,
@@ -163,6 +165,7 @@ class ClientCore:
         self.retry_at = 0
         """Earliest time at which the client connects again, while OFFLINE."""
         self.wants_events = wants_events
+        self.watch = Watch(uid)
         self._uid = uid
         self._token = token
         self._device_flag = device_flag
@@ -226,6 +229,7 @@ class ClientCore:
             return
         self.state = State.OFFLINE
         self._packets.clear()
+        self.watch.rows.clear()
         pause = growing_pause(self._failures, CLIENT_RETRY_MS_MIN, CLIENT_RETRY_MS_MAX)
         self._failures += 1
         self.retry_at = now + pause - int(self._random.random() * pause / 2)
@@ -247,7 +251,9 @@ class ClientCore:
             case Connack():
                 self._connack(now, packet)
             case Event() if self.wants_events:
-                self._effects.append(Notify(events.event_of(packet)))
+                event = events.event_of(packet)
+                self.watch.take(event)
+                self._effects.append(Notify(event))
             case Pong():
                 self._pong_due = 0
             case Disconnect():
@@ -279,6 +285,12 @@ class ClientCore:
             return min(self._ping_at, self._pong_due or self._ping_at, self._sendack_due())
         return None
 
+    def watch_presence(self, people: Iterable[str], groups: Iterable[str]) -> None:
+        """Subscribe to these channels on this connection and on each later one."""
+        self.watch.choose(people, groups)
+        if self.state is State.ONLINE:
+            self._packets.append(self.watch.packet())
+
     def stop(self, error: ZmqimError) -> None:
         """Stop the client for good. Open `send` calls raise `error`."""
         if self.state is not State.STOPPED:
@@ -299,6 +311,8 @@ class ClientCore:
         self._ping_at = now + CLIENT_PING_MS
         if self.wants_events:
             self._packets.append(events.ENABLE)
+        if self.watch.channels:
+            self._packets.append(self.watch.packet())
         for outgoing in self._outbox.values():
             outgoing.sent_at = now
             self._packets.append(outgoing.packet)

@@ -93,6 +93,10 @@ class GroupCalls(ABC):
         """Return the people whom the user has blocked."""
         return list((await self.call("/user/blocked", {"uid": uid}))["uids"])
 
+    async def hide_last_seen(self, uid: str, *, on: bool = True) -> None:
+        """Hide from everybody when the user was last online, or show it again."""
+        await self.call("/user/last_seen_hide", {"uid": uid, "on": on})
+
     async def start_group(
         self, uid: str, name: str, members: Iterable[str] = (), *, request_id: str = ""
     ) -> str:

@@ -145,6 +145,7 @@ class Me:
     profiles = _own(Backend.profiles)
     block = _own(Backend.block)
     blocked = _own(Backend.blocked)
+    hide_last_seen = _own(Backend.hide_last_seen)
     start_group = _own(Backend.start_group)
     add_to_group = _own(Backend.add_to_group)
     remove_from_group = _own(Backend.remove_from_group)

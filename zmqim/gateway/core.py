@@ -11,6 +11,7 @@ These parts do most of the work:
     Positions    finds missed pushes with the routers' Reports, and GapReader reads them
     CommandAcks  stores which commands a person acknowledged
     Presence     tells the routers which sessions are open
+    Subscriptions  pushes who is online, and Sightings stores when users were last online
     Rechecks     ends sessions whose ban or logout no router has reported
     Contact      notices that the gateway is cut off from the cluster
     Requests     retries requests to partitions, until the answer or their deadline
@@ -73,6 +74,9 @@ from zmqim.gateway.plugin import (
     TracedMessage,
     TransientSent,
 )
+from zmqim.gateway.presence.events import SUBSCRIBE
+from zmqim.gateway.presence.sightings import Sightings
+from zmqim.gateway.presence.subscriptions import Subscriptions
 from zmqim.gateway.requests.contact import Contact
 from zmqim.gateway.requests.gateway_calls import GatewayCalls
 from zmqim.gateway.requests.questions import Questions
@@ -206,6 +210,19 @@ class GatewayCore:
         self._questions = Questions(
             self._requests, self._routers, self._wheel, numbers, self._contact, ring.partitions
         )
+        self.subscriptions = Subscriptions(
+            self._sessions,
+            self._requests,
+            self._routers,
+            self._contact,
+            self._wheel,
+            numbers,
+            self.budgets,
+            self.counters,
+            ring,
+        )
+        self._fan_out.on_rights_changed = self.subscriptions.look_again
+        self._sightings = Sightings(self._sessions, self._requests, self._routers, self._wheel)
         self._receipts = Receipts(self._sessions)
         self.calls = GatewayCalls(self._routers, self._wheel, numbers, self._receipts)
         self._presence.start(now)
@@ -244,6 +261,7 @@ class GatewayCore:
             "sends_waiting": len(self._sender),
             "requests_waiting": len(self._requests),
             "users_waiting": self.budgets.waiting_count,
+            "presence_watched": self.subscriptions.size,
             "routers": len(self._routers.live),
             "partitions_unprobed": len(self._questions.unprobed),
         }
@@ -290,6 +308,8 @@ class GatewayCore:
         """Take the difference between the wall clock and `now`."""
         self._logins.wall_offset_ms = offset_ms
         self._pusher.wall_offset_ms = offset_ms
+        self.subscriptions.wall_offset_ms = offset_ms
+        self._sightings.wall_offset_ms = offset_ms
 
     # ---- clients -----------------------------------------------------------------------------
 
@@ -354,7 +374,10 @@ class GatewayCore:
                 self._sessions.end(session, CloseReason.CLIENT_LEFT)
             case Event() if packet.event_type == ENABLE and session.takes_events:
                 wall_ms = now + self._pusher.wall_offset_ms
-                self._sessions.tell(session, take_wish(session, packet, wall_ms))
+                ready = take_wish(session, packet, wall_ms, self.subscriptions.is_offered)
+                self._sessions.tell(session, ready)
+            case Event() if packet.event_type == SUBSCRIBE and session.takes_events:
+                self.subscriptions.subscribe(now, session, packet.data)
             case Sub():
                 answer = Suback(
                     packet.sub_no,
@@ -442,6 +465,12 @@ class GatewayCore:
         """From now on, send commands about changes to sessions that have not asked for events."""
         self._fan_out.channel_events.sends_commands = True
 
+    def offer_presence(self, now: Milliseconds, is_offered: bool, has_last_seen: bool) -> None:
+        """Say whether sessions may subscribe to presence, and whether last seen is switched on."""
+        self.subscriptions.is_offered = is_offered
+        self.subscriptions.shows_last_seen = has_last_seen
+        self._sightings.switch(now, has_last_seen)
+
     def remember_receipts(self) -> None:
         """From now on, remember for the notifier what the last ended sessions have acknowledged."""
         self._sessions.on_end.append(self._receipts.remember)
@@ -466,6 +495,8 @@ class GatewayCore:
         """Accept no more connections, and read nothing more from clients."""
         self._sessions.drain()
         self._command_acks.drain(now)
+        self._presence.is_draining = True
+        self._sightings.drain(now)
 
     def close_all(self, now: Milliseconds) -> None:
         """End every session without a DISCONNECT, so that the SDKs reconnect to another gateway."""
@@ -529,6 +560,7 @@ class GatewayCore:
         ring = ring_of(topology)
         self._routers.change_ring(ring)
         self._waves.replicas = ring.replicas
+        self.subscriptions.reads.ring = ring
 
     def receive(self, now: Milliseconds, source: NodeName, message: Message) -> None:
         """Take a message from a linked process."""
@@ -570,6 +602,7 @@ class GatewayCore:
                 self.calls.receive(now, source, message)
             case OnlineAnswer():
                 self._questions.online_answered(message)
+                self.subscriptions.people.answered(now, message)
             case _:
                 self.counters.count("messages_ignored")
 
@@ -613,6 +646,8 @@ class GatewayCore:
         effects += self._logins.flush()
         effects += self._approvals.flush()
         effects += self._presence.flush()
+        effects += self.subscriptions.people.flush()
+        self._sightings.end_turn(now)
         effects += self._routers.flush_told()
         for_listeners = self._questions.flush()
         effects += self._next_wave(now, has_answers=bool(for_listeners))

@@ -65,6 +65,7 @@ from zmqim.gateway.plugin import (
 from zmqim.gateway.plugin_calls import PluginCalls
 from zmqim.gateway.plugin_port import port_for
 from zmqim.gateway.plugin_search import make_listener
+from zmqim.gateway.presence.rights import keeps_last_seen, offers_presence
 from zmqim.gateway.turned_away import NOTES, PROBLEMS, TurnedAway
 from zmqim.gateway.webhooks.before_send import hook_of
 from zmqim.gateway.webhooks.calls.datasource import follow_datasource
@@ -255,6 +256,7 @@ class Shell:
         self._call_application(drop_old_records(self))
         if context.topology.chat.v2_commands:
             self._core.send_v2_commands()
+        self._offer_presence()
         if url := context.topology.datasource:
             take = self._core.datasource_answered
             self._call_application(follow_datasource(url, take, self, context.logger))
@@ -410,6 +412,12 @@ class Shell:
             pending = frozenset(pending_changes(self._first_topology, topology))
             self.context = replace(self.context, topology=topology, pending=pending)
             self._core.expect_new_logins(Pending.LOGINS in pending)
+            self._offer_presence()
+
+    def _offer_presence(self) -> None:
+        topology = self.context.topology
+        is_offered = offers_presence(topology) and self._first_topology.check_tokens
+        self._core.offer_presence(_now(), is_offered, keeps_last_seen(topology))
 
     def _wake_at(self, now: int, wake: int) -> None:
         if self._timer is not None and now < self._timer_at <= wake:

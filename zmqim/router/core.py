@@ -53,6 +53,7 @@ from zmqim.router.fanout_lists import Plans
 from zmqim.router.presence import KICK_TEXT, Displaced, Presence
 from zmqim.router.reach import Reach
 from zmqim.router.routing import Ring, Routing
+from zmqim.router.watches import Watches
 from zmqim.topology.values import Topology
 
 if TYPE_CHECKING:
@@ -79,6 +80,7 @@ class RouterCore:
         self.presence = Presence(self._partition_of_uid, plans)
         self.routing = Routing(ring, self._partition_of, random)
         self.fanout = Fanout(plans, self.presence.places, self.routing.ask)
+        self.watches = Watches(self._is_connected)
         self._peers: dict[NodeName, Peer] = {}
         self._linked: dict[NodeName, None] = {}
         self._view = View((), (), ())
@@ -102,6 +104,9 @@ class RouterCore:
     def _partition_of_uid(self, uid: str) -> PartitionId:
         return partition_of(route_key_of_user(uid), self._partitions)
 
+    def _is_connected(self, uid: str) -> bool:
+        return self.presence.is_connected(uid, self.fanout.is_linked)
+
     # Peers ---------------------------------------------------------------------------------------
 
     def peer_up(self, now: Milliseconds, peer: Peer) -> None:
@@ -112,6 +117,8 @@ class RouterCore:
         known = self._peers.get(name)
         if known is not None and known.role == Role.GATEWAY:
             if known != peer:
+                if name in self._linked:
+                    self.watches.left(now, self.presence.uids_at(name), True)
                 self._gateway_gone(name)
                 self._blind_spells.end(now, name)
                 # The new life uses the same numbers for other sessions and requests.
@@ -128,6 +135,8 @@ class RouterCore:
             self._away.pop(name, None)
             self.fanout.gateway_up(now, name)
             self.presence.expect(now, name)
+            self.watches.forget(name)
+            self.watches.touch(self.presence.uids_at(name))
             self._must_count = True
 
     def peer_down(self, now: Milliseconds, name: NodeName) -> None:
@@ -143,6 +152,8 @@ class RouterCore:
             self._away[name] = Milliseconds(now + GATEWAY_AWAY_MS_MAX)
             self.fanout.gateway_down(name)
             self.presence.keep(name)
+            self.watches.forget(name)
+            self.watches.left(now, self.presence.uids_at(name), True)
             self._blind_spells.begin(now, name)
             self._must_count = True
 
@@ -202,6 +213,8 @@ class RouterCore:
                 self._kick(self.presence.announce(now, source, message.entries))
             case Withdraw():
                 self._early.withdraw(source, message.sessions)
+                uids = self.presence.uids_at(source, message.sessions)
+                self.watches.left(now, uids, message.may_return)
                 self.presence.withdraw(source, message.sessions)
             case PresenceDigest():
                 self._digest(now, source, message)
@@ -211,14 +224,22 @@ class RouterCore:
                     self.presence.replace_shard(now, source, message.partition, message.entries)
                 )
             case OnlineQuery():
-                sessions = self.presence.sessions_of(message.uids, self.fanout.is_linked)
-                self._sends.append(Send(source, OnlineAnswer(message.request, sessions)))
+                self._sends.append(Send(source, self._online_answer(now, source, message)))
             case GatewayCall():
                 self._pass_call(source, message)
             case MissingPlan():
                 self.fanout.missing_plan(source, message)
             case _:
                 self.strays += 1
+
+    def _online_answer(self, now: int, source: NodeName, query: OnlineQuery) -> OnlineAnswer:
+        if query.follows >= 0:
+            self._pass_on_presence()
+            states = self.watches.answer(now, source, query)
+            if states is not None:
+                return OnlineAnswer(query.request, [], states)
+        sessions = self.presence.sessions_of(query.uids, self.fanout.is_linked)
+        return OnlineAnswer(query.request, sessions)
 
     def _pass_call(self, source: NodeName, call: GatewayCall) -> None:
         to = NodeName(call.gateway)
@@ -244,6 +265,9 @@ class RouterCore:
         for gateway, session, is_known in self.presence.news:
             self.fanout.reports.note_session(gateway, session, is_known)
         self.presence.news.clear()
+        if self.presence.moved:
+            self.watches.touch(self.presence.moved)
+            self.presence.moved.clear()
 
     def _kick(self, displaced: list[Displaced]) -> None:
         for gateway, session, reason in displaced:

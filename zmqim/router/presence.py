@@ -92,6 +92,8 @@ class Presence:
         self.news: list[tuple[NodeName, int, bool]] = []
         """(gateway, session, True if known) for the sessions that were added, or dropped without a
         `Withdraw`. The core empties this list."""
+        self.moved: list[str] = []
+        """The uids that have got or lost a session. The core empties this list."""
 
     # Questions -----------------------------------------------------------------------------------
 
@@ -116,6 +118,19 @@ class Presence:
                         OnlineSession(uid, entry.device_flag, entry.device_level, place[0])
                     )
         return sessions
+
+    def is_connected(self, uid: str, is_linked: Callable[[NodeName], bool]) -> bool:
+        """Return True if the user has a session at a linked gateway."""
+        return any(is_linked(gateway) for gateway, _ in self.places.get(uid, ()))
+
+    def uids_at(self, gateway: NodeName, sessions: Sequence[int] | None = None) -> list[str]:
+        """Return the users of these sessions of a gateway, or of all its sessions."""
+        known = self._gateways.get(gateway)
+        if known is None:
+            return []
+        if sessions is None:
+            return [entry.uid for entry in known.entries.values()]
+        return [known.entries[one].uid for one in sessions if one in known.entries]
 
     def unknown(self, gateway: NodeName, entries: Sequence[PresenceEntry]) -> list[int]:
         """Return the sessions among `entries` that this router does not know."""
@@ -323,6 +338,7 @@ class Presence:
             self._remove(name, entry.session)
         gateway.entries[entry.session] = entry
         self.news.append((name, entry.session, True))
+        self.moved.append(entry.uid)
         shard = gateway.shards.setdefault(self._partition_of_uid(entry.uid), _Shard())
         shard.sessions.add(entry.session)
         shard.digest ^= entry_hash(entry)
@@ -345,6 +361,7 @@ class Presence:
         self._observer.session_removed(name, session)
 
     def _drop_place(self, uid: str, place: Place) -> None:
+        self.moved.append(uid)
         left = tuple(other for other in self.places[uid] if other != place)
         if left:
             self.places[uid] = left

@@ -23,6 +23,7 @@ Options:
   --edits       Let messages be edited, recalled, reacted to and pinned, and devices catch up.
   --phones      Let the notifier serve closed apps, through services that fail.
   --logins      Let people sign in on one new phone after the other.
+  --presence    Let people subscribe to each other's presence, and come and go.
   --splits      Split the network of three hosts, for up to 40 s at a time.
   --zones       Put the storages into zones, and let whole zones fail, also while replicas move.
   --clocks      Let clocks leap by days and by centuries, with one or three replicas.

@@ -68,6 +68,7 @@ from zmqim.sim.users.channels import Channels, make_channels
 from zmqim.sim.users.people.clients import Client
 from zmqim.sim.users.people.connections import seen_in
 from zmqim.sim.users.people.list_receiver import ListReceiver
+from zmqim.sim.users.people.onlookers import Onlookers
 from zmqim.sim.users.people.phone_changers import PhoneChanger
 from zmqim.sim.users.people.subscriber import UIDS, Subscriber
 from zmqim.sim.world import MS, SECOND, World
@@ -88,6 +89,8 @@ BOOTED_US = SECOND
 """Maximum time from the end of the faults to the restart of dead processes."""
 PRESENCE_US_MAX = 15 * SECOND
 """P12: maximum time from the end of a fault until presence is right."""
+WATCHERS_US_MAX = 60 * SECOND
+"""P12: maximum time from the end of a fault until subscriptions to presence are right."""
 ELECTED_US_MAX = 2_500 * MS
 """P6: maximum time from the death of a storage until its partitions have other leaders."""
 HOME_US_MAX = 15 * SECOND
@@ -241,6 +244,7 @@ class Simulation:
         self.backups: BackupOperator | None = None
         if self.plan.backups:
             self.backups = BackupOperator(self.cluster, self.history, self.storages)
+        self.onlookers: Onlookers | None = None
         self.phone_changers: list[PhoneChanger] = []
         self.rival_backends = [
             RivalBackends(self.world, self.history, self.gateways, number)
@@ -471,6 +475,9 @@ class Simulation:
             for (channel_type, name, _), members in self.channels.items()
             for command in (False, True)
         }
+        if count := self.plan.onlookers:
+            self.onlookers = Onlookers(self.world, self.history, self.gateways, self.backend, count)
+            self._must("the onlookers exist", SETUP_US_MAX, lambda: not self.backend.waiting)
         if self.plan.readers:
             self.audience = Audience(
                 self.world,
@@ -547,6 +554,8 @@ class Simulation:
             self.backups.live()
         for person in self.phone_changers:
             person.live()
+        if self.onlookers is not None:
+            self.onlookers.live()
         for rivals in self.rival_backends:
             rivals.live()
         if self.uploaders is not None:
@@ -592,6 +601,8 @@ class Simulation:
             client.is_quiet = True
         for person in self.phone_changers:
             person.is_quiet = True
+        if self.onlookers is not None:
+            self.onlookers.is_quiet = True
         for rivals in self.rival_backends:
             rivals.is_quiet = True
         if self.uploaders is not None:
@@ -625,6 +636,10 @@ class Simulation:
         )
         if not self._wait(PRESENCE_US_MAX, lambda: not self._stale_sessions()):
             self.history.missing.append(f"the stale sessions of {self._stale_sessions()} end")
+        if (crowd := self.onlookers) and not self._wait(
+            WATCHERS_US_MAX, lambda: not crowd.mistaken()
+        ):
+            self.history.missing.append(f"{crowd.mistaken()} see who is online")
         self._must("every group is whole", WHOLE_US_MAX, lambda: is_whole(self.storages))
         self.history.healed = self.world.now
 

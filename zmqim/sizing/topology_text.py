@@ -33,7 +33,8 @@ bus_port = 5600
 folder = "{data_folder}"      # relative to where `zmqim up` is started
 
 [me]                       # what users may do without a backend: docs/build/groups.md
-features = ["profiles", "groups", "members", "settings", "blocks", "joining", "reports", "account"]
+features = ["profiles", "groups", "members", "settings", "blocks", "joining", "reports", \
+"account", "last_seen"]
 # To let a bot stream its answers with its own token, uncomment this line.
 # stream_uids = ["echo"]
 

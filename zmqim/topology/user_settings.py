@@ -29,6 +29,7 @@ class UserFeature(StrEnum):
     JOINING = "joining"
     REPORTS = "reports"
     ACCOUNT = "account"
+    LAST_SEEN = "last_seen"
 
 
 @dataclass(frozen=True, slots=True)

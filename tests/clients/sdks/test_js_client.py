@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import threading
 import time
@@ -14,9 +15,11 @@ import jwt
 import pytest
 from helpers.real.drawings import landscape
 from helpers.real.running_cluster import RunningCluster, topology_text
+from helpers.real.two_builds import Installed, NoHistory, export
 from helpers.repository import ROOT, TESTS
 
 from zmqim import __version__
+from zmqim.releases import PREVIOUS
 from zmqim.topology.user_settings import UserFeature
 
 pytestmark = pytest.mark.needs_node
@@ -73,7 +76,7 @@ def environment(server):
 
 
 def test_the_package_is_small_and_has_the_version_of_the_server():
-    assert 1_000 < int(run(PACKAGE, "npm", "run", "--silent", "size")) <= 15_000
+    assert 1_000 < int(run(PACKAGE, "npm", "run", "--silent", "size")) <= 18_000
     assert json.loads((PACKAGE / "package.json").read_text())["version"] == __version__
 
 
@@ -86,6 +89,38 @@ def test_a_case_of_the_client(project, server, case):
 def test_a_case_with_private_files(project, server, case):
     (project / "hills.jpg").write_bytes(landscape())
     run(project, "node", "files.mjs", case, env=environment(server))
+
+
+@pytest.mark.parametrize("case", ["pushed", "hidden", "minute"])
+def test_a_case_of_presence(project, server, case):
+    run(project, "node", "presence.mjs", case, env=environment(server))
+
+
+def test_apps_return_spread_after_a_restart_and_see_nobody_leave(project, server):
+    command = ["timeout", "240", "node", "presence.mjs", "restart"]
+    with subprocess.Popen(
+        command, cwd=project, env=environment(server), stdout=subprocess.PIPE, text=True
+    ) as script:
+        for line in script.stdout:
+            os.kill(server.pid(line.strip()), signal.SIGTERM)
+    assert script.returncode == 0
+
+
+def test_the_client_works_during_an_upgrade(project, new_cluster, tmp_path, monkeypatch):
+    installed = Installed(tmp_path / "installed")
+    try:
+        installed.install(export(PREVIOUS.name, tmp_path / "previous"))
+    except NoHistory as reason:
+        pytest.skip(str(reason))
+    monkeypatch.setenv("PYTHONPATH", str(installed.folder))
+    server = new_cluster(topology(tmp_path, PREVIOUS.topology_values["me.features"].split())).up()
+    run(project, "node", "presence.mjs", "polled", env=environment(server))
+    run(project, "node", "faults.mjs", "previous", env=environment(server))
+    installed.install(ROOT)
+    server.kill("gateway-1")
+    server.wait_alive()
+    assert len({one["version"] for one in server.status()["processes"]}) == 2
+    run(project, "node", "presence.mjs", "pushed", env=environment(server))
 
 
 def test_the_client_works_without_the_features(project, new_cluster, tmp_path):

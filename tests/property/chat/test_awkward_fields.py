@@ -28,6 +28,7 @@ from zmqim.chat.features.erasure_jobs import model as erasure_jobs
 from zmqim.chat.features.files import model as files
 from zmqim.chat.features.files.ids import make_file_id
 from zmqim.chat.features.groups import model as groups
+from zmqim.chat.features.last_seen import model as last_seen
 from zmqim.chat.features.long_changes import model as long_changes
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.owners import model as owners
@@ -99,6 +100,8 @@ OPERATIONS = [
     groups.ReserveGroup("ada", b"key", "g", 1, True),
     profiles.SetProfile("ada", PATCH),
     profiles.Block(PERSON, "ada", ["bob"], True),
+    last_seen.NoteSightings([last_seen.Sighting("ada", 0, 1_700_000_000)]),
+    last_seen.HideLastSeen("ada", True),
     devices.ClaimToken("#key", b"owner"),
     devices.ReleaseToken("#key", 1),
     devices.PutDevice("ada", devices.DeviceRow("fcm", "token"), 0),

@@ -18,6 +18,7 @@ from zmqim.chat.features.files import apply as files
 from zmqim.chat.features.followers import apply as followers
 from zmqim.chat.features.gaps import apply as gaps
 from zmqim.chat.features.groups import apply as groups
+from zmqim.chat.features.last_seen import apply as last_seen
 from zmqim.chat.features.listings import apply as listings
 from zmqim.chat.features.long_changes import apply as long_changes
 from zmqim.chat.features.members import apply as members
@@ -47,6 +48,7 @@ ALL_RULES: Final[list[Rules]] = [
     listings.RULES,
     conversations.RULES,
     receipts.RULES,
+    last_seen.RULES,
     commands.RULES,
     parking.RULES,
     messages.RULES,

@@ -19,6 +19,7 @@ from zmqim.chat.features.files import model as files
 from zmqim.chat.features.followers import model as followers
 from zmqim.chat.features.gaps import model as gaps
 from zmqim.chat.features.groups import model as groups
+from zmqim.chat.features.last_seen import model as last_seen
 from zmqim.chat.features.listings import model as listings
 from zmqim.chat.features.long_changes import model as long_changes
 from zmqim.chat.features.members import model as members
@@ -48,6 +49,7 @@ FEATURES: Final = (
     listings.FEATURE,
     conversations.FEATURE,
     receipts.FEATURE,
+    last_seen.FEATURE,
     commands.FEATURE,
     parking.FEATURE,
     messages.FEATURE,

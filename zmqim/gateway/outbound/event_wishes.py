@@ -20,13 +20,14 @@ class Wish(msgspec.Struct, frozen=True, omit_defaults=True):
 
     enabled: bool
     receipts: bool = False
+    presence: bool = False
 
 
 _decode: Final = msgspec.json.Decoder(Wish).decode
 _INVALID: Final = 'send {"enabled":true}, or {"enabled":true,"receipts":true}'
 
 
-def take_wish(session: Session, packet: Event, wall_ms: int) -> Event:
+def take_wish(session: Session, packet: Event, wall_ms: int, has_presence: bool) -> Event:
     """Switch the session's events on or off, and return the answer."""
     try:
         wish = _decode(packet.data[:WISH_BYTES_MAX])
@@ -35,5 +36,6 @@ def take_wish(session: Session, packet: Event, wall_ms: int) -> Event:
     else:
         session.wants_changes = wish.enabled
         session.wants_reads = wish.enabled and wish.receipts
-        data = msgspec.json.encode(Wish(session.wants_changes, session.wants_reads))
+        presence = wish.presence and has_presence
+        data = msgspec.json.encode(Wish(session.wants_changes, session.wants_reads, presence))
     return Event(READY, READY, wall_ms, data)

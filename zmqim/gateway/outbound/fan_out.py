@@ -9,6 +9,7 @@ frame and later ones until the router repeats them (`MissingPlan`).
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Final
 
 from zmqim import limits
@@ -24,6 +25,7 @@ from zmqim.bus.messages import (
 )
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import ChannelType, Reason
+from zmqim.chat.features.announcements.model import GROUP_UPDATED
 from zmqim.chat.notices import ChannelEvent, PushedEvents, decode_pushed
 from zmqim.chat.operations import SendMessage
 from zmqim.errors import WireError
@@ -87,6 +89,8 @@ class FanOut:
         self._budgets = budgets
         self._events = Events(sessions, counters)
         self.channel_events = ChannelEvents(sessions, pusher, wheel, counters)
+        self.on_rights_changed: Callable[[int, int, str], None] | None = None
+        """Gets `now` and a channel in which users may now see other people online."""
         self._links: dict[NodeName, _Link] = {}
         self._questions: list[Send] = []
         self.durations = Durations()
@@ -134,7 +138,11 @@ class FanOut:
         if not isinstance(operation, SendMessage):
             assert isinstance(operation, ChannelEvent)
             self.channel_events.push(now, operation, audience)
+            if operation.name == GROUP_UPDATED and self.on_rights_changed is not None:
+                self.on_rights_changed(now, operation.channel_type, operation.channel_id)
             return
+        if operation.channel_type == _PERSON and self.on_rights_changed is not None:
+            self.on_rights_changed(now, _PERSON, operation.channel_id)
         if operation.channel_type != _PERSON or len(audience) > _USUAL_DEVICES:
             key = route_key_of_channel(operation.channel_type, operation.channel_id)
             self._budgets.note_audience(key, len(audience))

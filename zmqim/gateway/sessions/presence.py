@@ -41,6 +41,7 @@ class Presence:
     """The sessions of this gateway as routers should know them."""
 
     def __init__(self, routers: Routers, wheel: Wheel) -> None:
+        self.is_draining = False
         self._routers = routers
         self._wheel = wheel
         self._shards: dict[int, _Shard] = {}
@@ -137,7 +138,7 @@ class Presence:
         if self._withdrawn:
             withdrawn, self._withdrawn = self._withdrawn, []
             for name in self._routers.linked:
-                sends += [Send(name, Withdraw(cut)) for cut in _cut(withdrawn)]
+                sends += [Send(name, Withdraw(cut, self.is_draining)) for cut in _cut(withdrawn)]
         if self._sends:
             sends += self._sends
             self._sends = []

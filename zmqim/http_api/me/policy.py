@@ -50,7 +50,6 @@ CHANNELS_MAX: Final = 200
 """Maximum number of channels that one call names. When reached: status 400."""
 _USER_FIELDS: Final = ("login_uid", "uid", "from_uid")
 BACKEND_FIELDS: Final = ("include_private", "intranet", "owner")
-_TYPES_OF_TWO: Final = (ChannelType.PERSON, ChannelType.AGENT)
 
 
 def user_field(names: Iterable[str]) -> str:
@@ -80,15 +79,6 @@ def channels_in(uid: str, declared: ChannelFields, fields: Fields) -> list[Chann
         if fault := fault_of_name(kind, name) if kind else "channel_type is missing":
             raise bad_request(fault, "docs/build/channels.md lists the ids of each type")
     return channels
-
-
-def shows_presence(channel_type: int, access: Access) -> bool:
-    """Return True if the user may see who is online in a channel. Anybody can start a conversation
-    of two, so there the other user must have agreed."""
-    if channel_type not in _TYPES_OF_TWO:
-        return access.is_member and channel_type != ChannelType.TEMPORARY
-    is_blocked = access.send_reason in (Reason.IN_BLACKLIST, Reason.NOT_IN_WHITELIST)
-    return (access.has_peer_written or access.is_friend) and not is_blocked
 
 
 def check_feature(caller: Caller, route: Route) -> None:

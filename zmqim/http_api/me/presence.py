@@ -11,9 +11,10 @@ from zmqim.chat.channels import members_channel, named_in, route_key_of_channel
 from zmqim.chat.features.members.model import MembersPage, MembersQuery
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES
 from zmqim.formats.json_reader import JsonObject
+from zmqim.gateway.presence.rights import shows_presence
 from zmqim.http_api.calls.channel_fields import CHANNEL_LIST
 from zmqim.http_api.conversations.shapes import ChannelKeys
-from zmqim.http_api.me.policy import ChannelName, channels_in, shows_presence
+from zmqim.http_api.me.policy import ChannelName, channels_in
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of
 

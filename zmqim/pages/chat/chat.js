@@ -17,6 +17,7 @@ import { showDetails } from "./features/details.js";
 import { showMenu } from "./features/menu.js";
 import { connectSwitch } from "./features/notify_switch.js";
 import { pinsBar } from "./features/pins.js";
+import { lastSeenRow, lastSeenText } from "./features/last_seen.js";
 import { watchPresence } from "./features/presence.js";
 import { connectSearch } from "./features/search.js";
 import { avatarRow } from "./files/avatar_row.js";
@@ -213,11 +214,12 @@ function drawOpen(stays) {
   if (!document.hidden && stays) open.markRead();
 }
 
-function about({ type, id, members, isOnline, isDisbanded }) {
+function about({ type, id, members, isOnline, lastSeen, onlineUids, isDisbanded }) {
   if (isOnline) return say("online");
   if (isDisbanded) return say("disbanded");
-  if (type === PERSON) return id === ASSISTANT ? say("assistantAbout") : "";
-  return listed(members.map(({ uid }) => nameFor(uid, me)));
+  if (type === PERSON) return id === ASSISTANT ? say("assistantAbout") : lastSeenText(lastSeen);
+  const names = listed(members.map(({ uid }) => nameFor(uid, me)));
+  return onlineUids.length ? say("membersOnline", { count: onlineUids.length + 1, names }) : names;
 }
 
 // ---- writing -------------------------------------------------------------------------------------
@@ -280,7 +282,7 @@ part("me").addEventListener("click", async () => {
 part("change-name").addEventListener("click", async () => {
   const changes = { set: (file) => chat.setAvatar(file), remove: () => chat.setProfile({ avatar: "" }) };
   const avatar = avatarRow({ type: PERSON, id: me }, changes);
-  const name = await askName("changeName", "shownName", chat.profile(me).name, avatar);
+  const name = await askName("changeName", "shownName", chat.profile(me).name, [avatar, lastSeenRow()]);
   if (name !== null) await chat.setProfile({ name });
 });
 

@@ -51,10 +51,10 @@ export function askPerson(me, known) {
   });
 }
 
-/** Ask for the new name of a person or group. Return it, or null. `above` is a further row. */
+/** Ask for the new name of a person or group. Return it, or null. `above` has further rows. */
 export function askName(title, label, value, above = null) {
   const name = element("input", { id: "new-name", value, autocomplete: "off", maxlength: 128 });
-  const fields = [above, field("new-name", label, name)];
+  const fields = [...[above].flat(), field("new-name", label, name)];
   const asked = ask({ title: say(title), button: say("change"), fields, read: () => name.value.trim() });
   name.focus();
   name.select();

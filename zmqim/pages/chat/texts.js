@@ -65,6 +65,10 @@ const TEXTS = {
   assistant: ["Assistant", "助手"],
   assistantAbout: ["Its words arrive as a stream", "它的回答以流的形式到达"],
   online: ["online", "在线"],
+  membersOnline: ["{count} online · {names}", "{count} 人在线 · {names}"],
+  seenToday: ["last seen today at {time}", "最后在线：今天 {time}"],
+  seen: ["last seen {time}", "最后在线：{time}"],
+  hideLastSeen: ["Hide when I was last online", "隐藏我的最后在线时间"],
   // changes of a message
   actions: ["Reply, react and more", "回复、回应及更多"],
   reply: ["Reply", "回复"],

@@ -25,6 +25,7 @@ let allowed = [];
 let files = null;
 
 export const servesMe = () => isServed;
+export const keepsLastSeen = () => allowed.includes("last_seen");
 
 export async function startChat({ uid, token }) {
   const route = await untilServed(() => call(routeOf(uid)));

@@ -1,15 +1,7 @@
 // The chat of one user, as an app sees it.
 
-import { asChatError, nullIfRefused } from "./errors.js";
-import {
-  channelIn,
-  fieldsOf,
-  GROUP,
-  PERSON,
-  randomDigits,
-  storedMessage,
-  TEXT,
-} from "./message.js";
+import { asChatError } from "./errors.js";
+import { channelIn, GROUP, PERSON, randomDigits, storedMessage, TEXT } from "./message.js";
 import { Session } from "./session.js";
 
 /** @typedef {import("./conversation.js").Conversation} Conversation */
@@ -36,7 +28,6 @@ import { Session } from "./session.js";
  * @property {import("./network/connection.js").Frame} frame For debugging. It can hold the token.
  */
 
-const PRESENCE_MAX = 200;
 /** The server lets nobody page beyond so many hits. */
 const HITS_MAX = 1_000;
 
@@ -208,18 +199,14 @@ export class Chat {
     await this.#session.people.readBlocked();
   }
 
-  /** Renew `isOnline` of the first 200 conversations with a person. */
-  async readPresence() {
-    const { api, rooms } = this.#session;
-    const people = this.conversations.filter(({ type }) => type === PERSON);
-    if (!people.length) return;
-    const body = { channels: people.slice(0, PRESENCE_MAX).map(fieldsOf) };
-    /** @type {Json[] | null} */
-    const rows =
-      this.state === "online" ? await api.call("/online", body, 0).catch(nullIfRefused) : null;
-    const online = new Set(rows?.flatMap((row) => row.uids));
-    for (const one of people) rooms.at(one).isOnline = online.has(one.id);
-    this.#session.changed();
+  /** Wait until `isOnline` is known. It makes a call only if the server pushes no presence. */
+  readPresence() {
+    return this.#session.presence.read();
+  }
+
+  /** Hide from everybody when the user was last online, or show it again. */
+  async hideLastSeen(on = true) {
+    await this.call("/user/last_seen_hide", { on });
   }
 
   /**

@@ -110,9 +110,19 @@ export class Conversation {
     return Boolean(this.#room.row.pinned);
   }
 
-  /** True if the other person was connected at the last `chat.readPresence()`. */
+  /** True if the other person is connected. */
   get isOnline() {
-    return this.#room.isOnline;
+    return this.type === PERSON && this.onlineUids.length > 0;
+  }
+
+  /** @returns {number} The time at which the other person was last online, or 0. */
+  get lastSeen() {
+    return this.type === PERSON ? this.#session.presence.of(this.#room).lastSeen : 0;
+  }
+
+  /** @returns {string[]} The other users who are connected. A group must be open. */
+  get onlineUids() {
+    return this.#session.presence.of(this.#room).uids;
   }
 
   /** The uids of those who type now. */

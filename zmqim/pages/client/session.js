@@ -7,6 +7,7 @@ import { channelIn, pushedMessage } from "./message.js";
 import { Api } from "./network/api.js";
 import { Connection } from "./network/connection.js";
 import { Outbox } from "./network/outbox.js";
+import { Presence } from "./presence.js";
 import { People } from "./state/people.js";
 import { Rooms } from "./state/rooms.js";
 
@@ -14,7 +15,7 @@ import { Rooms } from "./state/rooms.js";
 /** @typedef {import("./message.js").Json} Json */
 
 const CHECK_SECONDS = 60;
-const WISHES = { enabled: true, receipts: true };
+const WISHES = { enabled: true, receipts: true, presence: true };
 
 export class Session {
   revision = 0;
@@ -26,6 +27,8 @@ export class Session {
   rooms = new Rooms(this);
   /** @type {People} */
   people = new People(this);
+  /** @type {Presence} */
+  presence = new Presence(this);
   /** @type {Uploads} */
   uploads = new Uploads(this);
   #checkMs;

@@ -107,6 +107,8 @@ class Plan:
     """True if an application asks whether the erasure of a user is complete."""
     removes_webhook: bool = False
     """True if the webhook stops during the faults, and an operator makes the cluster forget it."""
+    onlookers: int = 0
+    """Number of people who subscribe to each other's presence."""
     phone_changers: int = 0
     """Number of people who sign in on one new phone after the other. Some are logged out."""
     cut_ms: tuple[int, ...] = (200, 1_000, 4_000, 9_000)
@@ -410,6 +412,11 @@ def draw_logins(random: Random) -> Plan:
     )
 
 
+def draw_presence(random: Random) -> Plan:
+    """Return a random plan in which people watch each other come and go, at several gateways."""
+    return replace(draw_logins(random), phone_changers=0, onlookers=10)
+
+
 def draw_splits(random: Random) -> Plan:
     """Return a random plan for three hosts whose network splits, one split at a time."""
     cut_ms = random.choice((1_000, 2_500, 4_000, 9_000, 17_000, 25_000, 40_000))
@@ -491,6 +498,7 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "files": draw_files,
     "phones": draw_phones,
     "logins": draw_logins,
+    "presence": draw_presence,
     "splits": draw_splits,
     "zones": draw_zones,
     "clocks": draw_clocks,

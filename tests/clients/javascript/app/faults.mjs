@@ -16,8 +16,11 @@ const uids = ["ann", "ben", "cy"].map((name) => `${name}-${seed}`);
 // A process that dies can lose events while the sockets stay open.
 const options = victims.length ? { checkSeconds: 3 } : {};
 const chats = await Promise.all([...uids, uids[0]].map((uid) => online(uid, options)));
+// The guest only comes and goes.
+const guest = await online(`dan-${seed}`, options);
+for (const uid of uids) guest.person(uid).send("hello");
 const groupIds = [];
-for (const chat of chats.slice(0, 2)) groupIds.push((await chat.createGroup({ name: "team", members: uids })).id);
+for (const chat of chats.slice(0, 2)) groupIds.push((await chat.createGroup({ name: "team", members: [...uids, guest.uid] })).id);
 const placesOf = (chat) => [
   ...groupIds.map((id) => chat.group(id)),
   ...uids.filter((uid) => uid !== chat.uid).map((uid) => chat.person(uid)),
@@ -39,6 +42,8 @@ const ACTIONS = [
   ({ group, uid, on }) => group.setRole([uid], on ? "admin" : "member"),
   ({ group, text }) => group.update({ name: text }),
   ({ chat, text }) => victims.length && chat.setProfile({ name: text }),
+  ({ chat, group }) => [chat.conversations.map((one) => one.isOnline), group.onlineUids],
+  ({ on }) => (on ? guest.connect() : guest.close()),
   async function breakSocket({ chat: { link } }) {
     const { socket } = link;
     link.loses = (_, one) => one === socket; // The server still gets what the client sends.
@@ -100,6 +105,15 @@ async function compareMessages(uid, place) {
   assert.deepEqual(roles(place), roles(await backend("/channel/members", named(uid, place))));
 }
 
+async function comparePresence(chat) {
+  const places = chat.conversations.filter((one) => one.time);
+  await chat.readPresence();
+  const rows = await chat.call("/online", { channels: places.map((one) => named(undefined, one)) });
+  // A server that pushes nothing has no presence for groups.
+  const isShown = (_, index) => seed !== "previous" || places[index].type !== GROUP;
+  assert.deepEqual(places.map((one) => [...one.onlineUids].sort()).filter(isShown), rows.map((row) => row.uids).filter(isShown));
+}
+
 await eventually(() => assert.deepEqual(sent.filter(([, one]) => one.state === "sending"), []), 90);
 for (const chat of chats) {
   await eventually(() => compareList(chat), 40);
@@ -109,6 +123,7 @@ for (const chat of chats) {
     const own = sent.filter(([where, one]) => where === place && one.state === "sent").map(([, one]) => one.id);
     assert.deepEqual(place.messages.map((one) => one.id).filter((id) => own.includes(id)), own);
   }
+  await eventually(() => comparePresence(chat), 60);
 }
 assert.ok(sent.filter(([, one]) => one.state === "sent").length > STEPS / 6);
-for (const chat of chats) chat.close();
+for (const chat of [...chats, guest]) chat.close();

@@ -32,6 +32,8 @@ CASES = {
     "/user/profiles": ({"uids": ["owner"]}, EVERYBODY),
     "/user/block": ({"uids": ["other"]}, EVERYBODY),
     "/user/blocked": ({}, EVERYBODY),
+    "/user/last_seen": ({}, EVERYBODY),
+    "/user/last_seen_hide": ({}, EVERYBODY),
     "/conversation/overview": ({}, EVERYBODY),
     "/message/recall": ({}, (OK, OK, OWN, OUT, OUT, OK, OWN, BAN)),
 }

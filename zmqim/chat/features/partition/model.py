@@ -7,8 +7,10 @@ from typing import Final, NamedTuple
 import msgspec
 
 from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.features.access.model import AccessQuery
 from zmqim.chat.features.commands.model import CommandsQuery
 from zmqim.chat.features.conversations.model import HeadsQuery
+from zmqim.chat.features.last_seen.model import LastSeenQuery
 from zmqim.chat.features.profiles.model import ProfilesQuery
 from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
@@ -110,12 +112,14 @@ class PartQuery(Value, frozen=True):
     """One part of a `Together`: a query about channels or users of one partition."""
 
     partition: int
-    query: HeadsQuery | CommandsQuery | ProfilesQuery
+    query: HeadsQuery | CommandsQuery | ProfilesQuery | AccessQuery | LastSeenQuery
 
 
-def items_in(query: HeadsQuery | CommandsQuery | ProfilesQuery) -> int:
+def items_in(
+    query: HeadsQuery | CommandsQuery | ProfilesQuery | AccessQuery | LastSeenQuery,
+) -> int:
     """Return the number of channels or users in a part."""
-    return len(query.uids if isinstance(query, ProfilesQuery) else query.channels)
+    return len(query.uids if isinstance(query, ProfilesQuery | LastSeenQuery) else query.channels)
 
 
 class Together(Query, tag=24, frozen=True):

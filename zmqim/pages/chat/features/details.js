@@ -31,7 +31,9 @@ export function showDetails(conversation) {
     const { title, notify, isPinned, role, members, isDisbanded, isGone, type } = conversation;
     if (isGone) dialog.close();
     const people = type === PERSON ? chat.blocked : members.map(({ uid }) => [personName(uid), chat.profile(uid).avatar]);
-    const shows = JSON.stringify([title, avatarOf(conversation), notify, isPinned, role, members, isDisbanded, people]);
+    const { onlineUids } = conversation;
+    const dots = type === PERSON ? onlineUids : members.map(({ uid }) => onlineUids.includes(uid));
+    const shows = JSON.stringify([title, avatarOf(conversation), notify, isPinned, role, members, isDisbanded, people, dots]);
     if (shows === drawn) return;
     drawn = shows;
     const focused = document.activeElement.id;
@@ -128,7 +130,7 @@ function memberOf(group, ownRole, { uid, role }, act) {
   return element(
     "li",
     { class: "line" },
-    face({ type: PERSON, id: uid }),
+    face({ type: PERSON, id: uid, isOnline: group.onlineUids.includes(uid) }),
     element("span", { class: "truncate grows", title: uid }, name),
     ownRole === "owner"
       ? element("select", choice, options(["owner", "admin", "member"], role))

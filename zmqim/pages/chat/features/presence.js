@@ -1,5 +1,5 @@
 // Asks every few seconds who is online, while the tab is visible and connected. A tab that
-// nobody uses asks less often.
+// nobody uses asks less often. This makes calls only if the server pushes no presence.
 
 import { chat } from "../user_calls.js";
 

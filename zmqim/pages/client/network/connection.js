@@ -19,6 +19,9 @@ import { browserId } from "./browser_id.js";
 const PING_MS = 25_000;
 const SILENCE_MS_MAX = 10_000;
 const READY = "message_updates.ready";
+/** The close code of a gateway that stops. All its apps come back, so they spread over this time. */
+const TRY_AGAIN_LATER = 1013;
+const RETURN_MS_MAX = 5_000;
 const WRONG_TOKEN = 2;
 const BANNED = 19;
 /** After so many failures without any open socket, the client blames the address. */
@@ -119,9 +122,14 @@ export class Connection {
   }
 
   /** Give up this socket, and connect again after a pause. */
-  lose(problem = lost()) {
+  lose(problem = lost(), isGatewayAway = false) {
     this.#drop();
-    this.#retry = setTimeout(() => this.connect(), pauseAfter(++this.#failures));
+    // One failure may be this device's network. After two, other apps probably wait too.
+    const isSpread = (++this.#failures > 1 && this.#hasOpened) || isGatewayAway;
+    const pause = isSpread
+      ? pauseAfter(1) + Math.random() * RETURN_MS_MAX
+      : pauseAfter(this.#failures);
+    this.#retry = setTimeout(() => this.connect(), pause);
     this.#change("lost", problem);
   }
 
@@ -140,13 +148,14 @@ export class Connection {
     this.#socket = socket;
     this.#expectFrame();
     socket.onopen = () => this.#logIn(token);
-    socket.onclose = socket.onerror = () => socket === this.#socket && this.#fail();
+    socket.onerror = () => socket === this.#socket && this.#fail();
+    socket.onclose = ({ code }) => socket === this.#socket && this.#fail(code === TRY_AGAIN_LATER);
     socket.onmessage = ({ data }) => socket === this.#socket && this.#take(String(data));
   }
 
-  #fail() {
+  #fail(isGatewayAway = false) {
     const isWrongAddress = !this.#hasOpened && this.#failures >= ATTEMPTS_MAX;
-    this.lose(isWrongAddress ? noSocket(this.#address) : lost());
+    this.lose(isWrongAddress ? noSocket(this.#address) : lost(), isGatewayAway);
   }
 
   /** @param {string} token */

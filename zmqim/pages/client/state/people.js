@@ -8,7 +8,7 @@ import { inTurns } from "../tasks.js";
 const UIDS_PER_CALL = 200;
 const PROFILES_MAX = 20_000;
 /** One impossible uid would make the server refuse a whole call. */
-const UID = /^[^@#&\p{C}]{1,128}$/u;
+export const UID = /^[^@#&\p{C}]{1,128}$/u;
 
 export class People {
   #session;

@@ -30,7 +30,6 @@ export class Room {
   preview = null;
   isOpen = false;
   isGone = false;
-  isOnline = false;
   /** @type {Map<string, number>} The timer of each user who types. */
   typing = new Map();
   #session;

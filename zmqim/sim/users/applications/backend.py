@@ -88,6 +88,13 @@ class Backend:
         operation = AddMembers(channel_type, channel_id, list(uids), False)
         self._change(route_key_of_channel(channel_type, channel_id), operation)
 
+    def remove_member(
+        self, channel_type: int, channel_id: str, uid: str, done: Callable[[], None]
+    ) -> None:
+        """Remove a member, and call `done` after the answer."""
+        operation = RemoveMembers(channel_type, channel_id, [uid], False)
+        self._change(route_key_of_channel(channel_type, channel_id), operation, done)
+
     def toggle(self, channel_type: int, channel_id: str, uid: str) -> None:
         """Remove a member from a channel, or add the member again, unless an earlier change has no
         answer yet."""

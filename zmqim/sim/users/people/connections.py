@@ -115,7 +115,7 @@ class Link:
                 self.opened = self._world.now
             elif isinstance(packet, Recv):
                 self._note_push(packet)
-            elif isinstance(packet, Event):
+            elif isinstance(packet, Event) and packet.event_type != "presence.changed":
                 self._note_event(packet)
         self._towards_client(partial(self._client.take, self, packets))
 

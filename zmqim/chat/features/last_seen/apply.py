@@ -1,0 +1,66 @@
+"""Rules of last seen."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.last_seen.model import (
+    LAST_SEEN,
+    HideLastSeen,
+    LastSeen,
+    LastSeenPage,
+    LastSeenQuery,
+    NoteSightings,
+    Sighting,
+)
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.ids import ms_of
+from zmqim.ring.partitions import partition_of
+
+_NO_ROW: Final = LastSeen()
+_decode: Final = msgspec.msgpack.Decoder(LastSeen).decode
+
+
+def _row(state: Tables, uid: str) -> LastSeen:
+    body = state.rows.get(LAST_SEEN, (uid,))
+    return _NO_ROW if body is None else _decode(body)
+
+
+def _is_current(state: Tables, one: Sighting) -> bool:
+    """Return True if the user lives in this partition, and was not erased since the login."""
+    return (
+        partition_of(route_key_of_user(one.uid), state.partitions) == state.partition
+        and one.owner == state.owners.owner(one.uid).number
+        and not state.users.is_gone(one.uid)
+    )
+
+
+def _note(state: Tables, operation: NoteSightings) -> None:
+    present = ms_of(state.applied.hlc) // 1_000
+    for one in operation.sightings:
+        row, seconds = _row(state, one.uid), min(one.seconds, present)
+        # A stored time in the future comes from a wrong clock, and must not stay.
+        is_news = seconds > 0 and not seconds <= row.seconds <= present
+        if is_news and not row.is_hidden and _is_current(state, one):
+            state.rows.put(LAST_SEEN, (one.uid,), encode(LastSeen(seconds)))
+
+
+def _hide(state: Tables, operation: HideLastSeen) -> None:
+    if operation.on:
+        state.rows.put(LAST_SEEN, (operation.uid,), encode(LastSeen(0, True)))
+    elif _row(state, operation.uid).is_hidden:
+        state.rows.delete_one(LAST_SEEN, (operation.uid,))
+
+
+def _page(state: Tables, query: LastSeenQuery, hlc: int) -> LastSeenPage:
+    return LastSeenPage([_row(state, uid) for uid in query.uids])
+
+
+RULES: Final[Rules] = Rules(
+    operations={NoteSightings: _note, HideLastSeen: _hide}, queries={LastSeenQuery: _page}
+)

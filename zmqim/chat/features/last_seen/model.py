@@ -1,0 +1,91 @@
+"""The row, the operations and the query of last seen."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.schema.checks import check_count, check_name, no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.limits import HEADS_PER_QUERY_MAX, UID_BYTES_MAX
+
+SIGHTINGS_MAX: Final = 500
+"""Maximum number of users whose last seen one log entry stores. When reached: the gateway writes
+a further entry."""
+
+LAST_SEEN: Final = RowKind(
+    b"sl", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+)
+
+
+class LastSeen(Value, frozen=True):
+    """Row `sl`. `seconds` counts from 1970, and is 0 if the time is unknown or hidden."""
+
+    seconds: int = 0
+    is_hidden: bool = False
+
+
+class Sighting(Value, frozen=True):
+    """A user had a session at `seconds`. `owner` is the `UserRow.owner` of that session."""
+
+    uid: str
+    owner: int
+    seconds: int
+
+
+class NoteSightings(Operation, tag=160, frozen=True):
+    """Store when users of one partition were online."""
+
+    sightings: list[Sighting]
+
+
+class HideLastSeen(Operation, tag=161, frozen=True):
+    """Hide the last seen of `uid`, or show it again."""
+
+    uid: str
+    on: bool
+    request_id: bytes = b""
+
+
+class LastSeenQuery(Query, tag=160, frozen=True):
+    """Read the last seen of users of one partition. Answer: `LastSeenPage`."""
+
+    uids: list[str]
+
+
+class LastSeenPage(Result, tag=160, frozen=True):
+    """A row for each uid of the query."""
+
+    rows: list[LastSeen]
+
+
+def _check_sightings(operation: NoteSightings) -> None:
+    check_count(operation.sightings, SIGHTINGS_MAX, "sightings")
+    for one in operation.sightings:
+        check_name(one.uid, UID_BYTES_MAX, "a uid")
+
+
+def _check_query(query: LastSeenQuery) -> None:
+    check_count(query.uids, HEADS_PER_QUERY_MAX, "uids")
+
+
+FEATURE: Final = Feature(
+    rows=[LAST_SEEN],
+    operations=[
+        OperationKind(
+            NoteSightings,
+            Sender.GATEWAY,
+            Route.ANY,
+            Content.NONE,
+            _check_sightings,
+            log_version=5,
+            may_be_late=True,
+        ),
+        OperationKind(
+            HideLastSeen, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=5
+        ),
+    ],
+    queries=[QueryKind(LastSeenQuery, _check_query, is_small=True)],
+    results=[LastSeenPage],
+)

@@ -1,0 +1,195 @@
+"""Reads rights and last seen for all subscriptions, with one request for each storage.
+
+A partition takes part in one request at a time. So a partition without a leader delays only its
+own reads, and thousands of new subscriptions leave room for logins.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable
+from typing import Any, Final
+
+from zmqim import limits
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.channels import route_key_of_channel, route_key_of_user
+from zmqim.chat.encoding import Query, Result, encode
+from zmqim.chat.features.access.model import AccessPage, AccessQuery
+from zmqim.chat.features.last_seen.model import LastSeen, LastSeenPage, LastSeenQuery
+from zmqim.chat.features.partition.model import Answers, PartQuery, Together
+from zmqim.chat.results import decode_result
+from zmqim.errors import WireError
+from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.gateway.requests.requests import BAD_REQUEST, DONE, Requests
+from zmqim.gateway.wheel import Callback, Wheel
+from zmqim.ids import Channel
+from zmqim.ring.document import RingDocument
+from zmqim.ring.partitions import partition_of
+
+GATHER_MS: Final = 60
+"""Time for which a gateway gathers the reads of subscriptions."""
+APART_MS: Final = 30_000
+"""Time for which a partition gets requests of its own, after its usual leader did not answer."""
+_READER: Final = "@presence"
+"""The name under which these reads get their share of a storage. No uid has an @."""
+_HIDDEN: Final = LastSeen(0, True)
+
+
+class _Part:
+    """The reads of one user's rights, or with an empty `uid` of last seen, in one partition."""
+
+    __slots__ = ("answers", "items", "partition", "uid")
+
+    def __init__(self, partition: int, uid: str) -> None:
+        self.partition = partition
+        self.uid = uid
+        self.items: list[Any] = []
+        """Channels, or uids."""
+        self.answers: list[Callback] = []
+
+    def query(self) -> AccessQuery | LastSeenQuery:
+        return AccessQuery(self.uid, self.items) if self.uid else LastSeenQuery(self.items)
+
+
+class Reads:
+    """The reads that wait or run. Each `answer` gets `now` and its row, or None after a failure."""
+
+    def __init__(self, requests: Requests, wheel: Wheel, ring: RingDocument) -> None:
+        self.ring = ring
+        self._requests = requests
+        self._wheel = wheel
+        self._keys = keys_of_partitions(ring.partitions)
+        self._queues: dict[int, deque[_Part]] = {}
+        self._busy: set[int] = set()
+        self._apart_until: dict[int, int] = {}
+        self._plain_until: dict[int, int] = {}
+        self._is_due = False
+
+    def access(self, now: int, uid: str, channel: Channel, answer: Callback) -> None:
+        """Read the `Access` of a user in a channel."""
+        self._add(now, route_key_of_channel(channel[0], channel[1]), uid, channel, answer)
+
+    def last_seen(self, now: int, uid: str, answer: Callback) -> None:
+        """Read the `LastSeen` of a user."""
+        self._add(now, route_key_of_user(uid), "", uid, answer)
+
+    def _add(self, now: int, key: bytes, uid: str, item: object, answer: Callback) -> None:
+        partition = partition_of(key, self.ring.partitions)
+        queue = self._queues.setdefault(partition, deque())
+        if not queue or queue[-1].uid != uid or len(queue[-1].items) >= limits.HEADS_PER_QUERY_MAX:
+            queue.append(_Part(partition, uid))
+        queue[-1].items.append(item)
+        queue[-1].answers.append(answer)
+        self._send_at(now + GATHER_MS)
+
+    def _send_at(self, due: int) -> None:
+        if self._queues and not self._is_due:
+            self._is_due = True
+            self._wheel.add(due, self._send, None)
+
+    def _send(self, now: int, _: None) -> None:
+        self._is_due = False
+        bundles: dict[str, list[int]] = {}
+        for partition in [one for one in self._queues if one not in self._busy]:
+            if now < self._plain_until.get(partition, 0):
+                part = self._queues[partition].popleft()
+                self._ask(now, [part], part.query(), self._part_answered)
+            elif now < self._apart_until.get(partition, 0):
+                self._send_bundles(now, [partition])
+            else:
+                bundles.setdefault(self.ring.placement[partition][0], []).append(partition)
+        for partitions in bundles.values():
+            self._send_bundles(now, partitions)
+
+    def _send_bundles(self, now: int, partitions: list[int]) -> None:
+        parts: list[_Part] = []
+        count = 0
+        for partition in partitions:
+            queue = self._queues[partition]
+            if count + len(queue[0].items) > limits.HEADS_PER_QUERY_MAX:
+                self._ask_together(now, parts)
+                parts, count = [], 0
+            while queue and count + len(queue[0].items) <= limits.HEADS_PER_QUERY_MAX:
+                count += len(queue[0].items)
+                parts.append(queue.popleft())
+        self._ask_together(now, parts)
+
+    def _ask_together(self, now: int, parts: list[_Part]) -> None:
+        query = Together([PartQuery(one.partition, one.query()) for one in parts])
+        self._ask(now, parts, query, self._bundle_answered)
+
+    def _ask(
+        self,
+        now: int,
+        parts: list[_Part],
+        query: Query,
+        answer: Callable[[int, list[_Part], int, bytes], None],
+    ) -> None:
+        for part in parts:
+            self._busy.add(part.partition)
+            if not self._queues.get(part.partition):
+                self._queues.pop(part.partition, None)
+        key, deadline_ms = self._keys[parts[0].partition], limits.READ_DEADLINE_MS
+        self._requests.ask(
+            now, ItemKind.READ, key, encode(query), deadline_ms, answer, parts, True, _READER
+        )
+
+    def _bundle_answered(self, now: int, parts: list[_Part], code: int, result: bytes) -> None:
+        found = result_in(code, result)
+        bodies = found.results if isinstance(found, Answers) else []
+        failed: dict[int, None] = {}
+        for number, part in enumerate(parts):
+            partition = part.partition
+            self._busy.discard(partition)
+            if number < len(bodies) and _take(now, part, result_in(DONE, bodies[number])):
+                continue
+            self._queues.setdefault(partition, deque()).append(part)
+            if code == BAD_REQUEST:
+                # Fallback for 0.4: its storages take these queries only one by one.
+                self._plain_until[partition] = now + APART_MS
+                continue
+            self._apart_until[partition] = now + APART_MS
+            if partition == parts[0].partition:
+                failed[partition] = None
+        for partition in failed:
+            self._fail(now, partition)
+        self._send_at(now)
+
+    def _part_answered(self, now: int, parts: list[_Part], code: int, result: bytes) -> None:
+        part = parts[0]
+        self._busy.discard(part.partition)
+        found = result_in(code, result)
+        if code == BAD_REQUEST and not part.uid:
+            found = LastSeenPage([_HIDDEN] * len(part.items))  # 0.4 has no last seen.
+        if not _take(now, part, found):
+            self._queues.setdefault(part.partition, deque()).append(part)
+            self._fail(now, part.partition)
+        self._send_at(now)
+
+    def _fail(self, now: int, partition: int) -> None:
+        """End all reads of a partition that does not answer, so that its queue stays short."""
+        for part in self._queues.pop(partition):
+            for answer in part.answers:
+                answer(now, None)
+
+
+def result_in(code: int, body: bytes) -> Result | None:
+    """Return the result of an answer, or None if the request has failed."""
+    try:
+        return decode_result(body) if code == DONE and body else None
+    except WireError:
+        return None
+
+
+def _take(now: int, part: _Part, page: Result | None) -> bool:
+    """Hand out the rows of a page. Return False if the page does not answer the part."""
+    rows: list[Any] = []
+    if isinstance(page, AccessPage):
+        rows = page.channels
+    elif isinstance(page, LastSeenPage):
+        rows = page.rows
+    if len(rows) != len(part.items):
+        return False
+    for answer, row in zip(part.answers, rows, strict=True):
+        answer(now, row)
+    return True

@@ -1,0 +1,108 @@
+"""Stores when the users of this gateway were last online, with one write a minute per partition.
+
+Each write has the sessions that have ended, and a tenth of the open ones. So after a crash of the
+gateway a stored time is at most ten minutes too early. Until a time is stored, watchers get it from
+a router.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim import limits
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.last_seen.model import SIGHTINGS_MAX, NoteSightings, Sighting
+from zmqim.gateway.requests.requests import DONE, Requests
+from zmqim.gateway.requests.routers import Routers
+from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
+from zmqim.gateway.wheel import Wheel
+
+STORE_PAUSE_MS: Final = 60_000
+"""Interval at which a gateway stores last seen."""
+OPEN_SESSION_ROUNDS: Final = 10
+"""Number of these intervals after which the gateway stores the time of an open session again."""
+UNSTORED_MAX: Final = 200_000
+"""Maximum number of users whose last seen waits, per gateway process. When reached: further users
+keep their earlier time."""
+
+
+class Sightings:
+    """The times that the gateway has not stored yet."""
+
+    def __init__(
+        self, sessions: Sessions, requests: Requests, routers: Routers, wheel: Wheel
+    ) -> None:
+        self.is_on = False
+        self.wall_offset_ms = 0
+        self._sessions = sessions
+        self._requests = requests
+        self._routers = routers
+        self._wheel = wheel
+        self._ended: list[Session] = []
+        self._unstored: dict[str, Sighting] = {}
+        self._rounds = 0
+        self._has_timer = False
+        sessions.on_end.append(self._session_ended)
+
+    def switch(self, now: int, on: bool) -> None:
+        """Begin or stop to store times."""
+        self.is_on = on
+        if on and not self._has_timer:
+            self._has_timer = True
+            self._wheel.add(now + STORE_PAUSE_MS, self._store_due, None)
+
+    def _session_ended(self, session: Session) -> None:
+        if self.is_on and session.phase is OPEN:
+            self._ended.append(session)
+
+    def end_turn(self, now: int) -> None:
+        """Note the time of the sessions that have ended in this turn."""
+        if self._ended:
+            self._note(now, self._ended)
+            self._ended = []
+
+    def drain(self, now: int) -> None:
+        """Store the times of all sessions, because the gateway stops."""
+        if self.is_on:
+            self._note(now, [one for one in self._sessions.by_number.values() if one.phase is OPEN])
+            self._store(now)
+
+    def _note(self, now: int, sessions: list[Session]) -> None:
+        seconds = (now + self.wall_offset_ms) // 1_000
+        for one in sessions:
+            if len(self._unstored) < UNSTORED_MAX or one.uid in self._unstored:
+                self._unstored[one.uid] = Sighting(one.uid, one.owner, seconds)
+
+    def _store_due(self, now: int, _: None) -> None:
+        self._has_timer = False
+        self.switch(now, self.is_on)
+        if not self.is_on:
+            self._unstored.clear()
+            return
+        self._rounds += 1
+        due: list[Session] = []
+        for one in self._sessions.by_number.values():
+            if one.phase is OPEN and (one.number + self._rounds) % OPEN_SESSION_ROUNDS == 0:
+                due.append(one)
+        self._note(now, due)
+        self._store(now)
+
+    def _store(self, now: int) -> None:
+        by_partition: dict[int, list[Sighting]] = {}
+        for uid, one in self._unstored.items():
+            partition = self._routers.partition_of(route_key_of_user(uid))
+            by_partition.setdefault(partition, []).append(one)
+        self._unstored = {}
+        for sightings in by_partition.values():
+            for first in range(0, len(sightings), SIGHTINGS_MAX):
+                some = sightings[first : first + SIGHTINGS_MAX]
+                key, body = route_key_of_user(some[0].uid), encode(NoteSightings(some))
+                deadline_ms = limits.SEND_DEADLINE_MS
+                self._requests.ask(now, ItemKind.WRITE, key, body, deadline_ms, self._stored, some)
+
+    def _stored(self, now: int, sightings: list[Sighting], code: int, result: bytes) -> None:
+        if code != DONE and len(self._unstored) < UNSTORED_MAX:
+            for one in sightings:
+                self._unstored.setdefault(one.uid, one)

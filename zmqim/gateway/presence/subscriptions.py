@@ -1,0 +1,425 @@
+"""Takes the subscriptions of sessions, and pushes who is online in their channels.
+
+A change makes a view *stale*. Before the session gets the view's row, a *check* reads the user's
+rights, and in a group also the version of the members. So nobody sees a change after a block or a
+removal. Without changes, a subscription needs only one check every few minutes.
+
+The user's budget pays for checks and rows, and the checks of a heavy user wait.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Final
+
+from zmqim import limits
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.channels import members_channel, named_in, route_key_of_channel
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.access.model import Access
+from zmqim.chat.features.last_seen.model import LastSeen
+from zmqim.chat.features.members.model import MembersPage, MembersQuery
+from zmqim.chat.features.messages.permissions import MEMBER_TYPES
+from zmqim.errors import WireError
+from zmqim.gateway.budgets.ledger import Budgets
+from zmqim.gateway.budgets.prices import (
+    BYTES_PER_WORK,
+    PRESENCE_WORK,
+    PUSH_WORK,
+    REQUEST_WORK,
+    ROW_WORK,
+)
+from zmqim.gateway.counters import Counters
+from zmqim.gateway.presence.events import Row, channels_in, error_event, rows_event
+from zmqim.gateway.presence.people import People, Person
+from zmqim.gateway.presence.reads import Reads, result_in
+from zmqim.gateway.presence.rights import shows_presence
+from zmqim.gateway.presence.views import Group, Subscription, View
+from zmqim.gateway.requests.contact import Contact
+from zmqim.gateway.requests.requests import Numbers, Requests
+from zmqim.gateway.requests.routers import Routers
+from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
+from zmqim.gateway.wheel import Wheel
+from zmqim.ids import Channel
+from zmqim.ring.document import RingDocument
+
+WATCHED_MEMBERS_MAX: Final = 1_000
+"""Maximum number of members whom a subscription watches, per group. When reached: the group's row
+has `more`."""
+WATCHED_MAX: Final = 500_000
+"""Maximum number of subscribed channels and watched members, per gateway process. When reached: the
+gateway refuses larger subscriptions."""
+CHECK_PAUSE_MS: Final = 500
+"""Minimum time between two rounds of checks, per session. The changes gather meanwhile."""
+RECHECK_MS: Final = 120_000
+"""Interval at which a gateway checks a subscription without changes."""
+UIDS_PER_EVENT_MAX: Final = 1_000
+"""Maximum number of uids in one event of presence. When reached: a further event follows."""
+_CHECK_WORK: Final = 3 * ROW_WORK
+
+
+class Subscriptions:
+    """The subscriptions of all sessions."""
+
+    def __init__(
+        self,
+        sessions: Sessions,
+        requests: Requests,
+        routers: Routers,
+        contact: Contact,
+        wheel: Wheel,
+        numbers: Numbers,
+        budgets: Budgets,
+        counters: Counters,
+        ring: RingDocument,
+    ) -> None:
+        self.is_offered = False
+        self.shows_last_seen = False
+        self.wall_offset_ms = 0
+        self.people: People = People(routers, contact, wheel, numbers, self._person_changed)
+        self.reads = Reads(requests, wheel, ring)
+        self.size = 0
+        """Number of views, and of members in groups."""
+        self._sessions = sessions
+        self._requests = requests
+        self._wheel = wheel
+        self._budgets = budgets
+        self._counters = counters
+        self._by_session: dict[int, Subscription] = {}
+        self._watchers: dict[str, dict[View | Group, None]] = {}
+        self._groups: dict[Channel, Group] = {}
+        self._hidden: dict[Channel, dict[View, None]] = {}
+        """The views that show nothing, because their users lack the right."""
+        sessions.on_end.append(self._session_ended)
+
+    # ---- subscriptions -----------------------------------------------------------------------
+
+    def subscribe(self, now: int, session: Session, data: bytes) -> None:
+        """Replace the channels of a session. A refusal leaves the earlier channels."""
+        self._budgets.charge(now, session.uid, REQUEST_WORK + 4 * len(data) // BYTES_PER_WORK)
+        subscription = self._by_session.get(session.number) or Subscription(session)
+        try:
+            channels = self._accepted(subscription, data)
+        except WireError as error:
+            self._counters.count("subscriptions_refused")
+            self._sessions.tell(session, error_event(str(error), now + self.wall_offset_ms))
+            return
+        if session.number not in self._by_session:
+            self._by_session[session.number] = subscription
+            self._wheel.add(now + RECHECK_MS, self._recheck, session.number)
+        for view in list(subscription.views.values()):
+            if channels.get(view.channel) != view.shown_id:
+                self._remove(view)
+        for channel, shown_id in channels.items():
+            if channel not in subscription.views:
+                subscription.views[channel] = View(subscription, channel, shown_id)
+                self.size += 1
+                self._mark_stale(now, subscription.views[channel])
+
+    def _accepted(self, subscription: Subscription, data: bytes) -> dict[Channel, str]:
+        if not self.is_offered:
+            raise WireError("presence needs a listener with me = true, and tokens that are checked")
+        channels = channels_in(data, subscription.session.uid)
+        growth = len(channels) - len(subscription.views)
+        if growth > 0 and self.size + growth > WATCHED_MAX:
+            raise WireError("this gateway watches too many users: call /me/online instead")
+        return channels
+
+    def look_again(self, now: int, channel_type: int, channel_id: str) -> None:
+        """Check the views of a channel whose members or rights a push may have changed."""
+        channel = channel_type, channel_id
+        group = self._groups.get(channel)
+        if channel in self._hidden:
+            for view in self._hidden[channel]:
+                self._mark_stale(now, view)
+        if group is not None:
+            for view in group.views:
+                self._mark_stale(now, view)
+
+    def _recheck(self, now: int, number: int) -> None:
+        subscription = self._by_session.get(number)
+        if subscription is not None:
+            for view in subscription.views.values():
+                self._mark_stale(now, view)
+            self._wheel.add(now + RECHECK_MS, self._recheck, number)
+
+    def _session_ended(self, session: Session) -> None:
+        subscription = self._by_session.pop(session.number, None)
+        if subscription is not None:
+            for view in list(subscription.views.values()):
+                self._remove(view)
+
+    def _remove(self, view: View) -> None:
+        subscription = view.subscription
+        del subscription.views[view.channel]
+        subscription.stale.pop(view, None)
+        subscription.rows.pop(view, None)
+        if view.is_checking:
+            subscription.checking -= 1
+        view.is_over = True
+        self.size -= 1
+        self._detach(view)
+
+    # ---- rounds ------------------------------------------------------------------------------
+
+    def _mark_stale(self, now: int, view: View) -> None:
+        view.subscription.stale[view] = None
+        self._plan_round(now, view.subscription)
+
+    def _plan_round(self, now: int, subscription: Subscription) -> None:
+        if not subscription.has_timer:
+            subscription.has_timer = True
+            self._wheel.add(max(now, subscription.rests_until), self._round, subscription)
+
+    def _round(self, now: int, subscription: Subscription) -> None:
+        """Send the rows that wait for a slow check, and check the stale views."""
+        session = subscription.session
+        subscription.has_timer = False
+        if session.phase is not OPEN or self._sessions.draining:
+            return
+        subscription.rests_until = now + CHECK_PAUSE_MS
+        if session.outbound.writable and self._budgets.is_light(now, session.uid):
+            self._send_rows(now, subscription)
+            views = [view for view in subscription.stale if not view.is_checking]
+            self._budgets.charge(now, session.uid, len(views) * _CHECK_WORK)
+            self._counters.count("presence_checks", len(views))
+            for view in views:
+                del subscription.stale[view]
+                view.is_checking = True
+                subscription.checking += 1
+                self.reads.access(now, session.uid, view.channel, partial(self._access_read, view))
+        if subscription.stale or subscription.rows:
+            self._plan_round(now, subscription)
+
+    def _end_check(self, now: int, view: View, row: Row | None) -> None:
+        subscription = view.subscription
+        view.is_checking = False
+        subscription.checking -= 1
+        if row is not None:
+            subscription.rows[view] = row
+        if not subscription.checking and subscription.session.outbound.writable:
+            self._send_rows(now, subscription)
+        elif subscription.rows:
+            self._plan_round(now, subscription)
+
+    def _retry_check(self, now: int, view: View) -> None:
+        self._end_check(now, view, None)
+        self._mark_stale(now, view)
+
+    def _send_rows(self, now: int, subscription: Subscription) -> None:
+        rows: list[Row] = []
+        count = 0
+        for row in subscription.rows.values():
+            size = 1 + len(row.uids or row.came or ()) + len(row.left or ())
+            if rows and count + size > UIDS_PER_EVENT_MAX:
+                self._push(now, subscription.session, rows, count)
+                rows, count = [], 0
+            rows.append(row)
+            count += size
+        if rows:
+            self._push(now, subscription.session, rows, count)
+        subscription.rows.clear()
+
+    def _push(self, now: int, session: Session, rows: list[Row], count: int) -> None:
+        self._budgets.charge(now, session.uid, PUSH_WORK + count * PRESENCE_WORK)
+        self._counters.count("presence_events")
+        self._sessions.tell(session, rows_event(rows, now + self.wall_offset_ms))
+
+    # ---- checks ------------------------------------------------------------------------------
+
+    def _access_read(self, view: View, now: int, access: Access | None) -> None:
+        if view.is_over:
+            return
+        if access is None:
+            self._retry_check(now, view)
+            return
+        is_self = view.peer == view.subscription.session.uid
+        if is_self or not (self.is_offered and shows_presence(view.channel[0], access)):
+            self._detach(view)
+            self._hidden.setdefault(view.channel, {})[view] = None
+            self._end_check(now, view, view.peer_row(False, 0))
+            return
+        if not view.is_allowed:
+            self._attach(now, view)
+        if view.group is None:
+            self._check_peer(now, view)
+        else:
+            view.group.waiting[view] = None
+            self._read_members_soon(now, view.group)
+
+    def _check_peer(self, now: int, view: View) -> None:
+        person = self.people.by_uid[view.peer]
+        view.awaits_peer = not person.is_known
+        if view.awaits_peer:
+            return
+        if person.is_online or not self.shows_last_seen:
+            self._end_check(now, view, view.peer_row(person.is_online, 0))
+        else:
+            self._budgets.charge(now, view.subscription.session.uid, _CHECK_WORK)
+            self.reads.last_seen(now, view.peer, partial(self._last_seen_read, view))
+
+    def _last_seen_read(self, view: View, now: int, stored: LastSeen | None) -> None:
+        if view.is_over:
+            return
+        person = self.people.by_uid[view.peer]
+        seconds = 0
+        if stored is None:
+            self._mark_stale(now, view)
+        elif not (stored.is_hidden or person.is_online):
+            seconds = stored.seconds
+            if person.left_at is not None:
+                seconds = max(seconds, (person.left_at + self.wall_offset_ms) // 1_000)
+        self._end_check(now, view, view.peer_row(person.is_online, seconds))
+
+    # ---- watchers ----------------------------------------------------------------------------
+
+    def _attach(self, now: int, view: View) -> None:
+        self._detach(view)
+        view.is_allowed = True
+        if view.peer:
+            self._watch(now, view.peer, view)
+            return
+        group = self._groups.get(view.channel)
+        if group is None:
+            group = self._groups[view.channel] = Group(view.channel)
+        group.views[view] = None
+        view.group = group
+
+    def _detach(self, view: View) -> None:
+        group = view.group
+        if group is not None:
+            del group.views[view]
+            group.waiting.pop(view, None)
+            if not group.views:
+                del self._groups[group.channel]
+                self._remove_members(group, list(group.members))
+        elif view.is_allowed:
+            self._unwatch(view.peer, view)
+        elif view.channel in self._hidden:
+            self._hidden[view.channel].pop(view, None)
+            if not self._hidden[view.channel]:
+                del self._hidden[view.channel]
+        view.is_allowed = False
+        view.group = None
+        view.changes = None
+
+    def _watch(self, now: int, uid: str, watcher: View | Group) -> None:
+        if uid not in self._watchers:
+            self._watchers[uid] = {}
+            self.people.add(now, uid)
+        self._watchers[uid][watcher] = None
+
+    def _unwatch(self, uid: str, watcher: View | Group) -> None:
+        del self._watchers[uid][watcher]
+        if not self._watchers[uid]:
+            del self._watchers[uid]
+            self.people.drop(uid)
+
+    def _person_changed(self, now: int, person: Person) -> None:
+        for watcher in self._watchers[person.uid]:
+            if isinstance(watcher, Group):
+                self._show_member(now, watcher, person.uid, person.is_online)
+                if person.uid in watcher.unknown:
+                    watcher.unknown.remove(person.uid)
+                    self._end_group_checks(now, watcher)
+            elif watcher.awaits_peer:
+                self._check_peer(now, watcher)
+            else:
+                self._mark_stale(now, watcher)
+
+    # ---- groups ------------------------------------------------------------------------------
+
+    def _read_members_soon(self, now: int, group: Group) -> None:
+        if group.waiting and not group.is_reading:
+            group.is_reading = True
+            self._wheel.add(now, self._read_members, group)
+
+    def _read_members(self, now: int, group: Group) -> None:
+        group.read_for, group.waiting = list(group.waiting), {}
+        if not group.views:
+            return
+        if group.channel[0] not in MEMBER_TYPES:
+            self._take_members(now, group, MembersPage(0, 0, [], False))
+        else:
+            self._ask_members(now, group, WATCHED_MEMBERS_MAX if group.version is None else 1)
+
+    def _ask_members(self, now: int, group: Group, limit: int) -> None:
+        kind, name = members_channel(group.channel[0], group.channel[1])
+        body = encode(MembersQuery(kind, name, limit=limit, may_be_short=True))
+        key, deadline_ms = route_key_of_channel(kind, name), limits.READ_DEADLINE_MS
+        self._requests.ask(
+            now, ItemKind.READ, key, body, deadline_ms, self._members_read, (group, limit), True
+        )
+
+    def _members_read(self, now: int, asked: tuple[Group, int], code: int, result: bytes) -> None:
+        group, limit = asked
+        page = result_in(code, result)
+        if not group.views:
+            return
+        if not isinstance(page, MembersPage):
+            for view in self._end_read(now, group):
+                self._retry_check(now, view)
+        elif group.version == (page.version, page.count):
+            self._end_group_checks(now, group)
+        elif limit < WATCHED_MEMBERS_MAX:
+            self._ask_members(now, group, WATCHED_MEMBERS_MAX)
+        else:
+            self._take_members(now, group, page)
+
+    def _take_members(self, now: int, group: Group, page: MembersPage) -> None:
+        room = max(0, WATCHED_MAX - self.size + len(group.members))
+        members = dict.fromkeys([*named_in(group.channel[0], group.channel[1]), *page.uids[:room]])
+        has_more = page.more or len(page.uids) > room
+        if has_more != group.has_more:
+            for view in group.views:
+                view.changes = None
+                self._mark_stale(now, view)
+        group.version, group.has_more = (page.version, page.count), has_more
+        gone = [uid for uid in group.members if uid not in members]
+        for uid in gone:
+            self._show_member(now, group, uid, False)
+        self._remove_members(group, gone)
+        added = [uid for uid in members if uid not in group.members]
+        for uid in added:
+            group.members[uid] = None
+            self._watch(now, uid, group)
+            person = self.people.by_uid[uid]
+            self._show_member(now, group, uid, person.is_online)
+            if not person.is_known:
+                group.unknown.add(uid)
+        self.size += len(added)
+        for view in group.read_for[:1]:
+            self._budgets.charge(now, view.subscription.session.uid, len(added) * ROW_WORK)
+        self._end_group_checks(now, group)
+
+    def _remove_members(self, group: Group, uids: list[str]) -> None:
+        for uid in uids:
+            del group.members[uid]
+            group.unknown.discard(uid)
+            self._unwatch(uid, group)
+        self.size -= len(uids)
+
+    def _show_member(self, now: int, group: Group, uid: str, is_online: bool) -> None:
+        if is_online == (uid in group.online):
+            return
+        if is_online:
+            group.online.add(uid)
+        else:
+            group.online.remove(uid)
+        for view in group.views:
+            # A view without a row still gets all members from its first check.
+            if view.told is not None and uid != view.subscription.session.uid:
+                view.note(uid, not is_online)
+                self._mark_stale(now, view)
+
+    def _end_group_checks(self, now: int, group: Group) -> None:
+        if not group.unknown:
+            for view in self._end_read(now, group):
+                self._end_check(now, view, view.group_row(group))
+
+    def _end_read(self, now: int, group: Group) -> list[View]:
+        """Return the views that have waited for the read, and plan the next read."""
+        views = [view for view in group.read_for if not view.is_over]
+        group.read_for, group.is_reading = [], False
+        self._read_members_soon(now, group)
+        return views

@@ -1,0 +1,73 @@
+"""Calls about the time at which a user was last online."""
+
+from __future__ import annotations
+
+from typing import Annotated, Final
+
+from msgspec import Struct
+
+from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.features.last_seen.model import HideLastSeen, LastSeenPage, LastSeenQuery
+from zmqim.formats.json_reader import JsonObject
+from zmqim.http_api.calls.channel_fields import NO_CHANNEL
+from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.calls.shapes import Flag, Ok, Text, about
+from zmqim.http_api.conversations.shapes import UidRequest
+from zmqim.http_api.document.example import DONE, Example
+from zmqim.http_api.partitions.batches import request_id
+from zmqim.http_api.partitions.names import check_uid
+from zmqim.http_api.scopes import Right, Scope
+from zmqim.topology.user_settings import UserFeature
+
+_ALICE: Final = {"uid": "demo-alice"}
+
+
+class HideRequest(JsonObject):
+    """Body of /user/last_seen_hide."""
+
+    uid: Text
+    on: Annotated[Flag, about("True hides the time, and false shows it again.")] = True
+
+
+class UserLastSeen(Struct):
+    """The stored last seen of a user."""
+
+    last_seen: Annotated[int, about("Seconds since 1970, or 0 if the time is unknown or hidden.")]
+    hidden: Annotated[bool, about("True if the user hides the time.")]
+
+
+@post(
+    "/user/last_seen",
+    scope=Scope.READ,
+    for_users=Right.OWN,
+    feature=UserFeature.LAST_SEEN,
+    channels=NO_CHANNEL,
+    tag="users",
+    task="Get the time when a user was last online",
+    example=Example(_ALICE, {"last_seen": 0, "hidden": False}, "The time and the user's choice."),
+)
+async def read_last_seen(data: UidRequest, caller: GivenCaller) -> UserLastSeen:
+    """Return when a user was last online. Gateways store the times once a minute, if `features` in
+    `[me]` has "last_seen"."""
+    check_uid(data.uid)
+    page = await caller.read(route_key_of_user(data.uid), LastSeenQuery([data.uid]), LastSeenPage)
+    return UserLastSeen(page.rows[0].seconds, page.rows[0].is_hidden)
+
+
+@post(
+    "/user/last_seen_hide",
+    scope=Scope.MANAGE,
+    for_users=Right.OWN,
+    feature=UserFeature.LAST_SEEN,
+    channels=NO_CHANNEL,
+    tag="users",
+    task="Hide the time when a user was last online",
+    example=Example({**_ALICE, "on": False}, DONE, "The choice is stored."),
+)
+async def hide_last_seen(data: HideRequest, caller: GivenCaller) -> Ok:
+    """Hide a user's last seen from everybody, or show it again. Hiding deletes the stored time."""
+    check_uid(data.uid)
+    choice = HideLastSeen(data.uid, bool(data.on), request_id())
+    await caller.write(route_key_of_user(data.uid), choice)
+    return Ok()

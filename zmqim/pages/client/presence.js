@@ -1,0 +1,139 @@
+// Who is online. The client subscribes once the app looks, and the gateway then pushes each change.
+// If the gateway offers no subscription, `read` calls /me/online.
+
+import { nullIfRefused } from "./errors.js";
+import { channelIn, fieldsOf, PERSON } from "./message.js";
+import { UID } from "./state/people.js";
+import { inTurns, sleep, within } from "./tasks.js";
+
+/** @typedef {import("./message.js").Channel} Channel */
+/** @typedef {import("./message.js").Json} Json */
+/** @typedef {import("./state/room.js").Room} Room */
+
+const CHANNELS_MAX = 200;
+const GROUPS_MAX = 5;
+const GATHER_MS = 100;
+const ANSWER_MS_MAX = 5_000;
+
+const keyOf = (/** @type {Channel} */ { type, id }) => `${type} ${id}`;
+
+export class Presence {
+  #session;
+  /** @type {Map<string, {uids: string[], lastSeen: number}>} */
+  #rows = new Map();
+  /** @type {Set<string>} */
+  #subscribed = new Set();
+  /** @type {Set<Room>} The groups whose online members the app has looked at. */
+  #groups = new Set();
+  #isWanted = false;
+  /** @type {boolean | null} Null until the gateway of this socket has said what it offers. */
+  #isPushed = null;
+  /** @type {(() => void)[]} */
+  #readers = [];
+
+  /** @param {import("./session.js").Session} session */
+  constructor(session) {
+    this.#session = session;
+    session.listeners.add({ name: "change", listener: () => this.#isWanted && this.#subscribe() });
+    session.listeners.add({ name: "event", listener: ({ type, data }) => this.#take(type, data) });
+    session.listeners.add({ name: "state", listener: () => this.#takeState() });
+  }
+
+  /**
+   * Return what is known of a conversation now. A change follows when more is known.
+   * @param {Room} room
+   */
+  of(room) {
+    const isNewGroup = room.channel.type !== PERSON && room.isOpen && !this.#groups.has(room);
+    if (isNewGroup) this.#groups.add(room);
+    if (isNewGroup || !this.#isWanted) this.#subscribe();
+    this.#isWanted = true;
+    return this.#rows.get(keyOf(room.channel)) ?? { uids: [], lastSeen: 0 };
+  }
+
+  async read() {
+    const { api, connection } = this.#session;
+    this.#isWanted = true;
+    if (connection.state === "online" && !this.#isComplete()) {
+      const answered = new Promise((resolve) => this.#readers.push(() => resolve(true)));
+      this.#subscribe();
+      if (!(await within(ANSWER_MS_MAX, answered))) this.#readers.shift();
+    }
+    if (this.#isPushed !== false) return;
+    const people = this.#people();
+    if (!people.length) return;
+    const body = { channels: people.map(fieldsOf) };
+    /** @type {Json[] | null} */
+    const rows = await api.call("/online", body, 0).catch(nullIfRefused);
+    if (this.#isPushed !== false) return;
+    const online = new Set(rows?.flatMap((row) => row.uids));
+    const found = people.filter(({ id }) => online.has(id));
+    this.#rows = new Map(found.map((one) => [keyOf(one), { uids: [one.id], lastSeen: 0 }]));
+    this.#session.changed();
+  }
+
+  /** Return the people of the open, the pinned and the newest conversations. */
+  #people() {
+    const rank = (/** @type {Room} */ { isOpen, conversation: { isPinned, time } }) =>
+      isOpen || isPinned || !time ? Number.MAX_SAFE_INTEGER : time;
+    return this.#session.rooms.all
+      .filter(({ isListed, channel: { type, id } }) => isListed && type === PERSON && UID.test(id))
+      .sort((one, other) => rank(other) - rank(one))
+      .slice(0, CHANNELS_MAX)
+      .map((room) => room.channel);
+  }
+
+  #channels() {
+    for (const room of this.#groups) if (!room.isOpen) this.#groups.delete(room);
+    const groups = [...this.#groups].filter((room) => room.hasRow).slice(-GROUPS_MAX);
+    return [...groups.map((room) => room.channel), ...this.#people()].slice(0, CHANNELS_MAX);
+  }
+
+  #isComplete() {
+    if (!this.#isPushed) return this.#isPushed === false;
+    return this.#channels().every((one) => this.#rows.has(keyOf(one)));
+  }
+
+  #subscribe = inTurns(async () => {
+    const channels = this.#isPushed ? this.#channels() : [];
+    const keys = new Set(channels.map(keyOf));
+    const before = this.#subscribed;
+    if (keys.size === before.size && [...keys].every((key) => before.has(key))) return;
+    this.#subscribed = keys;
+    for (const key of before) if (!keys.has(key)) this.#rows.delete(key);
+    const params = { type: "presence.subscribe", data: { channels: channels.map(fieldsOf) } };
+    this.#session.connection.request("event", params).catch(() => {}); // The next socket repeats it.
+    await sleep(GATHER_MS);
+  });
+
+  #takeState() {
+    this.#reset(null);
+    for (const end of this.#readers.splice(0)) end();
+  }
+
+  /** @param {boolean | null} isPushed */
+  #reset(isPushed) {
+    this.#isPushed = isPushed;
+    this.#rows.clear();
+    this.#subscribed.clear();
+  }
+
+  /**
+   * @param {string} type
+   * @param {Json} data
+   */
+  #take(type, data) {
+    if (type === "message_updates.ready") this.#reset(Boolean(data.presence));
+    else if (type !== "presence.changed") return;
+    else if (data.error) this.#reset(false);
+    for (const row of data.channels ?? []) {
+      const key = keyOf(channelIn(row));
+      if (!this.#subscribed.has(key)) continue;
+      const stayed = this.#rows.get(key)?.uids.filter((uid) => !row.left?.includes(uid)) ?? [];
+      const uids = row.uids ?? [...stayed, ...row.came];
+      this.#rows.set(key, { uids, lastSeen: 1000 * (row.last_seen ?? 0) });
+    }
+    if (this.#readers.length && this.#isComplete())
+      for (const end of this.#readers.splice(0)) end();
+  }
+}
