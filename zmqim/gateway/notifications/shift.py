@@ -39,7 +39,7 @@ class Shift:
         self._tools = tools
         self._delivery = Delivery(tasks, tools)
         self._acknowledgements = Acknowledgements(tasks, tools, self._delivery)
-        self._audience = Audience(tasks, tools.reads, self._acknowledgements.add)
+        self._audience = Audience(tasks, tools.reads, tools.senders, self._acknowledgements.add)
         self._followers = [
             Follower(one, tools, self._audience, self._delivery) for one in tools.reads.keys
         ]

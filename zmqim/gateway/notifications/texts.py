@@ -7,6 +7,8 @@ from typing import Final
 
 import orjson
 
+from zmqim.formats.names import plain_file_name
+
 NOTIFICATION_CHARACTERS_MAX: Final = 1_000
 """Maximum length of a notification's text. When reached: the text is cut."""
 
@@ -40,7 +42,7 @@ def text_of(payload: bytes, language: str) -> str:
         case {"type": kind, "content": str(content)} if kind == _TEXT and content.strip():
             text = content.strip()
         case {"type": kind, "name": str(name)} if kind == _FILE:
-            text = f"{_in(language, _LABELS[_FILE])} {name}"
+            text = f"{_in(language, _LABELS[_FILE])} {plain_file_name(name)}".rstrip()
         case {"type": int(kind)} if kind in _LABELS:
             text = _in(language, _LABELS[kind])
         case dict() | list():

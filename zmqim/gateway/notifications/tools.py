@@ -13,6 +13,7 @@ from zmqim.chat.features.news.model import Run
 from zmqim.gateway.notifications.port import NotifierPort
 from zmqim.gateway.notifications.reads import Reads
 from zmqim.gateway.notifications.records import NotificationState, Record, Records
+from zmqim.gateway.notifications.senders import Senders
 from zmqim.gateway.notifications.services.values import (
     Answer,
     BadgeUpdate,
@@ -42,6 +43,7 @@ class Tools:
         self.settings = settings
         self.wall_ms = wall_ms
         self.reads = Reads(port)
+        self.senders = Senders(port, self.reads)
         self.records = Records()
         self._send = send
         for _, counter in _RESULTS.values():

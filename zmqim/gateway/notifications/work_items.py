@@ -58,7 +58,8 @@ def joined(one: Run, other: Run) -> Run:
     """Return a run that covers both."""
     later = one if one.last > other.last else other
     first, first_ms = min(one.first, other.first), min(one.first_ms, other.first_ms)
-    return Run(first, later.last, first_ms, later.last_ms, later.sender)
+    is_alone = one.is_of_one_client and other.is_of_one_client and one.sender == other.sender
+    return Run(first, later.last, first_ms, later.last_ms, later.sender, is_alone)
 
 
 class Target(NamedTuple):

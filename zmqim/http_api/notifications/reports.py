@@ -47,7 +47,7 @@ _SENTENCES: Final = {
     State.SILENT: "The message has no red dot, or its channel is temporary",
     State.TOO_OLD: "The message was older than ttl_seconds",
     State.NOT_MEMBER: "The conversation is not in the user's list",
-    State.BANNED: "The user is banned",
+    State.BANNED: "The user is banned, or the sender was banned meanwhile",
     State.NO_DEVICE: "The user has registered no device",
     State.UNKNOWN: "No running notifier remembers a decision",
 }

@@ -11,6 +11,7 @@ from typing import Any, cast
 from zmqim.bus.effects import View
 from zmqim.bus.messages import ItemKind, OnlineSession
 from zmqim.errors import DeadlinePassed
+from zmqim.gateway.budgets.port import BudgetPort
 from zmqim.gateway.notifications.notifier import Notifier
 from zmqim.gateway.notifications.port import NotifierPort
 from zmqim.gateway.notifications.services import values
@@ -70,6 +71,10 @@ class SimulatedPlugin:
     @property
     def ready(self) -> bool:
         return self._node.core.ready
+
+    @property
+    def budgets(self) -> BudgetPort:
+        return BudgetPort(self._node.core.budgets, self._node.now, lambda: None)
 
     def view(self) -> View:
         return self._node.endpoint.view()

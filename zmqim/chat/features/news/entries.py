@@ -72,7 +72,9 @@ class News:
         if self._counts_all or send.flags & _RED_DOT:
             run, ms = self._runs.get(name), self._last_ms
             first, first_ms = (sequence, ms) if run is None else (run.first, run.first_ms)
-            self._runs[name] = Run(first, sequence, first_ms, ms, send.from_uid)
+            is_alone = run is None or (run.is_of_one_client and run.sender == send.from_uid)
+            is_alone = is_alone and not (send.backend or send.privileged)
+            self._runs[name] = Run(first, sequence, first_ms, ms, send.from_uid, is_alone)
 
     def _sender_before(self, name: tuple[int, str], sequence: int) -> str:
         if name in self._senders:

@@ -33,6 +33,8 @@ class Run(Value, frozen=True):
     last_ms: int
     sender: str = ""
     """The sender of the last message, for whom all these messages count as read."""
+    is_of_one_client: bool = False
+    """True if `sender` wrote all these messages, and is neither a backend nor a system uid."""
 
 
 class NewsPage(Result, tag=120, frozen=True):

@@ -31,8 +31,10 @@ from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_s
 from zmqim.chat.features.news.model import Receiver, Run, Unread, UnreadWanted
 from zmqim.chat.features.overview.model import SettingsPage, SettingsQuery
 from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
+from zmqim.formats.names import plain_line
 from zmqim.gateway.notifications.records import NotificationState
 from zmqim.gateway.notifications.services.values import Notification
+from zmqim.gateway.notifications.stages.counts import SharedCounts
 from zmqim.gateway.notifications.texts import hidden_text, text_of
 from zmqim.gateway.notifications.tools import Tools
 from zmqim.gateway.notifications.work_items import EVERY_PARTITION, Name, Target, WorkItem, joined
@@ -44,8 +46,8 @@ BADGE_CONVERSATIONS_MAX: Final = 5_000
 """Maximum number of a user's conversations that the badge counts. When reached: of the other
 conversations, only those in the notification count."""
 QUICK_COUNTS_MAX = 500
-"""Maximum number of a user's conversations, times the user's devices, that other users of a batch
-wait for. When exceeded: the notifier counts this user's badge separately."""
+"""Maximum number of a user's conversations that other users of a batch wait for. When exceeded:
+the notifier counts this user's badge separately."""
 COUNTS_PER_SECOND_MAX = 5_000
 """Maximum number of such a user's conversations that the notifier counts per second, on average.
 When reached: the user's next notifications wait."""
@@ -108,7 +110,7 @@ class DevicePlan:
             title = f"{name} · {group}" if name else group
         return Notification(
             uid,
-            title or hidden_text(language),
+            plain_line(title) or hidden_text(language),
             body,
             self.badge,
             channel_shown(kind, channel_id, uid),
@@ -127,6 +129,11 @@ class _Asked(NamedTuple):
     is_listed: bool
 
 
+class _Rows(NamedTuple):
+    rows: list[ConversationRow]
+    is_cut: bool
+
+
 class _Owner(NamedTuple):
     """The first answers for a plan. None stands for a silent partition."""
 
@@ -141,11 +148,13 @@ class Planner:
     def __init__(self, tools: Tools) -> None:
         self._tools = tools
         self._reads = tools.reads
+        self._counts = SharedCounts(tools.reads)
         self._deleting_marks_read = tools.port.context.topology.chat.deleting_marks_read
 
     async def plans(self, batch: dict[Target, WorkItem]) -> list[DevicePlan]:
         """Return all plans at once."""
-        return await self._complete(await self._owners(batch))
+        rounds = self._counts.rounds
+        return await self._complete(await self._owners(batch), rounds)
 
     async def hand_out(
         self, batch: dict[Target, WorkItem], take: Callable[[list[DevicePlan]], Awaitable[None]]
@@ -153,31 +162,53 @@ class Planner:
         """Give the plans to `take` in two parts, so that long lists do not delay short ones."""
         quick: list[_Owner] = []
         slow: list[_Owner] = []
+        rounds = self._counts.rounds
         for owner in await self._owners(batch):
             (slow if _has_long_list(owner.receiver) else quick).append(owner)
 
         async def finish(owners: list[_Owner]) -> None:
-            await take(await self._complete(owners))
+            await take(await self._complete(owners, rounds))
 
         await asyncio.gather(*(finish(part) for part in (quick, slow) if part))
 
     async def _owners(self, batch: dict[Target, WorkItem]) -> list[_Owner]:
         plans = [DevicePlan(target, work_item) for target, work_item in batch.items()]
-        receivers, claims = await asyncio.gather(
-            self._reads.receivers([one.uid for one in batch]),
+        uids = list(dict.fromkeys(one.uid for one in batch))
+        receivers, claims, _ = await asyncio.gather(
+            self._reads.receivers(uids),
             self._reads.claims([one.key for one in batch]),
+            self._drop_banned(plans),
         )
-        return [_Owner(*one) for one in zip(plans, receivers, claims, strict=True)]
+        by_uid = dict(zip(uids, receivers, strict=True))
+        pairs = zip(plans, claims, strict=True)
+        return [_Owner(plan, by_uid[plan.target.uid], claim) for plan, claim in pairs]
 
-    async def _complete(self, owners: list[_Owner]) -> list[DevicePlan]:
+    async def _drop_banned(self, plans: list[DevicePlan]) -> None:
+        """Remove the runs whose sender was banned while they waited."""
+        since: dict[str, float] = {}
+        for plan in plans:
+            taken_at = plan.work_item.taken_at
+            for run in plan.work_item.runs.values():
+                if run.is_of_one_client:
+                    since[run.sender] = min(taken_at, since.get(run.sender, taken_at))
+        banned = await self._tools.senders.banned_among(since)
+        for plan in plans if banned else ():
+            runs = dict(plan.work_item.runs)
+            for name, run in plan.work_item.runs.items():
+                if run.is_of_one_client and run.sender in banned:
+                    self._tools.skip(plan.target, NotificationState.BANNED, name, runs.pop(name))
+            plan.work_item = plan.work_item._replace(runs=runs)
+
+    async def _complete(self, owners: list[_Owner], rounds: int) -> list[DevicePlan]:
         plans = [one.plan for one in owners]
         asked: list[_Asked] = []
+        lists: dict[str, _Rows | None] = {}
         for plan, receiver, claim in owners:
             if receiver is None or claim is None:
                 plan.postpone()
             else:
-                asked += await self._begin(plan, receiver, claim)
-        counts = await self._reads.unread([one.wanted for one in asked])
+                asked += await self._begin(plan, receiver, claim, lists)
+        counts = await self._counts.unread([one.wanted for one in asked], rounds)
         for one, unread in zip(asked, counts, strict=True):
             self._count(one, unread)
         senders = sorted({due.send.from_uid for plan in plans for due in plan.due})
@@ -188,8 +219,11 @@ class Planner:
             plan.due.sort(key=lambda due: due.message.hlc)
         return plans
 
-    async def _begin(self, plan: DevicePlan, receiver: Receiver, claim: Claim) -> list[_Asked]:
-        """Find the device, and return the conversations to count."""
+    async def _begin(
+        self, plan: DevicePlan, receiver: Receiver, claim: Claim, lists: dict[str, _Rows | None]
+    ) -> list[_Asked]:
+        """Find the device, and return the conversations to count. `lists` has the rows that other
+        devices of the batch have read, by uid."""
         target, work_item = plan.target, plan.work_item
         found = [one for one in receiver.devices if key_of(one.service, one.token) == target.key]
         if not found:
@@ -212,24 +246,24 @@ class Planner:
             self._tools.skip(target, NotificationState.MUTED, name, work_item.runs[name])
         if len(muted) == len(work_item.runs) and not (work_item.recounts or work_item.gaps):
             return []
-        rows = await self._conversations(plan, receiver)
+        if target.uid not in lists:
+            lists[target.uid] = await self._list(target.uid, receiver)
+        rows = await self._conversations(plan, lists[target.uid])
         if rows is None:
             plan.postpone()
             return []
         plan.row = found[0]
-        if (counts := len(rows) * len(receiver.devices)) > QUICK_COUNTS_MAX:
-            plan.pause = counts / COUNTS_PER_SECOND_MAX
+        if len(rows) > QUICK_COUNTS_MAX:
+            plan.pause = len(rows) / COUNTS_PER_SECOND_MAX
         return [
             self._question(plan, name, row, needs_mention=name in quiet)
             for name, row in rows.items()
             if (row.present or name in work_item.runs) and quiet.get(name) != "none"
         ]
 
-    async def _conversations(
-        self, plan: DevicePlan, receiver: Receiver
-    ) -> dict[Name, ConversationRow] | None:
-        """Return the user's rows, and a row for each run. Return None without an answer."""
-        uid, key = plan.target.uid, route_key_of_user(plan.target.uid)
+    async def _list(self, uid: str, receiver: Receiver) -> _Rows | None:
+        """Return the user's rows that the badge counts. Return None without an answer."""
+        key = route_key_of_user(uid)
         rows, after = _decode_rows(receiver.conversations), receiver.next
         while after and len(rows) < BADGE_CONVERSATIONS_MAX:
             query = ConversationsQuery(uid, after, skips_parked=True)
@@ -237,12 +271,21 @@ class Planner:
             if page is None:
                 return None
             rows, after = rows + page.rows, page.next
-        if after and plan.work_item.runs:
+        return _Rows(rows, bool(after))
+
+    async def _conversations(
+        self, plan: DevicePlan, listed: _Rows | None
+    ) -> dict[Name, ConversationRow] | None:
+        """Return the user's rows, and a row for each run. Return None without an answer."""
+        if listed is None:
+            return None
+        uid, key, rows = plan.target.uid, route_key_of_user(plan.target.uid), listed.rows
+        if listed.is_cut and plan.work_item.runs:
             named = SettingsQuery(uid, list(plan.work_item.runs)[:HEADS_PER_QUERY_MAX])
             more = await self._reads.page(key, named, SettingsPage)
             if more is None:
                 return None
-            rows += more.rows
+            rows = rows + more.rows
         found = {name: ConversationRow(*name) for name in plan.work_item.runs}
         for row in rows:
             if row.channel_type != _TEMPORARY:
@@ -316,8 +359,7 @@ class Planner:
 def _has_long_list(receiver: Receiver | None) -> bool:
     if receiver is None:
         return False
-    counts = len(_split_rows(receiver.conversations)) * len(receiver.devices)
-    return bool(receiver.next) or counts > QUICK_COUNTS_MAX
+    return bool(receiver.next) or len(_split_rows(receiver.conversations)) > QUICK_COUNTS_MAX
 
 
 def _expects_row(work_item: WorkItem, name: Name) -> bool:

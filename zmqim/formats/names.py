@@ -1,0 +1,34 @@
+"""Cleans the names that users choose. zmqim/pages/client/names.js has the same rules."""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+NAME_CHARACTERS_MAX: Final = 255
+"""Maximum length of a file's name. When reached: the name loses letters before its ending."""
+
+_CONTROL: Final = re.compile("[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")
+"""Characters that break a line, steer a terminal, or turn the text around them."""
+_DIRECTION_MARKS: Final = re.compile("[\u061c\u200e\u200f]")
+"""These marks can only reorder neighbours. In a file's name, that is enough to move the ending."""
+_ENDING_CHARACTERS: Final = 16
+
+
+def is_plain(text: str) -> bool:
+    """Return True if `plain_line` would remove nothing."""
+    return not _CONTROL.search(text)
+
+
+def plain_line(text: str) -> str:
+    """Return a name or an id as one line that cannot turn the text around it."""
+    return _CONTROL.sub("", text)
+
+
+def plain_file_name(name: str) -> str:
+    """Return a name without folders, and without characters that hide its true ending. Return ""
+    if only dots remain."""
+    name = _DIRECTION_MARKS.sub("", plain_line(re.split(r"[/\\]", name)[-1])).strip()
+    if len(name) > NAME_CHARACTERS_MAX:
+        name = name[: NAME_CHARACTERS_MAX - _ENDING_CHARACTERS] + name[-_ENDING_CHARACTERS:]
+    return name if name.strip(".") else ""
