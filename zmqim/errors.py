@@ -146,12 +146,16 @@ class DeadlinePassed(ZmqimError):
 
 class RefusedByServer(ZmqimError):
     """The server refused a request. `reason` is its WKProto reason code. `code` is the name
-    that the HTTP API gives the refusal, for example "version_conflict"."""
+    that the HTTP API gives the refusal, for example "version_conflict". If the user has reached a
+    limit of `[public]`, `retry_after` has the seconds after which the request fits."""
 
     exit_code = EXIT_REFUSED
 
-    def __init__(self, what: str, *, reason: int, hint: str = "", code: str = "") -> None:
+    def __init__(
+        self, what: str, *, reason: int, hint: str = "", code: str = "", retry_after: int = 0
+    ) -> None:
         super().__init__(what, hint=hint)
+        self.retry_after = retry_after
         self.reason = reason
         self.code = code
 

@@ -22,6 +22,7 @@ from lru import LRU
 from zmqim.backoff import growing_pause
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import Reason
+from zmqim.chat.features.allowances.refusal import REFUSED_EVENT, Refusal, refusal_in
 from zmqim.client import events
 from zmqim.client.messages import Message, Sent, check_types
 from zmqim.client.presence import Watch
@@ -182,6 +183,8 @@ class ClientCore:
         """The last CLIENT_RECENT_MAX messages by message id. The value is True if
         the application has taken the message."""
         self._waiting = 0
+        self._refusal: Refusal | None = None
+        """The explanation of the next SENDACK."""
         self._packets: list[Packet] = []
         self._effects: list[Effect] = []
 
@@ -250,6 +253,8 @@ class ClientCore:
                 self._answer(packet)
             case Connack():
                 self._connack(now, packet)
+            case Event() if packet.event_type == REFUSED_EVENT:
+                self._refusal = refusal_in(packet.data)
             case Event() if self.wants_events:
                 event = events.event_of(packet)
                 self.watch.take(event)
@@ -381,6 +386,7 @@ class ClientCore:
 
     def _answer(self, packet: Sendack) -> None:
         outgoing = self._outbox.pop(packet.client_seq, None)
+        why, self._refusal = self._refusal, None
         if outgoing is None:
             return
         answer: Sent | RefusedByServer
@@ -389,6 +395,13 @@ class ClientCore:
         else:
             what = f"the server refused a message to {outgoing.packet.channel_id}"
             answer = refusal(what, packet.reason)
+            if why is not None and why.client_seq == packet.client_seq:
+                answer = RefusedByServer(
+                    f"{what}: {why.msg}",
+                    reason=why.reason,
+                    code=why.code,
+                    retry_after=why.retry_after,
+                )
         self._effects.append(Resolve(packet.client_seq, answer))
 
     def _sendack_due(self) -> int:

@@ -175,10 +175,11 @@ def _judge(what: str, status: int, content: bytes) -> Any:
     if status >= 500:
         kind = Unavailable if code == "unavailable" else ZmqimError
         raise kind(f"{what}: {text}", hint=str(fields.get("hint", "")))
-    reason = fields.get("reason")
+    reason, retry_after = fields.get("reason"), fields.get("retry_after")
     raise RefusedByServer(
         f"{what}: {text}",
         reason=reason if isinstance(reason, int) else -1,
         hint=str(fields.get("hint", "")),
         code=code,
+        retry_after=retry_after if isinstance(retry_after, int) else 0,
     )

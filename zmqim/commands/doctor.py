@@ -37,7 +37,7 @@ from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.folders import DataFolder
 from zmqim.node.machine_checks import Check, check_machine
 from zmqim.node.status.summary import reservation, version_notes
-from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, find, load
+from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, find, is_loopback, load
 from zmqim.topology.notification_settings import ServiceSettings
 from zmqim.version import build_text
 
@@ -64,6 +64,7 @@ def run(arguments: Mapping[str, Any]) -> int:
             *check_machine(topology, here, data.path, ()),
             *secrets_before_start(topology, arguments["--host"] or "", data.path),
             *check_file_store(topology, data.path),
+            *check_public(topology),
             *[_service(one, reads_key=True) for one in services_of(topology, here)],
         ]
     else:
@@ -97,6 +98,7 @@ def _check_running(cluster: Running) -> list[Check]:
         *check_machine(topology, here, cluster.data, gateways),
         *secrets_of_running(cluster),
         *check_file_store(topology, cluster.data),
+        *check_public(topology),
         *[_service(one, reads_key=False) for one in services_of(topology, here)],
         _versions(found["processes"], build_text()),
         *_hosts(cluster, topology),
@@ -106,6 +108,25 @@ def _check_running(cluster: Running) -> list[Check]:
             f"`zmqim status` shows problems, the first one: {problems[0]}" if problems else "",
         ),
     ]
+
+
+def check_public(topology: Topology) -> list[Check]:
+    """Check that users have limits if other machines can reach /me/, directly or by a proxy."""
+    urls = [
+        one.url
+        for gateway in topology.gateways
+        for one in gateway.listeners
+        if one.serves_users and (topology.trusted_proxies or not is_loopback(one.host))
+    ]
+    if not urls:
+        return []
+    if topology.public is not None:
+        return [Check("users", "[public] limits them")]
+    change = (
+        "One user can fill the disk, and write to all other users. Add the table [public] to the"
+        " topology: docs/operate/public.md"
+    )
+    return [Check("users", f"{urls[0]} serves /me/ to other machines without limits", change)]
 
 
 def _service(service: ServiceSettings, *, reads_key: bool) -> Check:

@@ -49,6 +49,8 @@ from zmqim.bus.messages import (
     Withdraw,
 )
 from zmqim.chat.codes import Reason
+from zmqim.gateway.budgets.addresses import address_places
+from zmqim.gateway.budgets.allowances import Allowances
 from zmqim.gateway.budgets.ledger import Budgets
 from zmqim.gateway.budgets.pacer import Pacer
 from zmqim.gateway.counters import Counters
@@ -58,6 +60,7 @@ from zmqim.gateway.gaps.positions import Positions
 from zmqim.gateway.gaps.reader import GapReader
 from zmqim.gateway.gaps.reports import Reports
 from zmqim.gateway.inbound.approvals import Approvals
+from zmqim.gateway.inbound.public_sends import PublicSends
 from zmqim.gateway.inbound.sender import Sender
 from zmqim.gateway.jwts.checker import JwtChecker
 from zmqim.gateway.outbound.command_acks import CommandAcks
@@ -152,6 +155,7 @@ class GatewayCore:
             self._sessions,
             self._requests,
             self._system,
+            self.budgets,
             self._routers,
             self._wheel,
             numbers,
@@ -165,6 +169,7 @@ class GatewayCore:
         self._pacer = Pacer(self.budgets, self._sessions, self._sender, self._wheel, self._serve)
         self._approvals = Approvals(self._sessions, self._sender)
         self._uses_hook = False
+        self._random = random
         self._command_acks = CommandAcks(self._requests, self._wheel, self.counters)
         self._pusher = Pusher(
             self._sessions,
@@ -310,6 +315,8 @@ class GatewayCore:
         self._pusher.wall_offset_ms = offset_ms
         self.subscriptions.wall_offset_ms = offset_ms
         self._sightings.wall_offset_ms = offset_ms
+        if self._sender.public is not None:
+            self._sender.public.wall_offset_ms = offset_ms
 
     # ---- clients -----------------------------------------------------------------------------
 
@@ -474,6 +481,18 @@ class GatewayCore:
     def remember_receipts(self) -> None:
         """From now on, remember for the notifier what the last ended sessions have acknowledged."""
         self._sessions.on_end.append(self._receipts.remember)
+
+    def limit_users(self, topology: Topology) -> None:
+        """From now on, apply the table `[public]`, if the topology has one."""
+        if topology.public is not None:
+            allowances = Allowances(
+                topology.public, self._requests, self.budgets.slowed, self._random
+            )
+            self.budgets.allowances = allowances
+            self._sender.public = PublicSends(
+                allowances, self._sessions, self._requests, self._sender.refuse
+            )
+            self._sessions.places = address_places(topology)
 
     def use_hook(self) -> None:
         """From now on, ask the application about each SEND before the SEND is proposed."""

@@ -243,6 +243,7 @@ class Shell:
         if context.topology.before_send is not None:
             self._hook = hook_of(context.topology.before_send, self, context.logger)
             self._core.use_hook()
+        self._core.limit_users(context.topology)
         if not context.topology.check_tokens:
             self._core.accept_any_token()
         if jwt := context.topology.jwt:

@@ -13,6 +13,7 @@ from zmqim.http_api.calls.call import Call, client_of, response_of
 from zmqim.http_api.calls.problems import Problem, stopped, stopped_reading
 from zmqim.http_api.calls.route import BENCH_PATH, Route
 from zmqim.http_api.document.openapi import DOCUMENT_PATHS, OPENAPI_HEADERS, Document
+from zmqim.http_api.me.admission.public_calls import PublicRefusal
 from zmqim.http_api.me.guard import Guard
 from zmqim.http_api.me.own_calls import PREFIX
 from zmqim.http_api.me.rates import TooManyRequests
@@ -89,7 +90,9 @@ class Dispatcher:
             return _with_epoch(await guard.serve(call, request), call.route, guard.users)
         except asyncio.CancelledError:
             return refusal(stopped())
-        except TooManyRequests as problem:
+        except (TooManyRequests, PublicRefusal) as problem:
+            if not problem.seconds:
+                raise
             wait = [(b"retry-after", b"%d" % problem.seconds), (_EXPOSED, b"retry-after")]
             return refusal(problem)._replace(headers=[*JSON_HEADERS, *wait])
 

@@ -21,6 +21,8 @@ import msgspec
 from msgspec import Raw
 
 from zmqim.chat.codes import MessageFlag, Reason
+from zmqim.chat.features.allowances.refusal import REFUSED_EVENT, refusal_in
+from zmqim.chat.features.allowances.refusal import Refusal as PublicRefusal
 from zmqim.chat.refusals import sentence_of
 from zmqim.errors import WireError
 from zmqim.formats.json_reader import plain_text
@@ -109,10 +111,21 @@ class Taken(NamedTuple):
 class ServerCodec:
     """The server's end of one connection."""
 
-    __slots__ = ("_connect_id", "_has_clock", "_phase", "_pings", "_sends", "_seq", "_version")
+    __slots__ = (
+        "_connect_id",
+        "_has_clock",
+        "_phase",
+        "_pings",
+        "_refusal",
+        "_sends",
+        "_seq",
+        "_version",
+    )
 
     def __init__(self) -> None:
         self._phase = _NEW
+        self._refusal: PublicRefusal | None = None
+        """The explanation of the next SENDACK."""
         self._connect_id = NO_ID
         self._has_clock = False
         """True if the client sent its time."""
@@ -248,6 +261,9 @@ class ServerCodec:
                     raise WireError(f"no SEND waits for the SENDACK {packet.client_seq}")
                 if packet.reason == _SUCCESS:
                     return texts.sent(request_id, packet)
+                refusal, self._refusal = self._refusal, None
+                if refusal is not None and refusal.client_seq == packet.client_seq:
+                    return texts.refused(request_id, refusal)
                 return texts.error(request_id, packet.reason, sentence_of(packet.reason))
             case Pong():
                 request_id = self._pings.popleft() if self._pings else None
@@ -257,6 +273,9 @@ class ServerCodec:
             case Disconnect():
                 return texts.ended(packet)
             case Event():
+                if packet.event_type == REFUSED_EVENT:
+                    self._refusal = refusal_in(packet.data)
+                    return b""
                 return texts.happened(packet)
             case Suback():
                 raise WireError("JSON-RPC has no SUBACK")

@@ -13,6 +13,7 @@ import msgspec
 from msgspec import Raw
 
 from zmqim.chat.codes import MessageFlag
+from zmqim.chat.features.allowances.refusal import Refusal
 from zmqim.errors import WireError
 from zmqim.jsonrpc.payloads import form_of
 from zmqim.limits import FRAME_BYTES_MAX
@@ -35,6 +36,13 @@ def result(request_id: Raw, value: Mapping[str, object] | None) -> bytes:
 def error(request_id: Raw, code: int, sentence: str) -> bytes:
     """Return the response to a request that failed. An unknown `request_id` is empty."""
     fault = {"code": code, "message": sentence}
+    return _encode({"jsonrpc": VERSION, "id": request_id, "error": fault})
+
+
+def refused(request_id: Raw, refusal: Refusal) -> bytes:
+    """Return the response to a send that `[public]` has refused."""
+    data = {"code": refusal.code, "limit": refusal.limit, "retry_after": refusal.retry_after}
+    fault = {"code": refusal.reason, "message": refusal.msg, "data": data}
     return _encode({"jsonrpc": VERSION, "id": request_id, "error": fault})
 
 

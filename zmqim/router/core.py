@@ -165,6 +165,7 @@ class RouterCore:
     def topology_changed(self, now: Milliseconds, topology: Topology) -> None:
         """Apply a newer description of the cluster."""
         self.routing.change_ring(ring_of(topology))
+        self.presence.public = topology.public
 
     def _gateway_gone(self, name: NodeName) -> None:
         self.presence.forget(name)

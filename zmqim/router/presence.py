@@ -15,6 +15,7 @@ from zmqim.bus.presence import entry_hash
 from zmqim.chat.codes import MASTER, Reason
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.limits import LINK_SILENCE_MS_MAX, PRESENCE_DIGEST_MS
+from zmqim.topology.public_settings import PublicSettings
 
 PRESENCE_TTL_MS = 3 * PRESENCE_DIGEST_MS
 """Maximum time without a digest from a gateway. When reached: the router drops the gateway's
@@ -87,6 +88,7 @@ class Presence:
         self._heard: dict[NodeName, Milliseconds] = {}
         """Time of each gateway's last digest, the oldest first."""
         self._conflicts: dict[Device, Milliseconds] = {}
+        self.public: PublicSettings | None = None
         self.places: dict[str, tuple[Place, ...]] = {}
         """The places of each uid's sessions. Only `Presence` changes this table."""
         self.news: list[tuple[NodeName, int, bool]] = []
@@ -205,7 +207,18 @@ class Presence:
         known.fresh[entry.session] = now
         self._check_later(now, device)
         # Displaced sessions stay in the table until their gateways withdraw them.
-        return login_no, self._displaced(device)
+        displaced = self._displaced(device)
+        return login_no, displaced + self._surplus(entry.uid, displaced)
+
+    def _surplus(self, uid: str, displaced: list[Displaced]) -> list[Displaced]:
+        """Return the user's oldest sessions beyond `connections_per_user`. The newest ones stay,
+        so that dead connections keep nobody out."""
+        if self.public is None or uid in self.public.exempt_uids:
+            return []
+        leaving = {(one.gateway, one.session) for one in displaced}
+        staying = [place for place in self.places[uid] if place not in leaving]
+        oldest = staying[: -self.public.connections_per_user]
+        return [Displaced(gateway, session, int(Reason.KICKED)) for gateway, session in oldest]
 
     def _guess_login_no(self, device: Device) -> int:
         """Return a number for a login that has none, because its gateway or storage is older. The

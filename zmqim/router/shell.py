@@ -50,6 +50,7 @@ def run(context: ProcessContext) -> None:
     endpoint.answers["join"] = lambda _: endpoint.introduce(context.secrets())
     try:
         core = RouterCore(context.me.name, ring, random)
+        core.presence.public = context.topology.public
         _Shell(context, endpoint, core).run()
     finally:
         endpoint.close()

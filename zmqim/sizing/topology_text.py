@@ -38,6 +38,10 @@ features = ["profiles", "groups", "members", "settings", "blocks", "joining", "r
 # To let a bot stream its answers with its own token, uncomment this line.
 # stream_uids = ["echo"]
 
+[public]                   # limits that people never meet, and scripts do: docs/operate/public.md
+# To let a bot send more than a person, uncomment this line.
+# exempt_uids = ["echo"]
+
 [search]                   # remove this line to save the disk space and time of the index
 
 {files}

@@ -20,6 +20,7 @@ from zmqim.chat import operations as ops
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import EventType, ListAction, ListName
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.allowances.model import Spend
 from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.audit.model import Action, RecordAction
 from zmqim.chat.features.changes import model as changes
@@ -121,6 +122,7 @@ OPERATIONS = [
     reports.ResolveReport(1, "dismissed", "note", "ada", "g", "key"),
     reports.DropOldRecords(1),
     RecordAction(Action("ban", "/channel/info", "key", "ada", GROUP, "g", ["bob"], 1)),
+    Spend("ada", [1], 0, 1, 60_000),
     ops.Follow("hook"),
     ops.FollowerMoved("hook", 1),
     ops.Unfollow("hook"),

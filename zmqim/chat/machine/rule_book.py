@@ -6,6 +6,7 @@ from typing import Final
 
 from zmqim.chat.encoding import Operation, Query
 from zmqim.chat.features.access import apply as access
+from zmqim.chat.features.allowances import apply as allowances
 from zmqim.chat.features.announcements import apply as announcements
 from zmqim.chat.features.audit import apply as audit
 from zmqim.chat.features.changes import apply as changes
@@ -44,6 +45,7 @@ ALL_RULES: Final[list[Rules]] = [
     long_changes.RULES,
     users.RULES,
     access.RULES,
+    allowances.RULES,
     send_bans.RULES,
     listings.RULES,
     conversations.RULES,

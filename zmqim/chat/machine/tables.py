@@ -92,7 +92,7 @@ class Tables:
             self.keys, view, self.sealed, self.deletions, self.retention, partitions
         )
         self.changes = Changes(self.rows, heads_max)
-        self.files = Files(self.rows)
+        self.files = Files(self.rows, self.version)
         self.file_endings = FileEndings(self.rows, self.files, self.retention)
         self.followers = Followers(self.keys, view)
         self.streams = Streams(self.keys, view, self.heads, self.sets, self.messages)

@@ -7,6 +7,7 @@ from typing import Final
 from zmqim.chat.channels import CHANNEL_TYPE_MAX, route_key_of_head, route_key_of_user
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.access import model as access
+from zmqim.chat.features.allowances import model as allowances
 from zmqim.chat.features.announcements import model as announcements
 from zmqim.chat.features.audit import model as audit
 from zmqim.chat.features.changes import model as changes
@@ -45,6 +46,7 @@ FEATURES: Final = (
     long_changes.FEATURE,
     users.FEATURE,
     access.FEATURE,
+    allowances.FEATURE,
     send_bans.FEATURE,
     listings.FEATURE,
     conversations.FEATURE,

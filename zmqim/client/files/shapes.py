@@ -6,6 +6,8 @@ import re
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+from zmqim.formats.names import plain_file_name
+
 PICTURE, GIF, VOICE, VIDEO, FILE = 2, 3, 4, 5, 8
 _KINDS = {PICTURE: "picture", GIF: "picture", VOICE: "audio", VIDEO: "video", FILE: "file"}
 _OUR_URL = re.compile(r"/me/files/([A-Za-z0-9_-]+)\Z")
@@ -43,7 +45,7 @@ class Attachment(NamedTuple):
     """One of picture, audio, video and file."""
     url: str
     name: str
-    """The sender chose this name. Do not use it as a path."""
+    """The name that the sender chose, without folders and control characters. It may be empty."""
     size: int
     width: int
     height: int
@@ -66,7 +68,7 @@ def attachment_in(payload: Mapping[str, Any]) -> Attachment | None:
         return None
     numbers = ("size", "width", "height", "timeTrad" if kind == "audio" else "second")
     amounts = (_amount(payload.get(field)) for field in numbers)
-    return Attachment(kind, url, name if isinstance(name, str) else "", *amounts)
+    return Attachment(kind, url, plain_file_name(name) if isinstance(name, str) else "", *amounts)
 
 
 def file_id_in(url: object) -> str:

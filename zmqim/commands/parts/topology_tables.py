@@ -8,6 +8,7 @@ from urllib.parse import urlsplit
 
 from zmqim.topology import Topology
 from zmqim.topology.file_settings import FileSettings
+from zmqim.topology.public_settings import PublicSettings
 from zmqim.topology.values import CHANNEL_TYPES
 
 Values = dict[str, Any]
@@ -22,6 +23,7 @@ def tables_of(topology: Topology) -> dict[str, Values | None]:
         "search": {"fields": topology.search_fields} if topology.search_fields else None,
         "retention": _retention(topology) or None,
         "files": _files(topology.files) if topology.files else None,
+        "public": _public(topology.public) if topology.public else None,
         "jwt": asdict(jwt) if jwt else None,
         "before_send": asdict(hook) if hook else None,
         "datasource": {"url": topology.datasource} if topology.datasource else None,
@@ -42,6 +44,11 @@ def tables_of(topology: Topology) -> dict[str, Values | None]:
 def _retention(topology: Topology) -> Values:
     keys = ("days", *CHANNEL_TYPES)
     return {keys[channel_type]: days for channel_type, days in topology.retention_days}
+
+
+def _public(settings: PublicSettings) -> Values:
+    names = [CHANNEL_TYPES[number - 1] for number in settings.channel_types]
+    return {**asdict(settings), "channel_types": names}
 
 
 def _files(settings: FileSettings) -> Values:

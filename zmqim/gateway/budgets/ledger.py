@@ -16,6 +16,7 @@ from collections.abc import Callable
 from heapq import heappop, heappush
 from typing import Final
 
+from zmqim.gateway.budgets.allowances import Allowances
 from zmqim.gateway.budgets.prices import LOGIN_WORK
 from zmqim.gateway.budgets.slowed import LOGINS, SlowedUsers
 from zmqim.gateway.usage import Usage
@@ -69,6 +70,8 @@ class Budgets:
     def __init__(self, wheel: Wheel, count: Callable[[str], None]) -> None:
         self.slowed = SlowedUsers(count)
         self.usage = Usage()
+        self.allowances: Allowances | None = None
+        """The limits of `[public]`, if the topology has this table."""
         self.audiences: dict[bytes, int] = {}
         """By route key: the number of sessions here that got the channel's last push."""
         self._wheel = wheel

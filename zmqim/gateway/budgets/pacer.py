@@ -123,7 +123,7 @@ class Pacer:
             and uids.count(session.uid) < USER_FINISHING_BACKLOGS_MAX
         ):
             uids.append(session.uid)
-            self._sender.keep_sends(session)
+            self._sender.keep_sends(now, session)
             self._wheel.add(now + FINISHING_MS_MAX, self._give_up, session.number)
 
     def _give_up(self, now: int, number: int) -> None:
@@ -211,7 +211,7 @@ class Pacer:
             audience = audiences.get(lane.key, audience)
         elif _PERSON < kind <= 255 and packet.channel_id.isprintable():
             audience = audiences.get(route_key_of_channel(kind, packet.channel_id), audience)
-        return send_work(len(packet.payload), audience)
+        return send_work(_size_of_send(packet), audience)
 
 
 def _unanswered(session: Session) -> int:
@@ -219,9 +219,14 @@ def _unanswered(session: Session) -> int:
     return inbound.sends - inbound.sends_done + inbound.unapproved
 
 
+def _size_of_send(packet: Send) -> int:
+    """Return the size of all that a client chooses in a log entry."""
+    texts = len(packet.channel_id) + len(packet.client_msg_no) + len(packet.topic)
+    return texts + len(packet.payload)
+
+
 def _size_of(packet: FromClient) -> int:
     """Return the memory of a packet. A rare kind can be large, and counts as a full backlog."""
     if isinstance(packet, Send):
-        texts = len(packet.channel_id) + len(packet.client_msg_no) + len(packet.topic)
-        return _PACKET_BYTES + texts + len(packet.stream_no) + len(packet.payload)
+        return _PACKET_BYTES + _size_of_send(packet) + len(packet.stream_no)
     return _PACKET_BYTES if isinstance(packet, Ping | Recvack) else BACKLOG_BYTES_MAX

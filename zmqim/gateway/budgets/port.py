@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
+from zmqim.gateway.budgets.allowances import Allowances
 from zmqim.gateway.budgets.ledger import Budgets, Job
 from zmqim.gateway.budgets.slowed import REQUESTS, Slowed
 from zmqim.gateway.usage import Use
@@ -19,6 +20,15 @@ class BudgetPort:
         self._budgets = budgets
         self._clock = clock
         self._want_turn = want_turn
+
+    @property
+    def allowances(self) -> Allowances | None:
+        """The limits of `[public]`, if the topology has this table."""
+        return self._budgets.allowances
+
+    def now(self) -> int:
+        """Return the time for the methods of `allowances`."""
+        return self._clock()
 
     def submit(self, uid: str, work: int, started: asyncio.Event) -> Job:
         """Return a job that the caller must `settle`. Set `started` when the job may start."""

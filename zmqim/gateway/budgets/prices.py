@@ -15,6 +15,10 @@ LOGIN_WORK: Final = 1_000
 REQUEST_WORK: Final = 100
 ROW_WORK: Final = 7
 """Price of one item in a list of a query, such as a member or a channel."""
+CHANGED_ROW_WORK: Final = 100
+"""Price of one uid in a change, such as a new member. It causes a row in the uid's partition."""
+FIRST_MESSAGE_WORK: Final = 600
+"""Further price of a channel's first message, which causes conversations in other partitions."""
 PRESENCE_WORK: Final = 2
 """Price of one uid in a query for online users."""
 SHOWN_MESSAGE_WORK: Final = 10

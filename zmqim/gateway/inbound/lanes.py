@@ -1,5 +1,5 @@
-"""The inbound part of a session: its rate limit and its lanes. Only `Sender`, `Approvals` and
-`Pacer` change the objects of this module.
+"""The inbound part of a session: its rate limit and its lanes. Only `Sender`, `Approvals`,
+`PublicSends` and `Pacer` change the objects of this module.
 
 A lane is the queue of SENDs from one session to one channel. It has nothing to do with the lanes of
 a stream.
@@ -133,7 +133,7 @@ class Inbound:
         self.unapproved = 0
         self.unapproved_bytes = 0
         """`unapproved` and `unapproved_bytes` count the SENDs that wait for the application's
-        verdict."""
+        verdict, or for their refusal by `[public]`."""
 
 
 def batch_of(queue: list[Waiting]) -> tuple[list[Waiting], list[Waiting]]:

@@ -20,6 +20,7 @@ whether the receiver accepts messages of strangers, and sends the SENDs again wi
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
@@ -37,13 +38,17 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.allowances.refusal import Refusal
 from zmqim.chat.later_rules import guarded, unguarded
 from zmqim.chat.operations import SendMessage, decode_send
 from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import Rejected, Sent, Strangers, decode_result
 from zmqim.errors import WireError
+from zmqim.gateway.budgets.ledger import Budgets
+from zmqim.gateway.budgets.prices import FIRST_MESSAGE_WORK
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.inbound.lanes import Lane, Waiting, batch_of
+from zmqim.gateway.inbound.public_sends import PublicSends
 from zmqim.gateway.plugin import CloseReason, TransientSent
 from zmqim.gateway.requests.requests import (
     BAD_REQUEST,
@@ -75,6 +80,9 @@ if TYPE_CHECKING:
 LANES_MAX: Final = 256
 """Maximum number of channel ids in a session's table of lanes. When reached: the gateway removes
 the lanes that have no SEND."""
+BAN_LOOK_MS: Final = 1_000
+"""Interval at which the gateway reads whether a client that has left is banned, while its SENDs
+wait. No router reports the ban of a user without a session."""
 STORED_FLAGS: Final = MessageFlag.NO_PERSIST | MessageFlag.RED_DOT | MessageFlag.SYNC_ONCE
 
 _NO_PERSIST: Final = int(MessageFlag.NO_PERSIST)
@@ -95,6 +103,7 @@ class Sender:
         sessions: Sessions,
         requests: Requests,
         system: SystemUids,
+        budgets: Budgets,
         routers: Routers,
         wheel: Wheel,
         numbers: Numbers,
@@ -108,6 +117,7 @@ class Sender:
         self._sessions = sessions
         self._requests = requests
         self._system = system
+        self._budgets = budgets
         self._routers = routers
         self._wheel = wheel
         self._numbers = numbers
@@ -124,6 +134,7 @@ class Sender:
         self.gathered = 0
         """About the number of SENDs that `launch_ready` would send."""
         self.turn = 0
+        self.public: PublicSends | None = None
         self.durations = Durations()
         """Time from each accepted SEND until its SENDACK."""
         self.on_transient: Callable[[TransientSent], None] | None = None
@@ -198,8 +209,10 @@ class Sender:
         else:
             body = encode(message)
         kind = _TRANSIENT if flags & _NO_PERSIST else _WRITE
+        size, public = len(body), self.public
+        if public is not None and not public.admits(now, session, packet, message, size):
+            return
         request = self._numbers.take()
-        size = len(body)
         waiting = Waiting(
             Item(request, lane.key, kind, body), lane, packet, client_msg_no, now, size
         )
@@ -342,6 +355,8 @@ class Sender:
                 return True
             if type(done) is Sent:
                 self.durations.add(now - waiting.since)
+                if done.sequence == 1 and not done.duplicate:
+                    self._charge_first_message(now, self._session_of(waiting.lane).uid)
                 self._finish(now, waiting, done.message_id, done.sequence, 1)
                 if not done.sequence and self.on_transient is not None:
                     body, _ = unguarded(waiting.item.body)
@@ -369,6 +384,11 @@ class Sender:
             self._retry(now, waiting.lane, code)
         return True
 
+    def _charge_first_message(self, now: int, uid: str) -> None:
+        self._budgets.charge(now, uid, FIRST_MESSAGE_WORK)
+        if self.public is not None:
+            self.public.charge_first_message(now, uid)
+
     def _ask_receiver(self, now: int, lane: Lane) -> None:
         if lane.reads_receiver:
             return
@@ -395,7 +415,25 @@ class Sender:
         if row is None:
             self._retry(now, lane, code)
             return
-        says = Stranger.WELCOME if row.allow_stranger else Stranger.UNWELCOME
+        if row.allow_stranger and self.public is not None:
+            lane.reads_receiver = True
+            uid, then = self._session_of(lane).uid, partial(self._stranger_counted, lane)
+            self.public.meet_stranger(now, uid, peer_of(lane.channel_id, uid), then)
+        else:
+            self._send_again(
+                now, lane, Stranger.WELCOME if row.allow_stranger else Stranger.UNWELCOME
+            )
+
+    def _stranger_counted(self, lane: Lane, now: int, refusal: Refusal | None) -> None:
+        lane.reads_receiver = False
+        if lane.flight and refusal is None:
+            self._send_again(now, lane, Stranger.WELCOME)
+        elif self.public is not None and refusal is not None:
+            for waiting in [one for one in lane.flight if one.item.request in self._waiting]:
+                self.public.explain(self._session_of(lane), waiting.client_seq, refusal)
+                self._finish(now, waiting, 0, 0, refusal.reason)
+
+    def _send_again(self, now: int, lane: Lane, says: Stranger) -> None:
         for waiting in lane.flight:
             item = waiting.item
             if self._waiting.pop(item.request, None) is not None:
@@ -477,10 +515,23 @@ class Sender:
                 self._counters.sends_retried += lane.open_count
                 self._launch(now, lane, name)
 
-    def keep_sends(self, session: Session) -> None:
+    def keep_sends(self, now: int, session: Session) -> None:
         """Let the SENDs of a session outlast the session, until `drop_sends`."""
         session.inbound.is_finishing = True
         self._finishing[session.number] = session
+        self._wheel.add(now + BAN_LOOK_MS, self._look_for_ban, session)
+
+    def _look_for_ban(self, now: int, session: Session) -> None:
+        if session.inbound.is_finishing:
+            key, query = route_key_of_user(session.uid), encode(UserQuery(session.uid, 0))
+            self._requests.ask(now, ItemKind.READ, key, query, BAN_LOOK_MS, self._ban_read, session)
+
+    def _ban_read(self, now: int, session: Session, code: int, result: bytes) -> None:
+        row = user_row(result) if code == DONE else None
+        if row is not None and (row.ban or row.send_ban):
+            session.send_ban = True
+        else:
+            self._wheel.add(now + BAN_LOOK_MS, self._look_for_ban, session)
 
     def drop_sends(self, session: Session) -> None:
         """Forget the unanswered SENDs that `keep_sends` has kept."""

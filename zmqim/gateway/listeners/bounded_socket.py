@@ -15,6 +15,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, Final
 
+from zmqim.gateway.budgets.addresses import AddressPlaces
+from zmqim.gateway.listeners.client_address import plain_host
 from zmqim.system.listening import listening_sockets
 
 SHARED: Final = "shared"
@@ -34,13 +36,15 @@ async def bound_sockets(
 class Places:
     """Counts the open connections of a listener, from accept until their sockets are closed."""
 
-    __slots__ = ("has_room", "newcomers", "taken", "turned_away")
+    __slots__ = ("handshakes", "has_room", "newcomers", "taken", "turned_away")
 
     def __init__(self, has_room: Callable[[], bool], turned_away: Callable[[], None]) -> None:
         self.has_room = has_room
         """Function that returns True if the listener has room for one more connection."""
         self.turned_away = turned_away
         """Function that is called after a connection was turned away."""
+        self.handshakes: AddressPlaces | None = None
+        """Bounds the connections of one address that have no session yet."""
         self.taken = 0
         """Number of open connections."""
         self.newcomers: dict[int, tuple[float, socket.socket]] | None = None
@@ -91,24 +95,30 @@ class BoundedSocket(socket.socket):
             if error.errno in _OUT_OF_RESOURCES:
                 raise BlockingIOError(errno.EAGAIN, error.strerror) from None
             raise
-        if not places.has_room():
+        handshakes = places.handshakes
+        peer = None if handshakes is None else (plain_host(address[0]), address[1])
+        if not places.has_room() or (handshakes and peer and not handshakes.take(peer, peer[0])):
             connection.close()
             places.turned_away()
             raise ConnectionAbortedError(errno.ECONNABORTED, "the gateway has no room")
-        return AcceptedSocket(connection, places), address
+        return AcceptedSocket(connection, places, peer), address
 
 
 class AcceptedSocket(socket.socket):
     """The socket of an accepted connection. Until it is closed, it counts in `Places.taken`. It may
     stand for a client behind a proxy."""
 
-    __slots__ = ("_places", "client")
+    __slots__ = ("_peer", "_places", "client")
 
-    def __init__(self, connection: socket.socket, places: Places) -> None:
+    def __init__(
+        self, connection: socket.socket, places: Places, peer: tuple[str, int] | None = None
+    ) -> None:
+        """`peer` names the connection in `Places.handshakes`."""
         super().__init__(
             connection.family, connection.type, connection.proto, fileno=connection.detach()
         )
         self._places = places
+        self._peer = peer
         places.taken += 1
         if places.newcomers is not None:
             places.newcomers[self.fileno()] = time.monotonic(), self
@@ -123,6 +133,8 @@ class AcceptedSocket(socket.socket):
         """Close the socket."""
         if self.fileno() >= 0:
             self._places.taken -= 1
+            if self._places.handshakes is not None:
+                self._places.handshakes.free(self._peer)
             if self._places.newcomers:
                 self._places.newcomers.pop(self.fileno(), None)
         super().close()

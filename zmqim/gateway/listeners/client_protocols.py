@@ -14,6 +14,7 @@ from typing import Final
 
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.errors import WireError
+from zmqim.gateway.budgets.addresses import AddressPlaces
 from zmqim.gateway.listeners.client_address import plain_host
 from zmqim.gateway.plugin import Connection, GatewayPort
 from zmqim.jsonrpc.codec import ServerCodec as JsonCodec
@@ -39,9 +40,11 @@ class Sharing:
     receiver, so its frames share nothing.
     """
 
-    __slots__ = ("_shared", "_texts")
+    __slots__ = ("_shared", "_texts", "handshakes")
 
     def __init__(self) -> None:
+        self.handshakes: AddressPlaces | None = None
+        """The `Places.handshakes` of the listener."""
         self._shared: dict[int, SharedRecv] = {}
         self._texts: dict[int, tuple[Recv, bytes]] = {}
 
@@ -82,6 +85,8 @@ class Client:
     def open(self, connection: Connection, peer: tuple[object, ...] | None) -> bool:
         """Open the session. Return False if the gateway accepts no more sessions."""
         address = f"{plain_host(str(peer[0]))}:{peer[1]}" if peer else ""
+        if peer and self._sharing.handshakes is not None:
+            self._sharing.handshakes.free((plain_host(str(peer[0])), peer[1]))
         self.session = self._port.open_session(connection, address) or 0
         return bool(self.session)
 

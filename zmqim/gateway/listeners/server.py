@@ -14,6 +14,7 @@ from typing import Final, Generic, Protocol, TypeVar
 from urllib.parse import urlsplit
 
 from zmqim.errors import PortInUse
+from zmqim.gateway.budgets.addresses import address_places
 from zmqim.gateway.listeners.bounded_socket import SHARED, Places, bound_sockets
 from zmqim.gateway.listeners.client_address import TrustedProxies
 from zmqim.gateway.listeners.client_protocols import CLOSE_GRACE_SECONDS, Sharing
@@ -102,6 +103,7 @@ class ServerListener(Generic[ConnectionT]):
         self._servers: Sequence[Server] = ()
         self._proxies = TrustedProxies(port.context.topology.trusted_proxies)
         self._sharing = Sharing()
+        self._sharing.handshakes = address_places(port.context.topology)
         self._connections: Connections[ConnectionT] = Connections()
 
     async def _serve(self) -> Sequence[Server]:
@@ -120,6 +122,7 @@ class ServerListener(Generic[ConnectionT]):
     def _places(self) -> Places:
         """The count of the connections. It lasts when a worker starts its listener again."""
         places = Places(self._has_room, partial(self._port.count, "connections_turned_away"))
+        places.handshakes = self._sharing.handshakes
         self._port.hold_room(lambda: places.taken - len(self._connections))
         return places
 

@@ -13,6 +13,7 @@ from typing import Final
 
 from zmqim import limits
 from zmqim.chat.codes import Reason
+from zmqim.gateway.budgets.addresses import AddressPlaces
 from zmqim.gateway.effects import CloseClient, Effect, SetReading, ToClient
 from zmqim.gateway.inbound.lanes import Inbound
 from zmqim.gateway.outbound.window import Outbound
@@ -148,6 +149,7 @@ class Sessions:
         self.on_end: list[Callable[[Session], None]] = []
         """Functions to call when a session ends, before its phase changes."""
         self.is_watched = False
+        self.places: AddressPlaces | None = None
         self._bounds = bounds
         self._count = count
         self._origin = gateway_origin
@@ -171,11 +173,16 @@ class Sessions:
         return 2 * self.connecting > self._bounds.connects_pending_max
 
     def open(self, now: int, number: int, peer_address: str) -> Session:
-        """Add a session in phase NEW."""
+        """Add a session in phase NEW. End it at once if its address has too many such sessions."""
         # With XOR, numbers beyond 32 bits also get different origins.
         session = Session(now, number, self._origin ^ number, peer_address, self._bounds.send_burst)
         self.by_number[number] = session
         self.connecting += 1
+        if self.places is not None and not self.places.take(
+            number, peer_address.rpartition(":")[0]
+        ):
+            self._count("connections_of_address_refused")
+            self.end(session, CloseReason.UNAVAILABLE)
         return session
 
     def name(self, session: Session, connect: Connect) -> None:
@@ -194,9 +201,14 @@ class Sessions:
         """Change the phase of a session to OPEN."""
         session.phase = Phase.OPEN
         session.connect = None
-        self.connecting -= 1
+        self._end_connecting(session)
         if self.is_watched:
             self._effects.append(self._change(session, online=True))
+
+    def _end_connecting(self, session: Session) -> None:
+        self.connecting -= 1
+        if self.places is not None:
+            self.places.free(session.number)
 
     def of_uid(self, uid: str) -> tuple[Session, ...]:
         """Return the sessions whose CONNECT named `uid`, admitted or not."""
@@ -235,7 +247,7 @@ class Sessions:
             end(session)
         was_open = session.phase is Phase.OPEN
         if not was_open:
-            self.connecting -= 1
+            self._end_connecting(session)
         session.phase = Phase.CLOSED
         self.send_bytes_over += session.inbound.send_bytes
         self.push_bytes_over += session.outbound.push_bytes

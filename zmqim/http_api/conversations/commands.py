@@ -44,7 +44,7 @@ from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.channel_reader import commands_of
 from zmqim.http_api.partitions.names import channel_of, check_group, check_uid
-from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.scopes import Cost, Right, Scope
 
 EXPIRED_PAGES_MAX: Final = 16
 """Maximum number of reads of /message/sync through expired commands. When reached: the answer is
@@ -90,6 +90,7 @@ async def commands_sync(data: CommandsRequest, caller: GivenCaller) -> list[Stor
 @post(
     "/message/syncack",
     scope=Scope.MANAGE,
+    cost=Cost.BYTES,
     for_users=Right.OWN,
     channels=NO_CHANNEL,
     of_wukongim=True,

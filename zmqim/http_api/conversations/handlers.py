@@ -73,7 +73,7 @@ from zmqim.http_api.partitions.json_cache import (
     answer_without_messages,
 )
 from zmqim.http_api.partitions.names import channel_of, check_uid
-from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.ids import HLC_COUNTER_BITS, ms_of
 
 ACTIVATED_MAX = 1_000
@@ -481,6 +481,7 @@ async def conversation_retry(
 @post(
     "/conversations/activate",
     scope=Scope.MANAGE,
+    cost=Cost.BYTES,
     for_users=Right.MEMBER,
     channels=CHANNEL_LIST,
     of_wukongim=True,

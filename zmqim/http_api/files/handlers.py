@@ -34,7 +34,7 @@ from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.messages.send import sender_of
 from zmqim.http_api.partitions.files import file_rows
 from zmqim.http_api.partitions.names import channel_written_by, check_group, check_uid
-from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.scopes import Cost, Right, Scope
 
 _ID: Final = "9c1f4e7a02b85d36c4a9e1f07b3d5a68e21"
 _MESSAGE: Final = {**TEAM, "from_uid": "demo-alice", "client_msg_no": "n-2"}
@@ -53,6 +53,7 @@ _STORED: Final = {
 @post(
     "/file/upload",
     scope=Scope.SEND,
+    cost=Cost.BYTES,
     for_users=Right.SEND,
     channels=ONE_CHANNEL,
     may_lack=True,
@@ -82,6 +83,7 @@ async def upload_file(
 @post(
     "/file/copy",
     scope=Scope.SEND,
+    cost=Cost.BYTES,
     for_users=Right.SEND,
     channels=ONE_CHANNEL,
     may_lack=True,

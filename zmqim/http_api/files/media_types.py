@@ -1,4 +1,4 @@
-"""The type and the name of a file. Both come from its sender, so nothing trusts them."""
+"""The type of a file. It comes from the sender, so nothing trusts it."""
 
 from __future__ import annotations
 
@@ -8,8 +8,6 @@ from mimetypes import MimeTypes
 from typing import Final
 
 UNKNOWN: Final = "application/octet-stream"
-NAME_CHARACTERS_MAX: Final = 255
-"""Maximum length of a file's name. When reached: the name loses letters before its ending."""
 
 _INLINE_BY_ENDING: Final = {
     "jpg": "image/jpeg",
@@ -37,16 +35,6 @@ INLINE: Final = frozenset(_INLINE_BY_ENDING.values())
 
 _TYPE: Final = re.compile(r"[a-z]{1,32}/[a-z0-9][a-z0-9.+_-]{0,126}")
 _DEFAULTS_OF_CLIENTS: Final = (UNKNOWN, "application/x-www-form-urlencoded")
-_CONTROL: Final = re.compile("[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")
-_ENDING_CHARACTERS: Final = 16
-
-
-def plain_name(name: str) -> str:
-    """Return a name without folders, and without characters that hide its true ending."""
-    name = _CONTROL.sub("", re.split(r"[/\\]", name)[-1]).strip()
-    if len(name) > NAME_CHARACTERS_MAX:
-        name = name[: NAME_CHARACTERS_MAX - _ENDING_CHARACTERS] + name[-_ENDING_CHARACTERS:]
-    return name if name.strip(".") else "file"
 
 
 def media_type_of(declared: str, name: str) -> str:

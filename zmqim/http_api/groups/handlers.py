@@ -62,6 +62,7 @@ from zmqim.http_api.groups.shapes import (
     RoleRequest,
     UpdateGroupRequest,
 )
+from zmqim.http_api.partitions.additions import count_additions
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import ask_application, check_bans, commit, problem_of
@@ -260,6 +261,7 @@ async def _check_users(caller: Caller, change: ChangeGroup, data: Struct) -> Non
     await check_bans(caller, uid, reaches_others=adds or change.kind == "update")
     if adds:
         await _check_consent(caller, uid, [one for one in change.uids if one != uid])
+        await count_additions(caller, change.uids, data)
 
 
 async def _check_consent(caller: Caller, uid: str, others: list[str]) -> None:

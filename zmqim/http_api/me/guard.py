@@ -116,6 +116,8 @@ class Guard:
     async def _run(self, call: Call, request: Request, claims: Claims, caller: Caller) -> object:
         route, body = call.route, call.types.body
         values = await call.read(request)
+        if caller.public is not None:
+            caller.public.begin(route.user_cost)
         if route.for_users is None:  # A call that only users have checks the rights itself.
             check_feature(caller, route)
             return await call.run(caller, request, values)

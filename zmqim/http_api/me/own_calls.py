@@ -65,7 +65,13 @@ async def online(data: OnlineRequest, caller: GivenCaller) -> list[OnlineUsers]:
     return await online_users(caller, data)
 
 
-@post("/logout", scope=Scope.MANAGE, tag="me", example=Example({}, DONE, "The user is logged out."))
+@post(
+    "/logout",
+    scope=Scope.MANAGE,
+    cost=Cost.FREE,
+    tag="me",
+    example=Example({}, DONE, "The user is logged out."),
+)
 async def logout(caller: GivenCaller) -> Ok:
     """End the own login. End the sessions and tokens of the user's device flag, as
     /user/device_quit does."""

@@ -96,7 +96,10 @@ async def check_rights(caller: Caller, route: Route, fields: Fields, wall_ms: in
     if right is Right.STREAM and not caller.port.context.topology.me.may_stream(caller.uid):
         hint = "add the user to stream_uids in [me] of the topology"
         raise Problem(403, "may_not_stream", "the user may not stream", hint=hint)
-    found = await access_of(caller, channels_in(caller.uid, route.channels, fields))
+    channels = channels_in(caller.uid, route.channels, fields)
+    if caller.public is not None and right in (Right.WRITE, Right.SEND, Right.STREAM, Right.EDIT):
+        caller.public.check_types(kind for kind, _ in channels)
+    found = await access_of(caller, channels)
     for channel, access in found.items():
         if channel[0] == ChannelType.TEMPORARY:
             msg = "only a backend reads a temporary channel"

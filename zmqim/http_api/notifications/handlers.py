@@ -33,7 +33,7 @@ from zmqim.http_api.notifications.shapes import (
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import User
 from zmqim.http_api.partitions.names import check_uid
-from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.limits import READ_DEADLINE_MS
 from zmqim.topology.notification_settings import NotificationSettings
 
@@ -80,6 +80,7 @@ async def notification_services(data: ServicesRequest, port: GivenPort) -> Notif
 @post(
     "/notifications/register",
     scope=Scope.MANAGE,
+    cost=Cost.BYTES,
     for_users=Right.OWN,
     channels=NO_CHANNEL,
     may_conflict=True,
@@ -154,6 +155,7 @@ async def list_devices(data: DevicesRequest, port: GivenPort) -> DeviceReports:
 @post(
     "/notifications/unregister",
     scope=Scope.MANAGE,
+    cost=Cost.BYTES,
     for_users=Right.OWN,
     channels=NO_CHANNEL,
     tag="notifications",

@@ -167,6 +167,8 @@ class Caller:
         self.uid = user.uid if user else ""
         self.key = key
         self.key_name = key.name if key else ""
+        self.public = meter.public if meter else None
+        """The limits of `[public]`. Backends and exempt users have none."""
         self._meter = meter
         self._holding = holding
 

@@ -112,7 +112,7 @@ class FileRows:
         """Record that the objects of a file are durable. Its address works from now on."""
         confirm = ConfirmFile(upload.file_id, info, self._wait_ms)
         await commit(self._caller, self._key_of(upload.file_id), confirm)
-        has_grown = upload.quota > 0 and info.size > upload.reserved
+        has_grown = upload.quota > 0 and info.stored_size > upload.reserved
         if has_grown and await self.used_by(upload.uid) > upload.quota:
             raise quota_exceeded(upload.quota)
         upload.is_accepted = True

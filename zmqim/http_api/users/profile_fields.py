@@ -15,6 +15,7 @@ from zmqim.chat.features.profiles.model import (
     TITLE_CHARACTERS_MAX,
     ProfilePatch,
 )
+from zmqim.formats.names import is_plain
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.shapes import Text, about
 
@@ -35,21 +36,19 @@ NewExtra = Annotated[
 ]
 NamedUids = Annotated[list[Text], Meta(max_length=NAMED_UIDS_MAX, description="The users' ids.")]
 
-_CONTROL: Final = re.compile("[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")
-"""Characters that break a line, steer a terminal, or turn the text around them."""
 _ADDRESS: Final = re.compile(r"(https?://|/(?!/))[^\s\"<>\\]+", re.IGNORECASE)
 _DEPTH_MAX: Final = 16
 
 
 def is_name(text: str) -> bool:
     """Return True if a user or a group can have this name."""
-    return len(text) <= TITLE_CHARACTERS_MAX and not _CONTROL.search(text)
+    return len(text) <= TITLE_CHARACTERS_MAX and is_plain(text)
 
 
 def is_avatar(text: str) -> bool:
     """Return True if this address runs no script when a page uses it."""
-    is_plain = len(text) <= AVATAR_CHARACTERS_MAX and not _CONTROL.search(text)
-    return is_plain and bool(_ADDRESS.fullmatch(text))
+    fits = len(text) <= AVATAR_CHARACTERS_MAX and is_plain(text)
+    return fits and bool(_ADDRESS.fullmatch(text))
 
 
 def patch_of(name: str | None, avatar: str | None, extra: dict[str, Any] | None) -> ProfilePatch:

@@ -29,7 +29,7 @@ from zmqim.http_api.partitions.batches import read_list, request_id
 from zmqim.http_api.partitions.decisions import ask_application, check_bans, commit
 from zmqim.http_api.partitions.names import check_uid, check_uids
 from zmqim.http_api.partitions.user_reader import profiles_of
-from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.http_api.users.profile_fields import (
     Avatar,
     Extra,
@@ -132,6 +132,7 @@ async def read_profiles(data: ProfilesRequest, caller: GivenCaller) -> list[User
 @post(
     "/user/block",
     scope=Scope.MANAGE,
+    cost=Cost.BYTES,
     for_users=Right.OWN,
     feature=UserFeature.BLOCKS,
     channels=NO_CHANNEL,

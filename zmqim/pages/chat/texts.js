@@ -198,6 +198,9 @@ const TEXTS = {
   refused24: ["this group was disbanded", "此群聊已解散"],
   refused25: ["nobody may write here now", "此处已禁言"],
   // why a file fails, by the error's code
+  refusedLimit: ["you have reached a limit. Try again {when}", "已达到使用上限，请于{when}重试"],
+  refused_limit_reached: ["this is more than a user may do in a day", "超过了每位用户每天的上限"],
+  refused_forbidden_word: ["the text has a word that is not allowed", "内容包含不允许的词语"],
   refusedSize: ["a file can have at most {size}", "文件不能超过 {size}"],
   refused_file_too_large: ["the file is too large", "文件过大"],
   refused_proxy_limit: ["a proxy refuses a file of this size", "文件超过了代理的大小限制"],
@@ -217,20 +220,23 @@ const TEXTS = {
 export const say = textsOf(TEXTS);
 
 /** Return a sentence for a refused message. Rare reasons have only the words of the server. */
-export function problemOf({ reason, code, message }, bytesMax = 0) {
+export function problemOf({ reason, code, message, retryAfter }, bytesMax = 0) {
+  if (retryAfter) return say("refusedLimit", { when: timeFromNow(retryAfter) });
   if (code === "file_too_large" && bytesMax) return say("refusedSize", { size: sizeText(bytesMax) });
-  const name = [`refused${reason}`, `refused_${code}`].find((one) => one in TEXTS);
+  const name = [`refused_${code}`, `refused${reason}`].find((one) => one in TEXTS);
   return name ? say(name) : message;
 }
 
+function timeFromNow(seconds) {
+  const [size, unit] = seconds < 120 ? [1, "second"] : seconds < 7200 ? [60, "minute"] : [3600, "hour"];
+  return new Intl.RelativeTimeFormat(language).format(Math.ceil(seconds / size), unit);
+}
+
 const UNITS = ["B", "KB", "MB", "GB"];
-const NAME_LENGTH_MAX = 255;
 
 export function sizeText(bytes) {
   const power = Math.max(0, UNITS.findLastIndex((_, index) => bytes >= 1024 ** index));
   return `${(bytes / 1024 ** power).toLocaleString(language, { maximumFractionDigits: 1 })} ${UNITS[power]}`;
 }
 
-/** A character that turns the direction of the text could disguise the ending of a name. */
-export const fileName = ({ name, kind }) =>
-  name.slice(0, NAME_LENGTH_MAX).replace(/[\p{Cc}\p{Bidi_Control}]/gu, "").trim() || say(kind);
+export const fileName = ({ name, kind }) => name || say(kind);

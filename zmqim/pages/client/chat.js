@@ -2,6 +2,7 @@
 
 import { asChatError } from "./errors.js";
 import { channelIn, GROUP, PERSON, randomDigits, storedMessage, TEXT } from "./message.js";
+import { plainLine } from "./names.js";
 import { Session } from "./session.js";
 
 /** @typedef {import("./conversation.js").Conversation} Conversation */
@@ -144,7 +145,7 @@ export class Chat {
 
   /** @param {string} uid The uid stands in for a missing name. */
   nameOf(uid) {
-    return this.profile(uid).name || uid;
+    return this.profile(uid).name || plainLine(uid);
   }
 
   /** @param {Details} details */

@@ -3,6 +3,7 @@
 import { ChatError, nullIfRefused } from "./errors.js";
 import { FILE } from "./files/shapes.js";
 import { fieldsOf, newMessage, PERSON, randomDigits, TEXT } from "./message.js";
+import { plainLine } from "./names.js";
 import { checkedFile } from "./network/api.js";
 import { encoded } from "./payloads.js";
 import { inTurns } from "./tasks.js";
@@ -56,7 +57,7 @@ export class Conversation {
 
   /** @returns {string} The name, or else the id. */
   get title() {
-    return this.#details.name || this.id;
+    return this.#details.name || plainLine(this.id);
   }
 
   /** @returns {string} */

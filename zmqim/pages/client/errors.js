@@ -3,15 +3,25 @@
 /** No answer, too many calls, or what a gateway or its proxy answers during an outage. */
 const TEMPORARY = [0, 429, 502, 503, 504];
 
+/** The client itself waits for a limit that ends within so many seconds. */
+const SHORT_LIMIT_SECONDS = 5;
+
+/**
+ * Return true if the user has reached a limit, and must learn of it.
+ * @param {{code: string, retryAfter: number}} error
+ */
+export const isLongLimit = ({ code, retryAfter }) =>
+  code === "limit_reached" && !(retryAfter > 0 && retryAfter <= SHORT_LIMIT_SECONDS);
+
 export class ChatError extends Error {
   name = "ChatError";
 
   /**
    * @param {string} code
    * @param {string} message
-   * @param {{status?: number, reason?: number, hint?: string}} [details]
+   * @param {{status?: number, reason?: number, hint?: string, retry_after?: number}} [details]
    */
-  constructor(code, message, { status = 400, reason = 0, hint = "" } = {}) {
+  constructor(code, message, { status = 400, reason = 0, hint = "", retry_after = 0 } = {}) {
     super(message);
     /** A word for programs, such as "last_owner". */
     this.code = code;
@@ -20,8 +30,10 @@ export class ChatError extends Error {
     /** The reason code of a refusal over the socket, or 0. */
     this.reason = reason;
     this.hint = hint;
-    /** True if the same call may work later. */
-    this.isTemporary = TEMPORARY.includes(status);
+    /** After "limit_reached": the seconds until the same request fits. Otherwise 0. */
+    this.retryAfter = retry_after;
+    /** True if the same call may work in a moment. */
+    this.isTemporary = TEMPORARY.includes(status) && !isLongLimit(this);
   }
 }
 

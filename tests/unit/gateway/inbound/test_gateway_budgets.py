@@ -12,7 +12,7 @@ from helpers.cores.gateway_rig import (
     user_row,
 )
 
-from zmqim.bus.messages import Login
+from zmqim.bus.messages import ItemKind, Login
 from zmqim.chat.codes import MessageFlag
 from zmqim.gateway.budgets import pacer, slowed
 from zmqim.gateway.budgets.ledger import JOB_MS_MAX, LOGINS_AT_ONCE_MAX
@@ -185,3 +185,25 @@ def test_failed_logins_displace_only_each_other_and_outdated_rows():
         users.add(now, f"u{number}", slowed.HTTP_LOGINS)
     rows = users.recent(now)
     assert (rows[0].uid, len(rows)) == ("ann", slowed.SLOWED_MAX)
+
+
+def test_a_ban_drops_the_waiting_sends_of_a_client_that_has_left():
+    rig = rig_with("ann")
+    flood(rig, 1, 50)
+    rig.core.session_closed(rig.now, 1)
+    sent = []
+    for _ in range(100):
+        sent += submitted(rig.advance(100))
+        for item in list(rig.asked):
+            if item.kind == ItemKind.READ:
+                rig.answer(item, user_row("ann", ban=True))
+            else:
+                rig.sent(item, 2)
+    assert 0 < len(sent) < 30
+    assert rig.core.in_flight == 0
+
+
+def test_a_long_topic_costs_as_much_as_a_long_payload():
+    rig = rig_with("ann")
+    rig.packets(1, *[send_packet("bob", seq=n, topic="t" * 30_000) for n in range(25)])
+    assert not rig.core.budgets.is_light(rig.now, "ann")

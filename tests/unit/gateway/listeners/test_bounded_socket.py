@@ -9,6 +9,7 @@ import socket
 
 import pytest
 
+from zmqim.gateway.budgets.addresses import AddressPlaces
 from zmqim.gateway.listeners.bounded_socket import BoundedSocket, Places, bound_sockets
 
 
@@ -70,3 +71,17 @@ def test_a_taken_address_cannot_be_bound() -> None:
             await bound_sockets("127.0.0.1", first.getsockname()[1], 1)
 
     asyncio.run(scenario())
+
+
+def test_an_address_has_few_connections_in_their_handshake() -> None:
+    places = Places(lambda: True, lambda: None)
+    places.handshakes = AddressPlaces(1, lambda address: False)
+    with listening(places) as door:
+        address = door.getsockname()
+        with socket.create_connection(address), socket.create_connection(address):
+            first, _ = door.accept()
+            with pytest.raises(ConnectionAbortedError):
+                door.accept()
+            first.close()
+        with socket.create_connection(address):
+            door.accept()[0].close()

@@ -62,7 +62,8 @@ FILE: Final = _kind(b"ff", Backup.CONVERTED, Part.TEXT)
 USAGE: Final = _kind(b"fq", Backup.FOR_REPLAY, Part.USER)
 """The bytes that the files of a user count in this partition."""
 
-# The indexes have no body, and each key ends with the id of a file.
+# Each key of an index ends with the id of a file. Only BY_UPLOADER can have a body: the size with
+# which the file's thumbnail counts in USAGE.
 BY_UPLOADER: Final = _kind(b"fu", Backup.FOR_REPLAY, Part.USER, Part.NUMBER, Part.TEXT)
 WAITING: Final = _kind(b"fw", Backup.FOR_REPLAY, *_CHANNEL_NAME, Part.USER, Part.TEXT, Part.TEXT)
 BY_MESSAGE: Final = _kind(b"fm", Backup.FOR_REPLAY, Part.CHANNEL, Part.SEQUENCE, Part.TEXT)
@@ -102,6 +103,11 @@ class FileInfo(Value, frozen=True):
     thumbnail_size: int = 0
     thumbnail_type: str = ""
     thumbnail_sha256: bytes = b""
+
+    @property
+    def stored_size(self) -> int:
+        """The bytes of the file and its thumbnail."""
+        return self.size + self.thumbnail_size
 
 
 _NOWHERE: Final = Attachment(0, "", "", "")
@@ -305,6 +311,7 @@ def _check_confirm(confirm: ConfirmFile) -> None:
     info = confirm.info
     _check_id(confirm)
     _check_numbers(info.size, confirm.wait_ms)
+    _check_numbers(info.thumbnail_size, 0)
     check_count(info.name.encode(), FILE_NAME_BYTES_MAX, "bytes in name")
     for media_type in (info.media_type, info.thumbnail_type):
         check_count(media_type.encode(), MEDIA_TYPE_BYTES_MAX, "bytes in a media type")

@@ -27,9 +27,11 @@ from zmqim.chat.features.files.model import (
     decode_file,
 )
 from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.machine.rows.declared import DeclaredRows, KeyValues
 from zmqim.chat.schema.row_kinds import RowKind
 from zmqim.ids import HLC_COUNTER_BITS, expiry_of, without_era
+from zmqim.releases import V0_5
 
 _BUCKETS: Final = 1 << 14
 _decode_number: Final = msgspec.msgpack.Decoder(int).decode
@@ -38,8 +40,10 @@ _decode_number: Final = msgspec.msgpack.Decoder(int).decode
 class Files:
     """Reads and writes the rows of files."""
 
-    def __init__(self, rows: DeclaredRows) -> None:
+    def __init__(self, rows: DeclaredRows, version: LogVersion | None = None) -> None:
+        """A restore has no `version`, and counts as the present release does."""
         self._rows = rows
+        self._version = version
         self.waiting: dict[int, int] = {}
         """The number of rows WAITING by `_bucket`. So a message without files reads no row."""
         after: KeyValues = ()
@@ -86,19 +90,31 @@ class Files:
     def _index(self, row: FileRow, step: int) -> None:
         """Add a row to the indexes and counts with `step` 1, or remove it with -1."""
         uid = row.attachment.uid
+        thumbnail_size = self._counted_thumbnail(row, step)
         for index, values in _index_keys(row):
             if step > 0:
-                self._rows.put(index, (*values, row.file_id), b"")
+                body = encode(thumbnail_size) if thumbnail_size and index is BY_UPLOADER else b""
+                self._rows.put(index, (*values, row.file_id), body)
             else:
                 self._rows.delete_one(index, (*values, row.file_id))
             if index is WAITING:
                 self._count_waiting(_bucket(uid, row.attachment.client_msg_no), step)
         if uid:
-            usage = self.usage(uid) + step * max(row.info.size, CHARGED_BYTES_MIN)
+            usage = self.usage(uid) + step * max(row.info.size + thumbnail_size, CHARGED_BYTES_MIN)
             if usage:
                 self._rows.put(USAGE, (uid,), encode(usage))
             else:
                 self._rows.delete_one(USAGE, (uid,))
+
+    def _counted_thumbnail(self, row: FileRow, step: int) -> int:
+        """Return the size of the thumbnail, or 0 for a row from before the thumbnails counted."""
+        if not row.info.thumbnail_size:
+            return 0
+        if step < 0:
+            key = (row.attachment.uid, row.created, row.file_id)
+            return number_in(self._rows.get(BY_UPLOADER, key) or None)
+        is_old = self._version is not None and self._version.number < V0_5.log_version
+        return 0 if is_old else row.info.thumbnail_size
 
     def _count_waiting(self, bucket: int, step: int) -> None:
         count = self.waiting.pop(bucket, 0) + step

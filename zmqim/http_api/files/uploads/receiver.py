@@ -9,12 +9,14 @@ from typing import Final, cast
 
 from msgspec.structs import replace
 
-from zmqim.chat.features.files.model import Attachment, FileInfo, FileRow
+from zmqim.chat.features.files.model import CHARGED_BYTES_MIN, Attachment, FileInfo, FileRow
 from zmqim.files.objects import thumbnail_key
 from zmqim.files.spool import Spool
+from zmqim.formats.names import plain_file_name
+from zmqim.gateway.budgets.allowances import FILE_BYTES
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.files.addresses import THUMBNAIL, url_of
-from zmqim.http_api.files.media_types import media_type_of, plain_name
+from zmqim.http_api.files.media_types import media_type_of
 from zmqim.http_api.files.port import PortWithFiles
 from zmqim.http_api.files.problems import file_too_large, settings_of, store_refusals
 from zmqim.http_api.files.shapes import StoredFile
@@ -40,15 +42,17 @@ class Receiver:
         self._places = places
         self._to = to
         self._rows = file_rows(caller)
+        self._counted = 0
 
     async def store(self, incoming: IncomingFile, name: str) -> StoredFile:
         """Store the file of a message, and the thumbnail of a picture."""
         files = self._port.files
         async with self._received(incoming, self._settings.file_bytes_max) as (upload, spool):
-            name = plain_name(name or incoming.name)
+            name = plain_file_name(name or incoming.name) or "file"
             media_type = media_type_of(incoming.media_type, name)
             info = FileInfo(spool.size, name, media_type, spool.sha256)
             if picture := await self._port.thumbnails.of(spool, self._to.uid):
+                _check_room(upload, spool.size + len(picture.thumbnail))
                 await files.put_bytes(thumbnail_key(upload.file_id), picture.thumbnail)
                 info = replace(
                     info,
@@ -73,6 +77,7 @@ class Receiver:
                 hint = "send a JPEG, PNG, GIF or WebP of a usual size"
                 raise Problem(400, "not_a_picture", "the picture cannot be read", hint=hint)
             content, media_type = picture.thumbnail, picture.thumbnail_type
+            _check_room(upload, len(content))
             await self._port.files.put_bytes(upload.file_id, content)
             name = media_type.replace("image/", "avatar.")
             info = FileInfo(len(content), name, media_type, hashlib.sha256(content).digest())
@@ -87,7 +92,7 @@ class Receiver:
     async def copy(self, source: FileRow) -> StoredFile:
         """Store the bytes of another file."""
         files = self._port.files
-        async with self._reserved(source.info.size) as upload:
+        async with self._reserved(source.info.stored_size) as upload:
             await files.copy(source.file_id, upload.file_id)
             if source.info.thumbnail_size:
                 await files.copy(thumbnail_key(source.file_id), thumbnail_key(upload.file_id))
@@ -101,6 +106,7 @@ class Receiver:
         try:
             with self._places.taken_by(self._caller.uid), store_refusals(self._port):
                 async with uploading as upload:
+                    await self._count(size)
                     yield upload
         except Problem:
             self._port.count("file_uploads_failed")
@@ -130,17 +136,25 @@ class Receiver:
                 size = spool.size + len(part)
                 if size > bytes_max:
                     raise file_too_large(bytes_max)
-                if upload.room is not None and size > upload.room:
-                    raise quota_exceeded(upload.quota)
+                _check_room(upload, size)
                 await self._places.wait_for_turn()
                 await spool.write(part)
                 self._port.count("file_upload_bytes", len(part))
                 if size - paid >= MB:
                     await self._caller.pause((size - paid) // _BYTES_PER_WORK)
+                    await self._count(size)
                     paid = size
         await spool.finish()
 
+    async def _count(self, size: int) -> None:
+        """Count the file under `[public]`, now that it has at least this size."""
+        more = max(size, CHARGED_BYTES_MIN) - self._counted
+        if more > 0 and self._caller.public is not None:
+            await self._caller.public.claim(FILE_BYTES, more)
+            self._counted += more
+
     async def _confirm(self, upload: Upload, info: FileInfo) -> StoredFile:
+        await self._count(info.stored_size)
         await self._rows.confirm(upload, info)
         self._port.count("file_uploads")
         self._port.budgets.note_use(self._to.uid, stored_bytes=info.size + info.thumbnail_size)
@@ -155,3 +169,8 @@ class Receiver:
             info.height,
             url + THUMBNAIL if info.thumbnail_size else "",
         )
+
+
+def _check_room(upload: Upload, size: int) -> None:
+    if upload.room is not None and size > upload.room:
+        raise quota_exceeded(upload.quota)

@@ -102,6 +102,8 @@ class Gate:
                 raise
         finally:
             meter.close()
+            if meter.stored:
+                self._port.budgets.note_use(uid, stored_bytes=meter.stored)
             self._rate.charge(self._clock(), uid, meter.work // CALL_WORK)
             if meter.work >= CALL_WORK:
                 self._siblings.tell("work", (uid, meter.work))

@@ -16,11 +16,13 @@ from typing import Final, Protocol, cast
 import msgspec
 
 from zmqim.bus.messages import ItemKind, OnlineSession, OutcomeCode
+from zmqim.chat.later_rules import unguarded
 from zmqim.chat.schema.catalog import QUERIES
 from zmqim.gateway.budgets import prices
 from zmqim.gateway.budgets.ledger import Job
 from zmqim.gateway.budgets.slowed import ANSWERS
 from zmqim.gateway.plugin import Answer, GatewayPort
+from zmqim.http_api.me.admission.public_calls import public_call
 from zmqim.http_api.me.rates import TooManyRequests
 from zmqim.http_api.partitions.memory import AnswerMemory, Holding
 
@@ -59,6 +61,9 @@ class Meter:
     def __init__(self, uid: str, port: GatewayPort, memory: AnswerMemory) -> None:
         self.work = 0
         """The work of the call's requests so far."""
+        self.stored = 0
+        """The bytes of the call's writes so far."""
+        self.public = public_call(uid, port)
         self.is_over = False
         """True if the call has ended or has waited too long. No further job starts."""
         self._uid = uid
@@ -82,6 +87,11 @@ class Meter:
             is_large = not _QUERY_OF_TAG[tag].is_small
             work += prices.ROW_WORK * sum(len(one) for one in fields if isinstance(one, list))
         else:  # The members get an event about the change.
+            rows = _named_rows(body)
+            work += rows * prices.CHANGED_ROW_WORK
+            self.stored += len(body)
+            if self.public is not None:
+                self.public.wrote(len(body), rows)
             event_work = self._budgets.audience_of(key) * prices.PACKET_WORK
         return asyncio.create_task(self._charged(send, work, event_work, is_large))
 
@@ -159,3 +169,10 @@ class Meter:
                 await event.wait()
         except TimeoutError:
             self.is_over = True
+
+
+def _named_rows(body: bytes) -> int:
+    """Return the number of uids and other names in the lists of an operation."""
+    fields = msgspec.msgpack.decode(unguarded(body)[0])
+    lists = [one for one in fields if isinstance(one, list)]
+    return sum(len(one) for one in lists if all(isinstance(item, str) for item in one))

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import unicodedata
 from typing import Final
 
 import msgspec
@@ -14,6 +13,7 @@ from zmqim.chat.codes import Reason
 from zmqim.chat.features.changes.emojis import plain_emoji
 from zmqim.chat.features.changes.model import EMOJI_BYTES_MAX, EditMessage, MessageChange, React
 from zmqim.chat.features.messages.model import SendMessage
+from zmqim.formats.names import is_plain
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import refused
 from zmqim.http_api.messages.send import approved, sender_of
@@ -31,7 +31,7 @@ _ONE_EMOJI: Final = re.compile(
 
 def is_reaction(emoji: str) -> bool:
     """Return True if `emoji` is not blank, and has no control character."""
-    return bool(emoji.strip()) and all(unicodedata.category(one) != "Cc" for one in emoji)
+    return bool(emoji.strip()) and is_plain(emoji)
 
 
 async def approved_edit(port: GatewayPort, edit: EditMessage) -> EditMessage:

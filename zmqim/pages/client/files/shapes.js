@@ -1,5 +1,7 @@
 // The payloads of files, in the shapes of WuKongIM's SDKs.
 
+import { plainFileName } from "../names.js";
+
 /** @typedef {import("../message.js").Payload} Payload */
 /**
  * @typedef {object} Attachment The file of a message, as its sender describes it.
@@ -46,7 +48,7 @@ export function attachmentIn(payload) {
     kind,
     url: stringOf(payload.url),
     cover: stringOf(payload.cover),
-    name: stringOf(payload.name),
+    name: plainFileName(stringOf(payload.name)),
     size: amountOf(payload.size),
     width: amountOf(payload.width),
     height: amountOf(payload.height),

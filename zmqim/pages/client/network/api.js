@@ -153,7 +153,7 @@ export class Api {
         const mayRepeat = hasExpired ? !wasRenewed : error.isTemporary && performance.now() < end;
         if (!mayRepeat) throw error;
         wasRenewed = hasExpired;
-        if (!hasExpired) await sleep(pauseAfter(failures));
+        if (!hasExpired) await sleep(Math.max(pauseAfter(failures), 1_000 * error.retryAfter));
       }
     }
     throw new ChatError("ended", "the chat has ended");

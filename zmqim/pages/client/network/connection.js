@@ -209,8 +209,9 @@ export class Connection {
       this.#enabling?.resolve(JSON.parse(params.data));
     if (asked) {
       this.#waiting.delete(id);
-      if (error) asked.reject(new ChatError("refused", error.message, { reason: error.code }));
-      else asked.resolve(result);
+      const { code = "refused", retry_after } = error?.data ?? {};
+      if (!error) asked.resolve(result);
+      else asked.reject(new ChatError(code, error.message, { reason: error.code, retry_after }));
     } else if (method === "disconnect") {
       this.#takeRefusal("logged_out", params.reason, params.reasonCode);
     } else this.#owner.notified(method, params);

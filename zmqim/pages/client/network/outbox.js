@@ -1,7 +1,7 @@
 // Sends messages in their order, and keeps each until the server answers. A repeat has the same
 // client_msg_no, so the server stores the message once.
 
-import { asChatError, ChatError } from "../errors.js";
+import { asChatError, ChatError, isLongLimit } from "../errors.js";
 import { fileIdIn } from "../files/shapes.js";
 import { newMessage } from "../message.js";
 import { inTurns, sleep } from "../tasks.js";
@@ -90,8 +90,8 @@ export class Outbox {
       } catch (thrown) {
         const error = asChatError(thrown);
         if (error.isTemporary) return;
-        if (error.reason === BUSY) {
-          await sleep(BUSY_PAUSE_MS);
+        if (error.reason === BUSY && !isLongLimit(error)) {
+          await sleep(Math.max(BUSY_PAUSE_MS, 1_000 * error.retryAfter));
           continue;
         }
         room.timeline.fail(message, error);

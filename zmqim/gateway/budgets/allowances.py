@@ -1,0 +1,284 @@
+"""Counts what users may still do under `[public]` (ADR 0052).
+
+Each limit is a bucket that holds the amount of one period, and refills evenly. A process keeps its
+own copy of a user's buckets, and the user's partition adds up the use of all processes.
+
+A process reports only use beyond its *share*, an eighth of a limit. So most users cause no request.
+Example: with 50 strangers a day, a process allows 6 by itself, and asks before the seventh.
+"""
+
+from __future__ import annotations
+
+from math import ceil
+from typing import TYPE_CHECKING, Final
+
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.codes import Reason
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.allowances.model import WAIT_MS_END, Spend, Spent
+from zmqim.chat.features.allowances.refusal import LIMIT_REACHED, Refusal
+from zmqim.chat.results import decode_result
+from zmqim.errors import WireError
+from zmqim.gateway.budgets.slowed import SlowedUsers
+from zmqim.gateway.requests.requests import DONE, Requests
+from zmqim.topology.public_settings import PublicSettings
+
+if TYPE_CHECKING:
+    from random import Random
+
+# The row of a user keeps the limits in this order.
+MESSAGES: Final = 0
+SIGNALS: Final = 1
+"""Messages that are not stored, such as typing. They must not use up the other messages."""
+BYTES: Final = 2
+FILE_BYTES: Final = 3
+STRANGERS: Final = 4
+ADDITIONS: Final = 5
+
+SHARES: Final = 8
+"""A process allows a limit divided by this number without telling the user's partition."""
+ROW_BYTES: Final = 256
+"""Size with which each row and log entry counts, besides its content."""
+SPEND_DEADLINE_MS: Final = 3_000
+"""Maximum wait for the partition that has a user's limits. When reached: the process decides by
+its own counts."""
+ACCOUNTS_MAX: Final = 200_000
+"""Maximum number of users whose limits a process remembers. When reached: it forgets all, and
+learns them again from the partitions."""
+CLAIMS_KEPT_MAX: Final = 256
+"""Maximum number of a user's strangers and additions that a process knows as counted. When
+reached: a repeat of the oldest counts again."""
+
+WRONG_TYPE: Final = Refusal(
+    int(Reason.NOT_ALLOWED),
+    "channel_type_closed",
+    "users may not write to channels of this type",
+    "channel_types",
+)
+
+_MINUTE_MS: Final = 60_000.0
+_DAY_MS: Final = 86_400_000.0
+_LIMITS: Final = (
+    ("messages_per_minute", _MINUTE_MS, "messages in a minute"),
+    ("messages_per_minute", _MINUTE_MS, "unstored messages in a minute"),
+    ("bytes_per_day", _DAY_MS, "stored bytes in a day"),
+    ("file_bytes_per_day", _DAY_MS, "bytes of files in a day"),
+    ("strangers_per_day", _DAY_MS, "first messages to strangers in a day"),
+    ("additions_per_day", _DAY_MS, "strangers added to groups in a day"),
+)
+_ROUNDING_MS: Final = 0.01
+_SWEEP_COUNT_MIN: Final = 1_024
+_WRITE: Final = int(ItemKind.WRITE)
+
+
+class _Bucket:
+    """One limit of one user. The times are those at which it, and its share, are full again."""
+
+    __slots__ = ("full_at", "period_ms", "share_full_at", "unit_ms")
+
+    def __init__(self, period_ms: float, unit_ms: float) -> None:
+        self.period_ms = period_ms
+        self.unit_ms = unit_ms
+        self.full_at = 0.0
+        self.share_full_at = 0.0
+
+    def missing_ms(self, now: float, amount: int) -> float:
+        """Return the time until `amount` fits. The result is not above 0 if it fits now."""
+        wait_ms = self.full_at - now if self.full_at > now else 0.0
+        return wait_ms + amount * self.unit_ms - self.period_ms - _ROUNDING_MS
+
+    def use(self, now: float, amount: int) -> bool:
+        """Count `amount`. Return True if the process has now used more than its share."""
+        used_ms = amount * self.unit_ms
+        self.full_at = (self.full_at if self.full_at > now else now) + used_ms
+        share_full_at = (self.share_full_at if self.share_full_at > now else now) + SHARES * used_ms
+        self.share_full_at = share_full_at
+        return share_full_at > now + self.period_ms
+
+    def unreported_ms(self, now: float) -> float:
+        return max(0.0, self.share_full_at - now) / SHARES
+
+
+class _Account:
+    __slots__ = ("buckets", "counted", "is_reporting", "uid")
+
+    def __init__(self, uid: str, buckets: list[_Bucket]) -> None:
+        self.uid = uid
+        self.buckets = buckets
+        self.is_reporting = False
+        self.counted: dict[str, int] = {}
+        """By the name of a claim: the time until which its repeat is free."""
+
+
+class Claim:
+    """A use that needs the consent of the user's partition. `key` and `body` are the request."""
+
+    __slots__ = ("amount", "body", "key", "limit", "name", "uid")
+
+    def __init__(self, uid: str, limit: int, amount: int, name: str, body: bytes) -> None:
+        self.uid = uid
+        self.limit = limit
+        self.amount = amount
+        self.name = name
+        self.key = route_key_of_user(uid)
+        self.body = body
+
+
+class Allowances:
+    """The limits of all users in one gateway process."""
+
+    def __init__(
+        self, settings: PublicSettings, requests: Requests, slowed: SlowedUsers, random: Random
+    ) -> None:
+        self.settings = settings
+        self.exempt_uids = frozenset(settings.exempt_uids)
+        self.channel_types = frozenset(settings.channel_types)
+        self._requests = requests
+        self._slowed = slowed
+        self._random = random
+        self._rates = [(period, period / getattr(settings, key)) for key, period, _ in _LIMITS]
+        self._accounts: dict[str, _Account] = {}
+        self._sweep_count = _SWEEP_COUNT_MIN
+
+    def take_message(self, now: int, uid: str, size: int) -> Refusal | None:
+        """Count a message that stores `size` bytes, or return its refusal. The size of an unstored
+        message is 0."""
+        account = self._accounts.get(uid) or self._account(now, uid)
+        time, limit = float(now), MESSAGES if size else SIGNALS
+        messages, stored = account.buckets[limit], account.buckets[BYTES]
+        if size and stored.missing_ms(time, size) > 0.0:
+            return self._refusal(now, account, BYTES, size)
+        if messages.missing_ms(time, 1) > 0.0:
+            return self._refusal(now, account, limit, 1)
+        is_due = messages.use(time, 1)
+        if stored.use(time, size) or is_due:
+            self._report(now, account)
+        return None
+
+    def check(self, now: int, uid: str, limit: int, amount: int) -> Refusal | None:
+        """Return the refusal if `amount` does not fit. Count nothing."""
+        account = self._account(now, uid)
+        if account.buckets[limit].missing_ms(float(now), amount) > 0.0:
+            return self._refusal(now, account, limit, amount)
+        return None
+
+    def charge(self, now: int, uid: str, limit: int, amount: int) -> None:
+        """Count `amount`, even if it does not fit."""
+        account = self._account(now, uid)
+        if account.buckets[limit].use(float(now), amount):
+            self._report(now, account)
+
+    def claim(
+        self, now: int, uid: str, limit: int, amount: int, name: str
+    ) -> Refusal | Claim | None:
+        """Count `amount` and return None, or return its refusal. If the result is a `Claim`, send
+        its request, and give the answer to `settle`. A repeat with the same `name` is free."""
+        account, time = self._account(now, uid), float(now)
+        if account.counted.get(name, 0) > now:
+            return None
+        bucket = account.buckets[limit]
+        if bucket.missing_ms(time, amount) > 0.0:
+            return self._refusal(now, account, limit, amount)
+        share_full_at = bucket.share_full_at
+        if not bucket.use(time, amount):
+            _note_counted(now, account, limit, name)
+            return None
+        bucket.share_full_at = share_full_at
+        body = self._spend(now, account, limit, int(amount * bucket.unit_ms))
+        return Claim(uid, limit, amount, name, body)
+
+    def settle(self, now: int, claim: Claim, code: int, result: bytes) -> Refusal | None:
+        """Take the answer to a claim. Return the refusal if the partition has not granted it."""
+        account, spent = self._account(now, claim.uid), _spent_in(code, result)
+        if spent is not None and not spent.is_granted:
+            bucket = account.buckets[claim.limit]
+            bucket.full_at -= claim.amount * bucket.unit_ms
+            _learn(now, account, spent)
+            return self._refusal(now, account, claim.limit, claim.amount)
+        if spent is not None:
+            _learn(now, account, spent)
+        _note_counted(now, account, claim.limit, claim.name)
+        return None
+
+    def _account(self, now: int, uid: str) -> _Account:
+        account = self._accounts.get(uid)
+        if account is None:
+            if len(self._accounts) >= self._sweep_count:
+                self._sweep(now)
+            buckets = [_Bucket(period_ms, unit_ms) for period_ms, unit_ms in self._rates]
+            account = self._accounts[uid] = _Account(uid, buckets)
+        return account
+
+    def _sweep(self, now: int) -> None:
+        kept = {
+            uid: account
+            for uid, account in self._accounts.items()
+            if any(max(one.full_at, one.share_full_at) > now for one in account.buckets)
+        }
+        self._accounts = kept if 2 * len(kept) < ACCOUNTS_MAX else {}
+        self._sweep_count = 2 * len(self._accounts) + _SWEEP_COUNT_MIN
+
+    def _refusal(self, now: int, account: _Account, limit: int, amount: int) -> Refusal:
+        key, _, what = _LIMITS[limit]
+        bucket, most = account.buckets[limit], getattr(self.settings, key)
+        self._slowed.add(now, account.uid, key)
+        seconds, advice = 0, "this request alone has more"
+        if amount <= most:
+            seconds = max(1, ceil(bucket.missing_ms(float(now), amount) / 1_000))
+            advice = f"try again in {_duration(seconds)}"
+        text = f"a user has at most {most:,} {what}; {advice}"
+        return Refusal(int(Reason.RATE_LIMITED), LIMIT_REACHED, text, key, seconds)
+
+    def _spend(self, now: int, account: _Account, limit: int, wanted_ms: int) -> bytes:
+        """Return the operation that reports all unreported use."""
+        used = [min(int(one.unreported_ms(float(now))), WAIT_MS_END - 1) for one in account.buckets]
+        for bucket in account.buckets:
+            bucket.share_full_at = 0.0
+        period_ms, request_id = int(account.buckets[limit].period_ms), self._random.randbytes(16)
+        return encode(Spend(account.uid, used, limit, wanted_ms, period_ms, request_id))
+
+    def _report(self, now: int, account: _Account) -> None:
+        if not account.is_reporting:
+            account.is_reporting = True
+            key, body = route_key_of_user(account.uid), self._spend(now, account, MESSAGES, 0)
+            self._requests.ask(
+                now, _WRITE, key, body, SPEND_DEADLINE_MS, self._reported, account, True
+            )
+
+    def _reported(self, now: int, account: _Account, code: int, result: bytes) -> None:
+        account.is_reporting = False
+        spent = _spent_in(code, result)
+        if spent is not None:
+            _learn(now, account, spent)
+        if any(one.share_full_at > now + one.period_ms for one in account.buckets):
+            self._report(now, account)
+
+
+def _learn(now: int, account: _Account, spent: Spent) -> None:
+    """Add the use at other processes to this process's buckets."""
+    for bucket, wait_ms in zip(account.buckets, spent.waits_ms, strict=False):
+        bucket.full_at = max(bucket.full_at, now + wait_ms + bucket.unreported_ms(float(now)))
+
+
+def _note_counted(now: int, account: _Account, limit: int, name: str) -> None:
+    if name:
+        # A stranger counts once a day. For anything else, only a retry is free.
+        account.counted.pop(name, None)
+        account.counted[name] = now + int(_DAY_MS if limit == STRANGERS else _MINUTE_MS)
+        if len(account.counted) > CLAIMS_KEPT_MAX:
+            del account.counted[next(iter(account.counted))]
+
+
+def _spent_in(code: int, result: bytes) -> Spent | None:
+    try:
+        spent = decode_result(result) if code == DONE else None
+    except WireError:
+        return None
+    return spent if isinstance(spent, Spent) else None
+
+
+def _duration(seconds: int) -> str:
+    if seconds < 120:
+        return f"{seconds} s"
+    return f"{ceil(seconds / 60)} min" if seconds < 7_200 else f"{ceil(seconds / 3_600)} h"

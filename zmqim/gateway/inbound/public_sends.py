@@ -1,0 +1,164 @@
+"""Applies `[public]` to SENDs.
+
+A refused SEND may be the retry of a stored message, whose answer the client has missed. So the
+gateway first asks the partition, with a read that costs no log entry.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqim import limits
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.codes import MessageFlag, Reason
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.allowances.model import FirstAnswerQuery
+from zmqim.chat.features.allowances.refusal import REFUSED_EVENT, Refusal
+from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.results import Rejected, Sent, decode_result
+from zmqim.errors import WireError
+from zmqim.gateway.budgets.allowances import (
+    BYTES,
+    ROW_BYTES,
+    SPEND_DEADLINE_MS,
+    STRANGERS,
+    WRONG_TYPE,
+    Allowances,
+    Claim,
+)
+from zmqim.gateway.requests.requests import DONE, Requests
+from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
+from zmqim.wkproto.packets import Event, Send, Sendack
+
+FIRST_MESSAGE_ROWS: Final = 8
+"""Number of further rows with which the first message of a channel counts: the channel's head, and
+the conversations in other partitions."""
+
+_NO_PERSIST: Final = int(MessageFlag.NO_PERSIST)
+_READ: Final = int(ItemKind.READ)
+_WRITE: Final = int(ItemKind.WRITE)
+
+OnVerdict = Callable[[int, Refusal | None], None]
+
+
+class _RefusedSend:
+    __slots__ = ("packet", "refusal", "session")
+
+    def __init__(self, session: Session, packet: Send, refusal: Refusal) -> None:
+        self.session = session
+        self.packet = packet
+        self.refusal = refusal
+
+
+class PublicSends:
+    """Admits or refuses the SENDs of all sessions."""
+
+    def __init__(
+        self,
+        allowances: Allowances,
+        sessions: Sessions,
+        requests: Requests,
+        refuse: Callable[[Session, Send, int], None],
+    ) -> None:
+        """`refuse` answers a SEND with a reason."""
+        self._allowances = allowances
+        self._sessions = sessions
+        self._requests = requests
+        self._refuse = refuse
+        self.wall_offset_ms = 0
+
+    def admits(
+        self, now: int, session: Session, packet: Send, message: SendMessage, size: int
+    ) -> bool:
+        """Count a SEND whose operation has `size` bytes, and return True. Or answer it soon."""
+        allowances, uid = self._allowances, session.uid
+        if uid in allowances.exempt_uids:
+            return True
+        is_stored = not packet.flags & _NO_PERSIST
+        refusal: Refusal | None = WRONG_TYPE
+        if packet.channel_type in allowances.channel_types:
+            refusal = allowances.take_message(now, uid, size + ROW_BYTES if is_stored else 0)
+        if refusal is None:
+            return True
+        refused = _RefusedSend(session, packet, refusal)
+        if is_stored and packet.client_msg_no:
+            self._ask_for_first_answer(now, refused, message)
+        else:
+            self._answer(refused)
+        return False
+
+    def charge_first_message(self, now: int, uid: str) -> None:
+        """Count the further rows of a channel's first message."""
+        if uid not in self._allowances.exempt_uids:
+            self._allowances.charge(now, uid, BYTES, FIRST_MESSAGE_ROWS * ROW_BYTES)
+
+    def meet_stranger(self, now: int, uid: str, stranger: str, then: OnVerdict) -> None:
+        """Count a first message to a stranger. Call `then` once, with the refusal or with None."""
+        allowances = self._allowances
+        is_exempt = uid in allowances.exempt_uids
+        found = None if is_exempt else allowances.claim(now, uid, STRANGERS, 1, f"@{stranger}")
+        if isinstance(found, Claim):
+            key, body, asked = found.key, found.body, (found, then)
+            self._requests.ask(
+                now, _WRITE, key, body, SPEND_DEADLINE_MS, self._claimed, asked, True
+            )
+        else:
+            then(now, found)
+
+    def _claimed(self, now: int, asked: tuple[Claim, OnVerdict], code: int, result: bytes) -> None:
+        claim, then = asked
+        then(now, self._allowances.settle(now, claim, code, result))
+
+    def explain(self, session: Session, client_seq: int, refusal: Refusal) -> None:
+        """Tell a client why it gets the SENDACK that follows."""
+        if session.takes_events:
+            data = msgspec.json.encode(replace(refusal, client_seq=client_seq))
+            wall_ms = session.active_at + self.wall_offset_ms
+            self._sessions.tell(session, Event(REFUSED_EVENT, REFUSED_EVENT, wall_ms, data))
+
+    def _ask_for_first_answer(self, now: int, refused: _RefusedSend, message: SendMessage) -> None:
+        inbound = refused.session.inbound
+        inbound.unapproved += 1
+        inbound.unapproved_bytes += len(refused.packet.payload)
+        self._requests.ask(
+            now,
+            _READ,
+            route_key_of_channel(message.channel_type, message.channel_id),
+            encode(FirstAnswerQuery(message)),
+            limits.READ_DEADLINE_MS,
+            self._first_answer_read,
+            refused,
+            user=message.from_uid,
+        )
+
+    def _first_answer_read(self, now: int, refused: _RefusedSend, code: int, result: bytes) -> None:
+        session, packet = refused.session, refused.packet
+        session.inbound.unapproved -= 1
+        session.inbound.unapproved_bytes -= len(packet.payload)
+        if session.phase is not OPEN:
+            return
+        try:
+            first = decode_result(result) if code == DONE else None
+        except WireError:
+            first = None
+        if isinstance(first, Sent):
+            number, flags = packet.client_msg_no, packet.flags
+            answer = Sendack(first.message_id, packet.client_seq, first.sequence, 1, number, flags)
+            self._sessions.tell(session, answer)
+        elif isinstance(first, Rejected):
+            self._refuse(session, packet, first.reason)
+        elif first is None and not refused.refusal.retry_after:
+            # The message may be stored, so the refusal must not look final.
+            self._refuse(session, packet, int(Reason.RATE_LIMITED))
+        else:
+            self._answer(refused)
+        self._sessions.balance_reading(session)
+
+    def _answer(self, refused: _RefusedSend) -> None:
+        self.explain(refused.session, refused.packet.client_seq, refused.refusal)
+        self._refuse(refused.session, refused.packet, refused.refusal.reason)

@@ -1,0 +1,89 @@
+"""Applies `[public]` to one call of a user. Each method that refuses raises `PublicRefusal`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.codes import Reason
+from zmqim.chat.features.allowances.refusal import Refusal
+from zmqim.gateway.budgets.allowances import (
+    BYTES,
+    MESSAGES,
+    ROW_BYTES,
+    SPEND_DEADLINE_MS,
+    WRONG_TYPE,
+    Allowances,
+    Claim,
+)
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.scopes import Cost
+
+
+class PublicRefusal(Problem):
+    """The refusal of a call by `[public]`."""
+
+    def __init__(self, refusal: Refusal) -> None:
+        status = 429 if refusal.reason == Reason.RATE_LIMITED else 403
+        hint = f"the operator sets {refusal.limit} in the table [public]"
+        super().__init__(status, refusal.code, refusal.msg, hint=hint, reason=refusal.reason)
+        self.limit = refusal.limit
+        self.seconds = refusal.retry_after
+
+    def body(self) -> dict[str, Any]:
+        """Return the JSON object for the caller."""
+        return {**super().body(), "limit": self.limit, "retry_after": self.seconds}
+
+
+class PublicCall:
+    """The limits of one call. Backends and exempt users have none."""
+
+    def __init__(self, uid: str, port: GatewayPort, allowances: Allowances) -> None:
+        self._uid = uid
+        self._port = port
+        self._allowances = allowances
+        self._now = port.budgets.now
+        self._cost = Cost.FREE
+
+    def begin(self, cost: Cost) -> None:
+        """Admit a call with this cost. Its bytes count when it writes them."""
+        allowances, now, uid = self._allowances, self._now(), self._uid
+        if cost is not Cost.FREE:
+            _check(allowances.check(now, uid, BYTES, ROW_BYTES))
+        if cost is Cost.MESSAGE:
+            _check(allowances.check(now, uid, MESSAGES, 1))
+            allowances.charge(now, uid, MESSAGES, 1)
+        self._cost = cost
+
+    def check_types(self, channel_types: Iterable[int]) -> None:
+        """Refuse a call that writes to a channel of a closed type."""
+        if not self._allowances.channel_types.issuperset(channel_types):
+            raise PublicRefusal(WRONG_TYPE)
+
+    def wrote(self, size: int, rows: int) -> None:
+        """Count a log entry of `size` bytes, which causes this number of further rows."""
+        if self._cost is not Cost.FREE:
+            self._allowances.charge(self._now(), self._uid, BYTES, size + (1 + rows) * ROW_BYTES)
+
+    async def claim(self, limit: int, amount: int, name: str = "") -> None:
+        """Count `amount` of a limit if it fits. A retry with the same `name` is free."""
+        found = self._allowances.claim(self._now(), self._uid, limit, amount, name)
+        if isinstance(found, Claim):
+            answer = await self._port.ask(ItemKind.WRITE, found.key, found.body, SPEND_DEADLINE_MS)
+            found = self._allowances.settle(self._now(), found, answer.code, answer.result)
+        _check(found)
+
+
+def public_call(uid: str, port: GatewayPort) -> PublicCall | None:
+    """Return the limits for a call of this user, or None if the user has none."""
+    allowances = port.budgets.allowances
+    if allowances is None or uid in allowances.exempt_uids:
+        return None
+    return PublicCall(uid, port, allowances)
+
+
+def _check(refusal: Refusal | None) -> None:
+    if refusal is not None:
+        raise PublicRefusal(refusal)

@@ -1,0 +1,32 @@
+"""Counts the strangers whom a user adds to a group, under `[public]`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+import msgspec
+from xxhash import xxh3_64_hexdigest
+
+from zmqim.chat.channels import canonical_channel_id
+from zmqim.chat.codes import ChannelType
+from zmqim.gateway.budgets.allowances import ADDITIONS
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.channel_reader import access_of
+
+_PERSON: Final = int(ChannelType.PERSON)
+
+
+async def count_additions(caller: Caller, uids: Sequence[str], request: msgspec.Struct) -> None:
+    """Raise `Problem` if the caller may not add so many strangers. A stranger has never written to
+    the caller, and does not have the caller on the whitelist."""
+    if caller.public is None:
+        return
+    others = set(uids) - {caller.uid}
+    chats = [(_PERSON, canonical_channel_id(_PERSON, uid, caller.uid)) for uid in others]
+    found = await access_of(caller, chats)
+    strangers = sum(not (one.has_peer_written or one.is_friend) for one in found.values())
+    if strangers:
+        await caller.public.claim(
+            ADDITIONS, strangers, xxh3_64_hexdigest(msgspec.json.encode(request))
+        )
