@@ -404,8 +404,8 @@ with the next process."""
 HTTP_BODY_BYTES_MAX = 8 * MB
 """Maximum body of an HTTP request. When reached: HTTP 413."""
 CONVERSATIONS_SHOWN_MAX = 100_000
-"""Maximum number of conversations of one person that a call reads. When reached: the call is
-refused."""
+"""Maximum number of conversations of one person that a call without pages returns. When reached:
+a backend's call is refused, and a user gets first the conversations that the user has read."""
 COMMANDS_SHOWN_MAX = 1_000
 """Maximum number of commands in one answer of /message/sync. When reached: the person gets further
 commands after acknowledging these."""

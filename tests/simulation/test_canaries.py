@@ -591,6 +591,10 @@ def leave_a_conversation_to_the_next_owner(history: History) -> None:
     history.owner_views.append(([], ["g0"]))
 
 
+def leave_erased_messages_unread(history: History) -> None:
+    history.victim_views.append(("the unread count", 0, 2))
+
+
 def lose_a_file(history: History) -> None:
     history.files["a"] = FileRecord(acknowledged=1, looks=[(2, 3, False)])
 
@@ -739,6 +743,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-35", lose_a_file),
     ("I-36", follow_a_leap_of_the_clock),
     ("I-50", leave_a_conversation_to_the_next_owner),
+    ("I-51", leave_erased_messages_unread),
     ("I-34", miss_an_edit),
     ("I-60", notify_of_a_muted_message),
     ("I-60", miss_a_notification),

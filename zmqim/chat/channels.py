@@ -21,6 +21,7 @@ SYSTEM_UIDS: Final = (0, SYSTEM_UID)
 """Type and id of the internal channel whose members are the system uids."""
 NAMED_TYPE_MAX: Final = int(max(ChannelType))
 """Channels of higher types act as groups."""
+_GROUP: Final = int(ChannelType.GROUP)
 _TOPIC: Final = int(ChannelType.COMMUNITY_TOPIC)
 CHANNEL_TYPE_MAX: Final = 255
 """A route key has one byte for the type of a channel."""
@@ -74,6 +75,15 @@ def named_in(channel_type: int, channel_id: str) -> tuple[str, ...]:
     if channel_type == ChannelType.CUSTOMER_SERVICE and "|" in channel_id:
         return (channel_id.partition("|")[0],)
     return ()
+
+
+def addressee_of(channel_type: int, channel_id: str, sender: str) -> str:
+    """Return the other user whom the id names, or "". In a person channel there is no addressee,
+    because such a channel has the rules of its users itself."""
+    if channel_type <= _GROUP:
+        return ""
+    others = [uid for uid in named_in(channel_type, channel_id) if uid != sender]
+    return others[0] if len(others) == 1 else ""
 
 
 def members_channel(channel_type: int, channel_id: str) -> tuple[int, str]:

@@ -88,6 +88,9 @@ class Stranger(IntEnum):
     FRIENDS_ONLY = 4
     """The sender must be on the receiver's allow list, stranger or not. The leader sets this value
     (`zmqim.chat.later_rules`)."""
+    BLOCKED = 5
+    """The receiver has blocked the sender. Only channels of other types than person need this
+    value (`zmqim.chat.features.messages.addressees`)."""
 
 
 PUBLIC: Final = "public"

@@ -30,6 +30,7 @@ from zmqim.chat.features.files import model as files
 from zmqim.chat.features.files.ids import make_file_id
 from zmqim.chat.features.groups import model as groups
 from zmqim.chat.features.last_seen import model as last_seen
+from zmqim.chat.features.leftovers import model as leftovers
 from zmqim.chat.features.long_changes import model as long_changes
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.owners import model as owners
@@ -80,6 +81,12 @@ OPERATIONS = [
     erasure_jobs.LeaseErasureJob("ada", bytes(16), 0),
     owners.BeginErasure("ada", 5),
     owners.PrepareErasure(),
+    leftovers.DropLeftovers(
+        [leftovers.DeadChannel(3, "ada|a", 1, 0)], ["g"], "ada", ["ada@bob"], 9
+    ),
+    leftovers.DropConversations("ada", [(GROUP, "g")], 9),
+    leftovers.DropLeftGroups("ada", ["g"]),
+    leftovers.ForgetLists("ada", ListName.DENY),
     owners.ForgetUser(GROUP, "g", "ada", 5),
     owners.EndErasure("ada", 5, (5,), (5,)),
     changes.EditMessage(GROUP, "g", 1, "ada", b"", b"new", 0, FRESH),

@@ -16,6 +16,8 @@ import pytest
 from helpers.cores.seeds import assert_promises_hold, seeds
 from helpers.mutants.reading_mutants import streaming_while_deleting
 
+from zmqim.chat.features.conversations.erased import ErasedMessages
+from zmqim.chat.features.conversations.rows import Conversations
 from zmqim.chat.features.deletions.rows import Deletions
 from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import SealedMessages
@@ -28,12 +30,15 @@ from zmqim.storage.sizes import Sizes
 
 SLOW_SEEDS = range(2)
 SOAK_SEEDS = range(2, 100)
+_ALSO = {"I-15", "I-50", "I-51"}
+"""The checks that notice erased messages which look alive."""
 
 
 @pytest.mark.promise("P2")
 @pytest.mark.promise("P3")
 @pytest.mark.promise("P4")
 @pytest.mark.promise("P11")
+@pytest.mark.promise("P22")
 @seeds(slow=SLOW_SEEDS, soak=SOAK_SEEDS)
 def test_the_promises_hold_while_messages_are_deleted(seed: int) -> None:
     assert_promises_hold("deletes", seed)
@@ -70,7 +75,7 @@ class ShowsDeletedContent(StorageCore):
 @pytest.mark.slow
 def test_content_that_comes_back_after_its_deletion_is_noticed() -> None:
     report = run(3, Cores(storage=ShowsDeletedContent), world="deletes")
-    assert {violation.split()[0] for violation in report.violations} - {"I-50"} == {"I-20"}
+    assert {violation.split()[0] for violation in report.violations} - _ALSO == {"I-20"}
 
 
 class _UnmarkedRows(SealedMessages):
@@ -116,3 +121,39 @@ class KeepsHashes(StorageCore):
 def test_content_that_stays_on_a_disk_is_noticed(storage) -> None:
     reports = (run(seed, Cores(storage=storage), _calm_plan(seed)) for seed in range(10))
     assert any("on the disk of" in one for report in reports for one in report.violations)
+
+
+class _CountsBetween(ErasedMessages):
+    def _count(self, *arguments: Any) -> int:
+        return 0
+
+
+class CountsErasedMessages(StorageCore):
+    """Counts an erased message as unread if a message of another sender follows it."""
+
+    def __init__(self, *arguments: Any, **more: Any) -> None:
+        super().__init__(*arguments, **more)
+        for group in self.partitions.values():
+            group.state.erased.__class__ = _CountsBetween
+
+
+class _Keeping(Conversations):
+    def delete(self, *arguments: Any) -> None:
+        pass
+
+
+class KeepsDeadConversations(StorageCore):
+    """Keeps the row of a conversation that has only erased messages."""
+
+    def __init__(self, *arguments: Any, **more: Any) -> None:
+        super().__init__(*arguments, **more)
+        for group in self.partitions.values():
+            group.state.conversations.__class__ = _Keeping
+
+
+@pytest.mark.slow
+@pytest.mark.plain_source
+@pytest.mark.parametrize("storage", [CountsErasedMessages, KeepsDeadConversations])
+def test_the_traces_of_an_erased_stranger_are_noticed(storage) -> None:
+    report = run(0, Cores(storage=storage), _calm_plan(0))
+    assert any(one.startswith("I-51") for one in report.violations), report

@@ -39,12 +39,26 @@ def test_each_conversation_keeps_its_newest_messages(rig, path, rounds, monkeypa
     assert found == {uid: [8, 7] for uid in PEERS}
 
 
-@pytest.mark.parametrize("call", ["sync", "syncByChannels", "syncMessages", "list", "retry"])
+@pytest.mark.parametrize("call", ["syncByChannels", "syncMessages"])
 def test_a_list_that_cannot_be_complete_is_refused(rig, call, monkeypatch):
     monkeypatch.setattr(answer_room, "ANSWER_BYTES_MAX", 3_000)
     status, answer = rig.post(f"/conversation/{call}", ASKED)
     assert (status, answer["code"]) == (400, "answer_too_large")
     assert len(rig.done("/conversation/sync", uid="ada", page=1, page_size=2)) == 2
+
+
+@pytest.mark.promise("P22")
+@pytest.mark.parametrize("call", ["sync", "list", "retry", "overview"])
+def test_large_messages_of_others_leave_a_list_complete(rig, call, monkeypatch):
+    rig.sent("friend", "ada", "hi", channel_type=1)
+    monkeypatch.setattr(answer_room, "ANSWER_BYTES_MAX", 3_000)
+    asked = {**ASKED, "channels": [*CHANNELS, {"channel_id": "friend", "channel_type": 1}]}
+    answer = rig.done(f"/conversation/{call}", asked)
+    rows = answer if call == "sync" else answer["conversations"]
+    has_message = {
+        row["channel_id"]: bool(row.get("recents") or row.get("last_message")) for row in rows
+    }
+    assert has_message == {"friend": True, **dict.fromkeys(PEERS, False)}
 
 
 @pytest.mark.parametrize("room", [15_000, 100])

@@ -39,6 +39,7 @@ from zmqim.chat.features.conversations.model import ConversationRow, decode_conv
 from zmqim.chat.features.members.apply import derive_rule
 from zmqim.chat.features.members.model import decode_head_row
 from zmqim.chat.features.messages.body import stamp_in
+from zmqim.chat.features.owners.floors import start_of
 from zmqim.chat.features.owners.rows import erased_upto
 from zmqim.chat.machine.rows.heads import Channel, Head
 from zmqim.chat.machine.rows.keys import (
@@ -219,7 +220,7 @@ class Agreement:
         route_key = route_key_of_head(head.channel_type, head.channel_id)
         for uid in named:
             name = head.channel_type, head.channel_id
-            floor = partition.heads.find(*name).head.floors.get(uid, (0, 0))
+            floor = start_of(partition.heads.find(*name).head, uid)
             sequence = floor[head.command] + 1
             first = partition.view.get(partition.keys.messages(key[1:], sequence, sequence)[0])
             # If retention has removed the first message, its report arrived long ago.

@@ -20,6 +20,7 @@ from zmqim.chat.features.followers import apply as followers
 from zmqim.chat.features.gaps import apply as gaps
 from zmqim.chat.features.groups import apply as groups
 from zmqim.chat.features.last_seen import apply as last_seen
+from zmqim.chat.features.leftovers import apply as leftovers
 from zmqim.chat.features.listings import apply as listings
 from zmqim.chat.features.long_changes import apply as long_changes
 from zmqim.chat.features.members import apply as members
@@ -61,6 +62,7 @@ ALL_RULES: Final[list[Rules]] = [
     deletions.RULES,
     owners.RULES,
     erasure_jobs.RULES,
+    leftovers.RULES,
     sealing.RULES,
     search.RULES,
     announcements.RULES,

@@ -23,6 +23,7 @@ from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.conversations.rows import first_message_reports
 from zmqim.chat.features.long_changes.apply import must_wait
 from zmqim.chat.features.long_changes.model import UNDER_WAY
+from zmqim.chat.features.messages.addressees import addressee_reason
 from zmqim.chat.features.messages.model import (
     DELETED_FLAG,
     MessageRow,
@@ -67,6 +68,7 @@ from zmqim.segments.source import NO_SEGMENTS, SegmentSource
 _SUCCESS: Final = Reason.SUCCESS
 _RED_DOT: Final = int(MessageFlag.RED_DOT)
 _SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
+_PERSON: Final = int(ChannelType.PERSON)
 _TOPIC: Final = int(ChannelType.COMMUNITY_TOPIC)
 _TEMPORARY: Final = int(ChannelType.TEMPORARY)
 _ASK: Final = int(Stranger.ASK)
@@ -335,7 +337,9 @@ class ChatState(Tables):
             return encode(Rejected(Reason.CHANNEL_TYPE_NOT_SUPPORTED))
         reason = judge(self.heads, base, send, self.sets)
         stranger = send.stranger if reason is _SUCCESS else 0
-        if stranger == _FRIENDS_ONLY and self.version.number >= LATER_RULES_VERSION:
+        if stranger and stranger != _FRIENDS_ONLY and send.channel_type != _PERSON:
+            reason = addressee_reason(self, base, send)
+        elif stranger == _FRIENDS_ONLY and self.version.number >= LATER_RULES_VERSION:
             if not is_friend(base.head, send.from_uid):
                 reason = Reason.NOT_IN_WHITELIST
         elif stranger and are_strangers(base.head, send):

@@ -21,6 +21,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.rows import Changes
 from zmqim.chat.features.commands.rows import Commands
 from zmqim.chat.features.conversations.activity import Activity
+from zmqim.chat.features.conversations.erased import ErasedMessages
 from zmqim.chat.features.conversations.rows import Conversations
 from zmqim.chat.features.conversations.unread import Senders
 from zmqim.chat.features.deletions.retention import Retention
@@ -92,6 +93,9 @@ class Tables:
             self.keys, view, self.sealed, self.deletions, self.retention, partitions
         )
         self.changes = Changes(self.rows, heads_max)
+        self.erased = ErasedMessages(
+            view, self.version, self.messages, self.changes, self.senders, self.owners, heads_max
+        )
         self.files = Files(self.rows, self.version)
         self.file_endings = FileEndings(self.rows, self.files, self.retention)
         self.followers = Followers(self.keys, view)

@@ -21,6 +21,7 @@ from zmqim.chat.features.followers import model as followers
 from zmqim.chat.features.gaps import model as gaps
 from zmqim.chat.features.groups import model as groups
 from zmqim.chat.features.last_seen import model as last_seen
+from zmqim.chat.features.leftovers import model as leftovers
 from zmqim.chat.features.listings import model as listings
 from zmqim.chat.features.long_changes import model as long_changes
 from zmqim.chat.features.members import model as members
@@ -62,6 +63,7 @@ FEATURES: Final = (
     deletions.FEATURE,
     owners.FEATURE,
     erasure_jobs.FEATURE,
+    leftovers.FEATURE,
     sealing.FEATURE,
     search.FEATURE,
     announcements.FEATURE,

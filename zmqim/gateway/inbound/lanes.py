@@ -50,9 +50,11 @@ class Lane:
     """The SENDs of one session to one channel."""
 
     __slots__ = (
+        "addressee",
         "channel_id",
         "flight",
         "key",
+        "needs_welcome",
         "open_count",
         "partition",
         "pause",
@@ -85,6 +87,10 @@ class Lane:
         self.retry_at = 0
         self.timer_at = 0
         self.reads_receiver = False
+        self.addressee = ""
+        """The user whose rules the gateway reads before each batch (`addressee_of`), or ""."""
+        self.needs_welcome = False
+        """True until the batch has the answer of the addressee."""
 
     @property
     def idle(self) -> bool:

@@ -14,7 +14,7 @@ may send again.
 
 If two users never exchanged a message, the partition answers `Strangers`. Then the gateway reads
 whether the receiver accepts messages of strangers, and sends the SENDs again with this answer
-(ADR 0010).
+(ADR 0010). In other channels whose id names a user, the gateway reads this user's answer first.
 """
 
 from __future__ import annotations
@@ -29,6 +29,7 @@ from zmqim import limits
 from zmqim.bus.messages import Item, ItemKind
 from zmqim.chat.channels import (
     CHANNEL_TYPE_MAX,
+    addressee_of,
     canonical_channel_id,
     fault_of_name,
     peer_of,
@@ -260,6 +261,7 @@ class Sender:
         if lane is None:
             key = route_key_of_channel(channel_type, channel_id)
             lane = Lane(session.number, channel_id, key, self._routers.partition_of(key))
+            lane.addressee = addressee_of(channel_type, channel_id, session.uid)
             inbound.lanes[(channel_type, channel_id)] = lane
         inbound.lanes[(channel_type, wire_id)] = lane
         return lane
@@ -278,9 +280,13 @@ class Sender:
                 lane.pause = limits.NOT_LEADER_RETRY_MS
                 lane.timeout_ms = limits.REQUEST_RETRY_MS
                 lane.tries = 0
+                lane.needs_welcome = bool(lane.addressee)
                 self._launch(now, lane)
 
     def _launch(self, now: int, lane: Lane, router: NodeName | None = None) -> None:
+        if lane.needs_welcome:
+            self._ask_addressee(now, lane)
+            return
         router = router or self._routers.router_for(lane.partition, lane.tries)
         lane.router = router
         if router is None:
@@ -441,6 +447,37 @@ class Sender:
                 request = self._numbers.take()
                 waiting.item = Item(request, item.key, item.kind, encode(send))
                 self._waiting[request] = waiting
+        self._launch(now, lane)
+
+    def _ask_addressee(self, now: int, lane: Lane) -> None:
+        lane.router = None
+        self._look_at(lane, now + lane.timeout_ms)  # The timer repeats a failed read.
+        if lane.reads_receiver:
+            return
+        lane.reads_receiver = True
+        self._requests.ask(
+            now,
+            ItemKind.READ,
+            route_key_of_user(lane.addressee),
+            encode(UserQuery(lane.addressee, 0, self._session_of(lane).uid)),
+            limits.READ_DEADLINE_MS,
+            self._addressee_read,
+            lane,
+            retries_busy=True,
+        )
+
+    def _addressee_read(self, now: int, lane: Lane, code: int, result: bytes) -> None:
+        lane.reads_receiver = False
+        row = user_row(result) if code == DONE else None
+        if row is None or not lane.flight:
+            return
+        lane.needs_welcome = False
+        if row.welcome in (Stranger.BLOCKED, Stranger.UNWELCOME):
+            # The partition refuses, because the retry of a stored message gets its first answer.
+            for waiting in lane.flight:
+                item = waiting.item
+                send = replace(decode_send(item.body), stranger=row.welcome)
+                waiting.item = Item(item.request, item.key, item.kind, encode(send))
         self._launch(now, lane)
 
     def _finish(

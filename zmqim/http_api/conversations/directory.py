@@ -42,21 +42,26 @@ from zmqim.chat.results import (
 )
 from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.http_api.calls import answer_room
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.conversations import tidying
 from zmqim.http_api.conversations.parking import UNPARKED_LISTS_MAX, ListParker
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of, pages_of
 
 ROWS_READ_MAX: Final = 1_000_000
 """Maximum number of a user's unparked rows per call. Unlike CONVERSATIONS_SHOWN_MAX, this also
-counts lists and channels with acknowledged commands. When reached: the call is refused."""
+counts lists and channels with acknowledged commands. When reached: as for that bound."""
 MANY_IN_PARTITION: Final = 64
 """Number of a user's conversations per partition from which a sync first asks all partitions for
 their changed channels."""
 FEWER: Final = 4
 """Divisor of the number of messages per channel, after too large an answer."""
 _NEVER = 1 << 63
+_GROUP: Final = int(ChannelType.GROUP)
+_EMPTY_VIEW_BYTES: Final = 64
+"""No encoded `HeadView` of a dead channel is longer."""
 
 
 class Rows(NamedTuple):
@@ -87,15 +92,18 @@ class Directory:
         self.caller = caller
         self.slices = caller.shared.slices
         self._with_temporary = with_temporary
+        self.may_omit_messages = False
+        """True if `all_heads` leaves out large messages, rather than refuse the call."""
 
     async def rows(self, uid: str) -> Rows:
         """Return all conversation rows of `uid` except parked lists, and park the lists if there
-        are many. Raise `Problem` if there are more than CONVERSATIONS_SHOWN_MAX conversations."""
+        are many. Of more than CONVERSATIONS_SHOWN_MAX conversations, a user gets those that matter
+        most, because strangers can cause any number. For a backend, raise `Problem` then."""
         rows: list[ConversationRow] = []
         lists: list[ConversationRow] = []
         unparked: list[ConversationRow] = []
         parker, has_parked = ListParker(self.caller, uid), False
-        watermark, after, count = _NEVER, b"", 0
+        watermark, after = _NEVER, b""
         while True:
             query = ConversationsQuery(uid, after, limits.CONVERSATIONS_PAGE_MAX, skips_parked=True)
             page = await self.stored_page(query)
@@ -103,7 +111,6 @@ class Directory:
             lists += [one for one in page.rows if one.channel_type == LIST_TYPE]
             others = [one for one in page.rows if one.channel_type != LIST_TYPE]
             rows += await self.allowed(uid, others)
-            count += sum([not one.read_commands for one in others])
             is_many = len(lists) > UNPARKED_LISTS_MAX
             if is_many and page.can_park:
                 parked = await parker.park(lists)
@@ -112,19 +119,46 @@ class Directory:
             if lists and (is_many or not after):
                 unparked += await self.allowed(uid, lists)
                 lists = []
-            if count > limits.CONVERSATIONS_SHOWN_MAX or len(rows) + len(unparked) > ROWS_READ_MAX:
-                raise bad_request(
-                    f"the user has more than {limits.CONVERSATIONS_SHOWN_MAX} conversations, "
-                    "counting those that the user has deleted or left",
-                    "read them in pages with /conversation/list",
-                )
             if not after:
-                return Rows(
-                    rows + unparked,
-                    watermark,
-                    can_park=page.can_park,
-                    has_queue=page.has_queue or has_parked,
-                )
+                break
+            if len(rows) + len(unparked) > ROWS_READ_MAX:
+                self._refuse_backend()
+                break
+        if len(rows) > limits.CONVERSATIONS_SHOWN_MAX:
+            rows = await self._fewer(uid, rows)
+        has_queue = page.has_queue or has_parked
+        return Rows(rows + unparked, watermark, can_park=page.can_park, has_queue=has_queue)
+
+    async def _fewer(self, uid: str, rows: list[ConversationRow]) -> list[ConversationRow]:
+        """Return the rows with at most CONVERSATIONS_SHOWN_MAX that count towards this bound."""
+        free: list[ConversationRow] = []
+        used: list[ConversationRow] = []
+        others: list[ConversationRow] = []
+        doubtful: dict[tuple[int, str], ConversationRow] = {}
+        async for some in self.slices.of(rows, limits.CONVERSATIONS_PAGE_MAX):
+            for row in some:
+                if row.read_commands or not row.present:
+                    free.append(row)
+                elif tidying.may_be_dead(uid, row.channel_type, row.channel_id):
+                    doubtful[row.channel_type, row.channel_id] = row
+                else:
+                    (used if row.read > row.deleted else others).append(row)
+        if len(used) + len(others) + len(doubtful) > limits.CONVERSATIONS_SHOWN_MAX:
+            for channel in await tidying.drop_dead(self.caller, list(doubtful)):
+                del doubtful[channel]
+        for row in doubtful.values():
+            (used if row.read > row.deleted else others).append(row)
+        if len(used) + len(others) > limits.CONVERSATIONS_SHOWN_MAX:
+            self._refuse_backend()
+        return free + (used + others)[: limits.CONVERSATIONS_SHOWN_MAX]
+
+    def _refuse_backend(self) -> None:
+        if self.caller.user is None:
+            raise bad_request(
+                f"the user has more than {limits.CONVERSATIONS_SHOWN_MAX} conversations, "
+                "counting those that the user has deleted",
+                "read them in pages with /conversation/list",
+            )
 
     async def page(self, uid: str, after: bytes, limit: int, *, skips_parked: bool = False) -> Rows:
         """Return up to `limit` conversation rows of `uid`. `after` is `next` of the page before, or
@@ -156,6 +190,7 @@ class Directory:
         uid = query.uid
         page = await self.caller.read(route_key_of_user(uid), query, ConversationsPage)
         rows = self.corrected(uid, page.rows)
+        await tidying.drop_left_groups(self.caller, uid, rows)
         return Rows(rows, page.promise, page.next, page.can_park, page.has_queue)
 
     def corrected(self, uid: str, stored: list[ConversationRow]) -> list[ConversationRow]:
@@ -206,23 +241,45 @@ class Directory:
         *,
         with_summaries: bool = False,
     ) -> Heads:
-        """Return the latest state of each channel for the reader `uid`. Raise `AnswerTooLarge` if
-        the messages do not fit into an answer."""
+        """Return the latest state of each channel for the reader `uid`. If the messages do not fit
+        into an answer, leave out the large ones."""
+        try:
+            return await self._read_heads(uid, wanted, past_removal, with_summaries)
+        except AnswerTooLarge:
+            return await self._read_heads(uid, wanted, past_removal, with_summaries, omits=True)
+
+    async def _read_heads(
+        self,
+        uid: str,
+        wanted: Sequence[HeadWanted],
+        past_removal: bool,
+        with_summaries: bool = False,
+        *,
+        omits: bool = False,
+    ) -> Heads:
+        """Raise `AnswerTooLarge` if the messages do not fit into an answer. With `omits` each
+        channel gets an equal share of half the room, so that no sender takes that of others."""
+        share = max(answer_room.ANSWER_BYTES_MAX // 2 // len(wanted), 1) if omits else 0
+        dead: list[tuple[int, str]] = []
         views: list[bytes | None] = [None] * len(wanted)
         watermark = _NEVER
         counts_all = not self.caller.chat.unread_needs_red_dot
         async for numbers, page in pages_of(
             self.caller,
             wanted,
-            lambda some: HeadsQuery(uid, some, counts_all, past_removal, with_summaries),
+            lambda some: HeadsQuery(uid, some, counts_all, past_removal, with_summaries, share),
             PackedHeads,
             AnswerRoom(),
         ):
             if isinstance(page, Problem):
                 continue
             for number, view in zip(numbers, page.heads, strict=False):
-                views[number] = bytes(view)
+                packed = views[number] = bytes(view)
+                if len(packed) <= _EMPTY_VIEW_BYTES and _is_dead(uid, wanted[number], packed):
+                    dead.append((wanted[number].channel_type, wanted[number].channel_id))
             watermark = min(watermark, page.promise)
+        if len(dead) >= tidying.DEAD_ROWS_MAX:
+            await tidying.drop_dead(self.caller, dead)
         return Heads(views, watermark)
 
     async def all_heads(
@@ -247,9 +304,11 @@ class Directory:
         """Return `heads`, if necessary with fewer messages. Each channel keeps its newest one."""
         while True:
             try:
-                return await self.heads(uid, wanted, past_removal)
+                return await self._read_heads(uid, wanted, past_removal)
             except AnswerTooLarge:
                 count = max(one.messages for one in wanted)
+                if count <= 1 and self.may_omit_messages:
+                    return await self._read_heads(uid, wanted, past_removal, omits=True)
                 if count <= 1:
                     raise
             wanted = [replace(one, messages=max(1, count // FEWER)) for one in wanted]
@@ -298,3 +357,10 @@ class Directory:
     ) -> None:
         """Store a change of a person's conversations or commands."""
         await self.caller.write(route_key_of_user(change.uid), change)
+
+
+def _is_dead(uid: str, wanted: HeadWanted, view: bytes) -> bool:
+    kind, name = wanted.channel_type, wanted.channel_id
+    if kind <= _GROUP:  # A sync has thousands of these, each with an empty view.
+        return False
+    return tidying.may_be_dead(uid, kind, name) and decode_head(view).is_removed

@@ -200,6 +200,7 @@ async def conversation_sync(
             # Conversations on earlier pages may have changed since the client read these pages.
             version = min(version, data.version)
     if not has_messages:
+        directory.may_omit_messages = True
         shown, _ = await reader.read([decode_conversation(one.packed_row) for one in shown], count)
     if not data.page:
         shown = await slices.sorted(shown, _ORDER)
@@ -627,8 +628,6 @@ def _changes_since(
 
 
 def _listed(uid: str, row: ConversationRow, head: HeadView) -> ListedConversation:
-    newest = head.messages[-1]
-    send, shown = decode_send(newest.operation), stored_message(newest, uid)
     marked = max(row.read, row.joined)
     return ListedConversation(
         channel_shown(row.channel_type, row.channel_id, uid),
@@ -637,23 +636,29 @@ def _listed(uid: str, row: ConversationRow, head: HeadView) -> ListedConversatio
         read_to(row, head),
         row.deleted,
         unread_of(row, head),
-        None
-        if has_expired(newest, wall_clock_ms())
-        else LastMessage(
-            newest.message_id,
-            str(newest.message_id),
-            newest.sequence,
-            send.from_uid,
-            send.client_msg_no,
-            ms_of(newest.hlc),
-            shown.payload,
-            shown.is_deleted,
-            shown.version,
-            shown.updated_at_ms,
-            shown.revoke,
-        ),
+        _last_message(uid, head),
         head.change,
         marked if row.read and marked < head.sent else 0,
+    )
+
+
+def _last_message(uid: str, head: HeadView) -> LastMessage | None:
+    if not head.messages or has_expired(head.messages[-1], wall_clock_ms()):
+        return None
+    newest = head.messages[-1]
+    send, shown = decode_send(newest.operation), stored_message(newest, uid)
+    return LastMessage(
+        newest.message_id,
+        str(newest.message_id),
+        newest.sequence,
+        send.from_uid,
+        send.client_msg_no,
+        ms_of(newest.hlc),
+        shown.payload,
+        shown.is_deleted,
+        shown.version,
+        shown.updated_at_ms,
+        shown.revoke,
     )
 
 

@@ -37,6 +37,7 @@ from zmqim.http_api.calls.problems import Problem, bad_request, forbidden
 from zmqim.http_api.calls.route import Route
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of
+from zmqim.http_api.partitions.user_reader import is_blocked_in
 from zmqim.http_api.scopes import Right
 from zmqim.ids import ms_of
 from zmqim.topology.user_settings import UserFeature
@@ -109,6 +110,8 @@ async def check_rights(caller: Caller, route: Route, fields: Fields, wall_ms: in
             raise Problem(403, "channel_not_accessible", msg)
         if right in (Right.WRITE, Right.SEND, Right.STREAM, Right.EDIT):
             _check_sending(caller, channel, access)
+            if await is_blocked_in(caller, channel, caller.uid):
+                raise forbidden(Reason.IN_BLACKLIST)
         if right is Right.SEND and access.is_stranger:
             await _check_welcome(caller, peer_of(channel[1], caller.uid))
         if right is Right.RECALL and await _moderates(caller, channel):

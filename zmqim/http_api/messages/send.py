@@ -32,6 +32,7 @@ from zmqim.http_api.document.example import PAYLOAD, Example
 from zmqim.http_api.messages.shapes import MessageHeader, SendAnswer, SendData, SendRequest
 from zmqim.http_api.partitions.caller import Caller, send_again
 from zmqim.http_api.partitions.names import channel_written_by, check_group, check_uid
+from zmqim.http_api.partitions.user_reader import welcome_in
 from zmqim.http_api.scopes import Scope
 
 _BY_APPLICATION: Final = "the application of [before_send] refused the message"
@@ -135,6 +136,10 @@ async def commit(caller: Caller, operation: SendMessage) -> Sent | SentBeforeEra
     kind = ItemKind.TRANSIENT if transient else ItemKind.WRITE
     if operation.channel_type == ChannelType.PERSON and not operation.backend:
         operation = replace(operation, stranger=int(Stranger.ASK))
+    elif not operation.backend:
+        channel = operation.channel_type, operation.channel_id
+        if welcome := await welcome_in(caller, channel, operation.from_uid):
+            operation = replace(operation, stranger=welcome)
     result = await caller.send(key, operation, kind)
     if isinstance(result, Rejected) and result.reason == SENDER_ERASED.reason:
         # Only a call that is still open learns the number. So a late copy is never stored.

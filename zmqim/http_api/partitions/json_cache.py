@@ -106,7 +106,7 @@ def shown_conversation(
     the sequence `above` that have not expired at `wall_ms`."""
     row, head = decode_conversation(packed_row), decode_head(packed_head)
     json, until_ms = b"", 0
-    if head.messages:
+    if head.messages or head.omits_messages:
         answer, until_ms = _answer(uid, row, head, count, above, wall_ms)
         json = _encode(answer)
     return ShownConversation(

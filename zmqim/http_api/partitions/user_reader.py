@@ -1,15 +1,18 @@
-"""Reads the profiles of many users, with one request for each storage."""
+"""Reads other users: their profiles, and their answers to a sender."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
-from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.channels import addressee_of, route_key_of_user
+from zmqim.chat.codes import Stranger
 from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX, Profile, Profiles, ProfilesQuery
+from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.gateway.partitions.grouping import portions
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.bundles import RoutedQuery, read_bundled
 from zmqim.http_api.partitions.caller import Caller
+from zmqim.ids import Channel
 from zmqim.ring.partitions import partition_of
 
 
@@ -30,3 +33,17 @@ async def profiles_of(
         elif not may_lack:
             raise Problem(503, "unavailable", "some names could not be read", hint="try again")
     return found
+
+
+async def welcome_in(caller: Caller, channel: Channel, sender: str) -> int:
+    """Return the `Stranger` with which the channel's addressee answers the sender, or 0."""
+    uid = addressee_of(channel[0], channel[1], sender)
+    if not uid:
+        return 0
+    return (await caller.read(route_key_of_user(uid), UserQuery(uid, 0, sender), UserRow)).welcome
+
+
+async def is_blocked_in(caller: Caller, channel: Channel, sender: str) -> bool:
+    """Return True if the channel's addressee has blocked the sender."""
+    is_blocked = await welcome_in(caller, channel, sender) == Stranger.BLOCKED
+    return is_blocked and sender not in caller.port.system_uids

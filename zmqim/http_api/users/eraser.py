@@ -3,14 +3,16 @@
 1. Each partition deletes the user's messages, and rejects those that are still on their way.
 2. The outboxes bring all earlier changes of members to the user's conversation rows.
 3. Each channel in these rows forgets the user, or reports a member who stays as a new member.
-   Live channels give their members no rows, so each partition looks through its channels.
-4. The user's partition deletes the rows, and makes new rows from these reports. Until then, the
+4. Each partition looks through its channels. The user has no row for a live channel, or for one
+   such as `bob|shop`. The partition also deletes its leftovers (`zmqim.chat.features.leftovers`).
+5. The user's partition deletes the rows, and makes new rows from these reports. Until then, the
    repeat of a failed call finds the channels.
 """
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable
+from contextlib import suppress
 from typing import Final
 
 from zmqim.chat.channels import (
@@ -21,6 +23,13 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.leftovers.model import (
+    DropLeftovers,
+    ForgetLists,
+    ListsForgotten,
+    Traces,
+    TracesQuery,
+)
 from zmqim.chat.features.listings.model import MEMBER_LISTING_ROWS_MAX, ChannelsQuery, Listing
 from zmqim.chat.features.owners.model import (
     BeginErasure,
@@ -34,7 +43,7 @@ from zmqim.chat.results import ConversationsPage, Done, MembersPage
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.caller import Caller, StorageTooOld
 from zmqim.limits import HTTP_SENDS_AT_ONCE_MAX, MEMBERS_PER_ENTRY_MAX
 from zmqim.ring.partitions import partition_of
 
@@ -46,7 +55,8 @@ Together = Callable[[Iterable[Awaitable[object]]], Awaitable[None]]
 
 
 class Eraser:
-    """One erasure of a user. With `leaves`, the memberships and the own lists go too."""
+    """One erasure of a user. With `leaves`, the memberships and the own lists go too. With
+    `clears`, so do other users' person conversations in which only this user has written."""
 
     def __init__(
         self,
@@ -56,11 +66,18 @@ class Eraser:
         together: Together,
         *,
         leaves: bool,
+        clears: bool = False,
     ) -> None:
+        self.channel_count = 0
+        """Number of channels that the erasure has dealt with so far."""
         self._caller = caller
         self._uid = uid
         self._together = together
         self._leaves = leaves
+        self._clears = clears
+        self._forgotten: set[tuple[int, str]] = set()
+        self._lists_upto = 0
+        """The log index in the user's partition at which the lists were empty, or 0."""
         self._home = route_key_of_user(uid)
         self._keys = keys_of_partitions(partition_count)
         self._begun = [Begun(0, 0)] * partition_count
@@ -75,7 +92,7 @@ class Eraser:
             await self._empty_list(ListName.ALLOW)
         await self._wait_for_outboxes()
         await self._for_each_conversation(self._forget)
-        await self._together(map(self._forget_in_unlisted, self._keys.values()))
+        await self._together(map(self._look_through, self._keys.values()))
         await self._wait_for_outboxes()
         begun_at = tuple(one.log_index for one in self._begun)
         stamps = tuple(one.hlc for one in self._begun)
@@ -83,7 +100,7 @@ class Eraser:
         await self._caller.write(self._home, end)
 
     async def _begin(self, partition: int, number: int) -> None:
-        begin = BeginErasure(self._uid, number, request_id())
+        begin = BeginErasure(self._uid, number, request_id(), self._clears)
         self._begun[partition] = await self._caller.change(self._keys[partition], begin, Begun)
         self._last_index[partition] = self._begun[partition].log_index
 
@@ -96,7 +113,14 @@ class Eraser:
                 change = ChangeList(_PERSON, uid, which, ListAction.REMOVE, page.uids, request_id())
                 await self._caller.write(self._home, change)
             if not (after := page.next_after):
-                return
+                break
+        with suppress(StorageTooOld):  # Fallback for 0.4: the former entries stay.
+            while True:
+                forget = ForgetLists(uid, which, after)
+                done = await self._caller.change(self._home, forget, ListsForgotten)
+                self._lists_upto = done.log_index
+                if not (after := done.read_upto):
+                    return
 
     async def _wait_for_outboxes(self) -> None:
         queries = [(key, OutboxQuery(0)) for key in self._keys.values()]
@@ -120,6 +144,29 @@ class Eraser:
             if not (after := page.next):
                 return
 
+    async def _look_through(self, key: bytes) -> None:
+        """Let the other channels of one partition forget the user, and delete the leftovers."""
+        after = b""
+        while True:
+            try:
+                query = TracesQuery(self._uid, after, self._clears)
+                found = await self._caller.read(key, query, Traces)
+            except StorageTooOld:  # Fallback for 0.4: its leaders find only the live channels.
+                await self._forget_in_unlisted(key)
+                return
+            for channel in found.known_in:
+                if channel not in self._forgotten:
+                    await self._forget(ConversationRow(*channel))
+            upto = self._lists_upto
+            ruled = found.ruled if upto else []
+            if found.dead or found.empty_groups or ruled:
+                drop = DropLeftovers(found.dead, found.empty_groups, self._uid, ruled, upto)
+                with suppress(StorageTooOld):  # Fallback for 0.4: the leftovers stay.
+                    await self._caller.write(key, drop)
+                self.channel_count += len(found.dead)
+            if not (after := found.read_upto):
+                return
+
     async def _forget_in_unlisted(self, key: bytes) -> None:
         """Let the channels of one partition forget the user, if they give no conversation."""
         for kind in map(int, TYPES_WITHOUT_CONVERSATION):
@@ -136,6 +183,8 @@ class Eraser:
         channel = row.channel_type, row.channel_id
         if channel == SYSTEM_UIDS:
             return
+        self._forgotten.add(channel)
+        self.channel_count += 1
         if row.bound:
             # A bound row would keep its position among the commands when the report arrives.
             unbind = BindCommands(self._uid, *channel, False, 0, request_id())

@@ -170,6 +170,14 @@ def owners_stay_apart(history: History) -> Complaints:
             yield f"the reused uid has {found} instead of {expected}"
 
 
+def strangers_do_no_harm(history: History) -> Complaints:
+    """P22: a block holds in each channel whose id names the user. An erased stranger leaves no
+    unread message, and no conversation in which nobody else has written."""
+    for what, expected, found in history.victim_views:
+        if found != expected:
+            yield f"{what} is {found} instead of {expected}"
+
+
 def _words_pushed(history: History, gone: dict[tuple[ChannelKey, int], int]) -> Complaints:
     """Yield a sentence for each word that a session got long after the deletion, or after the
     marker of the message."""

@@ -24,6 +24,7 @@ from zmqim.sim.checks.deletions import (
     may_be_too_old,
     owners_stay_apart,
     seal_leaves_nothing,
+    strangers_do_no_harm,
 )
 from zmqim.sim.checks.files import file_complaints
 from zmqim.sim.checks.history import (
@@ -429,6 +430,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-35": files_live_with_messages,
     "I-36": leaps_leave_no_trace,
     "I-50": owners_stay_apart,
+    "I-51": strangers_do_no_harm,
     "I-34": devices_catch_up,
     "I-60": phones_are_notified,
 }

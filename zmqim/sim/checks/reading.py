@@ -110,7 +110,7 @@ def _stream_faults(told: Told, asked: list[Added], is_open: bool, text: str) -> 
 def counted_as_the_formula_says(history: History) -> Complaints:
     """P11: a person's read position never goes back, and unread counts equal a count over the log.
 
-    A deleted message counts like any other. A message that retention has removed is not unread.
+    A deleted message counts like any other. An erased or too old message is not unread.
     """
     acknowledged: dict[ChannelKey, list[tuple[Sending, Acknowledged]]] = defaultdict(list)
     for sending in history.sendings:
@@ -139,12 +139,35 @@ def counted_as_the_formula_says(history: History) -> Complaints:
         if lacking:
             yield f"{who} saw {viewed.last_sequence}, without the acknowledged messages {lacking}"
         floor = _floor(viewed, seen, told)
-        unread = sum(
-            one.sequence > floor and (one.from_uid, one.client_msg_no) in red for one in seen
-        )
-        unread = max(unread, viewed.expected.marked)
-        if (unread, floor) != (viewed.unread, viewed.read_to):
-            yield f"{viewed._replace(kept=None)}: by hand {unread} are unread behind {floor}"
+        later = [
+            one for one in seen if one.sequence > floor and (one.from_uid, one.client_msg_no) in red
+        ]
+        least, most = [
+            max(count, viewed.expected.marked)
+            for count in _not_erased(history, viewed, later, told)
+        ]
+        if not least <= viewed.unread <= most or floor != viewed.read_to:
+            yield f"{viewed._replace(kept=None)}: {least} to {most} are unread behind {floor}"
+
+
+def _not_erased(
+    history: History, viewed: Viewed, later: list[Seen], told: list[tuple[Sending, Acknowledged]]
+) -> tuple[int, int]:
+    """Return how many of these messages were not erased during the view: at least and at most."""
+    erasures = [one for one in history.deletions if one.sender and one.began <= viewed.ended]
+    senders = {one.sender for one in erasures}
+    if not any(one.from_uid in senders for one in later):
+        return len(later), len(later)
+    surely: set[int] = set()
+    spared: set[int] = set()
+    for sending, answer in told:
+        own = [one for one in erasures if one.sender == sending.uid]
+        if any(answer.at < one.began and 0 < one.answered < viewed.began for one in own):
+            surely.add(answer.sequence)
+        if all(0 < one.answered < sending.attempts[0].began for one in own):
+            spared.add(answer.sequence)
+    least = sum(one.from_uid not in senders or one.sequence in spared for one in later)
+    return least, sum(one.sequence not in surely for one in later)
 
 
 def _floor(viewed: Viewed, seen: list[Seen], told: list[tuple[Sending, Acknowledged]]) -> int:

@@ -104,6 +104,32 @@ def test_sends_behind_the_batch_read_the_choice_again(rig: Rig) -> None:
     assert said(rig.turn()) == [(b"3", ASK)]
 
 
+@pytest.mark.promise("P22")
+@pytest.mark.parametrize(("kind", "name"), [(3, "bob|shop"), (10, "bob"), (11, "bob")])
+def test_each_batch_to_a_named_user_has_the_users_answer(rig: Rig, kind: int, name: str) -> None:
+    for number, (welcome, says) in enumerate([(WELCOME, 0), (Stranger.BLOCKED,) * 2], 1):
+        rig.packets(1, send_packet(name, channel_type=kind, seq=number))
+        assert queries(rig.turn()) == [UserQuery("bob", 0, "ada")]
+        assert sends(rig) == []
+        rig.answer(reading(rig), UserRow("bob", True, welcome=int(welcome)))
+        assert said(rig.turn()) == [(b"hi", says)]
+        rig.sent(sends(rig)[0], number)
+
+
+def test_a_message_waits_until_the_named_users_answer_can_be_read(rig: Rig) -> None:
+    rig.packets(1, send_packet("bob|shop", channel_type=3))
+    rig.turn()
+    rig.answer(reading(rig), Rejected(0))
+    assert said(rig.turn()) == []
+    assert queries(rig.advance(limits.REQUEST_RETRY_MS + 200)) == [UserQuery("bob", 0, "ada")]
+    assert sends(rig) == []
+
+
+def test_a_visitors_own_message_needs_no_read(rig: Rig) -> None:
+    rig.packets(1, send_packet("ada|shop", channel_type=3))
+    assert said(rig.turn()) == [(b"hi", Stranger.UNSAID)]
+
+
 def test_an_unknown_user_accepts_strangers(rig: Rig) -> None:
     asked_for_strangers(rig)
     rig.answer(reading(rig), UserRow("bob", False))

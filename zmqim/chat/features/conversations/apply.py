@@ -6,7 +6,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.chat.channels import peers_of
+from zmqim.chat.channels import named_in, peers_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.conversations.model import (
     EMPTY_HEAD,
@@ -21,7 +21,8 @@ from zmqim.chat.features.conversations.model import (
     MoveCursor,
     PackedConversations,
 )
-from zmqim.chat.features.conversations.unread import floor_leaving, unread_behind
+from zmqim.chat.features.conversations.unread import floor_leaving
+from zmqim.chat.features.leftovers.finding import dead_channel
 from zmqim.chat.features.messages.rows import announces_stream, size_of_messages
 from zmqim.chat.features.overview.summaries import summary_of
 from zmqim.chat.features.owners.rows import erased_upto
@@ -33,6 +34,7 @@ from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, PULL_BYTES_MAX
 
+_PERSON: Final = int(ChannelType.PERSON)
 _AGENT: Final = int(ChannelType.AGENT)
 
 
@@ -82,6 +84,8 @@ def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
             heads.append(EMPTY_HEAD)
             continue
         view, size = _head(state, query, wanted, hlc)
+        if 0 < query.bytes_each < size:
+            view, size = replace(view, messages=[], streams=[], omits_messages=True), 0
         if query.with_cards:
             summary = summary_of(state, query.uid, wanted, view.sent)
             view = replace(view, card=summary)
@@ -118,17 +122,14 @@ def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tup
     sent = state.senders.last(channel, query.uid)
     uid = state.reader(query.uid, channel, query.past_removal)
     visible, leaving = state.visible_to(uid, channel), wanted.leaving
-    changes, counts_all = state.changes, query.counts_all
-    if leaving < 0:
-        read_to = 0
-    else:
-        read_to = floor_leaving(state.messages, changes, channel, leaving, visible, counts_all)
-    if visible < last:
-        # The person was removed, but the person's own row may still list the channel.
+    counts_all = query.counts_all
+    read_to = 0 if leaving < 0 else _read_to(state, channel, leaving, visible, counts_all)
+    if visible < last or (state.owners.has_fences and _is_dead_for(state, channel, uid)):
+        # The channel has left the list, but the person's own row may not know that.
         return HeadView(0, 0, 0, sent, [], read_to, is_removed=True), 0
     hidden = state.floor(uid, channel)
     floor = max(wanted.floor, sent, hidden)
-    unread = unread_behind(state.messages, changes, channel, floor, counts_all)
+    unread = state.erased.unread(channel, floor, counts_all)
     newest = state.messages.newest(channel)
     if newest is None or last == hidden:
         return HeadView(0, 0, unread, sent, []), 0
@@ -150,6 +151,24 @@ def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tup
         size = size_of_messages(messages) + sum([size_of(stream) for stream in streams])
     view = HeadView(last, newest.hlc, unread, sent, messages, read_to, streams, streams_hlc)
     return _with_changes(state, channel, uid, view), size
+
+
+def _read_to(state: Tables, channel: Channel, leaving: int, visible: int, counts_all: bool) -> int:
+    def unread(floor: int) -> int:
+        return state.erased.unread(channel, floor, counts_all)
+
+    head = channel.head
+    if unread(visible) + leaving >= (head.last_sequence if counts_all else head.red_count):
+        return 0
+    return floor_leaving(unread, leaving, state.messages.first_kept(channel), visible)
+
+
+def _is_dead_for(state: Tables, channel: Channel, uid: str) -> bool:
+    """Return True if an erasure has taken the channel out of the person's list."""
+    head = channel.head
+    if head.channel_type == _PERSON or uid not in named_in(head.channel_type, head.channel_id):
+        return False
+    return dead_channel(state, channel) is not None
 
 
 def _with_changes(state: Tables, channel: Channel, uid: str, view: HeadView) -> HeadView:

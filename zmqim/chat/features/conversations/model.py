@@ -136,6 +136,8 @@ class HeadsQuery(Query, tag=21, frozen=True):
     past_removal: bool = False
     """As in `MessagesQuery`."""
     with_cards: bool = False
+    bytes_each: int = 0
+    """If it is not 0, a channel whose messages are larger gets a view without them."""
 
 
 class ActivityQuery(Query, tag=27, frozen=True):
@@ -218,9 +220,11 @@ class HeadView(Value, frozen=True):
     is_last_updated: bool = False
     """True if the newest message was edited or recalled."""
     is_removed: bool = False
-    """True if the view is empty because the person was removed from the channel."""
+    """True if the view is empty because the person was removed, or the channel is dead."""
     card: Summary | None = None
     """Only if the query is `with_cards`."""
+    omits_messages: bool = False
+    """True if the messages were larger than `HeadsQuery.bytes_each`."""
 
 
 EMPTY_HEAD: Final[HeadView] = HeadView(0, 0, 0, 0, [])

@@ -72,6 +72,16 @@ class Conversations:
         """Store a whole row, as an import does."""
         self._put(uid, self._find(uid, row.channel_type, row.channel_id)[0], row)
 
+    def delete(self, uid: str, channel_type: int, channel_id: str) -> None:
+        """Delete a row, unless the search for another row passes it."""
+        key, _ = self._find(uid, channel_type, channel_id)
+        places = probes(self._keys.place_of_conversation(key))
+        next(places)
+        following = self._keys.conversation(uid, next(places))
+        if self._view.get(following) is None and self._view.get(_parked_key(following)) is None:
+            self.uncache(uid)
+            self._view.delete(key)
+
     def page(self, uid: str, after: bytes, limit: int) -> tuple[list[Raw], bytes]:
         """Return a page as `unparked_page` does, but with the parked lists."""
         start, stop = self._keys.conversations(uid, after)

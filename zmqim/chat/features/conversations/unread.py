@@ -3,11 +3,13 @@
 The formula is ``red(last) - red(floor)`` (docs/build/conversations.md). `red(s)` is the number of
 red-dot messages up to the sequence s, which each message row stores. `floor` is the highest of four
 sequences: the last message that the person read, deleted or sent, and the last one before the
-person joined. Recalled messages after `floor` are subtracted.
+person joined. Recalled messages after `floor` are subtracted. `erased.py` subtracts erased
+messages.
 """
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Final
 
 from zmqim.chat.features.changes.rows import Changes
@@ -48,6 +50,14 @@ class Senders:
             return 0  # The head still has all senders.
         body = self._view.get(self._keys.sender(channel.chan16, uid))
         return 0 if body is None else int.from_bytes(body, "big")
+
+    def first(self, channel: Channel, limit: int) -> dict[str, int]:
+        """Return the last sequences of the senders in the head, and of up to `limit` others."""
+        senders, keys = channel.head.senders, self._keys
+        if len(senders) < SENDERS_IN_HEAD:
+            return senders
+        rows = self._view.scan(*keys.senders(channel.chan16, None), limit=limit)
+        return {keys.sender_of(key): int.from_bytes(body, "big") for key, body in rows} | senders
 
     def behind(self, channel: Channel, uid: str | None) -> str | None:
         """Return the next sender after `uid` among all who ever sent to
@@ -94,23 +104,14 @@ def unread_behind(
     return max(count - changes.recalled_after(channel.chan16, floor, not counts_all), 0)
 
 
-def floor_leaving(
-    messages: MessageRows,
-    changes: Changes,
-    channel: Channel,
-    count: int,
-    visible: int,
-    counts_all: bool,
-) -> int:
+def floor_leaving(unread: Callable[[int], int], count: int, first_kept: int, visible: int) -> int:
     """Return the sequence up to which a person must read so that at most `count` messages stay
-    unread. The person sees the messages up to the sequence `visible`."""
-    wanted = unread_behind(messages, changes, channel, visible, counts_all) + count
-    if wanted >= (channel.head.last_sequence if counts_all else channel.head.red_count):
-        return 0
-    low, high = min(messages.first_kept(channel) - 1, visible), visible
+    unread. `unread` counts after a sequence. The person sees the messages up to `visible`."""
+    wanted = unread(visible) + count
+    low, high = min(first_kept - 1, visible), visible
     while low < high:
         middle = (low + high) // 2
-        if unread_behind(messages, changes, channel, middle, counts_all) > wanted:
+        if unread(middle) > wanted:
             low = middle + 1
         else:
             high = middle

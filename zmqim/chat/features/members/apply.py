@@ -28,6 +28,7 @@ from zmqim.chat.features.conversations.rows import membership_reports
 from zmqim.chat.features.files.avatars import end_avatar
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.groups.rows import after_members
+from zmqim.chat.features.leftovers.rows import lists_forgotten_upto
 from zmqim.chat.features.members.model import (
     AddMembers,
     ChangeList,
@@ -235,7 +236,9 @@ def _type_not_served(channel_type: int) -> Rejected:
 
 
 def _derive_rule(state: Tables, operation: DerivePersonRule) -> None:
-    derive_rule(state.heads, operation)
+    forgotten_upto = lists_forgotten_upto(state, operation.owner)
+    if not forgotten_upto or operation.version > forgotten_upto:
+        derive_rule(state.heads, operation)
 
 
 def _channel(state: Tables, query: ChannelQuery, hlc: int) -> ChannelRow:

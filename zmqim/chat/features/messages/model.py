@@ -67,7 +67,7 @@ class SendMessage(Operation, tag=1, frozen=True):
 
     `stranger` is a `zmqim.chat.codes.Stranger`. In a person channel the gateway first sends ASK. If
     the result is `Strangers`, the gateway reads the receiver's setting and sends the message again
-    with WELCOME or UNWELCOME.
+    with WELCOME or UNWELCOME. In other channels with an addressee it first reads `UserRow.welcome`.
 
     `owner` is `UserRow.owner` of the sender. A partition rejects the message if this owner of the
     uid is erased. With -1 the partition does not check that.

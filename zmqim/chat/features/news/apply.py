@@ -8,7 +8,6 @@ import msgspec
 
 from zmqim.chat.codes import MessageFlag
 from zmqim.chat.features.changes.feed import message_at
-from zmqim.chat.features.conversations.unread import unread_behind
 from zmqim.chat.features.devices.model import DEVICE_BYTES_MAX, DEVICES
 from zmqim.chat.features.devices.rows import devices_of
 from zmqim.chat.features.groups.rows import group_of
@@ -108,7 +107,7 @@ def _unread(state: Tables, wanted: UnreadWanted, counts_all: bool, hlc: int) -> 
         if not mention:
             return _NOTHING
         first, last = max(first, mention), min(last, mention)
-    unread = unread_behind(state.messages, state.changes, channel, floor, counts_all)
+    unread = state.erased.unread(channel, floor, counts_all)
     count = max(unread, wanted.marked_count)
     message = _newest(state, channel, first, last, counts_all, hlc) if unread else None
     if message is None:

@@ -11,6 +11,7 @@ from zmqim.chat.features.changes.feed import message_at
 from zmqim.chat.features.changes.model import RecallMessage
 from zmqim.chat.features.conversations.model import DeriveConversations, MoveCursor
 from zmqim.chat.features.deletions.model import DeleteMessages
+from zmqim.chat.features.leftovers.model import DropConversations
 from zmqim.chat.features.messages.model import SendMessage, decode_send
 from zmqim.chat.features.news.model import NewsPage, Run
 from zmqim.chat.features.overview.model import ChangeSettings
@@ -51,7 +52,7 @@ class News:
             except SegmentDamaged as fault:
                 if not self._state.sealed.is_known(fault):
                     raise
-        elif isinstance(operation, (MoveCursor, ChangeSettings)):
+        elif isinstance(operation, (MoveCursor, ChangeSettings, DropConversations)):
             self._uids[operation.uid] = None
         elif isinstance(operation, (RecallMessage, DeleteMessages)):
             self._channels[operation.channel_type, operation.channel_id] = None

@@ -60,6 +60,8 @@ class BeginErasure(Operation, tag=86, frozen=True):
     uid: str
     number: int
     request_id: bytes = b""
+    clears: bool = False
+    """True if an operator removes an abuser, and False if a user asks to be forgotten."""
 
 
 class ForgetUser(Operation, tag=87, frozen=True):

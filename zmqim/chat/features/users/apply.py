@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.devices.rows import end_devices
+from zmqim.chat.features.messages.addressees import welcome_of
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.users.endings import count_ending, endings_of
 from zmqim.chat.features.users.model import (
@@ -99,6 +100,8 @@ def _user(state: Tables, query: UserQuery, hlc: int) -> UserRow:
         flags = [EVERY_FLAG, flag] if is_flag(flag) else [EVERY_FLAG]
         logout_ms = max([_time(state, uid, one + 1) for one in flags])
         row = replace(row, logout_ms=logout_ms, any_logout_ms=any_logout_ms)
+    if query.sender:
+        row = replace(row, welcome=int(welcome_of(state, uid, query.sender)))
     endings = endings_of(state, uid, flag)
     if endings and not row.version:
         # Without a version, the late notice of a past logout would end the next session.

@@ -122,6 +122,8 @@ class UserQuery(Query, tag=2, frozen=True):
 
     uid: str
     device_flag: int
+    sender: str = ""
+    """A user who wants to write to `uid`, for `UserRow.welcome`."""
 
 
 class UserRow(Result, tag=4, frozen=True):
@@ -150,6 +152,8 @@ class UserRow(Result, tag=4, frozen=True):
     """Number of changes that have ended the sessions of the device flag. It only grows."""
     any_logout_ms: int = 0
     """As `logout_ms`, for the last `LogOut` of any device flag."""
+    welcome: int = 0
+    """The `SendMessage.stranger` for a message of `UserQuery.sender` with this addressee."""
 
 
 FEATURE: Final = Feature(

@@ -177,6 +177,16 @@ class Heads:
         if not channel.chan16:
             self._create(channel)
 
+    def remove(self, channel: Channel) -> None:
+        """Delete a head that no other row needs, unless the search for another head passes it."""
+        tag, head, places = self._keys.head_tag, channel.head, probes(channel.chan16)
+        own, following = next(places), next(places)
+        if self._view.get(tag + following) is None:
+            self._view.delete(tag + own)
+            del self._channels[head.channel_type, head.channel_id, head.command]
+            if channel.dirty:
+                self._dirty.remove(channel)
+
     @property
     def unflushed(self) -> list[Channel]:
         """The channels whose heads have changed in this turn."""

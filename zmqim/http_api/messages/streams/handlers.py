@@ -11,7 +11,7 @@ from xxhash import xxh3_64_hexdigest
 
 from zmqim import limits
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel
-from zmqim.chat.codes import PUBLIC, ChannelType, EventType
+from zmqim.chat.codes import PUBLIC, ChannelType, EventType, Reason
 from zmqim.chat.features.streams.views import key_shown
 from zmqim.chat.operations import AppendEvent
 from zmqim.chat.queries import EventsQuery, MessagesBy
@@ -40,6 +40,7 @@ from zmqim.http_api.messages.streams.shapes import (
 from zmqim.http_api.messages.streams.user_events import as_users_event
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_of, channel_written_by
+from zmqim.http_api.partitions.user_reader import is_blocked_in
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.ids import is_over
 
@@ -127,7 +128,11 @@ async def _close_private_lane(caller: Caller, finish: AppendEvent) -> None:
 
 
 async def _append(caller: Caller, event: AppendEvent) -> EventAppended:
-    key = route_key_of_channel(event.channel_type, event.channel_id)
+    channel = event.channel_type, event.channel_id
+    # The policy has checked a user's own call.
+    if not (event.backend or caller.uid) and await is_blocked_in(caller, channel, event.from_uid):
+        raise refused(Reason.IN_BLACKLIST)
+    key = route_key_of_channel(*channel)
     result = await caller.append(key, await as_users_event(caller, event) if caller.uid else event)
     if isinstance(result, Rejected):
         raise refused(result.reason, result.text)

@@ -15,6 +15,7 @@ from zmqim.chat.results import Done
 from zmqim.sim.checks.history import ChannelKey, Deletion, History
 from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.users.applications.backend import Backend
+from zmqim.sim.users.applications.pest import Pest
 from zmqim.sim.users.applications.uid_reuser import UidReuser, erase
 from zmqim.sim.users.calls import Calls, Steps, handling, partition_calls, writing
 from zmqim.sim.users.channels import GROUP
@@ -63,6 +64,8 @@ class Deleter:
         if not self._history.keep_us:
             reuser = UidReuser(self._history, self._calls, self._world.fork(), self._partitions)
             self._calls.run(reuser.live(lambda: self.is_quiet))
+            pest = Pest(self._history, self._world.fork(), self._partitions)
+            self._calls.run(pest.live(lambda: self.is_quiet))
 
     def _live(self) -> Steps:
         while not self.is_quiet:

@@ -1,0 +1,178 @@
+"""Rows, operations and queries that find and delete leftovers.
+
+A channel is *dead* if its id names people, and all its messages are erased. Nobody can leave such a
+channel, so its conversations would stay for good.
+
+A query finds leftovers, because that takes many reads. The operation then checks that nothing has
+changed since. So each operation here may arrive late or twice.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids, no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+
+LEFTOVERS_AT_ONCE_MAX: Final = 500
+"""Maximum number of channels whose leftovers one request finds or deletes. When reached: the
+gateway sends another request."""
+
+LISTS_FORGOTTEN: Final = RowKind(
+    b"hl", (Part.USER,), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""`DropLeftovers.lists_upto` of an erased user, in 8 bytes. Rules of this user up to that version
+are late copies. Without the row, such a copy would bring a deleted block back."""
+
+
+class DeadChannel(Value, frozen=True):
+    """A channel that is dead as long as these are its last message and its last command."""
+
+    channel_type: int
+    channel_id: str
+    sequence: int
+    commands: int
+
+
+class TracesQuery(Query, tag=130, frozen=True):
+    """Look through the next heads after the chan16 `after`, for the erasure of `uid`.
+    Answer: `Traces`. Person channels count as dead only `with_persons`."""
+
+    uid: str
+    after: bytes = b""
+    with_persons: bool = False
+
+
+class DeadChannelsQuery(Query, tag=131, frozen=True):
+    """Ask which of these channels are dead. Answer: `Traces`."""
+
+    channels: list[tuple[int, str]]
+
+
+class Traces(Result, tag=130, frozen=True):
+    """The findings of a query. `read_upto` is the next `after`, or empty at the end."""
+
+    dead: list[DeadChannel]
+    known_in: list[tuple[int, str]] = msgspec.field(default_factory=list)
+    """The channels of which the user is or was a member, and live ones where the user has sent."""
+    empty_groups: list[str] = msgspec.field(default_factory=list)
+    """Groups without members that have not ended yet."""
+    ruled: list[str] = msgspec.field(default_factory=list)
+    """Person channels that have a rule from the user's lists."""
+    read_upto: bytes = b""
+
+
+class DropLeftovers(Operation, tag=130, frozen=True):
+    """Take the dead channels out of their people's conversations, and end the empty groups.
+
+    Also delete the rules of `uid` that have no effect from the person channels `ruled`. All rules
+    of `uid` up to the version `lists_upto` must have arrived.
+    """
+
+    dead: list[DeadChannel]
+    empty_groups: list[str] = msgspec.field(default_factory=list)
+    uid: str = ""
+    ruled: list[str] = msgspec.field(default_factory=list)
+    lists_upto: int = 0
+
+
+class DropConversations(Operation, tag=131, frozen=True):
+    """Delete the rows that `uid` has for dead channels, unless a row has a later `version`.
+
+    The partition of the channels sends this operation. `version` is the log index there.
+    """
+
+    uid: str
+    channels: list[tuple[int, str]]
+    version: int
+
+
+class DropLeftGroups(Operation, tag=132, frozen=True):
+    """Delete the conversation rows of these groups, if `uid` is no longer a member."""
+
+    uid: str
+    channel_ids: list[str]
+
+
+class ForgetLists(Operation, tag=133, frozen=True):
+    """Delete the next former entries after `after` from the list `which` of `uid`.
+    Result: `ListsForgotten`."""
+
+    uid: str
+    which: int
+    after: str = ""
+
+
+class ListsForgotten(Result, tag=133, frozen=True):
+    """The position of a `ForgetLists` in its log. `read_upto` is the next `after`, or empty."""
+
+    log_index: int
+    read_upto: str
+
+
+def _check_channels(request: DeadChannelsQuery | DropConversations) -> None:
+    check_count(request.channels, LEFTOVERS_AT_ONCE_MAX, "channels in one request")
+    for channel_type, _ in request.channels:
+        check_channel_type(channel_type)
+
+
+def _check_leftovers(operation: DropLeftovers) -> None:
+    for some in (operation.dead, operation.empty_groups, operation.ruled):
+        check_count(some, LEFTOVERS_AT_ONCE_MAX, "channels in one operation")
+    for one in operation.dead:
+        check_channel_type(one.channel_type)
+        check_ids(one)
+
+
+def _check_groups(operation: DropLeftGroups) -> None:
+    check_count(operation.channel_ids, LEFTOVERS_AT_ONCE_MAX, "groups in one operation")
+
+
+FEATURE: Final = Feature(
+    rows=[LISTS_FORGOTTEN],
+    operations=[
+        OperationKind(
+            DropLeftovers,
+            Sender.GATEWAY,
+            Route.ANY,
+            Content.NONE,
+            _check_leftovers,
+            log_version=5,
+            has_fallback=True,
+            may_be_late=True,
+        ),
+        OperationKind(
+            DropConversations,
+            Sender.PARTITION,
+            Route.ANY,
+            Content.NONE,
+            _check_channels,
+            log_version=5,
+        ),
+        OperationKind(
+            DropLeftGroups,
+            Sender.GATEWAY,
+            Route.USER,
+            Content.NONE,
+            _check_groups,
+            log_version=5,
+            has_fallback=True,
+            may_be_late=True,
+        ),
+        OperationKind(
+            ForgetLists,
+            Sender.GATEWAY,
+            Route.USER,
+            Content.NONE,
+            no_check,
+            log_version=5,
+            has_fallback=True,
+        ),
+    ],
+    queries=[QueryKind(TracesQuery, no_check), QueryKind(DeadChannelsQuery, _check_channels)],
+    results=[Traces, ListsForgotten],
+)

@@ -1,0 +1,20 @@
+"""The versions up to which the lists of erased users are forgotten."""
+
+from __future__ import annotations
+
+from zmqim.chat.features.leftovers.model import LISTS_FORGOTTEN
+from zmqim.chat.features.owners.rows import NO_FENCE
+from zmqim.chat.machine.tables import Tables
+
+
+def lists_forgotten_upto(state: Tables, uid: str) -> int:
+    """Return the version up to which this partition ignores rules from the lists of `uid`."""
+    if state.owners.fence(uid) == NO_FENCE:
+        return 0
+    return int.from_bytes(state.rows.get(LISTS_FORGOTTEN, (uid,)) or b"", "big")
+
+
+def forget_lists_upto(state: Tables, uid: str, version: int) -> None:
+    """Ignore the rules of an erased user up to `version` from now on."""
+    if version > lists_forgotten_upto(state, uid):
+        state.rows.put(LISTS_FORGOTTEN, (uid,), version.to_bytes(8, "big"))

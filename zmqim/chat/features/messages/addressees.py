@@ -1,0 +1,49 @@
+"""The rules of a user for channels of other types than person whose id names this user.
+
+Anybody can invent such a channel, for example `bob|shop`, so bob's partition cannot send its rules
+there. The gateway reads them before each message, and puts the answer into `SendMessage.stranger`.
+"""
+
+from __future__ import annotations
+
+from zmqim.chat.channels import addressee_of
+from zmqim.chat.codes import ChannelType, Reason, Stranger
+from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.features.owners.floors import shared_floor
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG
+from zmqim.chat.machine.tables import Tables
+from zmqim.releases import V0_5
+
+
+def welcome_of(state: Tables, uid: str, sender: str) -> Stranger:
+    """Return the answer of a user of this partition to a message of `sender`."""
+    if state.version.number < V0_5.log_version:
+        return Stranger.UNSAID
+    lists, user = state.heads.find(int(ChannelType.PERSON), uid), state.users.find(uid)
+    if lists.head.deny_count and state.sets.holds(DENY_TAG, lists, sender):
+        return Stranger.BLOCKED
+    if user is None or user.allow_stranger or state.sets.holds(ALLOW_TAG, lists, sender):
+        return Stranger.WELCOME
+    return Stranger.UNWELCOME
+
+
+def addressee_reason(state: Tables, channel: Channel, send: SendMessage) -> Reason:
+    """Return the reason for a message that the channel's own rules accept."""
+    if send.privileged or send.backend or state.version.number < V0_5.log_version:
+        return Reason.SUCCESS
+    if send.stranger == Stranger.BLOCKED:
+        return Reason.IN_BLACKLIST
+    is_refused = send.stranger == Stranger.UNWELCOME and is_stranger(state, channel, send.from_uid)
+    return Reason.NOT_ALLOWED if is_refused else Reason.SUCCESS
+
+
+def is_stranger(state: Tables, channel: Channel, sender: str) -> bool:
+    """Return True if neither the sender nor the addressee has written in the channel. A member is
+    no stranger, because only a backend adds members here, such as the staff of a shop."""
+    head = channel.head
+    addressee = addressee_of(head.channel_type, head.channel_id, sender)
+    if not addressee or state.sets.is_member(channel, sender):
+        return False
+    last = max(state.senders.last(channel, addressee), state.senders.last(channel, sender))
+    return last <= shared_floor(head)

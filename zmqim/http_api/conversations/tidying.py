@@ -1,0 +1,76 @@
+"""Deletes conversation rows that their user cannot see, when a list meets many of them.
+
+An erasure deletes the rows of its dead channels itself. A list finds those from earlier versions,
+and the groups that the user has left. If a step fails, the rows stay, and the call goes on.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from zmqim.chat.channels import named_in, route_key_of_channel, route_key_of_user
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.leftovers.model import (
+    LEFTOVERS_AT_ONCE_MAX,
+    DeadChannel,
+    DeadChannelsQuery,
+    DropLeftGroups,
+    DropLeftovers,
+    Traces,
+)
+from zmqim.gateway.partitions.asking import try_read, try_write
+from zmqim.gateway.partitions.grouping import portions
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.ids import Channel
+
+DEAD_ROWS_MAX = 16
+"""Maximum number of conversations with only erased messages that a list passes over. When reached:
+the call deletes their rows."""
+LEFT_GROUPS_MAX = 100
+"""Maximum number of left groups in a page of a user's conversation rows, if they fill half of it.
+When reached: the call deletes their rows."""
+TIDYING_WAIT_MS: Final = 2_000
+"""Maximum time that a list waits for one step of deleting rows. When reached: a later list deletes
+them."""
+
+
+def may_be_dead(uid: str, channel_type: int, channel_id: str) -> bool:
+    """Return True if an erasure of others can take the channel out of the user's list."""
+    return channel_type != ChannelType.PERSON and uid in named_in(channel_type, channel_id)
+
+
+async def drop_dead(caller: Caller, channels: Sequence[Channel]) -> set[Channel]:
+    """Return the dead channels among `channels`, and let their partitions drop them."""
+    dead: list[DeadChannel] = []
+    can_write = True
+    parts = portions(channels, _key_of, caller.partition_count, LEFTOVERS_AT_ONCE_MAX)
+    for key, some in parts:
+        found = await try_read(caller, key, DeadChannelsQuery(some), Traces, TIDYING_WAIT_MS)
+        if found is None:
+            break
+        dead += found.dead
+        if found.dead and can_write:
+            drop = DropLeftovers(found.dead)
+            can_write = await try_write(caller, key, drop, TIDYING_WAIT_MS) is not None
+    return {(one.channel_type, one.channel_id) for one in dead}
+
+
+async def drop_left_groups(caller: Caller, uid: str, page: Sequence[ConversationRow]) -> None:
+    """Delete the rows of left groups if they crowd the page. A few stay, because they tell
+    /conversation/list which conversations a device must remove."""
+    if len(page) < LEFT_GROUPS_MAX:
+        return
+    left = [
+        row.channel_id
+        for row in page
+        if not (row.present or row.bound) and row.version and row.channel_type == ChannelType.GROUP
+    ]
+    if len(left) >= max(LEFT_GROUPS_MAX, len(page) // 2):
+        drop = DropLeftGroups(uid, left[:LEFTOVERS_AT_ONCE_MAX])
+        await try_write(caller, route_key_of_user(uid), drop, TIDYING_WAIT_MS)
+
+
+def _key_of(channel: Channel) -> bytes:
+    return route_key_of_channel(*channel)
