@@ -48,6 +48,7 @@ GROUPS = {
         "gateway/outbound",
         "gateway/gaps",
         "gateway/presence",
+        "gateway/marks",
         "gateway/requests",
         "gateway/listeners/client_protocols.py",
         "wkproto",

@@ -108,12 +108,25 @@ class ChannelEvent(PushedEvents, tag=41, frozen=True):
     only: str = ""
 
 
+class DetailedEvent(ChannelEvent, tag=41, frozen=True):
+    """A `ChannelEvent` with more facts, for the sessions that have asked for `details`. The event's
+    `name` decides their form. A gateway that knows only `ChannelEvent` ignores them."""
+
+    details: bytes = b""
+
+
 Notice = MessageNotice | MembersNotice | UserNotice | EventNotice
 
 _pushed: Final[msgspec.msgpack.Decoder[SendMessage | PushedEvents]] = msgspec.msgpack.Decoder(
     SendMessage | PushedEvents
 )
-_channel_event: Final = msgspec.msgpack.Decoder(ChannelEvent)
+decode_detailed: Final = msgspec.msgpack.Decoder(DetailedEvent).decode
+
+
+def without_details(event: ChannelEvent) -> ChannelEvent:
+    """Return the event as a plain `ChannelEvent`."""
+    kind, name = event.channel_type, event.channel_id
+    return ChannelEvent(kind, name, [], event.name, event.hlc, event.body, event.only)
 
 
 def decode_pushed(body: bytes) -> SendMessage | PushedEvents:
@@ -122,8 +135,10 @@ def decode_pushed(body: bytes) -> SendMessage | PushedEvents:
         pushed = _pushed.decode(body)
         if type(pushed) is not PushedEvents or pushed.events:
             return pushed
-        event = _channel_event.decode(body)
-        return event if event.name else pushed
+        event = decode_detailed(body)
+        if not event.name:
+            return pushed
+        return event if event.details else without_details(event)
     except (msgspec.DecodeError, ValueError, RecursionError) as error:
         raise WireError(f"neither a message nor stream events: {error}") from None
 

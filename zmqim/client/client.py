@@ -122,6 +122,7 @@ class Client:
         version: int = LATEST_VERSION,
         ssl_context: SSLContext | None = None,
         events: bool = False,
+        details: bool = False,
     ) -> None:
         addresses = http.addresses_of(address)
         if not addresses:
@@ -143,7 +144,9 @@ class Client:
         self._ssl_context = ssl_context
         self._version = version
         random = Random(token_bytes(16))
-        self._core = ClientCore(uid, token, device_flag, device_id, random, wants_events=events)
+        self._core = ClientCore(
+            uid, token, device_flag, device_id, random, wants_events=events, wants_details=details
+        )
         self._events = EventQueue()
         self._room = asyncio.Semaphore(CLIENT_OUTBOX_MAX)
         self._answers: dict[int, asyncio.Future[Sent]] = {}

@@ -161,12 +161,14 @@ class ClientCore:
         random: Random,
         *,
         wants_events: bool = False,
+        wants_details: bool = False,
     ) -> None:
         self.state = State.OFFLINE
         self.retry_at = 0
         """Earliest time at which the client connects again, while OFFLINE."""
-        self.wants_events = wants_events
         self.watch = Watch(uid)
+        self.wants_events = wants_events or wants_details
+        self._enable = events.ENABLE_DETAILS if wants_details else events.ENABLE
         self._uid = uid
         self._token = token
         self._device_flag = device_flag
@@ -315,7 +317,7 @@ class ClientCore:
         self._pong_due = 0
         self._ping_at = now + CLIENT_PING_MS
         if self.wants_events:
-            self._packets.append(events.ENABLE)
+            self._packets.append(self._enable)
         if self.watch.channels:
             self._packets.append(self.watch.packet())
         for outgoing in self._outbox.values():

@@ -16,13 +16,23 @@ all, so that the application catches up."""
 READY = "message_updates.ready"
 ENABLE = packets.Event("", "message_updates.enable", 0, b'{"enabled":true,"receipts":true}')
 """The packet with which a session asks for the events of changes and receipts."""
+ENABLE_DETAILS = packets.Event(
+    "", ENABLE.event_type, 0, b'{"enabled":true,"receipts":true,"details":true}'
+)
+"""The same, with the change in its event, and with only the read marks that the user shows."""
 
 
 class Event(NamedTuple):
-    """A hint that something has changed, such as `message_updated` or `message_read`."""
+    """Something has changed. The name is for example `message_updated` or `message_read`."""
 
     name: str
     data: dict[str, Any]
+
+    @property
+    def change(self) -> dict[str, Any] | None:
+        """The change in a `message_updated`, or None if only the feed has it."""
+        change = self.data.get("change")
+        return change if isinstance(change, dict) else None
 
     @property
     def channel_id(self) -> str:

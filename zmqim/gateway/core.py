@@ -63,6 +63,8 @@ from zmqim.gateway.inbound.approvals import Approvals
 from zmqim.gateway.inbound.public_sends import PublicSends
 from zmqim.gateway.inbound.sender import Sender
 from zmqim.gateway.jwts.checker import JwtChecker
+from zmqim.gateway.marks.gatherer import MarkGatherer
+from zmqim.gateway.marks.packets import MARK
 from zmqim.gateway.outbound.command_acks import CommandAcks
 from zmqim.gateway.outbound.event_wishes import ENABLE, take_wish
 from zmqim.gateway.outbound.fan_out import FanOut
@@ -181,6 +183,10 @@ class GatewayCore:
         )
         self._fan_out = FanOut(
             self._sessions, self._pusher, self._wheel, self.counters, self.budgets
+        )
+        listeners = self._fan_out.channel_events.read_listeners
+        self._marks = MarkGatherer(
+            self._sessions, self._requests, self._routers, self._wheel, self.budgets, listeners
         )
         self._presence = Presence(self._routers, self._wheel)
         self._rechecks = Rechecks(self._sessions, self._requests, self._wheel)
@@ -317,6 +323,7 @@ class GatewayCore:
         self._sightings.wall_offset_ms = offset_ms
         if self._sender.public is not None:
             self._sender.public.wall_offset_ms = offset_ms
+        self._marks.wall_offset_ms = offset_ms
 
     # ---- clients -----------------------------------------------------------------------------
 
@@ -381,10 +388,13 @@ class GatewayCore:
                 self._sessions.end(session, CloseReason.CLIENT_LEFT)
             case Event() if packet.event_type == ENABLE and session.takes_events:
                 wall_ms = now + self._pusher.wall_offset_ms
-                ready = take_wish(session, packet, wall_ms, self.subscriptions.is_offered)
+                offers = self.subscriptions.is_offered, self._marks.is_on
+                ready = take_wish(session, packet, wall_ms, offers[0], offers[1])
                 self._sessions.tell(session, ready)
             case Event() if packet.event_type == SUBSCRIBE and session.takes_events:
                 self.subscriptions.subscribe(now, session, packet.data)
+            case Event() if packet.event_type == MARK and session.takes_events:
+                self._marks.take(now, session, packet)
             case Sub():
                 answer = Suback(
                     packet.sub_no,
@@ -477,6 +487,10 @@ class GatewayCore:
         self.subscriptions.is_offered = is_offered
         self.subscriptions.shows_last_seen = has_last_seen
         self._sightings.switch(now, has_last_seen)
+
+    def offer_read_marks(self, is_offered: bool) -> None:
+        """Say whether sessions may mark messages as read."""
+        self._marks.is_on = is_offered
 
     def remember_receipts(self) -> None:
         """From now on, remember for the notifier what the last ended sessions have acknowledged."""

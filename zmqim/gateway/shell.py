@@ -419,6 +419,7 @@ class Shell:
         topology = self.context.topology
         is_offered = offers_presence(topology) and self._first_topology.check_tokens
         self._core.offer_presence(_now(), is_offered, keeps_last_seen(topology))
+        self._core.offer_read_marks(is_offered)  # They need the same: /me/, and checked tokens.
 
     def _wake_at(self, now: int, wake: int) -> None:
         if self._timer is not None and now < self._timer_at <= wake:

@@ -80,8 +80,8 @@ class Acknowledging(Params, frozen=True):
 class Signalling(Params, frozen=True):
     """Params of event. `data` is an object, or a string with its text."""
 
-    type: Literal["message_updates.enable", "presence.subscribe"]
-    data: str | dict[str, bool | list[dict[str, str | int]]]
+    type: Literal["message_updates.enable", "presence.subscribe", "message_read.set"]
+    data: str | dict[str, bool | str | int | list[dict[str, str | int]]]
 
 
 class Leaving(Params, frozen=True):

@@ -1,7 +1,7 @@
 """Pushes the events of features to sessions, as EVENT packets.
 
-The gateway never repeats such an event, and routers can send one twice after a fault. So an event
-only tells a client to look again.
+The gateway never repeats such an event, and routers can send one twice after a fault. So a client
+applies the change in an event only if its number is the next one, and otherwise reads the feed.
 """
 
 from __future__ import annotations
@@ -12,10 +12,11 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.features.changes.model import UPDATED_EVENT, Updated
-from zmqim.chat.features.receipts.model import READ_EVENT
-from zmqim.chat.notices import ChannelEvent
+from zmqim.chat.features.receipts.model import READ_EVENT, HasRead, ReadDetails
+from zmqim.chat.notices import ChannelEvent, DetailedEvent
 from zmqim.gateway.counters import Counters
-from zmqim.gateway.outbound.event_rates import EventRates
+from zmqim.gateway.marks.listeners import ReadListeners
+from zmqim.gateway.outbound.event_rates import EventRates, Skipped
 from zmqim.gateway.outbound.pusher import Pusher
 from zmqim.gateway.outbound.v2_commands import command_of
 from zmqim.gateway.outbound.window import Removal
@@ -27,6 +28,24 @@ from zmqim.wkproto.packets import Event, Recv
 
 _decode_fields: Final = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode
 _decode_change: Final = msgspec.json.Decoder(Updated).decode
+_decode_mark: Final = msgspec.json.Decoder(HasRead).decode
+_decode_read_details: Final = msgspec.msgpack.Decoder(ReadDetails).decode
+_PLAIN: Final = 0
+_DETAILED: Final = 1
+_COMMAND: Final = 2
+
+
+class _Read:
+    __slots__ = ("authors", "sequence", "uid")
+
+    def __init__(self, event: ChannelEvent) -> None:
+        mark = _decode_mark(event.body)
+        self.uid = mark.uid
+        self.sequence = mark.read_seq
+        self.authors: dict[str, int] | None = None
+        """Fallback for 0.4: its leaders name no authors, so each member counts as one."""
+        if isinstance(event, DetailedEvent):
+            self.authors = _decode_read_details(event.details).authors
 
 
 class ChannelEvents:
@@ -37,6 +56,7 @@ class ChannelEvents:
     ) -> None:
         self.sends_commands = False
         """True if a session that has not asked for events of changes gets commands."""
+        self.read_listeners = ReadListeners()
         self._sessions = sessions
         self._pusher = pusher
         self._counters = counters
@@ -45,10 +65,10 @@ class ChannelEvents:
     def push(self, now: int, event: ChannelEvent, audience: Collection[int]) -> None:
         """Push an event to the sessions with the numbers in `audience`."""
         try:
-            fields = _decode_fields(event.body)
+            _decode_fields(event.body)
             change = _decode_change(event.body) if event.name == UPDATED_EVENT else None
             removal = None if change is None else _removal_of(change)
-            uid = bytes(fields["uid"]).decode() if "uid" in fields else ""
+            read = _Read(event) if event.name == READ_EVENT else None
         except (msgspec.DecodeError, ValueError, RecursionError):
             self._counters.wire_errors += 1
             return
@@ -56,21 +76,54 @@ class ChannelEvents:
         if removal is not None:
             self._pusher.withdraw(now, (kind, name, False), removal, self._open_sessions(audience))
         if change is not None:
-            self._rates.offer(now, (kind, name, change.kind, change.message_seq), event, audience)
-        elif event.name == READ_EVENT:
-            self._rates.offer(now, (kind, name, READ_EVENT, uid), event, audience)
+            subject = kind, name, change.kind, change.message_seq
+            self._rates.offer(now, subject, event, audience, {change.change_seq: change.uid})
+        elif read is not None:
+            self._push_read(now, event, read, audience)
         else:
-            self._send(event, audience)
+            self._send(event, audience, {})
+
+    def _push_read(
+        self, now: int, event: ChannelEvent, read: _Read, audience: Collection[int]
+    ) -> None:
+        """Give a mark to each session with `details` that shows it, and to all other sessions at a
+        bounded rate. In a large channel the event names its receiver, and the others get none."""
+        channel, listeners = (event.channel_type, event.channel_id), self.read_listeners
+        has_others = False
+        for session in self._open_sessions(audience):
+            if not session.wants_reads or (event.only and event.only != session.uid):
+                continue
+            if not session.wants_details:
+                has_others = True
+                continue
+            written = read.sequence if read.authors is None else read.authors.get(session.uid, 0)
+            if session.uid != read.uid and not written:
+                continue
+            if not session.outbound.writable:
+                self._counters.count("events_dropped")
+            elif (
+                listeners.takes_own(session, channel, read.sequence)
+                if session.uid == read.uid
+                else listeners.takes_other(session, channel, read.sequence, written)
+            ):
+                shown = channel_shown(channel[0], channel[1], session.uid)
+                self._counters.count("events_pushed")
+                self._sessions.tell(session, _packet_of(event, shown, _PLAIN, {}))
+        if has_others and not event.only:
+            subject = channel[0], channel[1], READ_EVENT, read.uid
+            self._rates.offer(now, subject, event, audience, {})
 
     def _open_sessions(self, audience: Collection[int]) -> list[Session]:
         found = [self._sessions.by_number.get(number) for number in audience]
         return [session for session in found if session is not None and session.phase is OPEN]
 
-    def _send(self, event: ChannelEvent, audience: Collection[int]) -> None:
+    def _send(self, event: ChannelEvent, audience: Collection[int], changes: Skipped) -> None:
         is_change, is_read = event.name == UPDATED_EVENT, event.name == READ_EVENT
-        packets: dict[tuple[str, bool], Event | Recv] = {}
+        packets: dict[tuple[str, int], Event | Recv] = {}
         for session in self._open_sessions(audience):
-            if event.only not in ("", session.uid) or (is_read and not session.wants_reads):
+            if event.only not in ("", session.uid):
+                continue
+            if is_read and (session.wants_details or not session.wants_reads):
                 continue
             as_command = is_change and not session.wants_changes
             if as_command and not self.sends_commands:
@@ -79,10 +132,13 @@ class ChannelEvents:
                 self._counters.count("events_dropped")
                 continue
             shown = channel_shown(event.channel_type, event.channel_id, session.uid)
-            if (shown, as_command) not in packets:
-                packets[shown, as_command] = _packet_of(event, shown, as_command)
+            form = _DETAILED if is_change and session.wants_details else _PLAIN
+            if as_command:
+                form = _COMMAND
+            if (shown, form) not in packets:
+                packets[shown, form] = _packet_of(event, shown, form, changes)
             self._counters.count("events_pushed")
-            self._sessions.tell(session, packets[shown, as_command])
+            self._sessions.tell(session, packets[shown, form])
 
 
 def _removal_of(change: Updated) -> Removal | None:
@@ -93,10 +149,18 @@ def _removal_of(change: Updated) -> Removal | None:
     return Removal((), change.uid) if change.kind == "erase" else None
 
 
-def _packet_of(event: ChannelEvent, channel_id: str, as_command: bool) -> Event | Recv:
-    if as_command:
+def _packet_of(event: ChannelEvent, channel_id: str, form: int, changes: Skipped) -> Event | Recv:
+    if form == _COMMAND:
         return command_of(event, _decode_change(event.body), channel_id)
     fields: dict[str, object] = dict(_decode_fields(event.body))
     fields.update(channel_id=channel_id, channel_type=event.channel_type)
+    if form == _DETAILED and isinstance(event, DetailedEvent):
+        number = _decode_change(event.body).change_seq
+        # After a fault, the last event of a period can be a repeat of an older one.
+        if number == max(changes):
+            fields["change"] = msgspec.Raw(event.details)
+        if len(changes) > 1:
+            earlier = [(one, uid) for one, uid in changes.items() if one != number]
+            fields["skipped"] = [{"change_seq": one, "uid": uid} for one, uid in earlier]
     data = msgspec.json.encode(fields)
     return Event(str(event.hlc), event.name, ms_of(event.hlc), data)

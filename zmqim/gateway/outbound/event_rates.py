@@ -1,7 +1,8 @@
 """Bounds the rate of events about one subject, such as the reactions to one message.
 
 The first events of a period go out at once. Of the others only the newest goes out, when the next
-period begins. So a client always hears of the last change.
+period begins. So a client always hears of the last change. That event names the changes that it
+stands for, so that a client sees no gap.
 """
 
 from __future__ import annotations
@@ -9,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import Final
 
-from zmqim.chat.notices import ChannelEvent
+from zmqim.chat.notices import ChannelEvent, without_details
 from zmqim.gateway.wheel import Wheel
 
 PERIOD_MS: Final = 1_000
@@ -22,30 +23,45 @@ SUBJECTS_MAX: Final = 20_000
 """Maximum number of subjects with a running period. When reached: events of further subjects go out
 at once."""
 
+SKIPPED_MAX: Final = 200
+"""Maximum number of earlier changes that an event names. When reached: clients read the feed."""
+
 Subject = tuple[int, str, str, str]
 """The type and id of a channel, the kind of the event, and a sequence or a uid."""
+Skipped = dict[int, str]
+"""The user who made each change, by the number of the change."""
 
 
 class _Period:
-    __slots__ = ("count", "waiting")
+    __slots__ = ("changes", "count", "waiting")
 
     def __init__(self) -> None:
         self.count = 1
+        self.changes: Skipped = {}
+        """The changes for which no event has gone out."""
         self.waiting: tuple[ChannelEvent, Collection[int]] | None = None
 
 
 class EventRates:
     """The subjects that had an event in their running period."""
 
-    def __init__(self, wheel: Wheel, send: Callable[[ChannelEvent, Collection[int]], None]) -> None:
+    def __init__(
+        self, wheel: Wheel, send: Callable[[ChannelEvent, Collection[int], Skipped], None]
+    ) -> None:
         self._wheel = wheel
         self._send = send
         self._periods: dict[Subject, _Period] = {}
 
     def offer(
-        self, now: int, subject: Subject, event: ChannelEvent, audience: Collection[int]
+        self,
+        now: int,
+        subject: Subject,
+        event: ChannelEvent,
+        audience: Collection[int],
+        changes: Skipped,
     ) -> None:
-        """Send the event now, or keep it until a newer event or the next period comes."""
+        """Send the event now, or keep it until a newer event or the next period comes. `changes`
+        has the event's own change, if it is about one."""
         period = self._periods.get(subject)
         if period is None:
             if len(self._periods) < SUBJECTS_MAX:
@@ -53,13 +69,18 @@ class EventRates:
                 self._wheel.add(now + PERIOD_MS, self._end_period, subject)
         elif period.count < EVENTS_PER_PERIOD_MAX and len(audience) <= SMALL_AUDIENCE_MAX:
             period.count += 1
-            period.waiting = None
+            changes = {**period.changes, **changes}
+            period.waiting, period.changes = None, {}
         else:
-            period.waiting = event, audience
+            # A recall may come during the wait, and no payload must follow it.
+            period.waiting = without_details(event) if subject[2] == "edit" else event, audience
+            period.changes.update(changes)
+            if len(period.changes) > SKIPPED_MAX:
+                del period.changes[min(period.changes)]
             return
-        self._send(event, audience)
+        self._send(event, audience, changes)
 
     def _end_period(self, now: int, subject: Subject) -> None:
-        waiting = self._periods.pop(subject).waiting
-        if waiting is not None:
-            self.offer(now, subject, waiting[0], waiting[1])
+        period = self._periods.pop(subject)
+        if period.waiting is not None:
+            self.offer(now, subject, period.waiting[0], period.waiting[1], period.changes)

@@ -21,13 +21,17 @@ class Wish(msgspec.Struct, frozen=True, omit_defaults=True):
     enabled: bool
     receipts: bool = False
     presence: bool = False
+    details: bool = False
+    marks: bool = False
 
 
 _decode: Final = msgspec.json.Decoder(Wish).decode
 _INVALID: Final = 'send {"enabled":true}, or {"enabled":true,"receipts":true}'
 
 
-def take_wish(session: Session, packet: Event, wall_ms: int, has_presence: bool) -> Event:
+def take_wish(
+    session: Session, packet: Event, wall_ms: int, has_presence: bool, takes_marks: bool
+) -> Event:
     """Switch the session's events on or off, and return the answer."""
     try:
         wish = _decode(packet.data[:WISH_BYTES_MAX])
@@ -37,5 +41,10 @@ def take_wish(session: Session, packet: Event, wall_ms: int, has_presence: bool)
         session.wants_changes = wish.enabled
         session.wants_reads = wish.enabled and wish.receipts
         presence = wish.presence and has_presence
-        data = msgspec.json.encode(Wish(session.wants_changes, session.wants_reads, presence))
+        session.wants_details = wish.enabled and wish.details
+        marks = wish.marks and takes_marks
+        granted = Wish(
+            session.wants_changes, session.wants_reads, presence, session.wants_details, marks
+        )
+        data = msgspec.json.encode(granted)
     return Event(READY, READY, wall_ms, data)

@@ -82,6 +82,7 @@ class Session:
         "user_version",
         "version",
         "wants_changes",
+        "wants_details",
         "wants_reads",
     )
 
@@ -124,6 +125,8 @@ class Session:
         """True if the client has asked for events of changed messages."""
         self.wants_reads = False
         """True if it has also asked for events of read positions."""
+        self.wants_details = False
+        """True if it has also asked for changes in their events, and for fewer read events."""
         self.ignores_close = False
         """True if the client would not notice a close before the CONNACK."""
         self.out: list[FromServer] = []

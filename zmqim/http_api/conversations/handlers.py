@@ -17,7 +17,6 @@ from zmqim.chat.channels import SYSTEM_UID, fault_of_name, peers_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import EMPTY_HEAD, ConversationRow, decode_conversation
-from zmqim.chat.features.receipts.model import AnnounceRead
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.operations import MoveCursor, decode_send
 from zmqim.chat.results import HeadView, decode_head
@@ -553,7 +552,7 @@ async def _mark_read(
         )
     )
     if read:
-        await announce(directory.caller, AnnounceRead(channel_type, channel_id, uid, read))
+        await announce(directory.caller, (channel_type, channel_id), uid, read)
     return Ok()
 
 

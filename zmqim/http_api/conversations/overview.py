@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import Annotated, Final, Literal, cast
 
 import msgspec
-from msgspec import Meta, Struct
+from msgspec import UNSET, Meta, Struct, UnsetType
+from xxhash import xxh3_64_hexdigest
 
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import ConversationRow, ConversationsQuery, HeadView
 from zmqim.chat.features.overview.model import (
     DEFAULT_SETTINGS,
@@ -20,7 +23,13 @@ from zmqim.chat.features.overview.model import (
 from zmqim.chat.features.profiles.model import NO_PROFILE, Profile
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.results import decode_head
-from zmqim.chat.views.conversation_list import head_wanted, is_listed, read_to, unread_of
+from zmqim.chat.views.conversation_list import (
+    changed_at,
+    head_wanted,
+    is_listed,
+    read_to,
+    unread_of,
+)
 from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.budgets.prices import BYTES_PER_WORK
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
@@ -55,6 +64,7 @@ from zmqim.http_api.users.profile_fields import (
     extra_of,
 )
 from zmqim.ids import ms_of
+from zmqim.limits import HEADS_PER_QUERY_MAX
 from zmqim.topology.user_settings import UserFeature
 
 Notify = Annotated[
@@ -84,6 +94,10 @@ class OverviewRequest(JsonObject):
     channels: Annotated[
         list[ChannelKey], Meta(max_length=200, description="Only these channels, without pages.")
     ] = msgspec.field(default_factory=list)
+    since: Annotated[
+        Annotated[int, Meta(ge=0)] | None,
+        about("`read_at` of the last whole list, or 0. Older rows are then only in `unchanged`."),
+    ] = None
 
 
 class OverviewRow(Struct, kw_only=True):
@@ -110,6 +124,16 @@ class OverviewRow(Struct, kw_only=True):
     member_count: Annotated[int, about("Number of members. 0 before the first /group/ call.")]
     disbanded: Annotated[bool, about("True if the channel is disbanded.")]
     group_version: Annotated[int, about("Changes with the group's members, roles and profile.")]
+    tag: Annotated[str | UnsetType, about("With `since`: changes whenever the row does.")] = UNSET
+
+
+class UnchangedRow(Struct):
+    """A conversation without a new message, change or read mark. Read it with `channels` if your
+    row has another `tag`, as after a new title."""
+
+    channel_id: str
+    channel_type: int
+    tag: Annotated[str, about("The `tag` of the row.")]
 
 
 class Overview(Struct):
@@ -120,6 +144,12 @@ class Overview(Struct):
         list[ChannelKey], about("Channels that could not be read. Ask again with `channels`.")
     ]
     next_cursor: Annotated[str, about("The `cursor` of the next page. Empty on the last page.")]
+    unchanged: Annotated[
+        list[UnchangedRow] | UnsetType, about("With `since`: the other conversations of the page.")
+    ] = UNSET
+    read_at: Annotated[
+        int | UnsetType, about("With `since`: milliseconds since 1970 at which the read began.")
+    ] = UNSET
 
 
 _EXAMPLE_ROW: Final = {
@@ -195,18 +225,22 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
     directory = Directory(caller)
     uid = data.uid
     check_uid(uid)
+    wall_ms = wall_clock_ms()
     page, settings = await _own_rows(data, caller, directory)
     rows = [one for one in page.rows if one.present and one.channel_type != _TEMPORARY]
     names = [channel_shown(one.channel_type, one.channel_id, uid) for one in rows]
     peers = [
         name for name, one in zip(names, rows, strict=True) if one.channel_type in _TYPES_OF_TWO
     ]
-    heads = await directory.heads(
-        uid, [head_wanted(one, 1, WITH_SNAPSHOTS) for one in rows], with_summaries=True
+    wanted = [head_wanted(one, 1, WITH_SNAPSHOTS) for one in rows]
+    is_whole = not (data.cursor or page.next)
+    heads, profiles, read_settings = await asyncio.gather(
+        directory.heads(uid, wanted, with_summaries=True),
+        _profiles(caller, peers),
+        _settings(caller, uid, [] if data.channels else rows, is_whole=is_whole),
     )
-    profiles = dict.fromkeys(peers, NO_PROFILE)
-    if caller.has(UserFeature.PROFILES):
-        profiles = await profiles_of(caller, peers, may_lack=True)
+    settings |= read_settings
+    unchanged: list[UnchangedRow] = []
     answer, pauses = Overview([], [], page.next.hex()), Pauses(caller.pause)
     for row, name, view in zip(rows, names, heads.views, strict=True):
         kind = row.channel_type
@@ -220,14 +254,45 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
         assert head.card is not None
         if head.card.role and (is_new_group or is_listed(row, head)):
             own = settings.get((kind, row.channel_id), DEFAULT_SETTINGS)
-            answer.conversations.append(_shown(name, row, head, head.card.profile or profile, own))
+            tag: str | UnsetType = UNSET
+            if data.since is not None:
+                is_over = bool(head.messages) and has_expired(head.messages[-1], wall_ms)
+                tag = xxh3_64_hexdigest(view + encode((row, own, profile, is_over)))
+                # The stamps only save bytes. If they miss a change, the client sees another tag.
+                if ms_of(changed_at(row, head)) < data.since:
+                    unchanged.append(UnchangedRow(name, kind, tag))
+                    continue
+            shown = _shown(name, row, head, head.card.profile or profile, own)
+            shown.tag = tag
+            answer.conversations.append(shown)
+    if data.since is not None:
+        answer.unchanged, answer.read_at = unchanged, wall_ms
     return answer
+
+
+async def _profiles(caller: Caller, peers: list[str]) -> dict[str, Profile]:
+    if not caller.has(UserFeature.PROFILES):
+        return dict.fromkeys(peers, NO_PROFILE)
+    return await profiles_of(caller, peers, may_lack=True)
+
+
+async def _settings(
+    caller: Caller, uid: str, rows: list[ConversationRow], *, is_whole: bool
+) -> dict[tuple[int, str], Settings]:
+    """Return the settings of these rows. If they are the whole list, one scan is cheapest."""
+    named, size = [(one.channel_type, one.channel_id) for one in rows], HEADS_PER_QUERY_MAX
+    parts = [named[first : first + size] for first in range(0, len(named), size)]
+    found: dict[tuple[int, str], Settings] = {}
+    for part in [[]] if is_whole and rows else parts:
+        page = await caller.read(route_key_of_user(uid), SettingsQuery(uid, part), SettingsPage)
+        found |= {(kind, name): one for kind, name, one in page.settings}
+    return found
 
 
 async def _own_rows(
     data: OverviewRequest, caller: Caller, directory: Directory
 ) -> tuple[Rows, dict[tuple[int, str], Settings]]:
-    """Return the wanted rows and their settings from the user's partition."""
+    """Return the wanted rows from the user's partition, and the settings of named channels."""
     uid = data.uid
     try:
         after = bytes.fromhex(data.cursor)
@@ -237,14 +302,15 @@ async def _own_rows(
         (one.channel_type, channel_of(one.channel_type, one.channel_id, uid))
         for one in data.channels
     }
-    own = await caller.read(route_key_of_user(uid), SettingsQuery(uid, sorted(named)), SettingsPage)
-    settings = {(kind, name): one for kind, name, one in own.settings}
     if named:
+        key = route_key_of_user(uid)
+        own = await caller.read(key, SettingsQuery(uid, sorted(named)), SettingsPage)
+        settings = {(kind, name): one for kind, name, one in own.settings}
         if caller.shared.content_epoch is None:  # No other read of this call has the epoch.
             await directory.lists(uid, [])
         return Rows(directory.corrected(uid, own.rows), 0), settings
     query = ConversationsQuery(uid, after, data.limit, skips_parked=True)
-    return await directory.stored_page(query), settings
+    return await directory.stored_page(query), {}
 
 
 def _shown(

@@ -9,12 +9,16 @@ from __future__ import annotations
 from contextlib import nullcontext
 from typing import Final, NamedTuple
 
+from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import members_channel, named_in, route_key_of_channel, route_key_of_user
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import encode
 from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.receipts.model import (
     POSITIONS_PER_QUERY_MAX,
     Announced,
     AnnounceRead,
+    AnnounceReads,
     Positions,
     PositionsQuery,
 )
@@ -32,8 +36,6 @@ MEMBERS_AT_ONCE_MAX: Final = 2_000
 rounds, and takes turns with the gateway's other large calls."""
 ANNOUNCE_DEADLINE_MS: Final = 500
 """Maximum time for which a call tries to announce a position. When reached: no event is sent."""
-SKIPPED_ANNOUNCEMENTS: Final = 100
-"""Number of positions that a gateway does not announce after it has found a channel too large."""
 
 
 class Position(NamedTuple):
@@ -43,20 +45,21 @@ class Position(NamedTuple):
     is_unread: bool
 
 
-async def announce(caller: Caller, read: AnnounceRead) -> None:
-    """Send the event of a stored position. Ignore a failure: the event is only a hint."""
-    channel, skips_left = (read.channel_type, read.channel_id), caller.shared.announcements_to_skip
+async def announce(caller: Caller, channel: Channel, uid: str, sequence: int) -> None:
+    """Send the events of a stored position. Ignore a failure: the events are only hints."""
+    key, furthest = route_key_of_channel(*channel), caller.shared.furthest_reads
 
     async def send() -> None:
-        key = route_key_of_channel(*channel)
-        result = await try_read(caller, key, read, Announced, ANNOUNCE_DEADLINE_MS)
-        if result is not None and result.is_too_large:
-            skips_left[channel] = SKIPPED_ANNOUNCEMENTS
+        reads = furthest.reads_of(*channel, {uid: sequence})
+        body = encode(AnnounceReads([reads]))
+        answer = await caller.ask(ItemKind.READ, key, body, ANNOUNCE_DEADLINE_MS)
+        if answer.code == OutcomeCode.DONE:
+            furthest.note(reads)
+        elif answer.code == OutcomeCode.BAD_REQUEST:  # Fallback for 0.4: it lacks this query.
+            query = AnnounceRead(*channel, uid, sequence)
+            await try_read(caller, key, query, Announced, ANNOUNCE_DEADLINE_MS)
 
-    if skips := skips_left.pop(channel, 0):
-        skips_left[channel] = skips - 1
-    else:
-        await caller.hint(send())
+    await caller.hint(send())
 
 
 async def positions_of_members(
@@ -71,6 +74,8 @@ async def positions_of_members(
 
 
 async def _collect(caller: Caller, channel: Channel, sequence: int) -> dict[str, Position]:
+    if channel[0] == ChannelType.PERSON:
+        return await _read(caller, channel, set(named_in(*channel)), sequence)
     group = members_channel(*channel)
     found: dict[str, Position] = {}
     after = ""

@@ -29,6 +29,7 @@ from zmqim.http_api.calls.shapes import Text, about
 from zmqim.http_api.files.shapes import OptionalFileRules, rules_of
 from zmqim.http_api.me.login_profile import fill_profile
 from zmqim.http_api.partitions.caller import Caller, User
+from zmqim.http_api.server.handlers import addresses_of, gateway_for
 from zmqim.http_api.users.shapes import DeviceFlag
 from zmqim.limits import CONNACK_DEADLINE_MS, CONNECT_FRAME_BYTES_MAX
 from zmqim.process import ProcessContext
@@ -58,6 +59,8 @@ class LoginAnswer(msgspec.Struct):
     streams: Annotated[StreamMode, about("The events with which the user may stream text.")]
     features: Annotated[list[str], msgspec.Meta(description="The `features` of the table [me].")]
     files: OptionalFileRules = None
+    ws_addr: Annotated[str, about("As in /route.")] = ""
+    wss_addr: Annotated[str, about("As in /route.")] = ""
 
 
 class Claims(msgspec.Struct, frozen=True):
@@ -111,6 +114,8 @@ class AccessTokens:
         streams: StreamMode = "none"
         if settings.may_stream(data.uid):
             streams = "deltas" if self._context.topology.before_send is None else "snapshots"
+        port = self._caller.port
+        there = addresses_of(port, gateway_for(port, data.uid), None)
         return LoginAnswer(
             token,
             seconds,
@@ -120,6 +125,8 @@ class AccessTokens:
             streams,
             list(settings.features),
             files=rules_of(self._context.topology.files),
+            ws_addr=there.ws_addr,
+            wss_addr=there.wss_addr,
         )
 
     async def _accept_jwt(

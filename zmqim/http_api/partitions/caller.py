@@ -36,6 +36,7 @@ from zmqim.chat.queries import MembersQuery, Query
 from zmqim.chat.refusal_codes import CHANGE_UNDER_WAY, code_of_rejected, is_unknown_tag
 from zmqim.chat.results import Done, MembersPage, Rejected, Result, decode_answer, decode_result
 from zmqim.chat.schema.catalog import QUERIES
+from zmqim.gateway.marks.furthest import FurthestReads
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
 from zmqim.http_api.calls.slices import Slices
@@ -56,9 +57,6 @@ reached: the call is refused as busy."""
 VAIN_LOOKS_MAX = 2_000
 """Maximum number of looks at a long change while its partition logs nothing, as with a full disk.
 When reached: the call ends, and the change goes on later."""
-LARGE_CHANNELS_MAX: Final = 10_000
-"""Maximum number of channels that a listener knows as too large for announced reads. When
-reached: it forgets the least recent channel."""
 KNOWN_STREAMS_MAX: Final = 1_000
 """Maximum number of users' streams whose message a listener remembers. When reached: it forgets the
 least recent stream, and reads its message again."""
@@ -144,7 +142,7 @@ class Shared:
         self.homes: dict[int, int] = {}
         """Partitions with the same value share a bundle, because the same storage answered them
         last time. A wrong value costs one more round."""
-        self.announcements_to_skip: LRU[tuple[int, str], int] = LRU(LARGE_CHANNELS_MAX)
+        self.furthest_reads = FurthestReads()
         self.stream_message_ids: LRU[tuple[int, str, str, int | str], int] = LRU(KNOWN_STREAMS_MAX)
 
 

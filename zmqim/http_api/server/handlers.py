@@ -52,7 +52,7 @@ async def route(
 ) -> RouteAnswer:
     """Return the addresses where this user should connect. The server spreads users over all live
     gateways. While the same gateways are alive, a uid always gets the same gateway."""
-    there = _addresses(port, gateway_for(port, uid), origin if intranet else None)
+    there = addresses_of(port, gateway_for(port, uid), origin if intranet else None)
     gateway, number = port.context.me, int(origin.listener.rpartition(":")[2])
     assert isinstance(gateway, Gateway)
     there.me = any(one.serves_users and one.port == number for one in gateway.listeners)
@@ -89,7 +89,7 @@ async def route_batch(
         users.setdefault(gateway.name, []).append(uid)
     rows = []
     for name, uids in users.items():
-        there = _addresses(port, gateways[name], origin if intranet else None)
+        there = addresses_of(port, gateways[name], origin if intranet else None)
         rows.append(RouteGroup(there.tcp_addr, there.ws_addr, there.wss_addr, there.node_id, uids))
     return rows
 
@@ -170,7 +170,7 @@ def addresses_here(port: GatewayPort) -> RouteAnswer:
     """Return the addresses where clients reach this gateway, as /route would show them."""
     me = port.context.me
     assert isinstance(me, Gateway), f"{me.name} is no gateway"
-    return _addresses(port, me, None)
+    return addresses_of(port, me, None)
 
 
 def gateway_for(port: GatewayPort, uid: str) -> Gateway:
@@ -197,7 +197,7 @@ def _intranet_url(gateway: Gateway, listener: Listener, origin: Origin) -> str:
     return replace(listener, host=host).url
 
 
-def _addresses(port: GatewayPort, gateway: Gateway, intranet: Origin | None) -> RouteAnswer:
+def addresses_of(port: GatewayPort, gateway: Gateway, intranet: Origin | None) -> RouteAnswer:
     """Return the advertised addresses, or those for the caller on the connection `intranet`."""
     found: dict[str, Any] = {"wkproto": "", "wkproto+tls": "", "ws": "", "wss": ""}
     for listener in gateway.listeners:

@@ -14,7 +14,7 @@ from zmqim.chat.features.followers.model import FollowQuery
 from zmqim.chat.features.gaps.model import GapQuery, ProgressQuery
 from zmqim.chat.features.news.model import NewsQuery
 from zmqim.chat.features.partition.model import Answers, Together
-from zmqim.chat.features.receipts.model import Announced
+from zmqim.chat.features.receipts.model import Announced, ReadsAnnounced
 from zmqim.chat.features.users.model import UserRow
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.schema.catalog import QUERIES
@@ -138,6 +138,10 @@ class Reader:
             return replace(result, login_no=self._login_numbers.take(replica.raft.term))
         elif type(result) is Announced and result.notice:
             self._transient.setdefault(replica.partition, []).append(NoticeItem(0, result.notice))
+        elif type(result) is ReadsAnnounced and result.notices:
+            items = [NoticeItem(0, notice) for notice in result.notices]
+            self._transient.setdefault(replica.partition, []).extend(items)
+            return ReadsAnnounced([])
         return result
 
     def _read_log(self, replica: Partition, query: Query) -> Result:

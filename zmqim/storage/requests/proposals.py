@@ -21,6 +21,7 @@ from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Operation, encode
 from zmqim.chat.features.files.model import SweepFiles
 from zmqim.chat.features.messages.rows import TransientIds
+from zmqim.chat.features.receipts.apply import moves_nothing
 from zmqim.chat.features.search.model import SearchQuery
 from zmqim.chat.features.users.model import LogOut, NoteJwt
 from zmqim.chat.later_rules import GUARD, for_friends_only, unguarded
@@ -349,6 +350,9 @@ class Proposals:
             refusal = self._next_ticket(replica) + NO_RESULT
             self.answer_with(source, item, OutcomeCode.UNAVAILABLE, refusal)
             return
+        if not is_usual and self._needs_no_entry(replica, operation):
+            self._queue_read(replica, now, source, item, Probe())
+            return
         index = replica.raft.propose(body, wall_ms)
         replica.operations[index] = operation
         replica.uncommitted += size
@@ -357,6 +361,12 @@ class Proposals:
         replica.waiting.append((index, 0, source, item, next_ticket, now))
         self.repeats.note(source, item, (replica.raft.term, index))
         self.touched[item.partition] = replica
+
+    def _needs_no_entry(self, replica: Partition, operation: Operation) -> bool:
+        """Return True for a read mark that moves nothing. A `Probe` then gives its answer."""
+        # `operations` lacks the unapplied entries of earlier leaders.
+        is_known = replica.state.applied.term == replica.raft.term
+        return is_known and moves_nothing(replica.state, operation, replica.operations.values())
 
     def _passes_fence(
         self, replica: Partition, now: int, operation: Operation, ticket: Ticket | None

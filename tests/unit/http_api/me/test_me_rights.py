@@ -44,7 +44,7 @@ end_message_seq end_time event_key event_summary_mode exclude_channel_types expe
 expected_version from_msg_event_seq from_uid highlights include_private intranet items
 last_message_seq last_msg_seqs limit login_uid message_id message_ids message_seq message_seqs
 msg_count on only_unread order_by_last page page_size payload payload_types pull_mode request_id
-start_message_seq start_time topic uid unread update_cursor version
+start_message_seq start_time topic uid unread update_cursor version since with_members
 avatar extra members name notify owner pinned role uids
 as_client event_id event_type headers occurred_at visibility
 comment note outcome reason report_id status target_uid
@@ -52,7 +52,7 @@ app auth device_flag device_id is_fid language p256dh sandbox service token
 """
 SHOW_HISTORY = {
     "/channel/messagesync", "/channel/messagesyncbatch", "/messages", "/message",
-    "/message/byclientmsgno", "/conversation/syncMessages", SEARCH,
+    "/message/byclientmsgno", "/conversation/syncMessages", "/channel/open", SEARCH,
 }  # fmt: skip
 
 

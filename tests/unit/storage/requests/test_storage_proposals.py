@@ -30,10 +30,11 @@ from zmqim.bus.messages import (
     RoutedItem,
 )
 from zmqim.bus.replication import NodeHeartbeat, NodeHeartbeatEcho
-from zmqim.chat.channels import person_channel_id, route_key_of_channel
+from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import MessageFlag, Reason, Stranger
 from zmqim.chat.encoding import encode
-from zmqim.chat.operations import AddMembers, Notified, SendMessage
+from zmqim.chat.features.receipts.model import Marked, MarkRead, ReadMark
+from zmqim.chat.operations import AddMembers, MoveCursor, Notified, SendMessage
 from zmqim.chat.queries import MembersQuery, OutboxQuery, Probe
 from zmqim.chat.results import Done, MembersPage, Rejected, Sent, Strangers
 from zmqim.ids import HLC_COUNTER_BITS, NodeName
@@ -79,6 +80,17 @@ def test_the_question_about_strangers_needs_no_log_entry() -> None:
     assert world.core.log_ends() == before
     assert result_of(world.outcomes(welcome)[0]).sequence == 1
     assert result_of(world.outcomes(asking)[0]).duplicate
+
+
+def test_a_read_mark_that_moves_nothing_needs_no_log_entry() -> None:
+    world, key = StorageWorld(), route_key_of_user("ada")
+    world.finish_upgrade()
+    world.write(key, MoveCursor("ada", GROUP, "g", 2))
+    before = world.core.log_ends()
+    for mark in (MoveCursor("ada", GROUP, "g", 2), MarkRead([ReadMark("ada", GROUP, "g", 1)])):
+        assert isinstance(world.write(key, mark), Done)
+    assert world.core.log_ends() == before
+    assert world.write(key, MarkRead([ReadMark("ada", GROUP, "g", 3)])) == Marked([])
 
 
 def test_a_partition_that_is_not_held_or_does_not_exist_is_refused() -> None:

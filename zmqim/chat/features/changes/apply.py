@@ -11,6 +11,7 @@ from zmqim.chat.channels import members_channel
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.access.apply import access_of
+from zmqim.chat.features.changes.details import counts_of, with_change
 from zmqim.chat.features.changes.emojis import spellings_of
 from zmqim.chat.features.changes.feed import (
     is_deleted,
@@ -50,6 +51,7 @@ from zmqim.chat.features.messages.rows import RED_DOT, announces_stream
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
+from zmqim.ids import ms_of
 from zmqim.releases import V0_4
 
 _decode_first: Final = msgspec.msgpack.Decoder(FirstAnswer).decode
@@ -100,7 +102,12 @@ def _present(state: Tables, channel: Channel, sequence: int) -> Changed:
 
 
 def _announced(
-    state: Tables, channel: Channel, sequence: int, change: MessageChange, kind: str
+    state: Tables,
+    channel: Channel,
+    sequence: int,
+    change: MessageChange,
+    kind: str,
+    details: dict[str, object],
 ) -> Change:
     """Return the result and the event of a change that is in the feed."""
     state.changes.trim(channel.chan16, state.messages.first_kept(channel))
@@ -108,7 +115,8 @@ def _announced(
     body = Updated(
         kind, str(change.message_id), str(sequence), str(result.version), result.change, change.uid
     )
-    return Change(state.event(channel, UPDATED_EVENT, body), result=result)
+    notice = state.event(channel, UPDATED_EVENT, body)
+    return Change(with_change(state, channel, sequence, notice, details), result=result)
 
 
 def _edit(state: Tables, edit: EditMessage) -> Change | Changed:
@@ -142,7 +150,8 @@ def _edit(state: Tables, edit: EditMessage) -> Change | Changed:
     changes.note(chan16, sequence, row, hlc)
     first = FirstAnswer(edit.digest, _present(state, channel, sequence))
     state.rows.put(EDIT_REQUEST, (chan16, sequence, edit.edit_id), encode(first))
-    return _announced(state, channel, sequence, edit, "edit")
+    details: dict[str, object] = {"payload": edit.payload, "updated_at_ms": ms_of(hlc)}
+    return _announced(state, channel, sequence, edit, "edit", details)
 
 
 def _recall(state: Tables, recall: RecallMessage) -> Change | Changed:
@@ -160,7 +169,7 @@ def _recall(state: Tables, recall: RecallMessage) -> Change | Changed:
     state.changes.note_deleted(chan16, sequence, hlc, recall.uid)
     is_red = bool(decode_send(message.operation).flags & RED_DOT)
     state.changes.note_recalled(chan16, sequence, is_red)
-    return _announced(state, channel, sequence, recall, "recall")
+    return _announced(state, channel, sequence, recall, "recall", {"revoker": recall.uid})
 
 
 def _lacks_role(
@@ -182,8 +191,9 @@ def _react(state: Tables, react: React) -> Change | Changed:
     same = _same_emojis(state, react.emoji, own)
     if bool(same) == react.on:
         return _present(state, channel, sequence)
+    emoji = react.emoji
     if react.on:
-        tally, emoji = changes.tally(chan16, sequence), react.emoji
+        tally = changes.tally(chan16, sequence)
         if len(tally) >= EMOJIS_MAX:  # A further spelling has no room.
             emoji = min(_same_emojis(state, emoji, list(tally)) or [emoji])
         bound = _reached_bound(tally, own, emoji)
@@ -194,7 +204,9 @@ def _react(state: Tables, react: React) -> Change | Changed:
         own = [one for one in own if one not in same]
     changes.set_emojis(chan16, sequence, react.uid, own)
     changes.note(chan16, sequence, changes.state(chan16, sequence), state.applied.hlc)
-    return _announced(state, channel, sequence, react, "reaction")
+    counts = counts_of(changes.tally(chan16, sequence))
+    details: dict[str, object] = {"emoji": emoji, "on": react.on, "reactions": counts}
+    return _announced(state, channel, sequence, react, "reaction", details)
 
 
 def _same_emojis(state: Tables, emoji: str, among: list[str]) -> list[str]:
@@ -228,7 +240,7 @@ def _pin(state: Tables, pin: Pin) -> Change | Changed:
     else:
         state.rows.delete_one(PIN, (chan16, sequence))
     changes.note(chan16, sequence, changes.state(chan16, sequence), state.applied.hlc)
-    return _announced(state, channel, sequence, pin, "pin")
+    return _announced(state, channel, sequence, pin, "pin", {"on": pin.on})
 
 
 def _find_with_pins(state: Tables, pin: Pin) -> None:

@@ -15,6 +15,7 @@ from zmqim.chat.features.leftovers.model import DropConversations
 from zmqim.chat.features.messages.model import SendMessage, decode_send
 from zmqim.chat.features.news.model import NewsPage, Run
 from zmqim.chat.features.overview.model import ChangeSettings
+from zmqim.chat.features.receipts.model import MarkRead
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import decode_logged
 from zmqim.chat.schema.catalog import OPERATIONS
@@ -54,6 +55,9 @@ class News:
                     raise
         elif isinstance(operation, (MoveCursor, ChangeSettings, DropConversations)):
             self._uids[operation.uid] = None
+        elif isinstance(operation, MarkRead):
+            for mark in operation.marks:
+                self._uids[mark.uid] = None
         elif isinstance(operation, (RecallMessage, DeleteMessages)):
             self._channels[operation.channel_type, operation.channel_id] = None
         elif isinstance(operation, DeriveConversations) and operation.sequence:

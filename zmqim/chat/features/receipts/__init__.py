@@ -1,1 +1,1 @@
-"""Read receipts. They have no rows: each position is in the reader's conversation row."""
+"""Read marks and receipts. They have no rows: each position is in the reader's conversation row."""

@@ -1,25 +1,71 @@
-"""Rules of read receipts."""
+"""Rules of read marks and receipts."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Final
 
-import msgspec
-
-from zmqim.chat.channels import members_channel, named_in
-from zmqim.chat.codes import ChannelType
-from zmqim.chat.encoding import encode
+from zmqim.chat.channels import named_in
+from zmqim.chat.encoding import Operation
+from zmqim.chat.features.conversations.model import ConversationRow, MoveCursor
+from zmqim.chat.features.receipts.events import announce_read, announce_reads
 from zmqim.chat.features.receipts.model import (
-    READ_EVENT,
-    READ_EVENT_MEMBERS_MAX,
-    Announced,
     AnnounceRead,
+    AnnounceReads,
+    Marked,
+    MarkRead,
     Positions,
     PositionsQuery,
+    ReadableQuery,
+    ReadMark,
 )
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
-from zmqim.chat.notices import ChannelEvent, EventNotice
+
+
+def moves_nothing(state: Tables, operation: Operation, pending: Iterable[Operation]) -> bool:
+    """Return True for read marks that need no log entry. `pending` are the unapplied entries."""
+    if isinstance(operation, MarkRead):
+        for mark in operation.marks:
+            markable = _markable_row(state, mark)
+            if markable is None or markable.read < mark.sequence:
+                return False
+        return True
+    if not isinstance(operation, MoveCursor) or operation.listed or operation.deleted:
+        return False
+    row = state.conversations.get(operation.uid, operation.channel_type, operation.channel_id)
+    if operation.read > row.read or operation.marked_count > 0 or row.marked_count:
+        return False
+    uid = operation.uid
+    return not any(isinstance(one, MoveCursor) and one.uid == uid for one in pending)
+
+
+def _markable_row(state: Tables, mark: ReadMark) -> ConversationRow | None:
+    if 0 <= mark.owner < state.owners.fence(mark.uid):
+        return None
+    row = state.conversations.stored(mark.uid, mark.channel_type, mark.channel_id)
+    return None if row is None or row.marked_count else row
+
+
+def _mark(state: Tables, operation: MarkRead) -> Marked:
+    refused: list[int] = []
+    for place, mark in enumerate(operation.marks):
+        row = _markable_row(state, mark)
+        if row is None:
+            refused.append(place)
+        elif mark.sequence > row.read:
+            move = MoveCursor(mark.uid, mark.channel_type, mark.channel_id, mark.sequence)
+            state.conversations.move(state.applied.hlc, move)
+    return Marked(refused)
+
+
+def _readable(state: Tables, query: ReadableQuery, hlc: int) -> Positions:
+    sequences: list[int] = []
+    for mark in query.marks:
+        uid, kind, name = mark.uid, mark.channel_type, mark.channel_id
+        has_joined = uid in named_in(kind, name) or state.membership(uid, kind, name) is not None
+        sequences.append(state.visible_to(uid, state.heads.find(kind, name)) if has_joined else 0)
+    return Positions(sequences)
 
 
 def _positions(state: Tables, query: PositionsQuery, hlc: int) -> Positions:
@@ -35,20 +81,12 @@ def _positions(state: Tables, query: PositionsQuery, hlc: int) -> Positions:
     return Positions([row.read for row in rows], floors)
 
 
-def _announce(state: Tables, query: AnnounceRead, hlc: int) -> Announced:
-    kind, name, uid = query.channel_type, query.channel_id, query.uid
-    if kind == ChannelType.TEMPORARY:
-        return Announced()  # The receivers of a backend's list must not learn of each other.
-    audience = state.heads.find(*members_channel(kind, name))
-    if audience.head.member_count > READ_EVENT_MEMBERS_MAX:
-        return Announced(is_too_large=True)
-    if uid not in named_in(kind, name) and not state.sets.is_member(audience, uid):
-        return Announced()
-    body = msgspec.json.encode({"uid": uid, "read_seq": query.sequence})
-    event = encode(ChannelEvent(kind, name, [], READ_EVENT, hlc, body))
-    return Announced(notice=encode(EventNotice(kind, name, audience.head.member_version, event)))
-
-
 RULES: Final[Rules] = Rules(
-    operations={}, queries={PositionsQuery: _positions, AnnounceRead: _announce}
+    operations={MarkRead: _mark},
+    queries={
+        PositionsQuery: _positions,
+        ReadableQuery: _readable,
+        AnnounceReads: announce_reads,
+        AnnounceRead: announce_read,
+    },
 )

@@ -1,4 +1,4 @@
-"""Queries of read receipts."""
+"""Operations and queries of read marks and receipts."""
 
 from __future__ import annotations
 
@@ -6,16 +6,53 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Query, Result
+from zmqim.chat.encoding import Operation, Query, Result, Value
 from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids
-from zmqim.chat.schema.feature import Feature, QueryKind
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 
 READ_EVENT: Final = "message_read"
 POSITIONS_PER_QUERY_MAX: Final = 500
 """Maximum number of uids in a `PositionsQuery`. When reached: the gateway sends several."""
+MARKS_PER_REQUEST_MAX: Final = 200
+"""Maximum number of read marks in one request to a partition. When reached: the gateway sends
+several."""
 READ_EVENT_MEMBERS_MAX: Final = 100
-"""Maximum number of members of a channel with read events. Their number grows with the square of
-the members. When reached: clients get no such events, and call /message/receipts."""
+"""Maximum number of members of a channel in which each member can hear of each read mark. When
+reached: only the reader's devices and the authors do, if they have asked for `details`."""
+
+
+class ReadMark(Value, frozen=True):
+    """`uid` has read a channel up to `sequence`."""
+
+    uid: str
+    channel_type: int
+    channel_id: str
+    sequence: int
+    owner: int = -1
+    """As in `SendMessage`."""
+
+
+class MarkRead(Operation, tag=170, frozen=True):
+    """Move the read positions of users of one partition. Result: `Marked`.
+
+    The gateway has made sure that each user may see the message. A mark creates no row, and ends no
+    "mark as unread". So a late copy undoes nothing.
+    """
+
+    marks: list[ReadMark]
+
+
+class Marked(Result, tag=170, frozen=True):
+    """The places in `MarkRead.marks` of the marks that need a `MoveCursor`."""
+
+    refused: list[int]
+
+
+class ReadableQuery(Query, tag=171, frozen=True):
+    """Ask how far users may mark channels of one partition. Answer: `Positions`, with 0 for a user
+    who never was a member."""
+
+    marks: list[ReadMark]
 
 
 class PositionsQuery(Query, tag=100, frozen=True):
@@ -39,11 +76,47 @@ class Positions(Result, tag=100, frozen=True):
     """With `in_channel`, for each uid: the last sequence that was for an erased owner."""
 
 
-class AnnounceRead(Query, tag=101, frozen=True):
-    """Tell the online members that `uid` has read up to `sequence`. Answer: `Announced`.
+class ChannelReads(Value, frozen=True):
+    """The new position of each reader. The authors up to the sequence `floor` need no event."""
+
+    channel_type: int
+    channel_id: str
+    readers: dict[str, int]
+    floor: int = 0
+
+
+class AnnounceReads(Query, tag=170, frozen=True):
+    """Push the events of stored marks in channels of one partition. Answer: `ReadsAnnounced`.
 
     This is a query because the channel's partition stores nothing.
     """
+
+    channels: list[ChannelReads]
+
+
+class ReadsAnnounced(Result, tag=171, frozen=True):
+    """The encoded notices. The leader gives them to a router, and answers with an empty list."""
+
+    notices: list[bytes]
+
+
+class HasRead(msgspec.Struct):
+    """The body of READ_EVENT."""
+
+    uid: str
+    read_seq: int = 0
+
+
+class ReadDetails(Value, frozen=True):
+    """The `details` of a READ_EVENT: the authors who need the event, each with the sequence of the
+    author's last message."""
+
+    authors: dict[str, int]
+
+
+class AnnounceRead(Query, tag=101, frozen=True):
+    """Fallback for 0.4: `AnnounceReads` with one mark, and without events in a large channel.
+    Answer: `Announced`."""
 
     channel_type: int
     channel_id: str
@@ -58,9 +131,9 @@ class Announced(Result, tag=101, frozen=True):
     notice: bytes = b""
 
 
-def _check_channel(query: PositionsQuery | AnnounceRead) -> None:
-    check_channel_type(query.channel_type)
-    check_ids(query)
+def _check_channel(named: PositionsQuery | AnnounceRead | ChannelReads | ReadMark) -> None:
+    check_channel_type(named.channel_type)
+    check_ids(named)
 
 
 def _check_positions(query: PositionsQuery) -> None:
@@ -68,12 +141,39 @@ def _check_positions(query: PositionsQuery) -> None:
     check_count(query.uids, POSITIONS_PER_QUERY_MAX, "uids in one query")
 
 
+def _check_marks(request: MarkRead | ReadableQuery) -> None:
+    check_count(request.marks, MARKS_PER_REQUEST_MAX, "marks in one request")
+    for mark in request.marks:
+        _check_channel(mark)
+
+
+def _check_reads(query: AnnounceReads) -> None:
+    check_count(query.channels, MARKS_PER_REQUEST_MAX, "channels in one query")
+    uids = [uid for reads in query.channels for uid in reads.readers]
+    check_count(uids, MARKS_PER_REQUEST_MAX, "marks in one request")
+    for reads in query.channels:
+        _check_channel(reads)
+
+
 FEATURE: Final = Feature(
     rows=[],
-    operations=[],
+    operations=[
+        OperationKind(
+            MarkRead,
+            Sender.GATEWAY,
+            Route.ANY,
+            Content.NONE,
+            _check_marks,
+            log_version=5,
+            has_fallback=True,
+            may_be_late=True,
+        )
+    ],
     queries=[
         QueryKind(PositionsQuery, _check_positions, is_small=True),
+        QueryKind(ReadableQuery, _check_marks, is_small=True),
+        QueryKind(AnnounceReads, _check_reads, is_small=True),
         QueryKind(AnnounceRead, _check_channel, is_small=True),
     ],
-    results=[Positions, Announced],
+    results=[Marked, Positions, ReadsAnnounced, Announced],
 )

@@ -48,7 +48,15 @@ from zmqim.chat.features.streams.rows import (
 from zmqim.chat.features.streams.snapshots import ENDING, end_of, fault_of
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import Keys
-from zmqim.chat.notices import EventNotice, PushedEvent, PushedEvents, decode_notice, decode_pushed
+from zmqim.chat.notices import (
+    DetailedEvent,
+    EventNotice,
+    PushedEvent,
+    PushedEvents,
+    decode_notice,
+    decode_pushed,
+    without_details,
+)
 from zmqim.ids import ms_of
 from zmqim.limits import STREAM_BYTES_MAX, STREAM_EVENTS_MAX, STREAM_FOLD_EVENTS
 from zmqim.replicated.view import RowView
@@ -272,6 +280,8 @@ class Streams:
             return body
         pushed = decode_pushed(notice.body)
         assert isinstance(pushed, PushedEvents)
+        if isinstance(pushed, DetailedEvent):  # The details can have the payload of an edit.
+            return encode(replace(notice, body=encode(without_details(pushed))))
         channel = self._heads.find(pushed.channel_type, pushed.channel_id)
         events = [one for one in pushed.events if self._has_message(channel, one)]
         return encode(replace(notice, body=encode(replace(pushed, events=events))))

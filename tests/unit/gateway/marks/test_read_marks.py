@@ -1,0 +1,263 @@
+"""A gateway and one partition serve read marks, and the events that carry their change."""
+
+import json
+
+import pytest
+from helpers.cores.chat_partition import Partition
+from helpers.cores.gateway_rig import Rig, operation_in, to_client
+
+from zmqim.bus.messages import Delivery, ItemKind, OutcomeCode
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.changes.model import EditMessage, React, RecallMessage
+from zmqim.chat.features.conversations.model import DeriveConversations, MoveCursor
+from zmqim.chat.features.owners.model import ForgetUser
+from zmqim.chat.features.partition.model import RaiseVersion
+from zmqim.chat.features.receipts.apply import moves_nothing
+from zmqim.chat.features.receipts.model import MarkRead, ReadMark, ReadsAnnounced
+from zmqim.chat.notices import decode_notice, decode_pushed
+from zmqim.chat.operations import AddMembers, SendMessage
+from zmqim.chat.queries import decode_query
+from zmqim.gateway.marks.gatherer import USER_OPEN_MARKS_MAX
+from zmqim.wkproto.packets import Event
+
+OLD = b'{"enabled":true,"receipts":true}'
+NEW = b'{"enabled":true,"receipts":true,"details":true,"marks":true}'
+ANN, BOB, BOBS_TABLET, CY, OLD_APP = 1, 2, 3, 4, 5
+
+
+class Group:
+    """The group "g", in which ann has written message 1."""
+
+    def __init__(self, size=20, version=5):
+        self.rig, self.partition = Rig(partitions=1), Partition()
+        self.trips, self.events = [], {}
+        self.rig.up()
+        self.rig.core.offer_read_marks(True)
+        uids = ["ann", "bob", "bob", "cy", "dee", *[f"u{one}" for one in range(size - 4)]]
+        self.partition.apply(RaiseVersion(version))
+        self.partition.apply(AddMembers(2, "g", list(dict.fromkeys(uids))))
+        self.partition.apply(DeriveConversations(2, "g", uids, True, 2, 0))
+        self.uids = dict(enumerate(uids, 1))
+        for number, uid in self.uids.items():
+            self.rig.open_session(number, uid)
+            wish = OLD if number == OLD_APP else NEW
+            self.rig.packets(number, Event("", "message_updates.enable", 0, wish))
+            self.rig.turn()
+        self.first = self.send("ann").message_id
+
+    def send(self, uid):
+        sent = self.partition.apply(SendMessage(2, "g", uid, f"{len(self.partition.log)}", b"{}"))
+        self.rig.push(sent.sequence, list(self.uids))
+        self.rig.turn()
+        return sent
+
+    def mark(self, session, sequence, channel="g"):
+        data = {"channel_id": channel, "channel_type": 2, "read_seq": sequence}
+        self.rig.packets(session, Event("", "message_read.set", 0, json.dumps(data).encode()))
+
+    def change(self, operation):
+        self.partition.apply(operation)
+        self.deliver(self.partition.notices[-1][1])
+
+    def deliver(self, notice):
+        only = decode_pushed(notice.body).only
+        sessions = [number for number, uid in self.uids.items() if only in ("", uid)]
+        self.rig.deliver(Delivery(2, "g", 0, 0, 0, notice.body, sessions))
+
+    def settle(self, code=OutcomeCode.DONE, ms=100):
+        """Serve all requests. Return the data of the events, by session."""
+        self.trips, self.events = [], {}
+        for _ in range(6):
+            effects = self.rig.advance(ms)
+            for number in self.uids:
+                for event in to_client(effects, number):
+                    self.events.setdefault(number, []).append(json.loads(event.data))
+                    self.trips += ["answer"] * ("stored" in self.events[number][-1])
+            for item in list(self.rig.asked):
+                self._serve(item, code)
+        self.trips = list(dict.fromkeys(self.trips)) if len(self.events) > 20 else self.trips
+        return self.events
+
+    def _serve(self, item, code):
+        is_write = item.kind == ItemKind.WRITE
+        asked = operation_in(item) if is_write else decode_query(item.body)
+        self.trips.append(type(asked).__name__)
+        if code != OutcomeCode.DONE:
+            self.rig.answer(item, None, code)
+            return
+        result = self.partition.apply(asked) if is_write else self.partition.query(asked)
+        self.rig.answer(item, result)
+        for notice in result.notices if isinstance(result, ReadsAnnounced) else ():
+            self.deliver(decode_notice(notice))
+
+    def read(self, uid):
+        return self.partition.state.conversations.get(uid, 2, "g").read
+
+
+def heard(uid, sequence):
+    return {"uid": uid, "read_seq": sequence, "channel_id": "g", "channel_type": 2}
+
+
+def test_a_mark_waits_for_one_trip_and_reaches_those_who_show_it():
+    group = Group()
+    group.mark(BOB, 1)
+    assert group.settle() == {
+        BOB: [{"stored": True, "channel_id": "g", "channel_type": 2, "read_seq": 1}],
+        **{session: [heard("bob", 1)] for session in (ANN, BOBS_TABLET, OLD_APP)},
+    }
+    assert (group.trips, group.read("bob")) == (["MarkRead", "answer", "AnnounceReads"], 1)
+
+
+@pytest.mark.parametrize(("size", "for_old_app"), [(20, 18), (150, 0)])
+def test_all_members_read_with_one_commit_and_get_one_event_each(size, for_old_app):
+    group = Group(size)
+    entries = len(group.partition.log)
+    for session in group.uids.keys() - {ANN, BOBS_TABLET, OLD_APP}:
+        group.mark(session, 1)
+    events = group.settle()
+    assert len(events.pop(OLD_APP, [])) == for_old_app
+    assert (len(events), {len(some) for some in events.values()}) == (size, {1})
+    assert len(group.partition.log) == entries + 1
+
+
+@pytest.mark.parametrize("size", [20, 150])
+def test_an_author_hears_only_of_the_first_other_reader(size):
+    group = Group(size)
+    group.send("bob")
+    told = []
+    for session in (BOB, CY, 6, 7):
+        group.mark(session, 2)
+        events = group.settle()
+        told.append([number for number in (ANN, BOB) if "uid" in events.get(number, [{}])[-1]])
+    assert told == [[ANN], [BOB], [], []]
+
+
+def test_a_mark_beyond_the_pushes_ends_at_the_last_message():
+    group = Group()
+    group.mark(CY, 99)
+    assert group.settle()[ANN] == [heard("cy", 1)]
+    assert (group.trips[:3], group.read("cy")) == (["ReadableQuery", "MarkRead", "answer"], 1)
+
+
+def test_a_stranger_marks_nothing():
+    group = Group()
+    group.partition.apply(SendMessage(2, "other", "eve", "1", b"{}", backend=True))
+    group.mark(CY, 1, "other")
+    assert group.settle()[CY][0]["stored"] is False
+    assert group.trips == ["ReadableQuery", "answer"]
+
+
+def test_a_leader_without_the_operation_sends_the_client_to_the_call():
+    group = Group()
+    group.mark(CY, 1)
+    assert [one["stored"] for one in group.settle(OutcomeCode.BAD_REQUEST)[CY]] == [False]
+
+
+@pytest.mark.parametrize(
+    "data",
+    [
+        b"\xff",
+        b'{"channel_id":"g","channel_type":2,"read_seq":0}',
+        b'{"channel_id":"g","channel_type":256,"read_seq":1}',
+        b'{"channel_id":"g","channel_type":8,"read_seq":1}',
+        b'{"channel_id":"a#b","channel_type":2,"read_seq":1}',
+    ],
+)
+def test_a_wrong_mark_gets_its_cause(data):
+    group = Group(5)
+    group.rig.packets(CY, Event("", "message_read.set", 0, data))
+    assert (set(group.settle()[CY][0]), group.trips) == ({"stored", "error"}, ["answer"])
+
+
+def test_a_cluster_without_calls_for_users_takes_no_marks():
+    rig = Rig()
+    rig.up()
+    rig.open_session(1, "bob")
+    mark = b'{"channel_id":"g","channel_type":2,"read_seq":1}'
+    rig.packets(
+        1, Event("", "message_updates.enable", 0, NEW), Event("", "message_read.set", 0, mark)
+    )
+    granted, answer = [json.loads(one.data) for one in to_client(rig.advance(500), 1)]
+    assert ("marks" in granted, answer["stored"], rig.asked) == (False, False, [])
+
+
+def test_the_open_marks_of_a_user_are_bounded():
+    group = Group(5)
+    for _ in range(USER_OPEN_MARKS_MAX + 1):
+        group.mark(CY, 1)
+        group.rig.core.budgets._paid_at.clear()
+    stored = [one["stored"] for one in group.settle()[CY]]
+    assert stored == [False] + [True] * USER_OPEN_MARKS_MAX
+
+
+def test_a_late_mark_undoes_no_mark_as_unread_and_stays_with_an_erased_owner():
+    partition = Group(5).partition
+    partition.apply(MoveCursor("bob", 2, "g", marked_count=1))
+    partition.state.owners.set_fence("cy", 1)
+    marks = [ReadMark(uid, 2, "g", 1, 0) for uid in ("bob", "cy", "nobody", "dee")]
+    assert partition.apply(MarkRead(marks)).refused == [0, 1, 2]
+
+
+def test_a_mark_that_moves_nothing_needs_no_entry_and_changes_no_row():
+    partition = Group(5).partition
+    state, again = partition.state, MarkRead([ReadMark("bob", 2, "g", 1)])
+    call, unread = MoveCursor("bob", 2, "g", 1, marked_count=0), MoveCursor("bob", 2, "g", 0, 0, 1)
+    assert [moves_nothing(state, one, []) for one in (again, call)] == [False, False]
+    partition.apply(again)
+    row = state.conversations.get("bob", 2, "g")
+    assert [moves_nothing(state, one, []) for one in (again, call, unread)] == [True, True, False]
+    assert not moves_nothing(state, call, [unread])
+    partition.apply(again)
+    assert state.conversations.get("bob", 2, "g") == row
+
+
+def test_only_a_session_that_asked_gets_the_change():
+    group = Group(5)
+    group.change(React(2, "g", group.first, "bob", emoji="👍"))
+    group.change(EditMessage(2, "g", group.first, "ann", payload=b"new", edit_id="1"))
+    events = group.settle()
+    reaction, edit = [one.pop("change") for one in events[CY]]
+    assert reaction == {"emoji": "👍", "on": True, "reactions": [{"emoji": "👍", "count": 1}]}
+    assert (edit["payload"], events[CY]) == ("bmV3", events[OLD_APP])
+
+
+def test_the_event_of_a_busy_message_names_the_changes_that_it_stands_for():
+    group = Group(8)
+    for uid in dict.fromkeys(group.uids.values()):
+        group.change(React(2, "g", group.first, uid, emoji="+"))
+    last = group.settle(ms=400)[CY][-1]
+    assert (last["change_seq"], last["change"]["reactions"][0]["count"]) == (8, 8)
+    assert last["skipped"] == [{"change_seq": 6, "uid": "u1"}, {"change_seq": 7, "uid": "u2"}]
+
+
+def test_no_payload_follows_a_recall():
+    group = Group(5)
+    for number in range(6):
+        group.change(EditMessage(2, "g", group.first, "ann", b"", b"secret", number, f"{number}"))
+    index, notice = group.partition.notices[-1]
+    group.change(RecallMessage(2, "g", group.first, "ann"))
+    events = group.settle(ms=400)[CY]
+    assert [(one["kind"], "change" in one) for one in events[-2:]] == [
+        ("recall", True),
+        ("edit", False),
+    ]
+    assert b"c2VjcmV0" in encode(notice)
+    assert b"c2VjcmV0" not in group.partition.state.notice_again(index, 0, b"")
+
+
+def test_an_event_has_no_change_of_a_message_that_a_member_cannot_see():
+    partition = Group(5).partition
+    first = partition.apply(SendMessage(1, "ann@bob", "ann", "1", b"{}")).message_id
+    partition.apply(ForgetUser(1, "ann@bob", "bob", 0))
+    second = partition.apply(SendMessage(1, "ann@bob", "ann", "2", b"{}")).message_id
+    told = []
+    for message in (first, second):
+        partition.apply(React(1, "ann@bob", message, "ann", emoji="+"))
+        told.append(b"reactions" in partition.notices[-1][1].body)
+    assert told == [False, True]
+
+
+def test_before_the_end_of_an_upgrade_the_logged_events_stay_as_they_were():
+    group = Group(5, version=4)
+    group.change(React(2, "g", group.first, "bob", emoji="+"))
+    assert "change" not in group.settle()[CY][0]

@@ -1,0 +1,122 @@
+"""One call opens a chat, and the overview leaves out the rows that a client has."""
+
+import base64
+import json
+
+import pytest
+from helpers.clients.me_rig import ALL_FEATURES, MeRig
+
+from zmqim.chat.features.overview.model import SettingsQuery
+
+GROUP = {"channel_id": "g", "channel_type": 2}
+FUTURE_MS = 1 << 50
+
+
+@pytest.fixture
+def rig():
+    rig = MeRig(ALL_FEATURES)
+    rig.done("/channel", **GROUP, subscribers=["ann", "bob"])
+    return rig
+
+
+def test_one_call_has_the_answers_of_six(rig):
+    first = {**GROUP, "message_id": rig.sent("bob", "g", "first")["message_id"]}
+    rig.sent("bob", "g", "second")
+    rig.sent("bob", "g", '{"reply":{"message_seq":"two"}}')
+    rig.sent("ann", "g", json.dumps({"reply": {"message_seq": 2}}))
+    rig.done("/message/pin", **first, login_uid="bob")
+    rig.done("/conversations/clearUnread", **GROUP, uid="bob")
+    ann = rig.log_in("ann")
+
+    def ask(path, **fields):
+        return rig.call(ann, path, **GROUP, **fields).json()
+
+    opened = ask("/channel/open", limit=2, with_members=True)
+    assert opened == {
+        "messages": ask("/channel/messagesync", limit=2)["messages"],
+        "has_older": True,
+        "changes": ask("/channel/messageupdates"),
+        "pins": ask("/channel/pins")["messages"],
+        "quoted": ask("/messages", message_seqs=[2])["messages"],
+        "read_seq": 4,
+        "members": ask("/channel/members"),
+    }
+    rig.done("/message/react", **first, login_uid="bob", emoji="+")
+    again = ask("/channel/open", update_cursor=opened["changes"]["next_update_cursor"])
+    assert [one["message_seq"] for one in again["changes"]["updates"]] == ["1"]
+    assert (again["pins"], again["members"], again["quoted"]) == (None, None, [])
+
+
+def test_a_removed_member_gets_only_the_earlier_messages(rig):
+    rig.sent("ann", "g", "before")
+    rig.done("/channel/subscriber_remove", **GROUP, subscribers=["ann"])
+    rig.sent("bob", "g", "after")
+    rig.done("/conversations/clearUnread", **GROUP, uid="bob")
+    opened = rig.call(rig.log_in("ann"), "/channel/open", **GROUP, with_members=True).json()
+    assert [base64.b64decode(one["payload"]) for one in opened.pop("messages")] == [b"before"]
+    assert not any(opened.values())
+    assert rig.call(rig.log_in("eve"), "/channel/open", **GROUP).status_code == 403
+
+
+def test_the_members_need_their_feature():
+    rig = MeRig()
+    rig.done("/channel", **GROUP, subscribers=["ann"])
+    opened = rig.call(rig.log_in("ann"), "/channel/open", **GROUP, with_members=True)
+    assert opened.json()["members"] is None
+
+
+def test_a_login_names_the_socket(rig):
+    token = rig.log_in("ann")
+    route, login = rig.call(token, "/route", "GET").json(), rig.try_login("ann", "secret").json()
+    assert [login[name] for name in ("ws_addr", "wss_addr")] == [
+        route["ws_addr"],
+        route["wss_addr"],
+    ]
+
+
+@pytest.mark.parametrize(
+    ("path", "fields"),
+    [
+        ("/conversations/settings", {"uid": "ann", "channel_id": "bob", "pinned": True}),
+        ("/conversations/clearUnread", {"uid": "ann", "channel_id": "bob"}),
+        ("/message/send", {"from_uid": "bob", "channel_id": "ann", "payload": "aGk="}),
+        ("/user/profile_set", {"uid": "bob", "name": "Robert"}),
+    ],
+)
+def test_each_change_of_a_row_changes_its_tag(rig, path, fields):
+    rig.sent("bob", "ann", "hi", channel_type=1)
+
+    def tags(since, part):
+        page = rig.done("/conversation/overview", uid="ann", since=since)
+        assert len(page["conversations"] + page["unchanged"]) == 2
+        return {row["channel_id"]: row["tag"] for row in page[part]}
+
+    before = tags(0, "conversations")
+    assert tags(FUTURE_MS, "unchanged") == before
+    rig.done(path, **fields, channel_type=1)
+    after = tags(FUTURE_MS, "unchanged")
+    assert (after["g"] == before["g"], after["bob"] == before["bob"]) == (True, False)
+
+
+def test_a_page_reads_only_its_own_settings(rig):
+    for name in "abcd":
+        rig.done("/channel", channel_id=name, channel_type=2, subscribers=["ann"])
+        rig.done("/conversations/settings", uid="ann", channel_id=name, channel_type=2, pinned=True)
+    partition, counts, pins, cursor = rig.port.partition, [], [], ""
+    query = partition.query
+
+    def counting(asked):
+        answer = query(asked)
+        counts.extend([len(answer.settings)] if isinstance(asked, SettingsQuery) else [])
+        return answer
+
+    partition.query = counting
+    for _ in range(3):
+        page = rig.done("/conversation/overview", uid="ann", limit=2, cursor=cursor)
+        pins += [row["channel_id"] for row in page["conversations"] if row["pinned"]]
+        cursor = page["next_cursor"]
+    assert (counts, sorted(pins), set(page)) == (
+        [2, 2, 1],
+        list("abcd"),
+        {"conversations", "unresolved", "next_cursor"},
+    )

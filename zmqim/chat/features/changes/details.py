@@ -1,0 +1,40 @@
+"""Puts a change into its event, so that devices need not read the feed."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.changes.emojis import reactions_of
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.notices import EventNotice, decode_detailed
+from zmqim.releases import V0_5
+
+DETAILS_BYTES_MAX: Final = 8_192
+"""Maximum size of the JSON of a change in its event. When reached: devices read the feed."""
+
+
+def with_change(
+    state: Tables, channel: Channel, sequence: int, notice: EventNotice, change: dict[str, object]
+) -> EventNotice:
+    """Return the notice with the change, if every member may see the changed message."""
+    if state.version.number < V0_5.log_version or sequence <= hidden_upto(state, channel):
+        return notice
+    details = msgspec.json.encode(change)
+    if len(details) > DETAILS_BYTES_MAX:
+        return notice
+    return replace(notice, body=encode(replace(decode_detailed(notice.body), details=details)))
+
+
+def hidden_upto(state: Tables, channel: Channel) -> int:
+    """Return a sequence after which no message is hidden from any member."""
+    return max([0, *[state.floor(uid, channel) for uid in channel.head.floors]])
+
+
+def counts_of(tally: dict[str, int]) -> list[dict[str, object]]:
+    """Return the reactions to a message as all members see them."""
+    return [{"emoji": one["emoji"], "count": one["count"]} for one in reactions_of(tally, [])]

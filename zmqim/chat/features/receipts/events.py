@@ -1,0 +1,92 @@
+"""Makes the events of stored read marks.
+
+The reader's devices need each mark. An author needs only the furthest mark of somebody else, and
+the channel's head knows its last authors. In a small channel each mark still goes to the gateways
+of all members, because a session without `details` gets every mark.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.channels import members_channel, named_in
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.receipts.model import (
+    READ_EVENT,
+    READ_EVENT_MEMBERS_MAX,
+    Announced,
+    AnnounceRead,
+    AnnounceReads,
+    ChannelReads,
+    HasRead,
+    ReadDetails,
+    ReadsAnnounced,
+)
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.notices import DetailedEvent, EventNotice
+from zmqim.releases import V0_5
+
+_PERSON: Final = int(ChannelType.PERSON)
+
+
+def announce_reads(state: Tables, query: AnnounceReads, hlc: int) -> ReadsAnnounced:
+    """Return the notices for all marks of the query."""
+    return ReadsAnnounced([one for reads in query.channels for one in _notices(state, reads, hlc)])
+
+
+def announce_read(state: Tables, query: AnnounceRead, hlc: int) -> Announced:
+    """Return the notice for one mark in a small channel."""
+    kind, name = query.channel_type, query.channel_id
+    if state.heads.find(*members_channel(kind, name)).head.member_count > READ_EVENT_MEMBERS_MAX:
+        return Announced(is_too_large=True)
+    notices = _notices(state, ChannelReads(kind, name, {query.uid: query.sequence}), hlc)
+    return Announced(notice=notices[0] if notices else b"")
+
+
+def _notices(state: Tables, reads: ChannelReads, hlc: int) -> list[bytes]:
+    kind, name = reads.channel_type, reads.channel_id
+    if kind == ChannelType.TEMPORARY:
+        return []  # The receivers of a backend's list must not learn of each other.
+    audience = state.heads.find(*members_channel(kind, name))
+    is_large = audience.head.member_count > READ_EVENT_MEMBERS_MAX
+    if is_large and state.version.number < V0_5.log_version:
+        return []  # Fallback for 0.4: its gateways would give these events to any session.
+    authors_of = _authors_by_reader(state, audience, reads)
+    notices: list[bytes] = []
+    for reader, authors in authors_of.items():
+        body = msgspec.json.encode(HasRead(reader, reads.readers[reader]))
+        details = encode(ReadDetails(authors))
+        if not is_large:
+            event = encode(DetailedEvent(kind, name, [], READ_EVENT, hlc, body, "", details))
+            notices.append(encode(EventNotice(kind, name, audience.head.member_version, event)))
+            continue
+        for uid in [reader, *authors]:
+            event = encode(DetailedEvent(kind, name, [], READ_EVENT, hlc, body, uid, details))
+            notices.append(encode(EventNotice(_PERSON, f"{uid}@{uid}", 0, event)))
+    return notices
+
+
+def _authors_by_reader(
+    state: Tables, audience: Channel, reads: ChannelReads
+) -> dict[str, dict[str, int]]:
+    """Return the readers who are members, each with the authors for whom the reader is furthest."""
+    members = [
+        (-at, uid) for uid, at in reads.readers.items() if _is_in(state, audience, reads, uid)
+    ]
+    found: dict[str, dict[str, int]] = {uid: {} for _, uid in sorted(members)}
+    furthest = [uid for uid in list(found)[:2] if reads.readers[uid] > reads.floor]
+    channel = state.heads.find(reads.channel_type, reads.channel_id)
+    for author, last in channel.head.senders.items():
+        others = [uid for uid in furthest if uid != author]
+        if others and last > reads.floor and _is_in(state, audience, reads, author):
+            found[others[0]][author] = last
+    return found
+
+
+def _is_in(state: Tables, audience: Channel, reads: ChannelReads, uid: str) -> bool:
+    is_named = uid in named_in(reads.channel_type, reads.channel_id)
+    return is_named or state.sets.is_member(audience, uid)

@@ -1,0 +1,38 @@
+"""Remembers how far the authors of a channel already know their messages to be read."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from lru import LRU
+
+from zmqim.chat.features.receipts.model import ChannelReads
+
+CHANNELS_MAX: Final = 10_000
+"""Maximum number of channels whose announced read marks a process remembers. When reached: it
+forgets the least recent channel, whose authors may then get a needless event."""
+
+
+class FurthestReads:
+    """The two furthest readers of each channel that this process has announced.
+
+    An author's own mark does not count for the author. So all authors know only the second one.
+    """
+
+    def __init__(self) -> None:
+        self._channels: LRU[tuple[int, str], dict[str, int]] = LRU(CHANNELS_MAX)
+
+    def reads_of(self, channel_type: int, channel_id: str, readers: dict[str, int]) -> ChannelReads:
+        """Return the part of an `AnnounceReads` for these marks."""
+        known = self._channels.get((channel_type, channel_id)) or {}
+        floor = min(known.values()) if len(known) > 1 else 0
+        return ChannelReads(channel_type, channel_id, readers, floor)
+
+    def note(self, reads: ChannelReads) -> None:
+        """Note that the channel's partition has announced these marks."""
+        channel = reads.channel_type, reads.channel_id
+        known = dict(self._channels.get(channel) or {})
+        for uid, sequence in reads.readers.items():
+            known[uid] = max(sequence, known.get(uid, 0))
+        ordered = sorted([(sequence, uid) for uid, sequence in known.items()])
+        self._channels[channel] = {uid: sequence for sequence, uid in ordered[-2:]}

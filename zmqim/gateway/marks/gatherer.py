@@ -1,0 +1,233 @@
+"""Takes the read marks that sessions send as EVENTs, and serves many of them with each request.
+
+1. If the session has not got the message as a push, the channel's partition says how far the user
+   may read. Otherwise the session's cursor proves this.
+2. The user's partition stores the mark, and the session gets its answer.
+3. The channel's partition pushes the events. Nobody waits for this step.
+
+The gateway retries no step. After `stored: false`, the client calls /conversations/clearUnread.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.channels import (
+    canonical_channel_id,
+    fault_of_name,
+    route_key_of_channel,
+    route_key_of_user,
+)
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import Result, encode
+from zmqim.chat.features.partition.model import Done
+from zmqim.chat.features.receipts.model import (
+    MARKS_PER_REQUEST_MAX,
+    AnnounceReads,
+    Marked,
+    MarkRead,
+    Positions,
+    ReadableQuery,
+    ReadMark,
+)
+from zmqim.chat.results import decode_result
+from zmqim.errors import WireError
+from zmqim.gateway.budgets.ledger import Budgets
+from zmqim.gateway.budgets.prices import REQUEST_WORK
+from zmqim.gateway.marks.furthest import FurthestReads
+from zmqim.gateway.marks.listeners import ReadListeners
+from zmqim.gateway.marks.packets import MarkAnswer, MarkWish, answer_packet, answer_to, decode_wish
+from zmqim.gateway.requests.requests import DONE, Requests
+from zmqim.gateway.requests.routers import Routers
+from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
+from zmqim.gateway.wheel import Wheel
+from zmqim.limits import READ_DEADLINE_MS
+from zmqim.wkproto.packets import Event
+
+GATHER_MS: Final = 100
+"""Time for which the first read mark waits for further marks."""
+OPEN_MARKS_MAX: Final = 20_000
+"""Maximum number of unanswered read marks per gateway. When reached: a mark is not stored, and its
+client makes an HTTP call."""
+USER_OPEN_MARKS_MAX: Final = 200
+"""Maximum number of a user's unanswered read marks. When reached: as for OPEN_MARKS_MAX."""
+ANNOUNCE_DEADLINE_MS: Final = 1_500
+"""Maximum time for which a gateway tries to announce read marks. When reached: no event is sent."""
+
+_READ: Final = int(ItemKind.READ)
+_WRITE: Final = int(ItemKind.WRITE)
+
+
+class _OpenMark:
+    __slots__ = ("mark", "session", "wish")
+
+    def __init__(self, session: Session, wish: MarkWish, mark: ReadMark) -> None:
+        self.session = session
+        self.wish = wish
+        self.mark = mark
+
+
+class MarkGatherer:
+    """The read marks of all sessions, from their arrival to their events."""
+
+    def __init__(
+        self,
+        sessions: Sessions,
+        requests: Requests,
+        routers: Routers,
+        wheel: Wheel,
+        budgets: Budgets,
+        listeners: ReadListeners,
+    ) -> None:
+        self.is_on = False
+        """True if the cluster serves /me/ and checks tokens. Otherwise sessions mark nothing."""
+        self.wall_offset_ms = 0
+        self._sessions = sessions
+        self._requests = requests
+        self._routers = routers
+        self._wheel = wheel
+        self._budgets = budgets
+        self._listeners = listeners
+        self._furthest = FurthestReads()
+        self._open_count = 0
+        self._open_by_uid: dict[str, int] = {}
+        self._unchecked: list[_OpenMark] = []
+        self._unstored: list[_OpenMark] = []
+        self._unannounced: list[_OpenMark] = []
+        self._is_gathering = False
+
+    def take(self, now: int, session: Session, packet: Event) -> None:
+        """Take the EVENT with a session's mark. Exactly one answer follows."""
+        uid = session.uid
+        try:
+            wish = decode_wish(packet.data)
+            mark = self._mark_of(session, wish)
+        except WireError as error:
+            self._tell(now, session, MarkAnswer(stored=False, error=str(error)))
+            return
+        count = self._open_by_uid.get(uid, 0)
+        if count >= USER_OPEN_MARKS_MAX or self._open_count >= OPEN_MARKS_MAX:
+            self._tell(now, session, answer_to(wish, False))
+            return
+        self._open_by_uid[uid] = count + 1
+        self._open_count += 1
+        cursor = session.outbound.cursors.get((mark.channel_type, mark.channel_id, False), 0)
+        is_pushed = mark.sequence <= cursor
+        (self._unstored if is_pushed else self._unchecked).append(_OpenMark(session, wish, mark))
+        self._budgets.charge(now, uid, (2 if is_pushed else 3) * REQUEST_WORK)
+        if not self._is_gathering:
+            self._is_gathering = True
+            self._wheel.add(now + GATHER_MS, self._send_gathered, None)
+
+    def _mark_of(self, session: Session, wish: MarkWish) -> ReadMark:
+        kind = wish.channel_type
+        if not self.is_on:
+            raise WireError("a mark needs a listener with `me = true`, and `check_tokens`")
+        if kind == ChannelType.TEMPORARY:
+            raise WireError("only a backend reads a temporary channel")
+        name = canonical_channel_id(kind, wish.channel_id, session.uid)
+        fault = fault_of_name(kind, name)
+        if fault:
+            raise WireError(fault)
+        return ReadMark(session.uid, kind, name, wish.read_seq, session.owner)
+
+    def _send_gathered(self, now: int, _: None) -> None:
+        self._is_gathering = False
+        unchecked, self._unchecked = self._unchecked, []
+        for key, some in self._portions(unchecked, by_user=False):
+            body = encode(ReadableQuery([one.mark for one in some]))
+            self._requests.ask(now, _READ, key, body, READ_DEADLINE_MS, self._checked, some)
+        self._store(now, None)
+
+    def _checked(self, now: int, marks: list[_OpenMark], code: int, body: bytes) -> None:
+        result = _result_of(code, body)
+        bounds = result.sequences if isinstance(result, Positions) else []
+        if not self._unstored:
+            self._wheel.add(now, self._store, None)
+        for place, one in enumerate(marks):
+            if place < len(bounds) and bounds[place]:
+                one.mark = replace(one.mark, sequence=min(one.mark.sequence, bounds[place]))
+                self._unstored.append(one)
+            else:
+                self._answer(now, one, False)
+
+    def _store(self, now: int, _: None) -> None:
+        unstored, self._unstored = self._unstored, []
+        for key, some in self._portions(unstored, by_user=True):
+            body = encode(MarkRead([one.mark for one in some]))
+            self._requests.ask(now, _WRITE, key, body, READ_DEADLINE_MS, self._stored, some)
+
+    def _stored(self, now: int, marks: list[_OpenMark], code: int, body: bytes) -> None:
+        result = _result_of(code, body)
+        refused = set(result.refused) if isinstance(result, Marked) else set()
+        # A leader answers `Done` if no mark moves anything.
+        is_done = isinstance(result, (Marked, Done))
+        if is_done and not self._unannounced:
+            self._wheel.add(now, self._announce, None)
+        for place, one in enumerate(marks):
+            is_stored = is_done and place not in refused
+            self._answer(now, one, is_stored)
+            if is_stored:
+                channel = one.mark.channel_type, one.mark.channel_id
+                self._listeners.note_own(one.session, channel, one.mark.sequence)
+                self._unannounced.append(one)
+
+    def _announce(self, now: int, _: None) -> None:
+        unannounced, self._unannounced = self._unannounced, []
+        for key, some in self._portions(unannounced, by_user=False):
+            channels: dict[tuple[int, str], dict[str, int]] = {}
+            for one in some:
+                mark = one.mark
+                readers = channels.setdefault((mark.channel_type, mark.channel_id), {})
+                readers[mark.uid] = max(mark.sequence, readers.get(mark.uid, 0))
+            query = AnnounceReads(
+                [self._furthest.reads_of(name[0], name[1], of) for name, of in channels.items()]
+            )
+            body = encode(query)
+            self._requests.ask(now, _READ, key, body, ANNOUNCE_DEADLINE_MS, self._announced, query)
+
+    def _announced(self, now: int, query: AnnounceReads, code: int, body: bytes) -> None:
+        if code == DONE:
+            for reads in query.channels:
+                self._furthest.note(reads)
+
+    def _portions(
+        self, marks: list[_OpenMark], *, by_user: bool
+    ) -> list[tuple[bytes, list[_OpenMark]]]:
+        """Return the marks of each request, with a route key of their partition."""
+        portions: list[tuple[bytes, list[_OpenMark]]] = []
+        growing: dict[int, list[_OpenMark]] = {}
+        for one in marks:
+            if by_user:
+                key = route_key_of_user(one.mark.uid)
+            else:
+                key = route_key_of_channel(one.mark.channel_type, one.mark.channel_id)
+            partition = self._routers.partition_of(key)
+            some = growing.get(partition)
+            if some is None or len(some) >= MARKS_PER_REQUEST_MAX:
+                some = growing[partition] = []
+                portions.append((key, some))
+            some.append(one)
+        return portions
+
+    def _answer(self, now: int, one: _OpenMark, is_stored: bool) -> None:
+        uid = one.mark.uid
+        self._open_count -= 1
+        self._open_by_uid[uid] -= 1
+        if not self._open_by_uid[uid]:
+            del self._open_by_uid[uid]
+        self._tell(now, one.session, answer_to(one.wish, is_stored))
+
+    def _tell(self, now: int, session: Session, answer: MarkAnswer) -> None:
+        if session.phase is OPEN:
+            self._sessions.tell(session, answer_packet(answer, now + self.wall_offset_ms))
+
+
+def _result_of(code: int, body: bytes) -> Result | None:
+    try:
+        return decode_result(body) if code == DONE else None
+    except WireError:
+        return None

@@ -1,0 +1,60 @@
+"""The EVENT with which a session marks messages as read, and the gateway's answer."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.channels import CHANNEL_TYPE_MAX
+from zmqim.errors import WireError
+from zmqim.wkproto.packets import Event
+
+MARK: Final = "message_read.set"
+MARKED: Final = "message_read.done"
+MARK_BYTES_MAX: Final = 2_048
+"""Maximum size of the data of a read mark. When reached: the mark counts as invalid."""
+_SEQUENCE_MAX: Final = (1 << 63) - 1
+_INVALID: Final = 'send {"channel_id":"team","channel_type":2,"read_seq":7}, with read_seq above 0'
+
+
+class MarkAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The data of MARKED. It repeats the mark, unless it has an `error`."""
+
+    stored: bool
+    channel_id: str = ""
+    channel_type: int = 0
+    read_seq: int = 0
+    error: str = ""
+
+
+class MarkWish(msgspec.Struct, frozen=True):
+    """The data of MARK."""
+
+    channel_id: str
+    channel_type: int
+    read_seq: int
+
+
+_decode: Final = msgspec.json.Decoder(MarkWish).decode
+
+
+def decode_wish(data: bytes) -> MarkWish:
+    """Return the mark in the data of an EVENT. Raise `WireError` if there is none."""
+    try:
+        wish = _decode(data[:MARK_BYTES_MAX])
+    except (msgspec.DecodeError, ValueError, RecursionError):
+        raise WireError(_INVALID) from None
+    if not (0 < wish.channel_type <= CHANNEL_TYPE_MAX and 0 < wish.read_seq <= _SEQUENCE_MAX):
+        raise WireError(_INVALID)
+    return wish
+
+
+def answer_to(wish: MarkWish, is_stored: bool) -> MarkAnswer:
+    """Return the answer to a valid mark."""
+    return MarkAnswer(is_stored, wish.channel_id, wish.channel_type, wish.read_seq)
+
+
+def answer_packet(answer: MarkAnswer, wall_ms: int) -> Event:
+    """Return the EVENT with an answer."""
+    return Event(MARKED, MARKED, wall_ms, msgspec.json.encode(answer))

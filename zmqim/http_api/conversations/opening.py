@@ -1,0 +1,219 @@
+"""The call that returns all that an app shows of a chat that the user opens."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable
+from typing import Annotated, Final, TypeVar
+
+import msgspec
+from msgspec import Meta, Struct
+
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
+from zmqim.chat.queries import MessagesBy
+from zmqim.gateway.stored_message import StoredMessage
+from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenJsonCache
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.calls.shapes import Flag, about
+from zmqim.http_api.conversations.positions import positions_of_members
+from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, Example
+from zmqim.http_api.groups.handlers import channel_members
+from zmqim.http_api.groups.shapes import ChannelMembers, ChannelMembersRequest
+from zmqim.http_api.messages.changes.feed import message_updates, pins
+from zmqim.http_api.messages.changes.shapes import PinsRequest, UpdatesAnswer, UpdatesRequest
+from zmqim.http_api.messages.history import page_of
+from zmqim.http_api.messages.look_up import find_messages
+from zmqim.http_api.messages.shapes import SyncItem
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.json_cache import JsonCache
+from zmqim.http_api.partitions.names import channel_read_by
+from zmqim.http_api.scopes import Right, Scope
+from zmqim.ids import Channel
+from zmqim.topology.user_settings import UserFeature
+
+SIDE_READ_MS_MAX: Final = 2_000
+"""Maximum time for which /channel/open waits for the members and for their read positions, which
+are in other partitions. When reached: the answer has null instead."""
+
+_PartT = TypeVar("_PartT")
+
+
+class OpenRequest(PinsRequest):
+    """Body of /channel/open."""
+
+    update_cursor: Annotated[
+        str, Meta(max_length=4_096), about("As in /channel/messageupdates. Empty at first.")
+    ] = ""
+    limit: Annotated[int, Meta(ge=1, le=100, description="Maximum number of messages.")] = 40
+    with_members: Annotated[Flag, about("True adds the first page of the members.")] = False
+
+
+class OpenAnswer(Struct):
+    """A chat with its newest messages."""
+
+    messages: Annotated[list[StoredMessage], about("The newest messages, in ascending order.")]
+    has_older: Annotated[bool, about("True if the history has older messages.")]
+    changes: Annotated[
+        UpdatesAnswer | None,
+        about("The answer of /channel/messageupdates, read first. Null for a removed member."),
+    ]
+    pins: Annotated[
+        list[StoredMessage] | None, about("The pinned messages, if `changes` requires a reset.")
+    ]
+    quoted: Annotated[
+        list[StoredMessage], about("The older messages that a `reply.message_seq` names.")
+    ]
+    read_seq: Annotated[
+        int | None,
+        about("As in /message/receipts for the user's last message here, or 0. Null: unknown."),
+    ]
+    members: Annotated[
+        ChannelMembers | None, about("The answer of /channel/members, if it is available.")
+    ]
+
+
+class _Seen(Struct):
+    message_seq: int
+    from_uid: str
+    payload: bytes
+    is_deleted: int = 0
+
+
+class _Reply(Struct):
+    message_seq: Annotated[int, Meta(gt=0, lt=1 << 32)]
+
+
+class _Replying(Struct):
+    reply: _Reply
+
+
+_decode_seen: Final = msgspec.json.Decoder(list[_Seen]).decode
+_decode_reply: Final = msgspec.json.Decoder(_Replying).decode
+
+
+@post(
+    "/channel/open",
+    scope=Scope.READ,
+    for_users=Right.HISTORY,
+    channels=ONE_CHANNEL,
+    tag="conversations",
+    task="Open a chat | history pins members ticks",
+    shows_content=True,
+    example=Example(
+        SEEN_BY_ALICE,
+        {
+            "messages": [MESSAGE],
+            "has_older": False,
+            "changes": {
+                "updates": [],
+                "next_update_cursor": "5f0c81d2a7e3b946.0.2.0.0",
+                "more": False,
+                "reset_required": True,
+            },
+            "pins": [],
+            "quoted": [],
+            "read_seq": 0,
+            "members": None,
+        },
+        "The newest messages, and what an app shows beside them.",
+    ),
+)
+async def open_channel(
+    data: OpenRequest, caller: GivenCaller, json_cache: GivenJsonCache
+) -> OpenAnswer:
+    """Return the newest messages of a channel with its changes, pins, quoted messages, read ticks
+    and members. One call replaces six."""
+    kind, uid = data.channel_type, data.login_uid
+    channel = kind, channel_read_by(kind, data.channel_id, uid)
+    changes = await _changes(caller, data)
+    is_member = changes is not None
+    history = asyncio.create_task(_history(caller, json_cache, data, channel, is_member=is_member))
+    pinned = asyncio.create_task(_pins(caller, data, changes))
+    members = asyncio.create_task(_members(caller, data, is_member=is_member))
+    try:
+        await asyncio.gather(history, pinned, members)
+    finally:
+        for task in (history, pinned, members):
+            task.cancel()
+    answer = history.result()
+    answer.changes, answer.pins, answer.members = changes, pinned.result(), members.result()
+    return answer
+
+
+async def _changes(caller: Caller, data: OpenRequest) -> UpdatesAnswer | None:
+    request = UpdatesRequest(data.channel_id, data.channel_type, data.login_uid, data.update_cursor)
+    try:
+        changes: UpdatesAnswer = await message_updates.fn(request, caller)
+    except Problem as problem:
+        if problem.status != 403:
+            raise
+        return None
+    return changes
+
+
+async def _history(
+    caller: Caller, json_cache: JsonCache, data: OpenRequest, channel: Channel, *, is_member: bool
+) -> OpenAnswer:
+    uid = data.login_uid
+    wanted = SyncItem(data.channel_id, data.channel_type, 0, 0, data.limit, 0)
+    page, shown = await page_of(caller, json_cache, uid, wanted)
+    seen = _decode_seen(msgspec.json.encode(shown))  # Most of `shown` is cached JSON.
+    quoted = await _quoted(caller, channel, uid, seen)
+    own = [one.message_seq for one in seen if uid and one.from_uid == uid and not one.is_deleted]
+    read: int | None = 0
+    if own and is_member:
+        read = await _in_time(_read_by_others(caller, channel, uid, own[-1]))
+    return OpenAnswer(shown, page.more, None, None, quoted, read, None)
+
+
+async def _quoted(
+    caller: Caller, channel: Channel, uid: str, seen: list[_Seen]
+) -> list[StoredMessage]:
+    wanted = {_quoted_by(one) for one in seen} - {0, *[one.message_seq for one in seen]}
+    if not wanted:
+        return []
+    query = MessagesBy(*channel, uid, sorted(wanted), streams=WITH_SNAPSHOTS)
+    return (await find_messages(caller, query, all_of_them=True))[0]
+
+
+def _quoted_by(message: _Seen) -> int:
+    payload = message.payload
+    try:
+        return _decode_reply(payload).reply.message_seq if b'"reply"' in payload else 0
+    except (msgspec.DecodeError, ValueError, RecursionError):
+        return 0
+
+
+async def _read_by_others(caller: Caller, channel: Channel, uid: str, sequence: int) -> int:
+    positions = await positions_of_members(caller, channel, sequence)
+    return max([one.read for reader, one in positions.items() if reader != uid], default=0)
+
+
+async def _pins(
+    caller: Caller, data: OpenRequest, changes: UpdatesAnswer | None
+) -> list[StoredMessage] | None:
+    if changes is None or not changes.reset_required:
+        return None
+    if changes.next_update_cursor.endswith(".0"):  # A pin counts as a change of the channel.
+        return []
+    messages: list[StoredMessage] = (await pins.fn(data, caller)).messages
+    return messages
+
+
+async def _members(caller: Caller, data: OpenRequest, *, is_member: bool) -> ChannelMembers | None:
+    has_list = is_member and data.channel_type != ChannelType.PERSON
+    if not (data.with_members and has_list and caller.has(UserFeature.MEMBERS)):
+        return None
+    request = ChannelMembersRequest(data.channel_id, data.channel_type, data.login_uid)
+    return await _in_time(channel_members.fn(request, caller))
+
+
+async def _in_time(read: Awaitable[_PartT]) -> _PartT | None:
+    try:
+        async with asyncio.timeout(SIDE_READ_MS_MAX / 1_000):
+            return await read
+    except (Problem, TimeoutError):
+        return None
