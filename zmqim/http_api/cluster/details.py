@@ -16,6 +16,7 @@ from zmqim.http_api.scopes import Scope
 @post(
     "/cluster/user",
     scope=Scope.READ,
+    for_moderators=True,
     tag="cluster",
     task="Read a user's bans",
     example=Example(

@@ -9,6 +9,7 @@ from msgspec import Struct
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.erasure_jobs.model import ErasureJob, ErasureJobQuery
 from zmqim.formats.json_reader import JsonObject
+from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.dependencies import GivenCaller, GivenErasureJobs
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import get, post
@@ -52,6 +53,8 @@ _PROGRESS: Final = {
 @post(
     "/user/purge",
     scope=Scope.MANAGE,
+    for_moderators=True,
+    audit=Audit("erase"),
     tag="users",
     task="Ban a user and remove all traces | spam abuse",
     example=Example(_SPAMMER, _PROGRESS, "The user is banned, and the purge has begun."),
@@ -75,6 +78,7 @@ async def purge_user(
 @get(
     "/user/purge",
     scope=Scope.READ,
+    for_moderators=True,
     tag="users",
     task="Check a purge | progress",
     example=Example(_SPAMMER, _PROGRESS, "The progress."),

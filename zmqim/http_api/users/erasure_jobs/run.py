@@ -82,12 +82,11 @@ class _RetryingCaller(Caller):
 
     async def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
         answer = Answer(OutcomeCode.UNAVAILABLE, b"")
+        deadline_ms = min(deadline_ms, self._tools.lease_ms // 4)
         for _ in range(JOB_ATTEMPTS_MAX):
             if self._may_send is not None and not await self._may_send(key):
                 break
-            answer = await self.port.ask(
-                kind, key, body, min(deadline_ms, self._tools.lease_ms // 4)
-            )
+            answer = await self.port.ask(kind, key, body, deadline_ms)
             if answer.code in _DEFINITE:
                 break
             await self._tools.sleep_ms(RETRY_MS)
@@ -142,7 +141,7 @@ class JobRun:
         self._step = ERASURE
         self._number = await tools.log_out(caller, uid)
         count = caller.partition_count
-        self._eraser = Eraser(caller, count, uid, tools.together, leaves=True)
+        self._eraser = Eraser(caller, count, uid, tools.together, leaves=True, clears=is_purge)
         await self._eraser.erase(self._number)
 
     async def _end_groups_in(self, key: bytes) -> None:
@@ -167,7 +166,7 @@ class JobRun:
         return not self._is_lost
 
     def _progress(self) -> _Progress:
-        channels = 0
+        channels = 0 if self._eraser is None else self._eraser.channel_count
         return _Progress(self._step, len(self._groups), channels, self._number)
 
     async def _renew(self, problem: str = "") -> ErasureJob:
