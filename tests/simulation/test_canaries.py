@@ -595,6 +595,10 @@ def leave_erased_messages_unread(history: History) -> None:
     history.victim_views.append(("the unread count", 0, 2))
 
 
+def lift_the_ban_of_a_purge(history: History) -> None:
+    history.purge_views.append((["ban"], []))
+
+
 def lose_a_file(history: History) -> None:
     history.files["a"] = FileRecord(acknowledged=1, looks=[(2, 3, False)])
 
@@ -744,6 +748,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-36", follow_a_leap_of_the_clock),
     ("I-50", leave_a_conversation_to_the_next_owner),
     ("I-51", leave_erased_messages_unread),
+    ("I-53", lift_the_ban_of_a_purge),
     ("I-34", miss_an_edit),
     ("I-60", notify_of_a_muted_message),
     ("I-60", miss_a_notification),

@@ -13,6 +13,7 @@ Options:
   --large       Simulate 1,000 processes on 100 hosts, which takes long.
   --deletes     Let an application delete messages, clear channels and erase a user.
   --streams     As --deletes, and delete messages while their streams are written.
+  --purges      As --deletes, and let an operator purge users while the jobs break off.
   --seals       As --deletes or --streams, and let an operator run `zmqim segment seal`.
   --webhooks    Let a webhook follow the logs, also while replicas move or an operator seals.
   --lists       Let a backend change lists and bind people to commands, also while replicas move.

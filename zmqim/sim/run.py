@@ -532,7 +532,7 @@ class Simulation:
         if self.audience is not None:
             self.audience.live()
         if self.deleter is not None:
-            self.deleter.live()
+            self.deleter.live(purges=self.plan.purges)
         if self.sealing is not None:
             self.sealing.live()
         if self.webhook is not None:

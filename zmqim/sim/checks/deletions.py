@@ -178,6 +178,13 @@ def strangers_do_no_harm(history: History) -> Complaints:
             yield f"{what} is {found} instead of {expected}"
 
 
+def jobs_leave_nothing(history: History) -> Complaints:
+    """A purge leaves only its ban, and no run of a finished job touches the uid's next owner."""
+    for expected, found in history.purge_views:
+        if found != expected:
+            yield f"an erasure job has left {found} instead of {expected}"
+
+
 def _words_pushed(history: History, gone: dict[tuple[ChannelKey, int], int]) -> Complaints:
     """Yield a sentence for each word that a session got long after the deletion, or after the
     marker of the message."""

@@ -521,6 +521,8 @@ class History:
     """The conversations and messages that a reused uid must have, and those that it has."""
     victim_views: list[tuple[str, object, object]] = field(default_factory=list)
     """A thing that a stranger may have harmed, as it must be, and as it is."""
+    purge_views: list[tuple[list[str], list[str]]] = field(default_factory=list)
+    """What must be left after an erasure job, and what is left."""
     files: dict[str, FileRecord] = field(default_factory=dict)
     erasures_seen: list[ErasureSeen] = field(default_factory=list)
     contents: dict[int, str] = field(default_factory=dict)

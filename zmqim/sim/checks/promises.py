@@ -21,6 +21,7 @@ from zmqim.sim.checks.deletions import (
     excuse_reused_numbers,
     is_excused,
     is_same,
+    jobs_leave_nothing,
     may_be_too_old,
     owners_stay_apart,
     seal_leaves_nothing,
@@ -431,6 +432,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-36": leaps_leave_no_trace,
     "I-50": owners_stay_apart,
     "I-51": strangers_do_no_harm,
+    "I-53": jobs_leave_nothing,
     "I-34": devices_catch_up,
     "I-60": phones_are_notified,
 }

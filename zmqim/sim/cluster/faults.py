@@ -89,6 +89,8 @@ class Plan:
     plans also keep messages for a short time only."""
     deletes_streams: bool = False
     """True if a plan with `deletes` and `readers` also has streams, whose messages are deleted."""
+    purges: bool = False
+    """True if a plan with `deletes` also has erasure jobs, whose runs break off."""
     seals: bool = False
     """True if an operator runs `zmqim segment seal` during the faults, and again after them."""
     webhook: bool = False
@@ -281,6 +283,11 @@ def draw_deleting_streams(random: Random) -> Plan:
     plan = draw_deleting(random)
     manners = replace(plan.manners, think_ms=(200, 1_500))  # The streams are most of the load.
     return replace(plan, deletes_streams=True, manners=manners)
+
+
+def draw_purging(random: Random) -> Plan:
+    """Return a plan in which an operator purges users, and no message expires."""
+    return replace(draw(random), deletes=True, purges=True)
 
 
 def draw_sealing(random: Random) -> Plan:
@@ -488,6 +495,7 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "large": draw_large,
     "deletes": draw_deleting,
     "streams": draw_deleting_streams,
+    "purges": draw_purging,
     "seals": draw_sealing,
     "webhooks": draw_webhook,
     "lists": draw_lists,

@@ -16,6 +16,7 @@ from zmqim.sim.checks.history import ChannelKey, Deletion, History
 from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.users.applications.backend import Backend
 from zmqim.sim.users.applications.pest import Pest
+from zmqim.sim.users.applications.purging import Purger
 from zmqim.sim.users.applications.uid_reuser import UidReuser, erase
 from zmqim.sim.users.calls import Calls, Steps, handling, partition_calls, writing
 from zmqim.sim.users.channels import GROUP
@@ -57,9 +58,12 @@ class Deleter:
         """The calls that have no answer yet."""
         return self._calls.waiting
 
-    def live(self) -> None:
+    def live(self, *, purges: bool) -> None:
         """Delete something from time to time, until `is_quiet` is set."""
         self._calls.run(self._live())
+        if purges:
+            purger = Purger(self._world, self._history, self._partitions)
+            self._calls.run(purger.live(lambda: self.is_quiet))
         # Retention would remove the messages that the reuser expects.
         if not self._history.keep_us:
             reuser = UidReuser(self._history, self._calls, self._world.fork(), self._partitions)

@@ -33,12 +33,13 @@ _HOME: Final = route_key_of_user(UID)
 
 async def erase(partitions: Caller, partition_count: int, uid: str, *, leaves: bool) -> None:
     """Erase a user as /user/erase does, with one request at a time."""
-    eraser = Eraser(partitions, partition_count, uid, _one_by_one, leaves=leaves)
+    eraser = Eraser(partitions, partition_count, uid, one_by_one, leaves=leaves)
     logout = await partitions.write(route_key_of_user(uid), ClearToken(uid, EVERY_FLAG))
     await eraser.erase(logout.log_index)
 
 
-async def _one_by_one(writes: Iterable[Awaitable[object]]) -> None:
+async def one_by_one(writes: Iterable[Awaitable[object]]) -> None:
+    """Make writes without an event loop."""
     for write in writes:
         await write
 

@@ -1,0 +1,70 @@
+"""The simulated cluster, in which the runs of erasure jobs break off, and later wake up again.
+
+To repeat a failure: ``python -m zmqim.sim --purges --seeds 1 --first SEED``.
+"""
+
+from dataclasses import replace
+from random import Random
+
+import pytest
+from helpers.cores.seeds import assert_promises_hold, seeds
+
+from zmqim.chat.features.erasure_jobs import rows
+from zmqim.chat.features.users.model import SetUser
+from zmqim.http_api.users.erasure_jobs import run as job_run
+from zmqim.sim.cluster.faults import CALM, Manners, draw_small
+from zmqim.sim.run import run
+from zmqim.sim.world import SECOND
+
+FAULTY = replace(
+    draw_small(Random(0)),
+    deletes=True,
+    purges=True,
+    gateways=2,
+    readers=False,
+    rivals=False,
+    faults=("kill_gateway", "kill_router", "kill_storage", "crash_in_turn", "cut_one_way"),
+    fault_pause_ms=(1_000, 3_000),
+    safety_us=12 * SECOND,
+    manners=Manners(think_ms=(2_000, 4_000)),
+)
+SMALL = replace(
+    FAULTY, routers=1, storages=1, replicas=1, weather=CALM, faults=(), safety_us=4 * SECOND
+)
+
+
+@pytest.mark.promise("P11")
+@seeds(slow=[0], soak=range(1, 60))
+def test_a_purge_leaves_only_its_ban_although_processes_crash(seed):
+    if seed % 2:
+        assert_promises_hold("purges", seed)
+    else:
+        report = run(seed, plan=FAULTY)
+        assert not report.violations, report
+
+
+async def do_nothing(*_):
+    return None
+
+
+async def ignore_the_lease(self, key):
+    if self._progress() != self._stored:
+        await self._renew()
+    return True
+
+
+@pytest.mark.slow
+@pytest.mark.plain_source
+@pytest.mark.parametrize(
+    ("mistake", "complaint"),
+    [
+        ((job_run.JobRun, "_may_send", ignore_the_lease), "instead of ['a next owner'"),
+        ((job_run, "change_set", do_nothing), "lists spam-"),
+        ((rows, "SetUser", lambda uid, *_: SetUser(uid, False, False)), "[] instead of ['a ban']"),
+    ],
+    ids=["a run ignores its lease", "a group keeps its members", "the erasure lifts the ban"],
+)
+def test_a_planted_mistake_is_found(monkeypatch, mistake, complaint):
+    monkeypatch.setattr(*mistake)
+    found = (one for seed in range(6) for one in run(seed, plan=SMALL).violations)
+    assert any(one.startswith("I-53") and complaint in one for one in found)
