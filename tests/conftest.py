@@ -18,6 +18,7 @@ import pytest
 from coverage import Coverage
 from helpers.hooks import dealing, left_out, suites, surroundings
 from helpers.hooks.measuring import Measuring
+from helpers.hooks.starting import Starting
 from helpers.real.chromium import Chromium
 from helpers.real.file_stores import file_place, seaweed  # noqa: F401 - fixtures
 from helpers.real.running_cluster import ClusterMaker, RunningCluster, topology_text
@@ -52,6 +53,7 @@ def pytest_configure(config: pytest.Config) -> None:
     settings.load_profile("zmqim")
     if os.environ.get("ZMQIM_COMPILED") == "1":  # make test-compiled
         assert is_compiled(), "the tests found the plain source instead of .compiled"
+    config.pluginmanager.register(Starting())
     if (coverage := Coverage.current()) is not None:
         config.pluginmanager.register(Measuring(coverage))
     # A shell that starts the tests in the background makes them, and all their children, deaf to

@@ -28,12 +28,10 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
-from functools import cache
 from pathlib import Path
 from typing import Any
 
 import orjson
-from helpers.real.forked_commands import PYTHONPATH, ForkedCommands
 
 from tools.bench.parts.servers import has_home_leaders
 from tools.ports import free_ports
@@ -43,7 +41,9 @@ from zmqim.node.cluster import running_cluster as cluster_on
 UP_SECONDS_MAX = 40.0
 DOWN_SECONDS_MAX = 40.0
 LOOK_SECONDS = 0.05
-"""Interval at which a test looks whether its condition holds."""
+"""Shortest pause between two looks whether a condition holds."""
+LOOK_SECONDS_MAX = 0.3
+"""Longest pause. The pause grows with the time of a look, or a wait would keep a core busy."""
 SCHEMES = ("wkproto", "ws", "http")
 
 
@@ -51,13 +51,15 @@ def wait_for(condition: Callable[[], Any], seconds: float, what: str | Callable[
     """Return the first true value of `condition`. If there is none in time, fail with the text
     `what`."""
     deadline = time.monotonic() + seconds
-    while not (value := condition()):
-        if time.monotonic() > deadline:
+    while True:
+        began = time.monotonic()
+        if value := condition():
+            return value
+        if (now := time.monotonic()) > deadline:
             raise AssertionError(
                 f"not within {seconds} s: {what if isinstance(what, str) else what()}"
             )
-        time.sleep(LOOK_SECONDS)
-    return value
+        time.sleep(min(LOOK_SECONDS + 2 * (now - began), LOOK_SECONDS_MAX))
 
 
 def topology_text(
@@ -101,24 +103,15 @@ def zmqim(
 ) -> subprocess.CompletedProcess[str]:
     """Run a command of `zmqim` to its end, in the folder `cwd` and with `api_key` as ZMQIM_API_KEY
     if they are given."""
-    environment = _environment(api_key)
-    if cwd is None and environment.get("PYTHONPATH") == PYTHONPATH:
-        return _commands().run(words, environment, timeout)
     return subprocess.run(
         [sys.executable, "-P", "-m", "zmqim.cli", *words],
         capture_output=True,
         text=True,
         timeout=timeout,
         cwd=cwd,
-        env=environment,
+        env=_environment(api_key),
         check=False,
     )
-
-
-@cache
-def _commands() -> ForkedCommands:
-    """Return the commands of this test process."""
-    return ForkedCommands()
 
 
 class RunningCluster:

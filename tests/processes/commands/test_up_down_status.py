@@ -434,12 +434,19 @@ def test_a_key_of_the_environment_must_be_long_and_clients_are_told_when_it_is_m
 
 
 @pytest.mark.promise("P10")
-def test_the_key_is_in_no_log_and_no_command_line(cluster: RunningCluster) -> None:
+def test_the_key_is_in_no_log(cluster: RunningCluster) -> None:
     key = cluster.api_key.encode()
     for path in (cluster.data / "logs").iterdir():
         assert key not in path.read_bytes(), path
+
+
+@pytest.mark.promise("P10")
+def test_the_key_is_in_no_command_line(new_cluster: ClusterMaker) -> None:
+    running = new_cluster().up()
     for name in ("gateway-1", "router-1", "storage-1"):
-        assert key not in Path(f"/proc/{cluster.pid(name)}/cmdline").read_bytes()
+        words = Path(f"/proc/{running.pid(name)}/cmdline").read_text().split("\0")
+        assert name in words
+        assert not any(running.api_key in word for word in words)
 
 
 def test_logs_are_json_lines_with_the_process_name(cluster: RunningCluster) -> None:

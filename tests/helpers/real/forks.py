@@ -1,0 +1,330 @@
+"""Starts the programs of zmqim as forks of a server that has already imported them.
+
+A new Python needs one or two seconds of processor time for its imports, and the tests start
+thousands of processes. After `install`, `subprocess.Popen` gives a command such as
+`python -P -m zmqim.cli up` to the server. The result is a real child of the caller, with the
+descriptors, folder, environment and signals that exec would give it. `zmqim up` gets a server of
+its own, so the processes of a cluster are forks too.
+
+Any other command starts as usual. So does a command whose start could differ from the server's,
+for example with another PYTHONPATH, locale, user or network namespace.
+
+All forks of a server have the same hash seed and the same modules. The server never opens a socket
+of ZeroMQ or a store, because they do not survive a fork.
+"""
+
+from __future__ import annotations
+
+import atexit
+import ctypes
+import gc
+import inspect
+import io
+import os
+import pickle
+import resource
+import runpy
+import signal
+import socket
+import subprocess
+import sys
+import threading
+from collections.abc import Mapping
+from dataclasses import dataclass
+from importlib import import_module
+from importlib.metadata import entry_points
+from pathlib import Path
+from typing import Any
+
+import zmqim
+
+MODULES = (
+    "zmqim.gateway.shell",
+    "zmqim.node.main",
+    "zmqim.node.shared_secrets",
+    "zmqim.router.shell",
+    "zmqim.storage.shell",
+)
+"""What the server imports besides the commands and the listeners."""
+PROGRAMS = ("zmqim", "zmqim.cli", "zmqim.node.main", "zmqim.bench.", "tools.bench.")
+"""The modules that start as forks. A name with a dot at its end stands for a package."""
+PARENTS = ("up", "wukongim", "bench")
+"""The commands that start further programs of zmqim. The tools do so too."""
+LATE_VARIABLES = ("ZMQIM_", "WK_", "PYTEST_", "PYTHONUNBUFFERED")
+"""The variables that no import reads, so a fork may have other values than the server."""
+FLAGS = ("-P", "-B", "-u")
+REQUEST_BYTES_MAX = 1 << 17
+DESCRIPTORS_MAX = 64
+PR_SET_CHILD_SUBREAPER = 36
+
+_prctl = ctypes.CDLL(None).prctl
+_execute_child = subprocess.Popen._execute_child  # type: ignore[attr-defined]
+_signature = inspect.signature(_execute_child)
+
+
+@dataclass
+class Start:
+    """All that a new process gets from its parent."""
+
+    words: list[str]
+    folder: str
+    environment: dict[str, str]
+    descriptors: list[int]
+    """The number that each passed descriptor has in the new process."""
+    has_own_session: bool
+    umask: int
+    files_max: tuple[int, int]
+    ignored_signals: list[int]
+    blocked_signals: set[int]
+
+    @property
+    def flags(self) -> list[str]:
+        return self.words[1 : self.words.index("-m")]
+
+    @property
+    def program(self) -> list[str]:
+        """The module and its arguments."""
+        return self.words[self.words.index("-m") + 1 :]
+
+
+class Forks:
+    """The server, as its one client sees it. It ends with this client."""
+
+    def __init__(self, requests: socket.socket | None = None) -> None:
+        """Without `requests`, the first start also starts the server."""
+        self.is_on = True
+        self._requests = requests
+        self._client = os.getpid()
+        self._conditions = _conditions(os.environ)
+        self._lock = threading.Lock()
+
+    def install(self) -> None:
+        """Let `subprocess.Popen` use the server while `is_on` is True."""
+
+        def execute_child(process: Any, *arguments: Any) -> None:
+            given = _signature.bind(process, *arguments).arguments
+            if not self._can_fork(given):
+                _execute_child(process, *arguments)
+                return
+            process.pid = self._fork(given)
+            process._child_created = True
+            ends = ("p2cread", "p2cwrite", "c2pread", "c2pwrite", "errread", "errwrite")
+            process._close_pipe_fds(*(given[end] for end in ends))
+
+        subprocess.Popen._execute_child = execute_child  # type: ignore[attr-defined]
+
+    def _can_fork(self, given: Mapping[str, Any]) -> bool:
+        if not self.is_on or os.getpid() != self._client or given["shell"]:
+            return False
+        specials = ("executable", "preexec_fn", "uid", "gid", "gids")
+        if any(given[name] is not None for name in specials) or given["process_group"] != -1:
+            return False
+        return (
+            isinstance(given["args"], list | tuple)
+            and _is_program(list(map(os.fsdecode, given["args"])), Path(given["cwd"] or "."))
+            and _conditions(_environment(given)) == self._conditions
+        )
+
+    def _fork(self, given: Mapping[str, Any]) -> int:
+        streams = (given["p2cread"], given["c2pwrite"], given["errwrite"])
+        passed = {number: number if fd == -1 else fd for number, fd in enumerate(streams)}
+        passed |= {fd: fd for fd in given["pass_fds"]}
+        ignored = [one for one in signal.valid_signals() if signal.getsignal(one) is signal.SIG_IGN]
+        start = Start(
+            words=list(map(os.fsdecode, given["args"])),
+            folder=os.path.abspath(given["cwd"] or "."),
+            environment=dict(_environment(given)),
+            descriptors=list(passed),
+            has_own_session=given["start_new_session"],
+            umask=_umask() if given["umask"] < 0 else given["umask"],
+            files_max=resource.getrlimit(resource.RLIMIT_NOFILE),
+            ignored_signals=ignored,
+            blocked_signals=set(signal.pthread_sigmask(signal.SIG_BLOCK, ())),
+        )
+        with self._lock:
+            requests = self._requests = self._requests or self._start_server()
+            # The server forks twice. Linux gives the orphan to its nearest ancestor with this flag.
+            _prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+            try:
+                socket.send_fds(requests, [pickle.dumps(vars(start))], list(passed.values()))
+                answer = requests.recv(8)
+            except BaseException:  # A late answer must not count for the next request.
+                self._requests = None
+                requests.close()
+                raise
+            finally:
+                _prctl(PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0)
+        assert answer, "the server of forks has ended"
+        return int.from_bytes(answer)
+
+    def _start_server(self) -> socket.socket:
+        ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        with theirs:
+            # Tests and tools know the processes of a cluster by "zmqim" in their command line.
+            self._server = subprocess.Popen(
+                [sys.executable, "-P", __file__, "zmqim", str(theirs.fileno())],
+                pass_fds=[theirs.fileno()],
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.DEVNULL,
+            )
+        return ours
+
+
+def _environment(given: Mapping[str, Any]) -> Mapping[str, str]:
+    return os.environ if given["env"] is None else given["env"]
+
+
+def _is_program(words: list[str], folder: Path) -> bool:
+    """Return True if the words run a module of PROGRAMS from the package that we have imported."""
+    if words[0] != sys.executable or "-m" not in words[:-1] or not folder.is_dir():
+        return False
+    place = words.index("-m")
+    flags, module = words[1:place], words[place + 1]
+    package = folder / "zmqim"
+    if "-P" not in flags and package.exists() and not package.samefile(zmqim.__path__[0]):
+        return False
+    packages = tuple(name for name in PROGRAMS if name.endswith("."))
+    return set(flags) <= set(FLAGS) and (module in PROGRAMS or module.startswith(packages))
+
+
+def _conditions(environment: Mapping[str, str]) -> list[object]:
+    """Return all that a fork takes from the server, and not from its parent."""
+    return [
+        {name: one for name, one in environment.items() if not name.startswith(LATE_VARIABLES)},
+        [os.readlink(f"/proc/thread-self/ns/{kind}") for kind in ("net", "mnt")],
+        (os.geteuid(), os.getegid(), os.nice(0), os.sched_getaffinity(0)),
+        resource.getrlimit(resource.RLIMIT_FSIZE),
+    ]
+
+
+def _umask() -> int:
+    """Return the umask. `os.umask` would change it for other threads."""
+    return int(Path("/proc/self/status").read_bytes().partition(b"Umask:")[2].split()[0], 8)
+
+
+def _import_all() -> None:
+    from zmqim import cli, version
+
+    for name in (*MODULES, *(f"zmqim.commands.{command}" for command in cli.COMMANDS)):
+        import_module(name)
+    for listener in entry_points(group="zmqim.gateways"):
+        listener.load()
+    version.build_text()
+    assert len(os.listdir("/proc/self/task")) == 1, "an import has started a thread"
+    gc.freeze()
+
+
+def _serve(requests: socket.socket) -> Start:
+    """Fork for each request, and return only in such a fork. Exit when the client has ended."""
+    signal.pthread_sigmask(signal.SIG_SETMASK, signal.valid_signals())  # They are for the client.
+    while True:
+        request, received, _, _ = socket.recv_fds(requests, REQUEST_BYTES_MAX, DESCRIPTORS_MAX)
+        if not request:
+            os._exit(0)
+        start = Start(**pickle.loads(request))
+        reader, writer = os.pipe()
+        if (middle := os.fork()) == 0:
+            if os.fork():
+                os._exit(0)
+            if start.has_own_session:
+                os.setsid()
+            os.write(writer, os.getpid().to_bytes(8))
+            requests.detach()
+            _keep_only(dict(zip(start.descriptors, received, strict=True)))
+            return start
+        for fd in (writer, *received):
+            os.close(fd)
+        os.waitpid(middle, 0)
+        try:
+            requests.send(os.read(reader, 8))
+        except BrokenPipeError:
+            os._exit(0)
+        os.close(reader)
+
+
+def _keep_only(descriptors: dict[int, int]) -> None:
+    """Give each descriptor the number that is its key, and close all others."""
+    found = list(map(int, os.listdir("/proc/self/fd")))
+    free = max(*found, *descriptors) + 1
+    copies = {number: os.dup2(fd, free + at) for at, (number, fd) in enumerate(descriptors.items())}
+    os.closerange(0, free)
+    for number, fd in copies.items():
+        os.dup2(fd, number)
+        os.close(fd)
+
+
+def _become(start: Start) -> None:
+    """Give this fork the state of a new Python."""
+    os.chdir(start.folder)
+    os.umask(start.umask)
+    for name in os.environ.keys() - start.environment.keys():
+        del os.environ[name]
+    os.environ.update(start.environment)
+    sys.orig_argv, sys.argv = start.words, start.program
+    resource.setrlimit(resource.RLIMIT_NOFILE, start.files_max)
+    is_buffered = "-u" not in start.flags and not os.environ.get("PYTHONUNBUFFERED")
+    for fd, name in enumerate(("stdin", "stdout", "stderr")):
+        usual = getattr(sys, name)
+        buffering = -1 if is_buffered or fd == 0 else 0
+        stream = io.TextIOWrapper(
+            open(fd, "wb" if fd else "rb", buffering, closefd=False),  # noqa: SIM115
+            usual.encoding,
+            usual.errors,
+            newline="\n",
+            line_buffering=is_buffered and (fd == 2 or os.isatty(fd)),
+            write_through=not is_buffered,
+        )
+        setattr(sys, name, stream)
+        setattr(sys, f"__{name}__", stream)
+
+
+def _next_program(requests: socket.socket) -> Start:
+    """Serve, and return only in a fork that must run a program."""
+    _become(start := _serve(requests))
+    module, *arguments = start.program
+    if module.startswith("tools.") or any(word in PARENTS for word in arguments[:1]):
+        ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        if os.fork() == 0:
+            ours.detach()
+            nothing = os.open(os.devnull, os.O_RDWR)
+            _keep_only({0: nothing, 1: nothing, 2: nothing, theirs.fileno(): theirs.fileno()})
+            return _next_program(theirs)
+        theirs.close()
+        Forks(ours).install()
+    return start
+
+
+def _main() -> None:
+    gc.disable()
+    _import_all()
+    gc.enable()
+    start = _next_program(socket.socket(fileno=int(sys.argv[2])))
+    if "-P" not in start.flags:
+        sys.path.insert(0, start.folder)
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    signal.signal(signal.SIGHUP, signal.SIG_DFL)
+    for number in start.ignored_signals:
+        signal.signal(number, signal.SIG_IGN)
+    signal.pthread_sigmask(signal.SIG_SETMASK, start.blocked_signals)
+    if not hasattr(sys.modules.get(module := start.program[0]), "__path__"):
+        sys.modules.pop(module, None)  # Otherwise runpy warns.
+    try:
+        runpy.run_module(module, run_name="__main__", alter_sys=True)
+    except SystemExit as end:
+        if not isinstance(end.code, int | None):
+            raise
+        _exit(end.code or 0)
+    _exit(0)
+
+
+def _exit(code: int) -> None:
+    """End as Python does, but do not free the modules. That would copy most of the memory."""
+    threading._shutdown()  # type: ignore[attr-defined]
+    atexit._run_exitfuncs()
+    sys.stdout.flush()
+    sys.stderr.flush()
+    os._exit(code)
+
+
+if __name__ == "__main__":
+    _main()
