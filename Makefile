@@ -15,7 +15,9 @@ PYTEST := -m pytest -n $(JOBS) --dist loadfile --no-loadscope-reorder
 COVERAGE ?=
 # Runs a suite of tests/helpers/hooks/suites.py, and keeps the time of each test in build/tests.
 suite = $(PYTEST) --suite=$1 --junitxml=build/tests/$1.xml
+TESTED := build/for-tests
 ifeq ($(COMPILED),1)
+TESTED := .compiled
 # What these targets start finds the compiled packages before the source.
 up bench chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTHONPATH),:$(PYTHONPATH))
 NEEDED := .compiled/.installed
@@ -43,13 +45,16 @@ up: $(SERVER) $(NEEDED)  ## Start a cluster on this machine. TOPOLOGY=FILE picks
 
 setup: $(ALL)  ## Install all tools now. Each target also installs its own.
 
-.compiled/.installed: .venv/.compiler setup.py setup.cfg $(wildcard topology/*.toml) $(shell find zmqim -name '*.py' -o -name '*.c' -o -path 'zmqim/pages/*' -type f)
-	@echo "Compiling what runs for each message into .compiled; this takes some minutes ..."
-	@rm -rf .compiled.new build/lib* build/bdist*
-	@PYTHONPATH= ZMQIM_COMPILE=1 $(BIN)/python -m pip install --quiet --disable-pip-version-check \
-	    --no-build-isolation --no-deps --target .compiled.new .
-	@PYTHONPATH=.compiled.new $(BIN)/python -P -m zmqim.cli --version | grep compiled
-	@rm -rf .compiled && mv .compiled.new .compiled
+# The build for the tests compiles in half the time. It has its own folder, so no benchmark uses it.
+.compiled/.installed: OPTIMIZATION := 1
+build/for-tests/.installed: OPTIMIZATION := g
+.compiled/.installed build/for-tests/.installed: .venv/.compiler setup.py setup.cfg $(wildcard topology/*.toml) $(shell find zmqim -name '*.py' -o -name '*.c' -o -path 'zmqim/pages/*' -type f)
+	@echo "Compiling what runs for each message into $(@D); this takes some minutes ..."
+	@rm -rf $(@D).new build/lib* build/bdist*
+	@PYTHONPATH= ZMQIM_COMPILE=1 ZMQIM_OPTIMIZATION=$(OPTIMIZATION) $(BIN)/python -m pip install \
+	    --quiet --disable-pip-version-check --no-build-isolation --no-deps --target $(@D).new .
+	@PYTHONPATH=$(@D).new $(BIN)/python -P -m zmqim.cli --version | grep compiled
+	@rm -rf $(@D) && mv $(@D).new $(@D)
 	@touch $@
 
 compiled: .compiled/.installed  ## Compile zmqim to C. `make up COMPILED=1` then runs faster.
@@ -95,8 +100,8 @@ endif
 test-all: $(ALL) .venv/.compiler lint-client  ## Run the other tests. Some of them need root.
 	$(BIN)/python $(call suite,slow)
 
-test-compiled: $(ALL) .compiled/.installed  ## Test the compiled packages.
-	PYTHONPATH=$(CURDIR)/.compiled ZMQIM_COMPILED=1 $(BIN)/python -P $(call suite,compiled)
+test-compiled: $(ALL) $(TESTED)/.installed  ## Test compiled packages. COMPILED=1 tests .compiled.
+	PYTHONPATH=$(CURDIR)/$(TESTED) ZMQIM_COMPILED=1 $(BIN)/python -P $(call suite,compiled)
 
 test-plain: $(ALL) .venv/.compiler  ## Run the tests that coverage and test-compiled leave out.
 	$(BIN)/python $(call suite,plain)
