@@ -78,9 +78,9 @@ compiled protocols do not allow. In `spelling.py` mypyc treats a `Raw` as bytes.
 operations, queries and results only call msgspec. `tickets.py` imports the catalog, which imports
 the same group, and mypyc cannot infer types in such a cycle. The catalog imports `files/ids.py`,
 which would close another cycle. `file_upkeep.py` rarely runs."""
-OPTIMIZATION = "1"
+OPTIMIZATION = os.environ.get("ZMQIM_OPTIMIZATION", "1")
 """Optimization level of the C compiler. With a higher level the compiler takes twice as long, and
-zmqim is not measurably faster."""
+zmqim is not measurably faster. The build for the tests has level "g", which takes half as long."""
 DIRECT_CALLS = ("-fvisibility=hidden", "-fno-plt")
 """Options of the C compiler. Without them each call goes through a table of the dynamic linker."""
 FEWER_WARNINGS = ("-Wno-all",)
