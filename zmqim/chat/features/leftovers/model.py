@@ -132,6 +132,8 @@ def _check_groups(operation: DropLeftGroups) -> None:
     check_count(operation.channel_ids, LEFTOVERS_AT_ONCE_MAX, "groups in one operation")
 
 
+# The uids on a user's lists count as content. So the notifier passes the last entries that name
+# them, and `zmqim segment seal` can remove these entries.
 FEATURE: Final = Feature(
     rows=[LISTS_FORGOTTEN],
     operations=[
@@ -139,7 +141,7 @@ FEATURE: Final = Feature(
             DropLeftovers,
             Sender.GATEWAY,
             Route.ANY,
-            Content.NONE,
+            Content.CARRIES,
             _check_leftovers,
             log_version=5,
             has_fallback=True,
@@ -167,7 +169,7 @@ FEATURE: Final = Feature(
             ForgetLists,
             Sender.GATEWAY,
             Route.USER,
-            Content.NONE,
+            Content.CARRIES,
             no_check,
             log_version=5,
             has_fallback=True,
