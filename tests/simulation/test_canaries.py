@@ -49,6 +49,7 @@ from zmqim.sim.checks.history import (
 )
 from zmqim.sim.checks.linearizable import Call
 from zmqim.sim.checks.promises import CHECKS, check
+from zmqim.sim.checks.reports import Incident
 from zmqim.sim.world import SECOND
 
 GROUP = (2, "g", False)
@@ -599,6 +600,10 @@ def lift_the_ban_of_a_purge(history: History) -> None:
     history.purge_views.append((["ban"], []))
 
 
+def lose_a_report(history: History) -> None:
+    history.incidents["eve"] = Incident(b"insult", acknowledged=[("bob", "1")])
+
+
 def lose_a_file(history: History) -> None:
     history.files["a"] = FileRecord(acknowledged=1, looks=[(2, 3, False)])
 
@@ -745,6 +750,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-33", report_an_erasure_that_nobody_asked_for),
     ("I-33", forget_an_erasure),
     ("I-35", lose_a_file),
+    ("I-70", lose_a_report),
     ("I-36", follow_a_leap_of_the_clock),
     ("I-50", leave_a_conversation_to_the_next_owner),
     ("I-51", leave_erased_messages_unread),

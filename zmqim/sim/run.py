@@ -59,6 +59,7 @@ from zmqim.sim.users.applications.deleting import Deleter
 from zmqim.sim.users.applications.editing import Editor
 from zmqim.sim.users.applications.erasure_asker import ErasureAsker
 from zmqim.sim.users.applications.lists import ListKeeper
+from zmqim.sim.users.applications.reporting import Reporters
 from zmqim.sim.users.applications.rival_admins import RivalAdmins
 from zmqim.sim.users.applications.rival_backends import RivalBackends
 from zmqim.sim.users.applications.uploading import Uploaders
@@ -260,6 +261,10 @@ class Simulation:
             self.uploaders = Uploaders(
                 self.world, self.history, self.gateways, self.plan.partitions
             )
+        self.reporters: Reporters | None = None
+        if self.plan.reporters:
+            partitions = self.plan.partitions
+            self.reporters = Reporters(self.world, self.history, self.gateways, partitions)
         self.editors = [
             Editor(self.world, self.history, self.gateways, number)
             for number in range(self.plan.editors)
@@ -371,6 +376,7 @@ class Simulation:
         self._heal()
         self._end_notifications()
         self._clean_up_files()
+        self._list_reports()
         self._seal()
         self._elect()
         if self.plan.zones and self.plan.changes and self.world.chance(0.5):
@@ -560,6 +566,8 @@ class Simulation:
             rivals.live()
         if self.uploaders is not None:
             self.uploaders.live(self.plan.uploaders)
+        if self.reporters is not None:
+            self.reporters.live()
         for editor in self.editors:
             editor.live()
         if self.plan.phones:
@@ -607,6 +615,8 @@ class Simulation:
             rivals.is_quiet = True
         if self.uploaders is not None:
             self.uploaders.is_quiet = True
+        if self.reporters is not None:
+            self.reporters.is_quiet = True
         if self.phones is not None:
             self.phones.is_quiet = True
         for editor in self.editors:
@@ -666,6 +676,11 @@ class Simulation:
         topology = max((node.topology for node in present), key=lambda one: one.version)
         holders = {node.name for node in present} & {one.name for one in topology.staying}
         return len(holders) >= topology.replicas and has_majorities(present)
+
+    def _list_reports(self) -> None:
+        if (reporters := self.reporters) is not None:
+            reporters.calls.run(reporters.end())
+            self._must("reports are listed", ANSWERS_US_MAX, lambda: not reporters.calls.waiting)
 
     def _clean_up_files(self) -> None:
         if (uploaders := self.uploaders) is not None:
@@ -821,6 +836,8 @@ class Simulation:
             found += subscriber.waiting
         if self.uploaders is not None:
             found += self.uploaders.calls.waiting
+        if self.reporters is not None:
+            found += self.reporters.calls.waiting
         for editor in self.editors:
             found += editor.waiting
         return found + self.backend.waiting + self._audience_waiting()

@@ -141,6 +141,7 @@ HELP: Final = {
     "notifier_devices_waiting": "Devices whose notification waits for a RECVACK or a service.",
     "gateway_webhook_dead_letters": "Events that became dead letters.",
     "gateway_webhook_gaps": "Times that the log no longer had the next messages for a webhook.",
+    "gateway_audit_entries_lost": "Audit entries that may only be in the gateway's log.",
     "gateway_webhook_offline_dropped": "Events msg.offline that were dropped.",
     "gateway_webhook_offline_too_many": "Messages without msg.offline, because their channel has "
     "too many members.",

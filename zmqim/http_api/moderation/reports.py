@@ -118,7 +118,7 @@ _report_call: Final = partial(
     may_conflict=True,
     task="Report a message, a user or a group | flag abuse spam 举报",
     example=Example(
-        {**TEAM, "message_id": _SHOWN["message_idstr"], "reason": "spam", "login_uid": "demo-bob"},
+        {**TEAM, "message_id": _SHOWN["message_idstr"], "reason": "spam"},
         {"report_id": _ID},
         "The report is stored.",
     ),
@@ -127,21 +127,12 @@ async def create_report(data: CreateReportRequest, caller: GivenCaller) -> Creat
     """Report the message `message_id`, the user `target_uid`, or else the group `channel_id`. The
     server keeps the reported version for 90 days, also after a recall. A repeat gets the same
     id."""
-    report = _draft_of(data)
-    await check_bans(caller, report.reporter, reaches_others=False)
-    reporter_owner = await _owner_of(caller, report.reporter)
-    found = await _evidence_for(caller, report, int(data.message_id))
-    report = report_of(report, found.evidence)
-    if report.reporter and report.reporter == report.target_uid:
-        raise bad_request("users cannot report themselves")
-    filing = FileReport(report, found.evidence, found.owner, reporter_owner)
-    filed = await caller.change(REPORTS_KEY, filing, Filed)
-    _raise_refusal(filed)
+    report_id, report = await file_report(caller, data)
     if report.kind == MESSAGE and caller.port.context.topology.files is not None:
         channel = report.channel_type, report.channel_id
-        hold = HoldFiles(*channel, report.sequence, _end_of(filed.report_id))
+        hold = HoldFiles(*channel, report.sequence, _end_of(report_id))
         await caller.write(route_key_of_channel(*channel), hold)
-    return CreatedReport(str(filed.report_id))
+    return CreatedReport(str(report_id))
 
 
 @_report_call(
@@ -211,6 +202,21 @@ async def resolve_report(data: ResolveReportRequest, caller: GivenCaller) -> Ok:
     )
     _raise_refusal(await caller.change(REPORTS_KEY, resolve, Decision))
     return Ok()
+
+
+async def file_report(caller: Caller, data: CreateReportRequest) -> tuple[int, Report]:
+    """Read the evidence, and store the report. Return its id and its facts, or raise `Problem`."""
+    report = _draft_of(data)
+    await check_bans(caller, report.reporter, reaches_others=False)
+    reporter_owner = await _owner_of(caller, report.reporter)
+    found = await _evidence_for(caller, report, int(data.message_id))
+    report = report_of(report, found.evidence)
+    if report.reporter and report.reporter == report.target_uid:
+        raise bad_request("users cannot report themselves")
+    filing = FileReport(report, found.evidence, found.owner, reporter_owner)
+    filed = await caller.change(REPORTS_KEY, filing, Filed)
+    _raise_refusal(filed)
+    return filed.report_id, report
 
 
 def _draft_of(data: CreateReportRequest) -> Report:

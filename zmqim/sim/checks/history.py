@@ -15,6 +15,7 @@ from zmqim.sim.checks.changes import CaughtUp
 from zmqim.sim.checks.changing_calls import Request
 from zmqim.sim.checks.files import FileRecord
 from zmqim.sim.checks.linearizable import Call
+from zmqim.sim.checks.reports import Incident
 
 ChannelKey = tuple[int, str, bool]
 """(channel type, canonical id, True for the command channel)."""
@@ -524,6 +525,7 @@ class History:
     purge_views: list[tuple[list[str], list[str]]] = field(default_factory=list)
     """What must be left after an erasure job, and what is left."""
     files: dict[str, FileRecord] = field(default_factory=dict)
+    incidents: dict[str, Incident] = field(default_factory=dict)
     erasures_seen: list[ErasureSeen] = field(default_factory=list)
     contents: dict[int, str] = field(default_factory=dict)
     """By message id: a storage that has the content at the end, and plans to remove nothing."""

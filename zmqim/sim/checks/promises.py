@@ -47,6 +47,7 @@ from zmqim.sim.checks.reading import (
     counted_as_the_formula_says,
     streams_are_whole,
 )
+from zmqim.sim.checks.reports import report_complaints
 from zmqim.sim.checks.webhooks import webhook_reports_everything
 from zmqim.sim.world import MS, SECOND
 
@@ -73,6 +74,12 @@ def acknowledged_is_stored(history: History) -> Complaints:
         expected = sending.as_seen(answer)
         if found != expected and not is_excused(history, expected, found, sending):
             yield f"{expected} was acknowledged, the log holds {found}"
+
+
+def reports_stay(history: History) -> Complaints:
+    """An acknowledged report is stored once, and keeps its first outcome. It has the reported
+    version until the sender is erased, and no longer."""
+    return report_complaints(history.incidents)
 
 
 def files_live_with_messages(history: History) -> Complaints:
@@ -435,6 +442,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-53": jobs_leave_nothing,
     "I-34": devices_catch_up,
     "I-60": phones_are_notified,
+    "I-70": reports_stay,
 }
 
 

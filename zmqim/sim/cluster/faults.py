@@ -130,6 +130,8 @@ class Plan:
     """Number of groups whose owners and admins change them at once."""
     uploaders: int = 0
     """Number of users who upload files, and end their messages."""
+    reporters: bool = False
+    """True if users report messages whose senders recall them or are erased."""
     phones: int = 0
     """Number of users with a closed app that gets notifications."""
     transients: bool = False

@@ -264,4 +264,5 @@ def test_the_first_call_of_a_gateway_shows_the_epoch_of_named_conversations(grou
 
 def test_a_deletion_by_sequence_has_the_id_for_its_event(group):
     group.done("/message/delete", message_seqs=[3, 1])
-    assert decode_logged(group.partition.log[-1][-1]).last_id == group.ids[3]
+    # The last entry is that of the audit log.
+    assert decode_logged(group.partition.log[-2][-1]).last_id == group.ids[3]

@@ -212,6 +212,7 @@ def _uploads(state: Tables, query: UploadsQuery, hlc: int) -> FilesPage:
     keys = [key for key, _ in state.rows.scan(BY_UPLOADER, (query.uid,), FILES_PAGE_MAX, after)]
     rows = [state.files.get(key[2]) for key in keys]
     shown = [row for row in rows if row is not None and _is_served(state, row, hlc)]
+    shown = [row for row in shown if row.stage != HELD]
     return FilesPage(shown, f"{keys[-1][1]}:{keys[-1][2]}" if len(keys) == FILES_PAGE_MAX else "")
 
 

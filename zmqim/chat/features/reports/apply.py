@@ -16,6 +16,7 @@ from zmqim.chat.features.profiles.model import ACCEPTED, Decision
 from zmqim.chat.features.reports import model
 from zmqim.chat.features.reports.evidence import read_evidence
 from zmqim.chat.features.reports.model import (
+    ACTION_TAKEN,
     DAY_MS,
     GROUP,
     MESSAGE,
@@ -71,7 +72,7 @@ _TOO_MANY: Final = "too_many_reports"
 
 def _file(state: Tables, filing: FileReport) -> Change | Filed:
     report, hlc = filing.report, state.applied.hlc
-    if is_erased(state, filing):
+    if _is_erased(state, filing):
         return Filed(0, "user_erased", "the user is being erased, or was erased during the call")
     for earlier in newest(state, same_target(report), _ANY, 1):
         if _is_repeat(state, earlier, filing):
@@ -90,7 +91,7 @@ def _file(state: Tables, filing: FileReport) -> Change | Filed:
     return Change(None, [_event(REPORT_CREATED, MODERATION, hlc, report)], Filed(hlc))
 
 
-def is_erased(state: Tables, filing: FileReport) -> bool:
+def _is_erased(state: Tables, filing: FileReport) -> bool:
     """Return True if an erasure of either user has overtaken the report."""
     report, owners = filing.report, state.owners
     if 0 <= filing.target_owner < owners.fence(report.target_uid):
@@ -166,16 +167,19 @@ def _event(name: str, uid: str, report_id: int, report: Report) -> Derived:
 
 
 def _erase(state: Tables, erasure: BeginErasure) -> None:
-    """Remove the user's words from all reports, and close the reports about the user."""
+    """Remove the user's words from all reports, and close the reports about the user. A purge is a
+    moderator's measure, so it leaves the evidence."""
     uid, count = erasure.uid, report_count(state)
     if not count:
         return
     for report_id in newest(state, about_user(uid), _ANY, count):
-        old = listed_report(state, report_id)
-        delete_evidence(state, report_id, old)
-        new = replace(old, comment="") if old.reason == WORDS else old
+        old = new = listed_report(state, report_id)
+        if not erasure.clears:
+            delete_evidence(state, report_id, old)
+            new = replace(old, comment="") if old.reason == WORDS else old
         if not old.outcome:
-            new = replace(new, outcome=USER_ERASED, resolved=state.applied.hlc)
+            outcome = ACTION_TAKEN if erasure.clears else USER_ERASED
+            new = replace(new, outcome=outcome, resolved=state.applied.hlc)
         change_report(state, report_id, old, new)
     for report_id in newest(state, by_reporter(uid), _ANY, count):
         old = listed_report(state, report_id)

@@ -75,10 +75,12 @@ def oldest_resolved(state: Tables, name: str) -> int:
 
 
 def report_count(state: Tables) -> int:
+    """Return the number of all reports."""
     return int.from_bytes(state.rows.get(REPORT_COUNT, (MODERATION,)) or b"", "big")
 
 
 def report_at(state: Tables, report_id: int) -> Report | None:
+    """Return the report with this id, or None."""
     body = state.rows.get(REPORT, (MODERATION, report_id))
     return None if body is None else _decode_report(body)
 
@@ -91,27 +93,32 @@ def listed_report(state: Tables, report_id: int) -> Report:
 
 
 def evidence_of(state: Tables, report_id: int, report: Report) -> Evidence:
+    """Return the kept copy, which is empty after an erasure or the retention."""
     body = state.rows.get(EVIDENCE, _evidence_key(report_id, report))
     return NO_EVIDENCE if body is None else _decode_evidence(body)
 
 
 def add_report(state: Tables, report_id: int, report: Report, evidence: Evidence) -> None:
+    """Store a new report with its copy."""
     _put(state, report_id, report)
     state.rows.put(EVIDENCE, _evidence_key(report_id, report), encode(evidence))
     _count(state, 1)
 
 
 def change_report(state: Tables, report_id: int, old: Report, new: Report) -> None:
+    """Replace a report, and move it to the lists that it now belongs to."""
     if new != old:
         _unlist(state, report_id, old)
         _put(state, report_id, new)
 
 
 def delete_evidence(state: Tables, report_id: int, report: Report) -> None:
+    """Delete the copy, and keep the report."""
     state.rows.delete_one(EVIDENCE, _evidence_key(report_id, report))
 
 
 def delete_report(state: Tables, report_id: int) -> None:
+    """Delete all rows of a report."""
     report = listed_report(state, report_id)
     _unlist(state, report_id, report)
     delete_evidence(state, report_id, report)

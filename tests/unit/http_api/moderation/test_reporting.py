@@ -9,6 +9,7 @@ from helpers.clients.report_rig import DAY_MS, ReportRig, coded, text_of
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.followers.changes import events_in
 from zmqim.chat.features.messages.model import MessageRow, SendMessage
+from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.features.partition.model import Notified
 from zmqim.chat.features.profiles.model import Profile
 from zmqim.chat.features.reports import model
@@ -242,6 +243,15 @@ def test_an_erasure_takes_the_copy_and_closes_the_reports_about_the_user(rig):
     ]
     assert b"insult" not in rig.moderation_rows()
     assert b"Rude" not in rig.moderation_rows()
+
+
+def test_a_purge_closes_the_reports_and_leaves_the_copy_until_an_erasure(rig):
+    rig.report()
+    rig.port.partition.apply(BeginErasure("troll", 1, clears=True))
+    (report,) = rig.reports()
+    assert (report["outcome"], text_of(report["message"])) == ("action_taken", "an insult")
+    rig.done("/user/erase", uid="troll")
+    assert b"insult" not in rig.moderation_rows()
 
 
 def test_an_erasure_takes_the_reporter_out_of_a_report(rig):
