@@ -33,7 +33,12 @@ from rich.table import Table
 from zmqim.commands.output.json_output import print_json
 from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts.notification_checks import library_warnings
-from zmqim.commands.parts.start_checks import check_hook_secrets, check_search, hooks_of
+from zmqim.commands.parts.start_checks import (
+    check_hook_secrets,
+    check_search,
+    check_words,
+    hooks_of,
+)
 from zmqim.commands.parts.topology_tables import tables_of
 from zmqim.errors import EXIT_OK, UsageError
 from zmqim.formats.toml_tables import did_you_mean
@@ -130,6 +135,7 @@ def _refusals(
     for hook in hooks_of(topology, processes):
         yield from _refusal(partial(check_hook_secrets, [hook]))
     yield from _refusal(partial(check_search, topology, processes))
+    yield from _refusal(partial(check_words, topology, processes))
     for name, listener in _tls_listeners(topology, host):
         for what in _refusal(CertificateFiles(dict(listener.settings)).load):
             yield f"{name} cannot start here: {what}"

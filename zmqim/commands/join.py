@@ -42,6 +42,7 @@ from zmqim.commands.parts.start_checks import (
     check_hook_secrets,
     check_search,
     check_stored_data,
+    check_words,
     hooks_of,
 )
 from zmqim.errors import (
@@ -200,6 +201,7 @@ def _check_machine(topology: Topology, host: str, data: DataFolder) -> None:
     processes = topology.processes(host)
     check_stored_data(topology, data, processes)
     check_search(topology, processes)
+    check_words(topology, processes)
     check_copied_secrets(topology, host, data.path)
     check_hook_secrets(hooks_of(topology, processes))
     check_certificates(processes)

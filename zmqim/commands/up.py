@@ -42,6 +42,7 @@ from zmqim.commands.parts.start_checks import (
     check_hook_secrets,
     check_search,
     check_stored_data,
+    check_words,
     hooks_of,
 )
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
@@ -129,6 +130,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
     topology, named_keys = _learn_from_cluster(topology, host, data)
     processes = topology.processes(host)
     check_search(topology, processes)
+    check_words(topology, processes)
     check_hook_secrets(hooks_of(topology, processes))
     if any(listener.has_tls for one in topology.gateways for listener in one.listeners):
         check_certificates(processes)

@@ -96,6 +96,7 @@ from zmqim.gateway.sessions.rechecks import Rechecks
 from zmqim.gateway.sessions.sessions import OPEN, Phase, Session, Sessions
 from zmqim.gateway.trail import Trail
 from zmqim.gateway.wheel import Wheel
+from zmqim.gateway.words.word_list import WordList
 from zmqim.ids import Milliseconds, NodeName, NodeUuid, gateway_of
 from zmqim.ring.document import RingDocument, ring_of
 from zmqim.telemetry.durations import Durations
@@ -507,6 +508,11 @@ class GatewayCore:
                 allowances, self._sessions, self._requests, self._sender.refuse
             )
             self._sessions.places = address_places(topology)
+
+    def use_words(self, words: WordList) -> None:
+        """From now on, search the texts of users for these words. `limit_users` comes first."""
+        assert self.budgets.allowances is not None
+        self.budgets.allowances.words = words
 
     def use_hook(self) -> None:
         """From now on, ask the application about each SEND before the SEND is proposed."""

@@ -69,6 +69,7 @@ from zmqim.gateway.presence.rights import keeps_last_seen, offers_presence
 from zmqim.gateway.turned_away import NOTES, PROBLEMS, TurnedAway
 from zmqim.gateway.webhooks.before_send import hook_of
 from zmqim.gateway.webhooks.calls.datasource import follow_datasource
+from zmqim.gateway.words.word_file import WordWatch
 from zmqim.gateway.workers.ports import SharedPorts
 from zmqim.ids import Milliseconds, gateway_of, without_era
 from zmqim.process import ProcessContext
@@ -244,6 +245,8 @@ class Shell:
             self._hook = hook_of(context.topology.before_send, self, context.logger)
             self._core.use_hook()
         self._core.limit_users(context.topology)
+        if words_file := context.topology.words_file:
+            self._call_application(WordWatch(words_file, self._core.use_words, self.report).run())
         if not context.topology.check_tokens:
             self._core.accept_any_token()
         if jwt := context.topology.jwt:

@@ -281,6 +281,16 @@ class Topology:
         return tuple(one.name for one in self.gateways if one.name in named or not named)
 
     @property
+    def words_file(self) -> str:
+        """The file with the words that `[public]` refuses or reports. Empty for none."""
+        return "" if self.public is None else self.public.words_file
+
+    @property
+    def judges_texts(self) -> bool:
+        """True if an application or a list of words must see each whole text of a user."""
+        return self.before_send is not None or bool(self.words_file)
+
+    @property
     def cluster_id(self) -> ClusterId:
         """The cluster's id, 16 bytes. Each frame carries the first 8."""
         text = f"{self.cluster}\n{self.id_line}".encode()

@@ -8,7 +8,7 @@ from contextlib import closing
 
 import pytest
 from helpers.clients.http_calls import Api
-from helpers.real.running_cluster import RunningCluster, topology_text
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 from helpers.repository import ROOT, TESTS
 
 from zmqim.client import Client, RefusedByServer
@@ -42,8 +42,20 @@ async def third_message(cluster):
     return [refusal.value.code, refusal.value.retry_after]
 
 
-def test_both_clients_say_when_to_try_again(tmp_path):
+async def is_refused(cluster, text):
+    async with Client(cluster.tcp_address, uid="ann", token="secret") as ann:
+        try:
+            await ann.send("a", text)
+        except RefusedByServer as refusal:
+            return refusal.code == "forbidden_word"
+    return False
+
+
+def test_both_clients_say_when_to_try_again_and_a_new_list_of_words_applies(tmp_path):
+    words = tmp_path / "words.txt"
+    words.write_text("")
     text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text()) + TABLES
+    text += f'words_file = "{words}"\n'
     with closing(RunningCluster(tmp_path, text)) as cluster:
         api = Api(cluster.up().http, cluster.api_key)
         api.done("/user/token", uid="ann", token="secret", device_flag=0)
@@ -52,6 +64,8 @@ def test_both_clients_say_when_to_try_again(tmp_path):
         command = ["node", "--input-type=module", "-e", SCRIPT, client, modules, cluster.http]
         found = json.loads(subprocess.check_output(command, timeout=120))
         found.append(asyncio.run(third_message(cluster)))
+        words.write_text("casino\n")
+        wait_for(lambda: asyncio.run(is_refused(cluster, "Casino")), 30, "the new words")
     assert [(code, round(seconds / 3_600)) for code, seconds in found] == [
         ("limit_reached", 12)
     ] * 3

@@ -35,6 +35,7 @@ def test_the_test_below_replaces_each_file_that_a_topology_can_name():
         ("files", "secret_file"),
         ("jwt", "secret_file"),
         ("jwt", "public_key_files"),
+        ("public", "words_file"),  # test_public_limits_on_the_wire.py replaces it.
         # test_service_requests.py and test_notification_receivers.py replace these.
         *((service, "secret_file") for service in ("webpush", "apns", "fcm", "webhook")),
     }

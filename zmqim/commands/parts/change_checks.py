@@ -7,7 +7,12 @@ from typing import Any
 
 from zmqim.backup.files.original_place import check_own_place
 from zmqim.commands.parts.file_checks import check_new_store
-from zmqim.commands.parts.start_checks import check_hook_secrets, check_search, hooks_of
+from zmqim.commands.parts.start_checks import (
+    check_hook_secrets,
+    check_search,
+    check_words,
+    hooks_of,
+)
 from zmqim.errors import DeadlinePassed, UsageError
 from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.gateway.secret_files import SecretPlace
@@ -31,10 +36,12 @@ def check_this_host(running: Running, present: Topology, wanted: Topology) -> No
     here = wanted.processes(running.host)
     check_certificates(here)
     check_search(wanted, here)
+    check_words(wanted, here)
     check_own_place(wanted, running.data)
     _check_secrets(running, hooks_of(wanted, here))
     if any(isinstance(process, Gateway) for process in here):
         _check_api_key(running, present, wanted)
+        _check_readable(running, wanted.words_file)
         check_new_store(present, wanted, running.data)
     has_new_port = wanted.metrics.rpartition(":")[2] != present.metrics.rpartition(":")[2]
     metrics = wanted.metrics if has_new_port else ""

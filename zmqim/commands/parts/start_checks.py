@@ -11,6 +11,7 @@ from zmqim.commands.parts.notification_checks import check_service_key, services
 from zmqim.errors import DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.gateway.jwts.keys import local_keys
 from zmqim.gateway.secret_files import SecretPlace, secret_of
+from zmqim.gateway.words.word_file import read_words
 from zmqim.ids import ClusterId
 from zmqim.node.folders import DataFolder
 from zmqim.ring.document import ring_of
@@ -66,6 +67,12 @@ def check_search(topology: Topology, processes: Sequence[Process]) -> None:
     has_index = topology.search_fields and any(one.role is Role.STORAGE for one in processes)
     if has_index and (fault := sqlite_fault()):
         raise UsageError(f"[search] cannot work: {fault}.", hint=SQLITE_ADVICE)
+
+
+def check_words(topology: Topology, processes: Sequence[Process]) -> None:
+    """Raise UsageError if the gateways here could not read the words of `[public]`."""
+    if topology.words_file and any(one.role is Role.GATEWAY for one in processes):
+        read_words(topology.words_file)
 
 
 def _last_cluster(data: DataFolder, cluster: ClusterId | None) -> str:

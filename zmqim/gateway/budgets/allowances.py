@@ -22,6 +22,7 @@ from zmqim.chat.results import decode_result
 from zmqim.errors import WireError
 from zmqim.gateway.budgets.slowed import SlowedUsers
 from zmqim.gateway.requests.requests import DONE, Requests
+from zmqim.gateway.words.word_list import WordList
 from zmqim.topology.public_settings import PublicSettings
 
 if TYPE_CHECKING:
@@ -134,6 +135,7 @@ class Allowances:
         self.settings = settings
         self.exempt_uids = frozenset(settings.exempt_uids)
         self.channel_types = frozenset(settings.channel_types)
+        self.words: WordList | None = None
         self._requests = requests
         self._slowed = slowed
         self._random = random

@@ -10,6 +10,7 @@ from __future__ import annotations
 from zmqim import limits
 from zmqim.bus.messages import Item
 from zmqim.gateway.requests.routers import ITEM_OVERHEAD_BYTES
+from zmqim.gateway.words.word_list import Finding
 from zmqim.ids import NodeName
 from zmqim.wkproto.packets import Send
 
@@ -21,6 +22,7 @@ class Waiting:
         "client_msg_no",
         "client_seq",
         "doubtful",
+        "finding",
         "flags",
         "item",
         "lane",
@@ -40,6 +42,8 @@ class Waiting:
         self.client_msg_no = client_msg_no
         self.since = since
         self.size = size
+        self.finding: Finding | None = None
+        """The words for which the gateway reports the message once it is accepted."""
         self.proposed = False
         """True if a leader may have accepted the latest try."""
         self.doubtful = False

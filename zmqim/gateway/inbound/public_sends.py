@@ -19,7 +19,9 @@ from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.allowances.model import FirstAnswerQuery
 from zmqim.chat.features.allowances.refusal import REFUSED_EVENT, Refusal
-from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
+from zmqim.chat.features.reports.model import REPORTS_KEY, server_report
+from zmqim.chat.later_rules import unguarded
 from zmqim.chat.results import Rejected, Sent, decode_result
 from zmqim.errors import WireError
 from zmqim.gateway.budgets.allowances import (
@@ -33,6 +35,7 @@ from zmqim.gateway.budgets.allowances import (
 )
 from zmqim.gateway.requests.requests import DONE, Requests
 from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
+from zmqim.gateway.words.word_list import FORBIDDEN_WORD, Finding
 from zmqim.wkproto.packets import Event, Send, Sendack
 
 FIRST_MESSAGE_ROWS: Final = 8
@@ -71,18 +74,25 @@ class PublicSends:
         self._requests = requests
         self._refuse = refuse
         self.wall_offset_ms = 0
+        self.finding: Finding | None = None
+        """The words to report in the SEND that `admits` has just admitted."""
 
     def admits(
         self, now: int, session: Session, packet: Send, message: SendMessage, size: int
     ) -> bool:
         """Count a SEND whose operation has `size` bytes, and return True. Or answer it soon."""
         allowances, uid = self._allowances, session.uid
+        words, self.finding = allowances.words, None
         if uid in allowances.exempt_uids:
             return True
         is_stored = not packet.flags & _NO_PERSIST
         refusal: Refusal | None = WRONG_TYPE
         if packet.channel_type in allowances.channel_types:
             refusal = allowances.take_message(now, uid, size + ROW_BYTES if is_stored else 0)
+        if refusal is None and words is not None:
+            self.finding = words.in_payload(packet.payload, packet.topic)
+            if self.finding is not None and self.finding.is_refused:
+                refusal = FORBIDDEN_WORD
         if refusal is None:
             return True
         refused = _RefusedSend(session, packet, refusal)
@@ -96,6 +106,18 @@ class PublicSends:
         """Count the further rows of a channel's first message."""
         if uid not in self._allowances.exempt_uids:
             self._allowances.charge(now, uid, BYTES, FIRST_MESSAGE_ROWS * ROW_BYTES)
+
+    def report(self, now: int, finding: Finding, body: bytes, sent: Sent) -> None:
+        """Report an accepted message, whose operation is `body`."""
+        operation = unguarded(body)[0]
+        send = decode_send(operation)
+        message = MessageRow(sent.sequence, sent.message_id, sent.hlc, 0, operation)
+        channel = send.channel_type, send.channel_id
+        filing = encode(server_report(send.from_uid, finding.comment, channel, message=message))
+        deadline_ms = limits.SEND_DEADLINE_MS
+        self._requests.ask(
+            now, _WRITE, REPORTS_KEY, filing, deadline_ms, _ignore_answer, None, True
+        )
 
     def meet_stranger(self, now: int, uid: str, stranger: str, then: OnVerdict) -> None:
         """Count a first message to a stranger. Call `then` once, with the refusal or with None."""
@@ -162,3 +184,7 @@ class PublicSends:
     def _answer(self, refused: _RefusedSend) -> None:
         self.explain(refused.session, refused.packet.client_seq, refused.refusal)
         self._refuse(refused.session, refused.packet, refused.refusal.reason)
+
+
+def _ignore_answer(now: int, _: None, code: int, result: bytes) -> None:
+    """Do nothing, because no session depends on the request."""

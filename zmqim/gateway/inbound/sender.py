@@ -217,6 +217,8 @@ class Sender:
         waiting = Waiting(
             Item(request, lane.key, kind, body), lane, packet, client_msg_no, now, size
         )
+        if public is not None:
+            waiting.finding = public.finding
         self._waiting[request] = waiting
         lane.queue.append(waiting)
         inbound.sends += 1
@@ -361,6 +363,8 @@ class Sender:
                 return True
             if type(done) is Sent:
                 self.durations.add(now - waiting.since)
+                if waiting.finding is not None and self.public is not None:
+                    self.public.report(now, waiting.finding, waiting.item.body, done)
                 if done.sequence == 1 and not done.duplicate:
                     self._charge_first_message(now, self._session_of(waiting.lane).uid)
                 self._finish(now, waiting, done.message_id, done.sequence, 1)

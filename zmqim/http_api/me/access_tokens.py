@@ -113,7 +113,7 @@ class AccessTokens:
         seconds = (expiry - wall_ms) // 1_000
         streams: StreamMode = "none"
         if settings.may_stream(data.uid):
-            streams = "deltas" if self._context.topology.before_send is None else "snapshots"
+            streams = "snapshots" if self._context.topology.judges_texts else "deltas"
         port = self._caller.port
         there = addresses_of(port, gateway_for(port, data.uid), None)
         return LoginAnswer(

@@ -266,8 +266,11 @@ class Caller:
         raise refused(UNDER_WAY.reason, UNDER_WAY.text)
 
     async def _commit(self, key: bytes, operation: Operation, expected: type[ResultT]) -> ResultT:
-        body = self._body_of(operation)
-        return await self._ask(ItemKind.WRITE, key, body, limits.SEND_DEADLINE_MS, expected)
+        body, finding = self._body_of(operation), self.public and self.public.screen(operation)
+        result = await self._ask(ItemKind.WRITE, key, body, limits.SEND_DEADLINE_MS, expected)
+        if self.public and finding:
+            await self.public.report(finding, operation, result)
+        return result
 
     async def read(self, key: bytes, query: Query, expected: type[ResultT]) -> ResultT:
         """Send a query to the leader, and return its answer. Raise `Problem` if the leader refuses
@@ -327,10 +330,13 @@ class Caller:
     async def append(self, key: bytes, event: AppendEvent) -> Result:
         """Append an event to a stream, and return the partition's answer, which may be a refusal.
         Raise `Problem` if the partition did not process the event, or if this is unknown."""
-        body = self._body_of(event)
+        body, finding = self._body_of(event), self.public and self.public.screen(event)
         hint = "send the event again with the same event_id"
         answer = await self.ask(ItemKind.WRITE, key, body, limits.SEND_DEADLINE_MS)
-        return decode_result(_done(answer, hint))
+        result = decode_result(_done(answer, hint))
+        if self.public and finding:
+            await self.public.report(finding, event, result)
+        return result
 
     async def _ask(
         self, kind: ItemKind, key: bytes, body: bytes, deadline_ms: int, expected: type[ResultT]

@@ -7,7 +7,9 @@ from typing import Any
 
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.codes import Reason
+from zmqim.chat.encoding import Operation, encode
 from zmqim.chat.features.allowances.refusal import Refusal
+from zmqim.chat.features.reports.model import REPORTS_KEY
 from zmqim.gateway.budgets.allowances import (
     BYTES,
     MESSAGES,
@@ -18,6 +20,8 @@ from zmqim.gateway.budgets.allowances import (
     Claim,
 )
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.gateway.words.changes import finding_in, report_about
+from zmqim.gateway.words.word_list import FORBIDDEN_WORD, Finding
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.scopes import Cost
 
@@ -66,6 +70,19 @@ class PublicCall:
         """Count a log entry of `size` bytes, which causes this number of further rows."""
         if self._cost is not Cost.FREE:
             self._allowances.charge(self._now(), self._uid, BYTES, size + (1 + rows) * ROW_BYTES)
+
+    def screen(self, operation: Operation) -> Finding | None:
+        """Refuse an operation with a forbidden word. Return the words that need a report."""
+        words = self._allowances.words
+        finding = None if words is None else finding_in(words, operation)
+        _check(FORBIDDEN_WORD if finding is not None and finding.is_refused else None)
+        return finding
+
+    async def report(self, finding: Finding, operation: Operation, result: object) -> None:
+        """Report an operation if it has succeeded. A failure of the report does not undo it."""
+        filing = report_about(self._uid, finding, operation, result)
+        if filing is not None:
+            await self._port.ask(ItemKind.WRITE, REPORTS_KEY, encode(filing), SPEND_DEADLINE_MS)
 
     async def claim(self, limit: int, amount: int, name: str = "") -> None:
         """Count `amount` of a limit if it fits. A retry with the same `name` is free."""

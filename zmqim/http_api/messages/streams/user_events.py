@@ -1,6 +1,6 @@
 """Applies the rules for a user's messages to the user's stream events.
 
-With [before_send], each event must carry the whole text. An application that judged deltas would
+With [before_send] or a list of words, each event must carry the whole text. A check of deltas would
 miss a word that is split over two deltas.
 """
 
@@ -47,7 +47,7 @@ async def as_users_event(caller: Caller, event: AppendEvent) -> AppendEvent:
         backend=False,
         friends_only=caller.chat.friends_only and event.channel_type == ChannelType.PERSON,
     )
-    if caller.port.context.topology.before_send is not None:
+    if caller.port.context.topology.judges_texts:
         text = _whole_text(event)
         if text is not None:
             event = await _approved(caller, event, text)
@@ -114,6 +114,6 @@ def _needs_snapshot() -> Problem:
     return Problem(
         400,
         "needs_snapshot",
-        "[before_send] must see the whole text of a user's stream",
+        "the check of texts must see the whole text of a user's stream",
         hint="use the lane main, send text only in stream.snapshot, and end without a payload",
     )

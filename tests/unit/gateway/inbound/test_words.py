@@ -1,0 +1,192 @@
+"""The list of words finds what a reader would see, on every way to write."""
+
+import asyncio
+import base64
+import json
+
+import pytest
+from helpers.clients.public_rig import PublicRig
+
+from zmqim.chat.features.files.model import ConfirmFile, FileInfo
+from zmqim.chat.schema.catalog import OPERATIONS
+from zmqim.chat.schema.feature import Content
+from zmqim.errors import UsageError
+from zmqim.gateway.words.changes import finding_in
+from zmqim.gateway.words.word_file import WordWatch, read_words
+from zmqim.gateway.words.word_list import WordList
+
+LINES = """
+# type
+ass
+buy now
+content
+дурак
+赌博
+cặc
+바보
+report: crypto
+allow: 反对赌博
+allow: ass kicking
+"""
+WORDS = WordList(LINES.split("\n"))
+
+
+def payloads(text):
+    """Return the text as it is, and in JSON with and without escapes."""
+    message = {"type": 1, "content": text}
+    forms = text, json.dumps(message), json.dumps(message, ensure_ascii=False)
+    return [one.encode() for one in forms]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        *("you ASS!", "Buy\n  now", "buy-now", "my_ass", "ты ДУРАК", "一起赌博吧", "con cặc"),
+        *("바보야", "你是ass吗", "ca\u0323\u0306c", "反对赌博也要赌博"),
+        *("\uff21\uff33\uff33", "𝐚𝐬𝐬", "\u0430\u0455s", "赌 博", "赌*博", "赌😀博"),
+        *("a\u200bs\xads", "赌\ufeff\u3164博", "a\u0336s\u0336s\u0336", "a\x01ss", "a\ufe0fss"),
+        *("a**s**s", "a`s`s", "a~~ss~~"),
+    ],
+)
+def test_a_word_is_found_in_any_script_case_width_and_markup(text):
+    assert [WORDS.in_payload(one).is_refused for one in payloads(text)] == [True] * 3
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        *("classic assets", "buy nowhere", "дураками", "các bạn", "ass kicking", "我们反对赌博"),
+        *("别赌\uff0c博士说", "type", "", "привет"),
+    ],
+)
+def test_other_words_allowed_phrases_and_the_keys_of_json_pass(text):
+    assert [WORDS.in_payload(one) for one in payloads(text)] == [None] * 3
+
+
+@pytest.mark.parametrize(
+    "payload",
+    [
+        rb'{"content": "\u0061ss"}',
+        b'{"type": 8, "file": [{"name": "ass.png"}]}',
+        b'{"text": "ass", "text": "fine"}',
+        b'\xef\xbb\xbf{"text": "\\u0061ss \\ud83d"}',
+        b"[" * 5_000 + rb'"\u0061ss"' + b"]" * 5_000,
+        b"\xff\xfe a\xffss",
+    ],
+    ids=range(6),
+)
+def test_no_form_of_a_payload_hides_a_word(payload):
+    assert WORDS.in_payload(payload).words == ["ass"]
+
+
+def test_no_word_goes_across_two_strings_and_odd_payloads_raise_nothing():
+    for payload in (b'["buy", "now"]', b"", b"\\", b"1" * 9_000 + b"\\", bytes(range(256))):
+        assert WORDS.in_payload(payload) is None
+    assert WordList([]).in_payload(b"ass") is None
+
+
+def rig_with_words(**keys):
+    rig = PublicRig(me='me.stream_uids = ["*"]', words_file="words", **keys)
+    rig.gateway.core.use_words(WORDS)
+    return rig
+
+
+def changes(rig, text):
+    """Yield the outcome of each kind of change with this text."""
+    mine = {"message_id": rig.say("owner")}
+    payload = base64.b64encode(payloads(text)[1]).decode()
+    edit = {**mine, "payload": payload, "expected_version": "0", "request_id": "e"}
+    yield rig.tries("owner", "/message/update", **edit)
+    yield rig.tries("admin", "/message/react", **mine, emoji=text)
+    yield rig.tries("member", "/user/profile_set", extra={"about": [text]})
+    yield rig.tries("eve", "/user/profile_set", name=text)
+    yield rig.tries("owner", "/group/update", name=text)
+    yield rig.tries("joe", "/group/create", name=text)
+
+
+def test_messages_topics_edits_reactions_and_names_are_refused():
+    rig = rig_with_words()
+    ann = rig.connect("ann")
+    for refusal in (rig.write(ann, "bob", b"ass"), rig.write(ann, "bob", topic="ass")):
+        assert (refusal.reason, refusal.code) == (11, "forbidden_word")
+    assert rig.write(ann, "bob", b"ass", flags=1).code == "forbidden_word"
+    assert list(changes(rig, "ass")) == ["forbidden_word"] * 6
+    assert finding_in(WORDS, ConfirmFile("id", FileInfo(1, "my ass.png"), 0)).is_refused
+    assert rig.done("/report/list")["reports"] == []
+
+
+def test_backends_bots_and_the_uids_in_a_call_are_not_searched():
+    rig = rig_with_words(exempt_uids=["bot"])
+    assert rig.write(rig.connect("bot"), "bob", b"ass") == 1
+    assert rig.say("owner", content="ass")
+    assert rig.tries("member", "/user/block", uids=["ass"]) == 200
+
+
+def test_a_stream_cannot_split_a_word():
+    rig = rig_with_words()
+    channel = {"channel_type": 2, "setting": 2, "client_msg_no": "s"}
+    assert rig.write(rig.connect("owner"), rig.group["channel_id"], **channel) == 1
+
+    def event(kind, **payload):
+        fields = {"client_msg_no": "s", "event_id": str(payload), "event_type": f"stream.{kind}"}
+        return rig.tries("owner", "/message/event", **fields, payload={"kind": "text", **payload})
+
+    assert event("delta", delta="as") == "needs_snapshot"
+    assert [event("snapshot", text=text) for text in ("as", "ass")] == [200, "forbidden_word"]
+    assert rig.try_login("owner", "secret").json()["streams"] == "snapshots"
+
+
+def test_a_reported_word_is_stored_as_it_is_and_filed_once():
+    rig = rig_with_words()
+    ann = rig.connect("ann")
+    assert [rig.write(ann, "bob", b"CRYPTO", client_msg_no="n") for _ in "12"] == [1, 1]
+    assert list(changes(rig, "crypto")) == [200] * 6
+    assert rig.tries("member", "/group/update", name="crypto!") == "role_too_low"
+    reports = rig.done("/report/list")["reports"]
+    assert {(one["reason"], one["comment"]) for one in reports} == {("words", "crypto")}
+    assert sorted((one["kind"], one["target_uid"]) for one in reports) == [
+        *(("group", "joe"), ("group", "owner"), ("message", "ann"), ("message", "owner")),
+        *(("user", "admin"), ("user", "eve"), ("user", "member")),
+    ]
+    history = rig.done("/channel/messagesync", login_uid="ann", channel_id="bob", channel_type=1)
+    assert [base64.b64decode(one["payload"]) for one in history["messages"]] == [b"CRYPTO"]
+
+
+def test_the_retry_of_a_stored_message_passes_a_list_that_has_changed():
+    rig = rig_with_words()
+    ann = rig.connect("ann")
+    assert rig.write(ann, "bob", b"casino", client_msg_no="n") == 1
+    rig.gateway.core.use_words(WordList(["casino"]))
+    assert (rig.write(ann, "bob", b"casino", client_msg_no="n"), rig.sendack.message_seq) == (1, 1)
+    assert rig.write(ann, "bob", b"casino").code == "forbidden_word"
+
+
+def test_each_operation_with_a_text_for_other_users_is_searched():
+    unsearched = {
+        struct.__name__
+        for struct, kind in OPERATIONS.items()
+        if kind.content is Content.CARRIES
+        and not {"payload", "patch", "info", "emoji"}.intersection(struct.__struct_fields__)
+    }
+    # A report must be able to quote a word, and nobody else sees a device.
+    assert unsearched <= {"FileReport", "ResolveReport", "PutDevice", "ClaimToken"}
+
+
+def test_a_bad_file_is_named_and_leaves_the_old_words_in_use(tmp_path):
+    file, taken, problems = tmp_path / "words", [], {}
+    with pytest.raises(UsageError, match="No such file"):
+        read_words(str(file))
+    file.write_bytes("\ufeffone\r\n".encode())
+    watch = WordWatch(str(file), taken.append, problems.__setitem__)
+
+    def write(content):
+        file.write_bytes(content)
+        for _ in "12":
+            asyncio.run(watch.look())
+        return len(taken[-1]), problems["words"]
+
+    assert taken[-1].in_payload(b"one").is_refused
+    assert write(b"one\ntwo\n") == (2, "")
+    for content, fault in ((b"\xff", "not UTF-8"), (b"one\n***\nthree", "line 2 has no letter")):
+        count, problem = write(content)
+        assert (count, fault in problem) == (2, True)

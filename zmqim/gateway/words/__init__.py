@@ -1,0 +1,1 @@
+"""The words that `[public]` refuses or reports."""
