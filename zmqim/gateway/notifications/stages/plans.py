@@ -45,6 +45,9 @@ from zmqim.limits import HEADS_PER_QUERY_MAX
 BADGE_CONVERSATIONS_MAX: Final = 5_000
 """Maximum number of a user's conversations that the badge counts. When reached: of the other
 conversations, only those in the notification count."""
+BADGE_ROWS_MAX: Final = 20_000
+"""Maximum number of rows that the notifier reads for a badge, with those of groups that the user
+has left. When reached: as for BADGE_CONVERSATIONS_MAX."""
 QUICK_COUNTS_MAX = 500
 """Maximum number of a user's conversations that other users of a batch wait for. When exceeded:
 the notifier counts this user's badge separately."""
@@ -265,7 +268,9 @@ class Planner:
         """Return the user's rows that the badge counts. Return None without an answer."""
         key = route_key_of_user(uid)
         rows, after = _decode_rows(receiver.conversations), receiver.next
-        while after and len(rows) < BADGE_CONVERSATIONS_MAX:
+        while after and len(rows) < BADGE_ROWS_MAX:
+            if sum(row.present for row in rows) >= BADGE_CONVERSATIONS_MAX:
+                break
             query = ConversationsQuery(uid, after, skips_parked=True)
             page = await self._reads.page(key, query, ConversationsPage)
             if page is None:
