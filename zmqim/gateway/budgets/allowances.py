@@ -146,15 +146,23 @@ class Allowances:
     def take_message(self, now: int, uid: str, size: int) -> Refusal | None:
         """Count a message that stores `size` bytes, or return its refusal. The size of an unstored
         message is 0."""
+        # Each SEND passes here, so this method does the work of `missing_ms` and `use` itself.
         account = self._accounts.get(uid) or self._account(now, uid)
         time, limit = float(now), MESSAGES if size else SIGNALS
-        messages, stored = account.buckets[limit], account.buckets[BYTES]
-        if size and stored.missing_ms(time, size) > 0.0:
+        count, stored = account.buckets[limit], account.buckets[BYTES]
+        count_ms, stored_ms = count.unit_ms, size * stored.unit_ms
+        count_at = (count.full_at if count.full_at > time else time) + count_ms
+        stored_at = (stored.full_at if stored.full_at > time else time) + stored_ms
+        in_a_minute, in_a_day = time + _MINUTE_MS + _ROUNDING_MS, time + _DAY_MS + _ROUNDING_MS
+        if stored_at > in_a_day and size:
             return self._refusal(now, account, BYTES, size)
-        if messages.missing_ms(time, 1) > 0.0:
+        if count_at > in_a_minute:
             return self._refusal(now, account, limit, 1)
-        is_due = messages.use(time, 1)
-        if stored.use(time, size) or is_due:
+        count.full_at, stored.full_at = count_at, stored_at
+        count_at, stored_at = count.share_full_at, stored.share_full_at
+        count.share_full_at = (count_at if count_at > time else time) + SHARES * count_ms
+        stored.share_full_at = (stored_at if stored_at > time else time) + SHARES * stored_ms
+        if count.share_full_at > in_a_minute or stored.share_full_at > in_a_day:
             self._report(now, account)
         return None
 

@@ -7,6 +7,7 @@ word. So "Ｂad-Word" becomes " bad word ", and "赌博" becomes " 赌 博 ".
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from typing import Final
 from unicodedata import category, normalize
 
@@ -26,6 +27,7 @@ accent that belongs to its letter stays, because it makes another word in Vietna
 _STOPS: Final = "\u3001\u3002\uff01\uff0c\uff1b\uff1f"
 """Chinese punctuation. No word goes across it."""
 _STOP: Final = "\uffff"
+_COMBINING: Final = "+"
 _LOOK_ALIKES: Final = str.maketrans(
     "\u0430\u0441\u0435\u04bb\u0456\u0458\u043a\u043e\u0440\u0455\u0445\u0443"  # Cyrillic
     "\u03b1\u03b9\u03ba\u03bd\u03bf\u03c1\u03c5\u03c7"  # Greek
@@ -35,48 +37,85 @@ _LOOK_ALIKES: Final = str.maketrans(
 _ASCII: Final = bytes(
     ord(one.lower() if one.isascii() and one.isalnum() else " ") for one in map(chr, range(256))
 )
+_ASCII_CONTROLS: Final = bytes(code for code in (*range(32), 127) if not chr(code).isspace())
+_ALL_ASCII: Final = bytes(range(128))
+_NOT_USUAL: Final = re.compile(f"[^\x00-\x7f\u4e00-\u9fff{_STOPS}]")
+_CHINESE_RUN: Final = re.compile("(?:[\u4e00-\u9fff] )+")
 
 
-class _Plain(dict[int, str]):
-    """A table for `str.translate` that removes invisible characters, width and case."""
+def _plain(character: str) -> str:
+    """Return a character without its width and case, or "" if it is invisible."""
+    is_control = category(character) in ("Cc", "Cf", "Cs") and not character.isspace()
+    if is_control or character in _FILLERS + _STOP or _SELECTORS.match(character):
+        return ""
+    return _STOP if character in _STOPS else normalize("NFKC", character).casefold()
+
+
+def _spaced(character: str) -> str:
+    """Return a plain character as a part of a word, as a word of its own, or as a space."""
+    if _ACCENTS.match(character):
+        return ""
+    if character == _STOP:
+        return " . "
+    if category(character)[0] not in "LMN":
+        return " "
+    return f" {character} " if _UNSPACED.match(character) else character.translate(_LOOK_ALIKES)
+
+
+def _at_once(character: str) -> str:
+    """Do both steps, unless the character can combine with the one before it."""
+    plain = _plain(character)
+    if any(category(one)[0] == "M" or "\u1160" <= one <= "\u11ff" for one in plain):
+        return _COMBINING
+    return "".join(map(_spaced, plain))
+
+
+class _Table(dict[int, str]):
+    """A table for `str.translate` that remembers the results of a function."""
+
+    def __init__(self, function: Callable[[str], str]) -> None:
+        self._function = function
 
     def __missing__(self, code: int) -> str:
         if len(self) >= CACHED_CHARACTERS_MAX:
             self.clear()
-        character, kind = chr(code), category(chr(code))
-        is_control = kind in ("Cc", "Cf", "Cs") and not character.isspace()
-        if is_control or character in _FILLERS + _STOP or _SELECTORS.match(character):
-            self[code] = ""
-        else:
-            self[code] = _STOP if character in _STOPS else normalize("NFKC", character).casefold()
-        return self[code]
+        result = self[code] = self._function(chr(code))
+        return result
 
 
-class _Spaced(dict[int, str]):
-    """A table for `str.translate` that puts spaces between the words."""
-
-    def __missing__(self, code: int) -> str:
-        if len(self) >= CACHED_CHARACTERS_MAX:
-            self.clear()
-        character, kind = chr(code), category(chr(code))
-        if _ACCENTS.match(character):
-            self[code] = ""
-        elif kind[0] in "LMN" and not _UNSPACED.match(character):
-            self[code] = character.translate(_LOOK_ALIKES)
-        else:
-            self[code] = f" {character} " if kind[0] in "LMN" or character == _STOP else " "
-        return self[code]
-
-
-_PLAIN: Final = _Plain()
-_SPACED: Final = _Spaced()
+_PLAIN: Final = _Table(_plain)
+_SPACED: Final = _Table(_spaced)
+_AT_ONCE: Final = _Table(_at_once)
 
 
 def folded(text: str) -> str:
     """Return the folded form of a text. Each character of the result is one byte of UTF-8, because
     the automaton is slow at a state with thousands of successors."""
-    if text.isascii() and text.isprintable():
-        words = text.encode().translate(_ASCII).split()
+    if text.isascii():
+        spaced = text.encode().translate(_ASCII, _ASCII_CONTROLS)
     else:
-        words = normalize("NFC", text.translate(_PLAIN)).translate(_SPACED).encode().split()
-    return f" {b' '.join(words).decode('latin-1')} "
+        quick = text.translate(_AT_ONCE)
+        if _COMBINING in quick:
+            quick = normalize("NFC", text.translate(_PLAIN)).translate(_SPACED)
+        spaced = quick.encode()
+    return f" {b' '.join(spaced.split()).decode('latin-1')} "
+
+
+def sketch_of_text(text: str) -> str | None:
+    """Return a form that is three times as quick to make as the folded one: the Latin words, and
+    then all other characters. Return None unless the text has only ASCII and usual Chinese."""
+    if text.isascii():
+        return folded(text)
+    if _NOT_USUAL.search(text):
+        return None
+    data = text.encode()
+    words = b" ".join(data.translate(_ASCII, _ASCII_CONTROLS).split())
+    return (b" %b %b" % (words, data.translate(None, _ALL_ASCII))).decode("latin-1")
+
+
+def sketch_of_word(key: str) -> str:
+    """Return a part of each text's sketch whose folded form has this folded word."""
+    run = max(_CHINESE_RUN.findall(key.encode("latin-1").decode()), key=len, default="")
+    if run:
+        return str(run.replace(" ", "").encode().decode("latin-1"))
+    return key.replace(" .", "")

@@ -11,7 +11,7 @@ import ahocorasick
 
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.allowances.refusal import Refusal
-from zmqim.gateway.words.folding import folded
+from zmqim.gateway.words.folding import folded, sketch_of_text, sketch_of_word
 
 FORBIDDEN_WORD: Final = Refusal(
     int(Reason.NOT_ALLOWED),
@@ -56,6 +56,7 @@ class WordList:
     def __init__(self, lines: Iterable[str]) -> None:
         """Raise `ValueError` for a line without a letter or a digit."""
         self._automaton = automaton = ahocorasick.Automaton()
+        self._sketches = ahocorasick.Automaton()
         for number, line in enumerate(map(str.strip, lines), 1):
             if not line or line.startswith("#"):
                 continue
@@ -63,12 +64,14 @@ class WordList:
             action = _PREFIXES.get(prefix.lower(), _REFUSE) if colon else _REFUSE
             word = line if action == _REFUSE else rest.strip()
             key = folded(word)
-            if not key.strip():
+            if not key.strip(" ."):
                 raise ValueError(f"line {number} has no letter and no digit")
+            self._sketches.add_word(sketch_of_word(key), None)
             known = automaton.get(key, None)
             if known is None or action < known.action:
                 automaton.add_word(key, _Entry(action, len(key), word))
         automaton.make_automaton()
+        self._sketches.make_automaton()
         self._is_empty = not len(automaton)
 
     def __len__(self) -> int:
@@ -78,21 +81,31 @@ class WordList:
         """Search all strings of a JSON payload, or any other payload as text, and further texts."""
         text = payload.decode(errors="ignore")
         # Without escapes, each string stands in the text as it is. Most payloads end here.
-        if "\\" not in text and not any(texts) and self.in_texts((text,)) is None:
+        if "\\" not in text and not any(texts) and not self._may_be_in(text):
             return None
         return self.in_texts([*_strings_in(text), *texts])
 
     def in_texts(self, texts: Iterable[str]) -> Finding | None:
         """Search each text as it is, and without the characters of Markdown."""
         found: list[_Entry] = []
-        for text in () if self._is_empty else texts:
+        for text in filter(self._may_be_in, filter(None, texts)):
             found += self._entries_in(folded(text))
-            if "*" in text or "_" in text or "~" in text or "`" in text or "|" in text:
+            if _has_markup(text):
                 found += self._entries_in(folded(text.translate(_MARKUP)))
         if not found:
             return None
         is_refused = any(one.action == _REFUSE for one in found)
         return Finding(is_refused, list(dict.fromkeys(one.word for one in found)))
+
+    def _may_be_in(self, text: str) -> bool:
+        """Return False if the text surely has no listed word."""
+        if self._is_empty:
+            return False
+        sketch = sketch_of_text(text)
+        hits = self._automaton.iter(folded(text)) if sketch is None else self._sketches.iter(sketch)
+        for _ in hits:
+            return True
+        return _has_markup(text) and self._may_be_in(text.translate(_MARKUP))
 
     def _entries_in(self, text: str) -> list[_Entry]:
         hits: list[tuple[int, _Entry]] = list(self._automaton.iter(text))
@@ -107,6 +120,10 @@ class WordList:
             elif end > allowed_until:
                 found.append(entry)
         return found
+
+
+def _has_markup(text: str) -> bool:
+    return "_" in text or "*" in text or "~" in text or "`" in text or "|" in text
 
 
 def _strings_in(text: str) -> list[str]:

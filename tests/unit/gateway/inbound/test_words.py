@@ -6,12 +6,15 @@ import json
 
 import pytest
 from helpers.clients.public_rig import PublicRig
+from hypothesis import assume, given
+from hypothesis import strategies as st
 
 from zmqim.chat.features.files.model import ConfirmFile, FileInfo
 from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.chat.schema.feature import Content
 from zmqim.errors import UsageError
 from zmqim.gateway.words.changes import finding_in
+from zmqim.gateway.words.folding import folded
 from zmqim.gateway.words.word_file import WordWatch, read_words
 from zmqim.gateway.words.word_list import WordList
 
@@ -83,6 +86,19 @@ def test_no_word_goes_across_two_strings_and_odd_payloads_raise_nothing():
     for payload in (b'["buy", "now"]', b"", b"\\", b"1" * 9_000 + b"\\", bytes(range(256))):
         assert WORDS.in_payload(payload) is None
     assert WordList([]).in_payload(b"ass") is None
+
+
+PIECES = st.lists(st.sampled_from([*"aB赌博 *,\uff0c\x01\u0430"]), min_size=1, max_size=8).map(
+    "".join
+)
+
+
+@given(PIECES, PIECES, PIECES)
+def test_the_quick_search_misses_no_word(before, word, after):
+    assume(folded(word).strip(" ."))
+    text = before + word + after
+    assume(folded(word) in folded(text))
+    assert WordList([word]).in_texts([text])
 
 
 def rig_with_words(**keys):
