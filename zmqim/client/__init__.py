@@ -15,7 +15,16 @@ from zmqim.client.client import Client
 from zmqim.client.core import ClientClosed
 from zmqim.client.events import Event
 from zmqim.client.files.shapes import Attachment, StoredFile
-from zmqim.client.groups import Member, OverviewRow, Profile
+from zmqim.client.groups import (
+    GroupInfo,
+    GroupPreview,
+    Joined,
+    JoinRequest,
+    Link,
+    Member,
+    OverviewRow,
+    Profile,
+)
 from zmqim.client.me import Me
 from zmqim.client.messages import Message, Reaction, Sent, text_payload
 from zmqim.client.presence import Presence
@@ -37,7 +46,12 @@ __all__ = [
     "Conversation",
     "DeadlinePassed",
     "Event",
+    "GroupInfo",
+    "GroupPreview",
     "Hits",
+    "JoinRequest",
+    "Joined",
+    "Link",
     "Me",
     "Member",
     "Message",

@@ -11,6 +11,8 @@ from zmqim.client.messages import Message, message_of_row
 from zmqim.errors import DeadlinePassed
 
 Role = Literal["owner", "admin", "member"]
+LowestRole = Literal["member", "admin"]
+Standing = Literal["none", "asked", "member"]
 Notify = Literal["all", "mentions", "none"]
 
 
@@ -30,6 +32,58 @@ class Member(NamedTuple):
     name: str
     avatar: str
     role: Role
+
+
+class Link(NamedTuple):
+    """A link into a group. Times are milliseconds since 1970, and 0 stands for no limit."""
+
+    link_id: str
+    code: str
+    creator: str
+    created_at: int
+    expires_at: int
+    uses: int
+    uses_max: int
+    needs_approval: bool
+
+
+class GroupPreview(NamedTuple):
+    """All that the holder of a link learns before joining."""
+
+    channel_id: str
+    name: str
+    avatar: str
+    member_count: int
+    needs_approval: bool
+    state: Standing
+
+
+class Joined(NamedTuple):
+    """The group of a link, and whether the user is a member or has asked."""
+
+    channel_id: str
+    state: Standing
+
+
+class JoinRequest(NamedTuple):
+    """A user who asks to join a group."""
+
+    uid: str
+    name: str
+    avatar: str
+    link_id: str
+    asked_at: int
+
+
+class GroupInfo(NamedTuple):
+    """The rules of a group. `muted` has the end of each mute in milliseconds, by uid."""
+
+    rights: dict[str, LowestRole]
+    hide_history: bool
+    slow_seconds: int
+    muted_until: int
+    muted: dict[str, int]
+    request_count: int
 
 
 class OverviewRow(NamedTuple):
@@ -112,11 +166,25 @@ class GroupCalls(ABC):
 
     async def add_to_group(self, uid: str, group: str, uids: Iterable[str]) -> None:
         """Add members, as an owner or an admin."""
-        await self._change_group("add", uid, group, uids=uid_list(uids))
+        await self._group_call("add", uid, group, uids=uid_list(uids))
 
-    async def remove_from_group(self, uid: str, group: str, uids: Iterable[str]) -> None:
-        """Remove members, as an owner or an admin."""
-        await self._change_group("remove", uid, group, uids=uid_list(uids))
+    async def remove_from_group(
+        self,
+        uid: str,
+        group: str,
+        uids: Iterable[str],
+        *,
+        for_good: bool = False,
+        recall: bool = False,
+    ) -> None:
+        """Remove members, as an owner or an admin. With `for_good` no link lets them in again, and
+        `recall` deletes their messages."""
+        how = {"for_good": for_good, "recall": recall}
+        await self._group_call("remove", uid, group, uids=uid_list(uids), **how)
+
+    async def mute_in_group(self, uid: str, group: str, uids: Iterable[str], seconds: int) -> None:
+        """Mute members with a lower role. 0 seconds end a mute."""
+        await self._group_call("mute", uid, group, uids=uid_list(uids), seconds=seconds)
 
     async def update_group(
         self,
@@ -126,21 +194,77 @@ class GroupCalls(ABC):
         name: str | None = None,
         avatar: str | None = None,
         extra: dict[str, Any] | None = None,
+        rights: dict[str, LowestRole] | None = None,
+        hide_history: bool | None = None,
+        slow_seconds: int | None = None,
     ) -> None:
-        """Change the group's profile, as an owner or an admin."""
-        await self._change_group("update", uid, group, name=name, avatar=avatar, extra=extra)
+        """Change the group's profile or rules, as an owner or an admin."""
+        rules = {"rights": rights, "hide_history": hide_history, "slow_seconds": slow_seconds}
+        profile = {"name": name, "avatar": avatar, "extra": extra}
+        await self._group_call("update", uid, group, **profile, **rules)
+
+    async def group_info(self, uid: str, group: str) -> GroupInfo:
+        """Return the rights, the slow mode and the mutes of a group."""
+        row = await self._group_call("info", uid, group)
+        row["muted"] = {one["uid"]: one["until"] for one in row["muted"]}
+        return GroupInfo._make(row[name] for name in GroupInfo._fields)
+
+    async def create_link(
+        self,
+        uid: str,
+        group: str,
+        *,
+        uses_max: int = 0,
+        seconds: int = 0,
+        needs_approval: bool = False,
+    ) -> Link:
+        """Make a link into a group, as an owner or an admin."""
+        terms = {"uses_max": uses_max, "seconds": seconds, "needs_approval": needs_approval}
+        row = await self._group_call("link_create", uid, group, **terms)
+        return Link._make(row[name] for name in Link._fields)
+
+    async def links(self, uid: str, group: str) -> list[Link]:
+        """Return the links that still work, as an owner or an admin."""
+        rows = (await self._group_call("links", uid, group))["links"]
+        return [Link._make(row[name] for name in Link._fields) for row in rows]
+
+    async def revoke_link(self, uid: str, group: str, link_id: str) -> None:
+        """End a link and its open requests, as an owner or an admin."""
+        await self._group_call("link_revoke", uid, group, link_id=link_id)
+
+    async def preview_group(self, uid: str, code: str) -> GroupPreview:
+        """Return the name, the avatar and the size of a link's group."""
+        row = await self.call("/group/preview", {"login_uid": uid, "code": code})
+        return GroupPreview._make(row[name] for name in GroupPreview._fields)
+
+    async def join_group(self, uid: str, code: str) -> Joined:
+        """Join by a link, or ask to join."""
+        row = await self.call("/group/join", {"login_uid": uid, "code": code})
+        return Joined(row["channel_id"], row["state"])
+
+    async def join_requests(self, uid: str, group: str) -> list[JoinRequest]:
+        """Return all who ask to join, as an owner or an admin."""
+        body = {"login_uid": uid, "channel_id": group}
+        rows = await self._all_pages("/group/requests", body, "requests")
+        return [JoinRequest._make(row[name] for name in JoinRequest._fields) for row in rows]
+
+    async def decide_requests(
+        self, uid: str, group: str, uids: Iterable[str], *, accept: bool
+    ) -> None:
+        """Accept or decline requests to join, as an owner or an admin."""
+        await self._group_call("decide", uid, group, uids=uid_list(uids), accept=accept)
 
     async def set_role(self, uid: str, group: str, uids: Iterable[str], role: Role) -> None:
         """Give members a role, as an owner."""
-        await self._change_group("set_role", uid, group, uids=uid_list(uids), role=role)
+        await self._group_call("set_role", uid, group, uids=uid_list(uids), role=role)
 
     async def leave_group(self, uid: str, group: str) -> None:
         """Leave a group. The last owner must first name another owner."""
-        await self._change_group("leave", uid, group)
+        await self._group_call("leave", uid, group)
 
     async def end_group(self, uid: str, group: str) -> None:
         """Disband a group, as an owner."""
-        await self._change_group("disband", uid, group)
+        await self._group_call("disband", uid, group)
 
     async def members(self, uid: str, channel_id: str, channel_type: int = 2) -> list[Member]:
         """Return all members of a channel."""
@@ -169,8 +293,8 @@ class GroupCalls(ABC):
             found.append(OverviewRow._make(row[name] for name in OverviewRow._fields))
         return sorted(found, key=lambda one: (one.pinned, one.active_at), reverse=True)
 
-    async def _change_group(self, kind: str, uid: str, group: str, **fields: object) -> None:
-        await self.call(f"/group/{kind}", {"login_uid": uid, "channel_id": group, **fields})
+    async def _group_call(self, kind: str, uid: str, group: str, **fields: object) -> Any:
+        return await self.call(f"/group/{kind}", {"login_uid": uid, "channel_id": group, **fields})
 
     async def _all_pages(self, path: str, body: dict[str, Any], field: str) -> list[dict[str, Any]]:
         rows: list[dict[str, Any]] = []

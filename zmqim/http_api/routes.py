@@ -18,6 +18,7 @@ _PAGE_ORDER: Final = (
     "channels.temporary",
     "channels.send_bans",
     "groups.handlers",
+    "groups.links",
     "messages.send",
     "messages.send_batch",
     "messages.history",

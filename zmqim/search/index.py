@@ -56,6 +56,10 @@ _DELETE: Final = """
 DELETE FROM messages
 WHERE channel = (SELECT id FROM channels WHERE chan16 = ?) AND sequence BETWEEN ? AND ?
 """
+_DELETE_OF_SENDER: Final = """
+DELETE FROM messages
+WHERE channel = (SELECT id FROM channels WHERE chan16 = ?) AND sender = ? AND stamp < ?
+"""
 _CHECKS_WORDS_FROM: Final = (3, 34)
 """An earlier SQLite cannot check a table of FTS5 without content, and calls a sound one damaged."""
 _NO_STREAM: Final = Streamed("", 0)
@@ -174,7 +178,9 @@ class Index:
     def delete(self, deletions: Sequence[Deletion], upto: int) -> None:
         """Hide deleted messages. The index then knows all deletions up to the stamp `upto`."""
         for one in deletions:
-            if one.uid:
+            if one.uid and one.chan16:
+                self._db.execute(_DELETE_OF_SENDER, (one.chan16, _digest(one.uid), one.stamp))
+            elif one.uid:
                 erase = "DELETE FROM messages WHERE sender = ? AND stamp < ?"
                 self._db.execute(erase, (_digest(one.uid), one.stamp))
             else:

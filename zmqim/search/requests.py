@@ -169,7 +169,8 @@ class ReadDeletions(Read, tag=5, frozen=True):
 
 
 class Deletion(Value, frozen=True):
-    """The end of some sequences of a channel, or of all earlier messages of `uid`."""
+    """The end of some sequences of a channel, or of all earlier messages of `uid`: in one channel,
+    or without `chan16` in all."""
 
     stamp: int
     chan16: bytes

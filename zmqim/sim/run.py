@@ -62,6 +62,7 @@ from zmqim.sim.users.applications.lists import ListKeeper
 from zmqim.sim.users.applications.reporting import Reporters
 from zmqim.sim.users.applications.rival_admins import RivalAdmins
 from zmqim.sim.users.applications.rival_backends import RivalBackends
+from zmqim.sim.users.applications.rival_joiners import RivalJoiners
 from zmqim.sim.users.applications.uploading import Uploaders
 from zmqim.sim.users.applications.webhook import Webhook
 from zmqim.sim.users.audience import Audience
@@ -251,11 +252,10 @@ class Simulation:
             RivalBackends(self.world, self.history, self.gateways, number)
             for number in range(self.plan.rival_backends)
         ]
-        for number in range(self.plan.rival_admins):
+        for number in range(self.plan.rival_admins + self.plan.rival_joiners):
             subject = 2 * (self.plan.rival_backends + number) + 1
-            self.rival_backends.append(
-                RivalAdmins(self.world, self.history, self.gateways, subject)
-            )
+            rivals = RivalAdmins if number < self.plan.rival_admins else RivalJoiners
+            self.rival_backends.append(rivals(self.world, self.history, self.gateways, subject))
         self.uploaders: Uploaders | None = None
         if self.plan.uploaders:
             self.uploaders = Uploaders(

@@ -30,6 +30,16 @@ class GroupRig(MeRig):
         found = outcome(self.ask(user, path, **fields))
         return found if found == 200 else found[1]
 
+    def link(self, **terms):
+        """Let the admin make a link, and return its code."""
+        return self.ask("admin", "/group/link_create", **terms).json()["code"]
+
+    def wait(self, seconds):
+        """Let time pass without a log entry."""
+        partition = self.port.partition
+        partition.hlc += seconds * 1_000 << 16
+        partition.wall_ms = partition.hlc >> 16
+
     def roles(self):
         members = self.done("/channel/members", **self.group)["members"]
         return {one["uid"]: one["role"] for one in members}

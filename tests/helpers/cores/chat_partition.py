@@ -34,6 +34,8 @@ class Partition:
     """Applies operations as log entries. `turn` writes the rows, as the storage does."""
 
     number, partitions = PARTITION, PARTITIONS
+    wall_ms = 0
+    """The time of queries, if it is later than the last entry."""
 
     def __init__(self, heads_max: int = 100) -> None:
         self.store = MemoryRowStore()
@@ -210,7 +212,7 @@ class Partition:
 
     def query(self, query: Query) -> Result:
         """Return the answer that the sender of the query reads."""
-        return decode_result(encode(answer(self.state, query)))
+        return decode_result(encode(answer(self.state, query, self.wall_ms)))
 
     def digest(self) -> str:
         """Return a digest of everything that must be equal in all replicas: the messages, whether

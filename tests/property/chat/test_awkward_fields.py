@@ -24,11 +24,13 @@ from zmqim.chat.features.allowances.model import Spend
 from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.audit.model import Action, RecordAction
 from zmqim.chat.features.changes import model as changes
+from zmqim.chat.features.controls import model as controls
 from zmqim.chat.features.devices import model as devices
 from zmqim.chat.features.erasure_jobs import model as erasure_jobs
 from zmqim.chat.features.files import model as files
 from zmqim.chat.features.files.ids import make_file_id
 from zmqim.chat.features.groups import model as groups
+from zmqim.chat.features.joining import model as joining
 from zmqim.chat.features.last_seen import model as last_seen
 from zmqim.chat.features.leftovers import model as leftovers
 from zmqim.chat.features.long_changes import model as long_changes
@@ -107,6 +109,13 @@ OPERATIONS = [
     parking.WakeList("list", ["ada"]),
     groups.ChangeGroup(GROUP, FRESH, "ada", "create", ["bob"], PATCH, owner="ada"),
     groups.ChangeGroup(GROUP, "g", "", "set_role", ["ada"], role="owner"),
+    controls.SetControls(GROUP, "g", "", PATCH, {"pin": "admin"}, 1, True),
+    controls.MuteMembers(GROUP, "g", "", ["ada"], 1),
+    controls.Expel(GROUP, "g", "", ["ada"], True, True),
+    joining.CreateLink(GROUP, "g", "", FRESH, b"digest", 1, 1, True),
+    joining.RevokeLink(GROUP, "g", "", "link"),
+    joining.UseLink(GROUP, "g", "bob", b"digest"),
+    joining.DecideRequests(GROUP, "g", "", ["bob"], True),
     groups.ReserveGroup("ada", b"key", "g", 1, True),
     profiles.SetProfile("ada", PATCH),
     profiles.Block(PERSON, "ada", ["bob"], True),
@@ -158,6 +167,8 @@ def variants_of(value: Any) -> Iterator[Any]:
     if isinstance(value, list):
         yield from ([], value * 2)
         yield from ([one] for one in variants_of(value[0]))
+    elif isinstance(value, dict):
+        yield from ({}, {"": ""})
     elif hasattr(value, "__struct_fields__"):
         for name in value.__struct_fields__:
             yield from (replace(value, **{name: one}) for one in variants_of(getattr(value, name)))

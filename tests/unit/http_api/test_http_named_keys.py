@@ -22,6 +22,7 @@ from zmqim.http_api.named_keys import PROBLEM_SOURCE, file_in, read_keys, text_o
 from zmqim.http_api.scopes import Scope
 from zmqim.node.folders import DataFolder
 
+OF_GROUPS = ("group_closed", "channel_not_accessible")
 PROTECTED = [name for name in EXAMPLES if name.split()[1] not in OPEN_PATHS]
 READING_POSTS = """
 /channel/members /channel/messagesync /channel/messagesyncbatch /channel/messageupdates
@@ -87,7 +88,8 @@ def test_a_key_can_make_exactly_the_calls_of_its_scope(
     for name in PROTECTED:
         answer = answer_to(rig, name, key)
         if SCOPES[name] is scope or (scope is Scope.MODERATE and name in FOR_MODERATORS):
-            assert answer[0] not in (401, 403), name
+            # An earlier example has disbanded the group of some later ones.
+            assert answer[0] not in (401, 403) or answer[1] in OF_GROUPS, name
         else:
             assert answer == (403, "no_scope"), name
 

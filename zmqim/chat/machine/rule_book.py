@@ -11,6 +11,7 @@ from zmqim.chat.features.announcements import apply as announcements
 from zmqim.chat.features.audit import apply as audit
 from zmqim.chat.features.changes import apply as changes
 from zmqim.chat.features.commands import apply as commands
+from zmqim.chat.features.controls import apply as controls
 from zmqim.chat.features.conversations import apply as conversations
 from zmqim.chat.features.deletions import apply as deletions
 from zmqim.chat.features.devices import apply as devices
@@ -19,6 +20,7 @@ from zmqim.chat.features.files import apply as files
 from zmqim.chat.features.followers import apply as followers
 from zmqim.chat.features.gaps import apply as gaps
 from zmqim.chat.features.groups import apply as groups
+from zmqim.chat.features.joining import apply as joining
 from zmqim.chat.features.last_seen import apply as last_seen
 from zmqim.chat.features.leftovers import apply as leftovers
 from zmqim.chat.features.listings import apply as listings
@@ -67,6 +69,8 @@ ALL_RULES: Final[list[Rules]] = [
     search.RULES,
     announcements.RULES,
     groups.RULES,
+    controls.RULES,
+    joining.RULES,
     overview.RULES,
     files.RULES,
     devices.RULES,

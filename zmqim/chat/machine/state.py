@@ -20,6 +20,7 @@ from zmqim.chat.channels import members_channel
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.encoding import Operation, Result, encode
 from zmqim.chat.features.announcements.model import Announce
+from zmqim.chat.features.controls.sending import held_back, note_send
 from zmqim.chat.features.conversations.rows import first_message_reports
 from zmqim.chat.features.long_changes.apply import must_wait
 from zmqim.chat.features.long_changes.model import UNDER_WAY
@@ -191,10 +192,12 @@ class ChatState(Tables):
         if self.deletions.count and self.sealed.is_settled:
             self.deletions.forget(self.sealed.sealing.erased)
 
-    def refusal(self, send: SendMessage) -> bytes | None:
-        """Return the encoded refusal of a message, or None if the message may be sent."""
+    def refusal(self, send: SendMessage, hlc: int = 0) -> bytes | None:
+        """Return the encoded refusal of a message at the stamp `hlc`, or None if the message may
+        be sent."""
         channel = self.heads.find(send.channel_type, send.channel_id)
-        return self._refusal(channel, send, self.owners.fence(send.from_uid))
+        fence = self.owners.fence(send.from_uid)
+        return self._refusal(channel, send, fence, hlc or self.applied.hlc)
 
     def member_version(self, send: SendMessage) -> int:
         """Return the member version that a router must know before it pushes this message."""
@@ -289,7 +292,7 @@ class ChatState(Tables):
             if first is not None and not self.owners.frees_number(send, first):
                 return self._without_notice(self._repeated_answer(send, first))
         fence = self.owners.fence(sender) if self.owners.has_fences else NO_FENCE
-        refusal = self._refusal(base, send, fence)
+        refusal = self._refusal(base, send, fence, hlc)
         if refusal is not None:
             return self._without_notice(refusal)
         if not log.dirty:
@@ -304,6 +307,8 @@ class ChatState(Tables):
             self.senders.note(log, sender)
             if send.payload.find(MENTION_MARK) >= 0:
                 note_mentions(self, log, send.payload)
+            if head.controls is not None and head.controls.slow_seconds:
+                note_send(self, log, sender, hlc)
         if base.head.floors and (
             derived := next_owner_reports(base.head, head, self.applied.index)
         ):
@@ -330,12 +335,15 @@ class ChatState(Tables):
         notice = _message_notice(version, send, payload, sequence, message_id, hlc)
         return encode(Sent(sequence, message_id, hlc)), notice
 
-    def _refusal(self, base: Channel, send: SendMessage, fence: int) -> bytes | None:
+    def _refusal(self, base: Channel, send: SendMessage, fence: int, hlc: int) -> bytes | None:
         if fence > 0 and 0 <= send.owner < fence:
             return encode(SENDER_ERASED)
         if not base.chan16 and not self.serves(send.channel_type):
             return encode(Rejected(Reason.CHANNEL_TYPE_NOT_SUPPORTED))
         reason = judge(self.heads, base, send, self.sets)
+        if base.head.controls is not None and reason is _SUCCESS:
+            held = held_back(self, base, send, hlc)
+            return None if held is None else encode(held)
         stranger = send.stranger if reason is _SUCCESS else 0
         if stranger and stranger != _FRIENDS_ONLY and send.channel_type != _PERSON:
             reason = addressee_reason(self, base, send)

@@ -20,6 +20,8 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.rows import Changes
 from zmqim.chat.features.commands.rows import Commands
+from zmqim.chat.features.controls.model import HIDDEN
+from zmqim.chat.features.controls.rows import number_of
 from zmqim.chat.features.conversations.activity import Activity
 from zmqim.chat.features.conversations.erased import ErasedMessages
 from zmqim.chat.features.conversations.rows import Conversations
@@ -165,8 +167,11 @@ class Tables:
         return min(last, removed)
 
     def floor(self, uid: str, channel: Channel) -> int:
-        """Return the last sequence that was for an erased owner of `uid`, or 0."""
+        """Return the last sequence that was for an erased owner of `uid`, or that a group hides
+        from `uid` because the user joined later, or 0."""
         head = channel.head
+        if head.controls is not None and head.controls.hidden_upto:
+            return number_of(self.rows, HIDDEN, channel, uid)
         base = self.heads.find(head.channel_type, head.channel_id) if head.command else channel
         found = base.head.floors.get(uid)
         return 0 if found is None else found[1] if head.command else found[0]

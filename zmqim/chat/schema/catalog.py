@@ -12,6 +12,7 @@ from zmqim.chat.features.announcements import model as announcements
 from zmqim.chat.features.audit import model as audit
 from zmqim.chat.features.changes import model as changes
 from zmqim.chat.features.commands import model as commands
+from zmqim.chat.features.controls import model as controls
 from zmqim.chat.features.conversations import model as conversations
 from zmqim.chat.features.deletions import model as deletions
 from zmqim.chat.features.devices import model as devices
@@ -20,6 +21,7 @@ from zmqim.chat.features.files import model as files
 from zmqim.chat.features.followers import model as followers
 from zmqim.chat.features.gaps import model as gaps
 from zmqim.chat.features.groups import model as groups
+from zmqim.chat.features.joining import model as joining
 from zmqim.chat.features.last_seen import model as last_seen
 from zmqim.chat.features.leftovers import model as leftovers
 from zmqim.chat.features.listings import model as listings
@@ -68,6 +70,8 @@ FEATURES: Final = (
     search.FEATURE,
     announcements.FEATURE,
     groups.FEATURE,
+    controls.FEATURE,
+    joining.FEATURE,
     overview.FEATURE,
     files.FEATURE,
     devices.FEATURE,

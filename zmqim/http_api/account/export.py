@@ -47,6 +47,7 @@ class Export:
             for pieces in (
                 add("conversations.json", data.conversations()),
                 add("groups.json", data.groups()),
+                add("join_requests.json", data.join_requests()),
                 add("messages.json", data.messages()),
                 add("reports.json", data.reports()),
                 self._files(),

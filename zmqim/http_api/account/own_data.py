@@ -24,6 +24,7 @@ from zmqim.chat.features.conversations.model import (
 )
 from zmqim.chat.features.devices.model import DevicesPage, DevicesQuery
 from zmqim.chat.features.files.model import FileRow, FilesPage, UploadsQuery
+from zmqim.chat.features.joining.model import OwnRequests, OwnRequestsQuery
 from zmqim.chat.features.members.model import ListQuery, MembersPage
 from zmqim.chat.features.messages.model import MessagesPage, MessagesQuery, decode_send
 from zmqim.chat.features.overview.model import DEFAULT_SETTINGS, SettingsPage, SettingsQuery
@@ -99,6 +100,18 @@ class OwnData:
                 if is_group and (summary := (await self._head(row)).card):
                     name = summary.profile.name if summary.profile else ""
                     yield [self._channel(row) | {"name": name, "role": summary.role}]
+
+    async def join_requests(self) -> AsyncIterator[list[Json]]:
+        for key in keys_of_partitions(self._caller.partition_count).values():
+            after = b""
+            while True:
+                page = await self._read(key, OwnRequestsQuery(self._uid, after), OwnRequests)
+                yield [
+                    {"channel_id": group, "time": time_of(ms // 1_000)}
+                    for group, ms in page.asked_at.items()
+                ]
+                if not (after := page.next_after):
+                    break
 
     async def messages(self) -> AsyncIterator[list[Json]]:
         """Yield the messages that the user has sent, in their present version."""

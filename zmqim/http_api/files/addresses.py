@@ -50,5 +50,9 @@ class Signer:
         expected = self._signature(file_id, expiry)
         return hmac.compare_digest(signature.encode(), expected.encode()) and wall_ms < int(expiry)
 
+    def secret_of_link(self, channel_id: str, link_id: str) -> bytes:
+        """Return the secret of a link into a group, so that no storage must keep it."""
+        return hmac.digest(self._key, f"link.{link_id}.{channel_id}".encode(), "sha256")
+
     def _signature(self, file_id: str, expiry: str) -> str:
         return hmac.digest(self._key, f"{expiry}.{file_id}".encode(), "sha256")[:16].hex()

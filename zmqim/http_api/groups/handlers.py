@@ -20,6 +20,15 @@ from zmqim.chat.channels import (
     route_key_of_channel,
     route_key_of_user,
 )
+from zmqim.chat.encoding import Operation
+from zmqim.chat.features.controls.model import (
+    RIGHTS,
+    ControlsPage,
+    ControlsQuery,
+    Expel,
+    MuteMembers,
+    SetControls,
+)
 from zmqim.chat.features.groups.model import (
     DAY_MS,
     GROUP_TYPE,
@@ -41,6 +50,7 @@ from zmqim.chat.features.profiles.model import (
     Unwilling,
 )
 from zmqim.gateway.partitions.grouping import portions
+from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ONE_CHANNEL
 from zmqim.http_api.calls.dependencies import GivenCaller
 from zmqim.http_api.calls.problems import Problem, bad_request
@@ -55,9 +65,13 @@ from zmqim.http_api.groups.shapes import (
     ChannelMembers,
     ChannelMembersRequest,
     CreateGroupRequest,
+    GroupInfo,
     GroupRequest,
     GroupUsersRequest,
+    MutedUser,
+    MuteRequest,
     NamedMember,
+    RemoveRequest,
     Role,
     RoleRequest,
     UpdateGroupRequest,
@@ -65,10 +79,17 @@ from zmqim.http_api.groups.shapes import (
 from zmqim.http_api.partitions.additions import count_additions
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
-from zmqim.http_api.partitions.decisions import ask_application, check_bans, commit, problem_of
+from zmqim.http_api.partitions.decisions import (
+    ask_application,
+    check_bans,
+    check_feature,
+    commit,
+    granted_read,
+    problem_of,
+)
 from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid, check_uids
 from zmqim.http_api.partitions.user_reader import profiles_of
-from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.http_api.users.profile_fields import patch_of
 from zmqim.topology.user_settings import UserFeature
 
@@ -77,7 +98,7 @@ EQUAL_CALL_MS: Final = 300_000
 
 _TEAM: Final = {"channel_id": TEAM["channel_id"]}
 _WITH_CAROL: Final = {**_TEAM, "uids": ["demo-carol"]}
-_group_call: Final = partial(
+group_call: Final = partial(
     post,
     scope=Scope.MANAGE,
     for_users=Right.MEMBER,
@@ -119,46 +140,121 @@ async def create_group(data: CreateGroupRequest, caller: GivenCaller) -> Channel
         change = replace(change, channel_id=channel_id, request_id=request_id())
         decision = await caller.change(key, change, Decision)
         if not decision.code or data.request_id:
-            await _wait_for_lists(caller, key)
+            await wait_for_lists(caller, key)
             return ChannelKey(channel_id, GROUP_TYPE)
         identity = channel_id.encode()  # The equal group is disbanded, so this call is no repeat.
     raise _too_many_groups(EQUAL_CALL_MS)
 
 
-@_group_call(
+@group_call(
     "/group/add",
     task="Invite people as an admin",
     example=Example(_WITH_CAROL, DONE, "The users are members."),
 )
 async def add_to_group(data: GroupUsersRequest, caller: GivenCaller) -> Ok:
-    """Add members, as an owner or an admin. If one of them cannot be added, nobody is."""
+    """Add members, with the right `add`. If one of them cannot be added, nobody is."""
     return await _make(caller, replace(_change_of(data, "add"), uids=data.uids), data)
 
 
-@_group_call(
+@group_call(
     "/group/remove",
+    audit=Audit("remove"),
+    for_moderators=True,
     task="Remove people as an admin",
     example=Example(_WITH_CAROL, DONE, "The users are no members."),
 )
-async def remove_from_group(data: GroupUsersRequest, caller: GivenCaller) -> Ok:
-    """Remove members, as an owner or an admin. Only an owner removes admins and other owners."""
-    return await _make(caller, replace(_change_of(data, "remove"), uids=data.uids), data)
+async def remove_from_group(data: RemoveRequest, caller: GivenCaller) -> Ok:
+    """Remove members, as an owner or an admin. Only an owner removes admins and other owners.
+    `for_good` and `recall` also work for a user who has left."""
+    change = replace(_change_of(data, "remove"), uids=data.uids)
+    if not (data.for_good or data.recall):
+        return await _make(caller, change, data)
+    how = bool(data.for_good), bool(data.recall)
+    expel = Expel(GROUP_TYPE, data.channel_id, data.login_uid, data.uids, *how, request_id())
+    return await _make(caller, change, data, expel)
 
 
-@_group_call(
+@group_call(
+    "/group/mute",
+    audit=Audit("mute"),
+    for_moderators=True,
+    feature=UserFeature.REPORTS,
+    cost=Cost.FREE,
+    task="Mute members for a time | silence timeout",
+    example=Example({**_WITH_CAROL, "seconds": 600}, DONE, "The users are muted."),
+)
+async def mute_in_group(data: MuteRequest, caller: GivenCaller) -> Ok:
+    """Stop the messages, edits, reactions and pins of users with a lower role, as an owner or an
+    admin. The mute ends by itself, and leaving the group does not end it."""
+    check_uids(data.uids)
+    key = await admit(caller, "/group/mute", data)
+    group = GROUP_TYPE, data.channel_id
+    mute = MuteMembers(*group, data.login_uid, data.uids, data.seconds, request_id())
+    await commit(caller, key, mute)
+    return Ok()
+
+
+@group_call(
     "/group/update",
-    task="Rename a group | avatar",
+    task="Rename a group, or set its rules | avatar rights slow mode history",
     example=Example({**_TEAM, "name": "Team"}, DONE, "It is stored."),
 )
 async def update_group(data: UpdateGroupRequest, caller: GivenCaller) -> Ok:
-    """Change the name, avatar or extra data of a group, as an owner or an admin. A field that the
-    request lacks stays as it is."""
+    """Change the profile or the rules of a group, as an owner or an admin. A field that the request
+    lacks stays as it is. Users need the feature `joining` for `hide_history`, and `reports` for
+    `slow_seconds`."""
     patch = patch_of(data.name, data.avatar, data.extra)
-    return await _make(caller, replace(_change_of(data, "update"), patch=patch), data)
+    change = replace(_change_of(data, "update"), patch=patch)
+    rights = {str(right): str(role) for right, role in (data.rights or {}).items()}
+    hides = None if data.hide_history is None else bool(data.hide_history)
+    if not rights and hides is None and data.slow_seconds is None:
+        return await _make(caller, change, data)
+    if hides:
+        check_feature(caller, UserFeature.JOINING)
+    if data.slow_seconds:
+        check_feature(caller, UserFeature.REPORTS)
+    group = GROUP_TYPE, data.channel_id, data.login_uid
+    controls = SetControls(*group, patch, rights, data.slow_seconds, hides, request_id())
+    return await _make(caller, change, data, controls)
 
 
-@_group_call(
+@group_call(
+    "/group/info",
+    scope=Scope.READ,
+    may_conflict=False,
+    task="Read the rules of a group | rights slow mode muted",
+    example=Example(
+        _TEAM,
+        {
+            "rights": {"send": "member", "add": "admin", "pin": "admin", "mention_all": "member"},
+            "hide_history": False,
+            "slow_seconds": 0,
+            "muted_until": 0,
+            "muted": [{"uid": "demo-carol", "until": 1767226200123}],
+            "request_count": 0,
+        },
+        "The rules.",
+    ),
+)
+async def group_info(data: GroupRequest, caller: GivenCaller) -> GroupInfo:
+    """Return the rights, the slow mode and the mutes of a group. `login_uid` must be a member."""
+    key = check_group(GROUP_TYPE, data.channel_id)
+    query = ControlsQuery(GROUP_TYPE, data.channel_id, data.login_uid)
+    page = await granted_read(caller, key, query, ControlsPage)
+    controls = page.controls
+    return GroupInfo(
+        {right: "admin" if right in controls.for_admins else "member" for right in RIGHTS},
+        controls.hides_history,
+        controls.slow_seconds,
+        page.muted.get(data.login_uid, 0),
+        [MutedUser(uid, until) for uid, until in page.muted.items()],
+        page.request_count,
+    )
+
+
+@group_call(
     "/group/set_role",
+    audit=Audit("role"),
     task="Name owners and admins | transfer",
     example=Example(
         {**_TEAM, "uids": ["demo-alice"], "role": "owner"}, DONE, "The members have the role."
@@ -171,7 +267,7 @@ async def set_role(data: RoleRequest, caller: GivenCaller) -> Ok:
     return await _make(caller, change, data)
 
 
-@_group_call(
+@group_call(
     "/group/leave",
     task="Leave a group",
     for_users=Right.HISTORY,
@@ -185,8 +281,10 @@ async def leave_group(data: GroupRequest, caller: GivenCaller) -> Ok:
     return await _make(caller, _change_of(data, "leave"), data)
 
 
-@_group_call(
+@group_call(
     "/group/disband",
+    audit=Audit("disband"),
+    for_moderators=True,
     task="Close a group as its owner",
     example=Example(_TEAM, DONE, "The group is disbanded."),
 )
@@ -240,12 +338,29 @@ def _change_of(data: GroupRequest, kind: str) -> ChangeGroup:
     return ChangeGroup(GROUP_TYPE, data.channel_id, data.login_uid, kind, request_id=request_id())
 
 
-async def _make(caller: Caller, change: ChangeGroup, data: GroupRequest) -> Ok:
+async def admit(
+    caller: Caller, path: str, data: GroupRequest, *, reaches_others: bool = False
+) -> bytes:
+    """Return the route key of the group. Raise `Problem` if the application or a ban stops the
+    user's change."""
+    key = check_group(GROUP_TYPE, data.channel_id)
+    if data.login_uid:
+        check_uid(data.login_uid)
+        await ask_application(caller, (GROUP_TYPE, data.channel_id), path, data)
+        await check_bans(caller, data.login_uid, reaches_others=reaches_others)
+    return key
+
+
+async def _make(
+    caller: Caller, change: ChangeGroup, data: GroupRequest, wider: Operation | None = None
+) -> Ok:
+    """Commit `change`, or a `wider` operation that includes it. Only the first works while a
+    cluster upgrades from 0.4."""
     key = check_group(GROUP_TYPE, change.channel_id)
     await _check_users(caller, change, data)
-    await commit(caller, key, change)
+    await commit(caller, key, wider or change)
     if change.kind == "add":
-        await _wait_for_lists(caller, key)
+        await wait_for_lists(caller, key)
     return Ok()
 
 
@@ -299,7 +414,7 @@ def _too_many_groups(wait_ms: int) -> Problem:
     return Problem(429, "too_many_groups", msg, hint=f"try again in {wait_ms // 60_000 + 1} min")
 
 
-async def _wait_for_lists(caller: Caller, key: bytes) -> None:
+async def wait_for_lists(caller: Caller, key: bytes) -> None:
     """Wait until the new members have the conversation. A timeout does not undo the change."""
     with suppress(Problem):
         await wait_for_outbox(caller, key)

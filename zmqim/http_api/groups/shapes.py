@@ -7,9 +7,11 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta, Struct
 
+from zmqim.chat.features.controls.model import MUTE_SECONDS_MAX, SLOW_SECONDS_MAX
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.shapes import (
     ChannelId,
+    Flag,
     OptionalText,
     Text,
     TypeOfChannel,
@@ -25,6 +27,8 @@ from zmqim.http_api.users.profile_fields import (
 )
 
 Role = Annotated[Literal["owner", "admin", "member"], about("The role in the group.")]
+LowestRole = Literal["member", "admin"]
+Rights = dict[Literal["send", "add", "pin", "mention_all"], LowestRole]
 ActingUid = Annotated[
     OptionalText, about("The user who acts, and whose rights apply. Without it, the backend acts.")
 ]
@@ -57,9 +61,24 @@ class GroupRequest(JsonObject, kw_only=True):
 
 
 class GroupUsersRequest(GroupRequest, kw_only=True):
-    """Body of /group/add and /group/remove."""
+    """Body of /group/add."""
 
     uids: NamedUids
+
+
+class RemoveRequest(GroupUsersRequest, kw_only=True):
+    """Body of /group/remove."""
+
+    for_good: Annotated[Flag, about("True if no link may let these users in again.")] = False
+    recall: Annotated[Flag, about("True deletes all their messages in the group.")] = False
+
+
+class MuteRequest(GroupUsersRequest, kw_only=True):
+    """Body of /group/mute."""
+
+    seconds: Annotated[
+        int, Meta(ge=0, le=MUTE_SECONDS_MAX, description="Length of the mute. 0 ends a mute.")
+    ]
 
 
 class RoleRequest(GroupUsersRequest, kw_only=True):
@@ -74,6 +93,32 @@ class UpdateGroupRequest(GroupRequest, kw_only=True):
     name: NewName = None
     avatar: NewAvatar = None
     extra: NewExtra = None
+    rights: Annotated[Rights | None, about("The lowest role that has each of these rights.")] = None
+    hide_history: Annotated[
+        Flag | None, about("True if those who join from now on see no earlier message.")
+    ] = None
+    slow_seconds: Annotated[
+        Annotated[int, Meta(ge=0, le=SLOW_SECONDS_MAX)] | None,
+        about("The wait between two messages of a plain member. 0 ends slow mode."),
+    ] = None
+
+
+class MutedUser(Struct):
+    """A user who may not write in a group."""
+
+    uid: str
+    until: Annotated[int, about("The end of the mute, in milliseconds since 1970.")]
+
+
+class GroupInfo(Struct):
+    """The rules of a group, as one user sees them."""
+
+    rights: Annotated[dict[str, LowestRole], about("The lowest role that has each right.")]
+    hide_history: Annotated[bool, about("True if new members see no earlier message.")]
+    slow_seconds: Annotated[int, about("The wait between two messages of a plain member, or 0.")]
+    muted_until: Annotated[int, about("The end of the user's mute in milliseconds, or 0.")]
+    muted: Annotated[list[MutedUser], about("The muted users. A plain member sees no others.")]
+    request_count: Annotated[int, about("Number of requests to join. 0 for a plain member.")]
 
 
 class ChannelMembersRequest(JsonObject):

@@ -37,6 +37,8 @@ from zmqim.http_api.scopes import Scope
 
 _BY_APPLICATION: Final = "the application of [before_send] refused the message"
 _END_ERASURE: Final = "wait until /user/erase has answered, and repeat that call if it has failed"
+_BY_CONTROLS: Final = (Reason.NOT_ALLOWED, Reason.NOT_IN_WHITELIST, Reason.SEND_BANNED)
+"""The reasons that come with a sentence if the controls of a group refuse a message."""
 _CLOSED: Final = frozenset((Reason.BANNED, Reason.DISBANDED))
 """Refusals that a backend gets with HTTP status 200, as in WuKongIM."""
 
@@ -153,6 +155,8 @@ async def commit(caller: Caller, operation: SendMessage) -> Sent | SentBeforeEra
         if operation.backend and result.reason in _CLOSED:
             return result
         hint = _END_ERASURE if result.reason == SENDER_ERASED.reason else None
+        if result.text and result.reason in _BY_CONTROLS:
+            hint = "/group/info shows the rights, the slow mode and the mutes of the group"
         raise refused(result.reason, result.text, hint)
     if isinstance(result, SentBeforeErasure):
         await _check_uid_is_unused(caller, operation.from_uid)

@@ -2,21 +2,22 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, cast
 
 import msgspec
 from xxhash import xxh3_64_intdigest
 
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import Reason
-from zmqim.chat.encoding import Operation
+from zmqim.chat.encoding import Operation, Query
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.profiles.model import Decision
 from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.http_api.calls.problems import Problem, forbidden, refused
 from zmqim.http_api.messages.send import approved
-from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.caller import Caller, ResultT
 from zmqim.search.payloads import content_of, text_in
+from zmqim.topology.user_settings import UserFeature
 
 REFUSALS: Final = {
     "channel_not_found": (404, "create it with /group/create"),
@@ -27,6 +28,12 @@ REFUSALS: Final = {
     "last_owner": (409, "first make another member an owner with /group/set_role"),
     "not_a_member": (409, "first add the user with /group/add"),
     "group_full": (409, ""),
+    "muted": (403, "/group/info shows when the mute ends"),
+    "too_many_muted": (409, "first end a mute, or leave the right `send` to admins"),
+    "link_not_found": (404, "ask an admin of the group for a new link"),
+    "cannot_join": (403, "an admin of the group can add the user with /group/add"),
+    "too_many_links": (409, "use a link from /group/links, or first revoke one"),
+    "too_many_waiting": (409, "try again when the admins have answered"),
     "too_many_files": (409, "use another client_msg_no; files without a message go after a day"),
     "message_gone": (409, "upload the file for a new message"),
     "quota_exceeded": (413, "recall or delete messages with files"),
@@ -42,11 +49,42 @@ def problem_of(code: str, text: str) -> Problem:
     return Problem(status, code, text, hint=hint)
 
 
+async def granted_change(
+    caller: Caller, key: bytes, operation: Operation, expected: type[ResultT]
+) -> ResultT:
+    """Commit a change, and return its result. Raise `Problem` if the result is a `Decision`."""
+    return _granted(await caller.change(key, operation, _or_decision(expected)))
+
+
+async def granted_read(
+    caller: Caller, key: bytes, query: Query, expected: type[ResultT]
+) -> ResultT:
+    """Return the answer to a query. Raise `Problem` if the answer is a `Decision`."""
+    return _granted(await caller.read(key, query, _or_decision(expected)))
+
+
+def _or_decision(expected: type[ResultT]) -> type[ResultT]:
+    return cast(type[ResultT], expected | Decision)  # The decoder takes a union like a class.
+
+
+def _granted(result: ResultT) -> ResultT:
+    if isinstance(result, Decision):
+        raise problem_of(result.code, result.text)
+    return result
+
+
 async def commit(caller: Caller, key: bytes, operation: Operation) -> None:
     """Commit a change whose result is a `Decision`. Raise `Problem` if the rule refuses it."""
     decision = await caller.change(key, operation, Decision)
     if decision.code:
         raise problem_of(decision.code, decision.text)
+
+
+def check_feature(caller: Caller, feature: UserFeature) -> None:
+    """Raise `Problem` if a user sends a field whose feature is switched off."""
+    if not caller.has(feature):
+        hint = f'add "{feature}" to `features` in the table [me] of the topology'
+        raise Problem(403, "feature_off", "a field of this call is switched off", hint=hint)
 
 
 async def check_bans(caller: Caller, uid: str, *, reaches_others: bool) -> None:

@@ -8,7 +8,11 @@ ROLES: Final = ("owner", "admin", "member")
 
 
 class Move(NamedTuple):
-    """A call of `actor`. `kind` is create, add, remove, leave, or the target's new role."""
+    """A call of `actor`. `kind` is create, add, remove, leave, or the target's new role.
+
+    With the kind link a backend makes the link `target`, which has one seat. With join the actor
+    uses this link.
+    """
 
     actor: str
     kind: str
@@ -22,6 +26,8 @@ class Group(NamedTuple):
     roles: tuple[tuple[str, str], ...] = ()
     has_heir: bool = False
     """True once a user has named an owner. From then on the last owner may leave."""
+    seats: frozenset[str] = frozenset()
+    """The links whose seat is free."""
 
 
 def moved(group: Group, move: Move) -> tuple[Group, bool]:
@@ -29,6 +35,8 @@ def moved(group: Group, move: Move) -> tuple[Group, bool]:
     if move.kind == "create":
         new = Group(frozenset({move.actor, move.target}), ((move.actor, "owner"),))
         return group if group.members else new, True
+    if move.kind in ("link", "join"):
+        return _moved_by_link(group, move)
     members, roles, has_heir = set(group.members), dict(group.roles), group.has_heir
     own = roles.get(move.actor)
     if move.kind == "leave":
@@ -50,8 +58,17 @@ def moved(group: Group, move: Move) -> tuple[Group, bool]:
         roles[move.target] = move.kind
     if is_allowed and "owner" in roles.values():
         ranked = tuple(one for one in roles.items() if one[1] != "member")
-        return Group(frozenset(members), ranked, has_heir), True
+        return Group(frozenset(members), ranked, has_heir, group.seats), True
     return group, False
+
+
+def _moved_by_link(group: Group, move: Move) -> tuple[Group, bool]:
+    if move.kind == "link" and group.members:
+        return group._replace(seats=group.seats | {move.target}), True
+    if move.target in group.seats and move.actor not in group.members:
+        members = group.members | {move.actor}
+        return group._replace(members=members, seats=group.seats - {move.target}), True
+    return group, move.actor in group.members
 
 
 def seen(group: Group, uid: str) -> tuple[frozenset[tuple[str, str]], bool]:

@@ -128,6 +128,8 @@ class Plan:
     """Number of users and groups that several backends change at once, also after failed calls."""
     rival_admins: int = 0
     """Number of groups whose owners and admins change them at once."""
+    rival_joiners: int = 0
+    """Number of groups in which two people want the last seat of a link."""
     uploaders: int = 0
     """Number of users who upload files, and end their messages."""
     reporters: bool = False

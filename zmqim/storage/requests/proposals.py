@@ -505,10 +505,10 @@ class Proposals:
         self, replica: Partition, wall_ms: int, send: SendMessage, body: bytes
     ) -> bytes:
         """Check a NO_PERSIST message and queue its notice. The message is never logged."""
-        refusal = replica.state.refusal(send)
+        hlc = stamp_from(replica.raft.log.hlc, wall_ms)
+        refusal = replica.state.refusal(send, hlc)
         if refusal is not None:
             return refusal
-        hlc = stamp_from(replica.raft.log.hlc, wall_ms)
         message_id = self._transient_ids.next(hlc, replica.partition)
         version = replica.state.member_version(send)
         notice = MessageNotice(

@@ -17,7 +17,7 @@ from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.features.messages.rows import announces_stream
 from zmqim.chat.features.search.model import SearchQuery
 from zmqim.chat.machine.rows.heads import Channel
-from zmqim.chat.machine.rows.keys import DELETED, ERASED
+from zmqim.chat.machine.rows.keys import DELETED, ERASED, EXPELLED
 from zmqim.chat.machine.state import ChatState
 from zmqim.errors import SegmentDamaged
 from zmqim.limits import KB, MB
@@ -130,6 +130,9 @@ class Source:
             kind = keys.kind_of_deletion(key)
             if kind == ERASED:
                 found.append(Deletion(stamp, b"", 0, 0, keys.erased_sender_of(key)))
+            elif kind == EXPELLED:
+                chan16, uid = keys.expelled_sender_of(key)
+                found.append(Deletion(stamp, chan16, 0, 0, uid))
             elif kind != HASHES:
                 chan16, last = place_in(key)
                 found.append(Deletion(stamp, chan16, last if kind == DELETED else 0, last, ""))

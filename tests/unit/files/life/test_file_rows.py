@@ -7,6 +7,7 @@ from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason
 from zmqim.chat.features.changes.model import RecallMessage
 from zmqim.chat.features.changes.states import states_from
+from zmqim.chat.features.controls.model import Expel, SetControls
 from zmqim.chat.features.deletions.model import DeleteMessages, ErasureQuery, Expire
 from zmqim.chat.features.files import model as files
 from zmqim.chat.features.files.endings import LATE_WRITE_MS
@@ -24,8 +25,14 @@ ENDS = {
     "clear": lambda one, sent: one.apply(DeleteMessages(GROUP, "g", [], sent.sequence)),
     "erasure": lambda one, _: one.apply(BeginErasure("ann", 1)),
     "retention": lambda one, sent: one.apply(Expire(((GROUP, sent.hlc),))),
+    "removal": lambda one, _: expel_ann(one),
     "expiry": lambda one, _: one.wait(10 * WAIT_MS),
 }
+
+
+def expel_ann(partition):
+    partition.apply(ChangeGroup(GROUP, "g", "", "set_role", ["bob"], role="owner"))
+    partition.apply(Expel(GROUP, "g", "bob", ["ann"], recall=True))
 
 
 @pytest.fixture
@@ -60,6 +67,33 @@ def test_the_end_of_a_message_ends_its_files_at_once_and_no_others(partition, en
     assert partition.clean_up() == [before, after]
     for trace in ("ann", "secret", before, after):
         assert trace not in str(partition.rows)
+
+
+def test_a_removal_ends_many_files_but_none_of_other_channels_or_later_messages(partition):
+    pair = (ChannelType.PERSON, person_channel_id("ann", "eve"))
+    kept, ended = [], []
+    for number in map(str, range(files.FILES_PAGE_MAX + 1)):
+        for channel, found in ((pair, kept), ((GROUP, "g"), ended)):
+            found.append(partition.upload(number=number, channel=channel))
+            partition.send(number=number, channel=channel)
+    expel_ann(partition)
+    partition.apply(AddMembers(GROUP, "g", ["ann"]))
+    kept.append(partition.upload(number="later"))
+    partition.send(number="later")
+    assert sorted(partition.served()) == sorted(kept)
+    assert partition.clean_up() == sorted(ended)
+    assert sorted(partition.served()) == sorted(kept)
+
+
+def test_a_new_member_gets_no_file_of_the_hidden_history(partition):
+    old = partition.upload()
+    partition.send()
+    partition.apply(SetControls(GROUP, "g", "ann", hides_history=True))
+    partition.apply(AddMembers(GROUP, "g", ["cy"]))
+    new = partition.upload(number="2")
+    partition.send(number="2")
+    found = [partition.finds(one, uid) for one, uid in ((old, "bob"), (old, "cy"), (new, "cy"))]
+    assert found == [True, False, True]
 
 
 def test_a_file_waits_only_for_its_own_message_and_not_for_ever(partition):

@@ -61,6 +61,10 @@ def test_an_export_has_all_own_data_and_nothing_of_others(rig):
     send(rig, "ann", b"private", channel_id="bob", channel_type=1)
     rig.done("/report/create", login_uid="ann", target_uid="bob", reason="spam")
 
+    club = rig.done("/group/create", owner="bob", name="Club")
+    code = rig.done("/group/link_create", **club, needs_approval=True)["code"]
+    rig.done("/group/join", code=code, login_uid="ann")
+
     response = ask(rig)
     assert response.headers["content-type"] == "application/zip"
     found = unpacked(response.content)
@@ -68,6 +72,7 @@ def test_an_export_has_all_own_data_and_nothing_of_others(rig):
     assert found.pop("settings.json")["blocked"] == ["eve"]
     assert [one["target_uid"] for one in found.pop("reports.json")] == ["bob"]
     assert found.pop("groups.json") == [{**TEAM, "name": "The team", "role": "owner"}]
+    assert [one["channel_id"] for one in found.pop("join_requests.json")] == [club["channel_id"]]
     pinned = {one["channel_id"]: one["pinned"] for one in found.pop("conversations.json")}
     assert pinned == {"team": True, "bob": False}
     contents = [(one["channel_id"], *[*one.items()][-1]) for one in found.pop("messages.json")]

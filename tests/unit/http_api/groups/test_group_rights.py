@@ -10,24 +10,38 @@ from zmqim.chat.features.changes.model import Actor, RecallMessage, Refusal
 from zmqim.gateway.plugin import HookVerdict
 from zmqim.http_api.routes import ROUTES
 
-USERS = ("owner", "admin", "member", "stranger", "removed", "blocked", "denied", "banned")
-"""The last four were admins. "new" has blocked one, and one is on the group's blacklist."""
+USERS = ("owner", "admin", "member", "holder", "removed", "blocked", "denied", "muted", "banned")
+"""The holder has only the code of a link. The last five were admins. "new" has blocked one, and one
+is on the group's blacklist."""
 OK, LOW, OUT, NO, BAN = 200, "role_too_low", "channel_not_accessible", "cannot_add", "banned"
-OWN = "not_own_message"
-EVERYBODY = (OK,) * 7 + (BAN,)
+OWN, MUTE = "not_own_message", "muted"
+EVERYBODY = (OK,) * 8 + (BAN,)
+MEMBERS = (OK, OK, OK, OUT, OUT, OK, OK, OK, BAN)
+ADMINS = (OK, OK, LOW, OUT, OUT, OK, LOW, MUTE, BAN)
+ADMINS_READ = (OK, OK, LOW, OUT, OUT, OK, LOW, OK, BAN)
+OWNERS = (OK, LOW, LOW, OUT, OUT, LOW, LOW, MUTE, BAN)
+CODE = {"code": "fRYAAAAAAAAAAAAAAAAAAGc"}
 CASES = {
-    "/group/create": ({"name": "N", "members": ["new"]}, (OK, OK, OK, OK, OK, NO, OK, BAN)),
-    "/group/add": ({"uids": ["new"]}, (OK, OK, LOW, OUT, OUT, NO, LOW, BAN)),
-    "/group/remove": ({"uids": ["other"]}, (OK, OK, LOW, OUT, OUT, OK, LOW, BAN)),
-    "/group/update": ({"name": "N"}, (OK, OK, LOW, OUT, OUT, OK, LOW, BAN)),
-    "/group/set_role": (
-        {"uids": ["other"], "role": "admin"},
-        (OK, LOW, LOW, OUT, OUT, LOW, LOW, BAN),
-    ),
-    "/group/disband": ({}, (OK, LOW, LOW, OUT, OUT, LOW, LOW, BAN)),
-    "/group/leave": ({}, ("last_owner", OK, OK, OUT, OK, OK, OK, BAN)),
-    "/channel/members": ({}, (OK, OK, OK, OUT, OUT, OK, OK, BAN)),
-    "/conversations/settings": ({"pinned": True}, (OK, OK, OK, OUT, OK, OK, OK, BAN)),
+    "/group/create": ({"name": "N", "members": ["new"]}, (OK, OK, OK, OK, OK, NO, OK, OK, BAN)),
+    "/group/add": ({"uids": ["new"]}, (OK, OK, LOW, OUT, OUT, NO, LOW, MUTE, BAN)),
+    "/group/remove": ({"uids": ["other"]}, ADMINS),
+    "/group/remove for good": ({"uids": ["other"], "for_good": True, "recall": True}, ADMINS),
+    "/group/update": ({"name": "N"}, ADMINS),
+    "/group/update of rules": ({"rights": {"pin": "admin"}, "hide_history": True}, ADMINS),
+    "/group/mute": ({"uids": ["other"], "seconds": 1}, ADMINS),
+    "/group/info": ({}, MEMBERS),
+    "/group/link_create": ({}, ADMINS),
+    "/group/links": ({}, ADMINS_READ),
+    "/group/link_revoke": ({"link_id": "1"}, ADMINS),
+    "/group/requests": ({}, ADMINS_READ),
+    "/group/decide": ({"uids": ["holder"], "accept": False}, ADMINS),
+    "/group/preview": (CODE, EVERYBODY),
+    "/group/join": (CODE, EVERYBODY),
+    "/group/set_role": ({"uids": ["other"], "role": "admin"}, OWNERS),
+    "/group/disband": ({}, OWNERS),
+    "/group/leave": ({}, ("last_owner", OK, OK, OUT, OK, OK, OK, OK, BAN)),
+    "/channel/members": ({}, MEMBERS),
+    "/conversations/settings": ({"pinned": True}, (OK, OK, OK, OUT, OK, OK, OK, OK, BAN)),
     "/user/profile_set": ({"name": "N"}, EVERYBODY),
     "/user/profiles": ({"uids": ["owner"]}, EVERYBODY),
     "/user/block": ({"uids": ["other"]}, EVERYBODY),
@@ -35,8 +49,10 @@ CASES = {
     "/user/last_seen": ({}, EVERYBODY),
     "/user/last_seen_hide": ({}, EVERYBODY),
     "/conversation/overview": ({}, EVERYBODY),
-    "/message/recall": ({}, (OK, OK, OWN, OUT, OUT, OK, OWN, BAN)),
+    "/message/recall": ({}, (OK, OK, OWN, OUT, OUT, OK, OWN, OK, BAN)),
 }
+READS = ("/channel/members", "/group/info", "/group/links", "/group/requests", "/group/preview")
+SWITCHED = [one for one in ROUTES if one.feature and one.path in CASES]
 
 
 @pytest.fixture
@@ -45,8 +61,8 @@ def rig():
         yield rig
 
 
-@pytest.mark.parametrize("path", CASES)
-def test_each_call_as_each_kind_of_user(rig, path):
+@pytest.mark.parametrize("case", CASES)
+def test_each_call_as_each_kind_of_user(rig, case):
     rig.done("/group/add", **rig.group, uids=[*USERS[4:], "other"])
     rig.done("/group/set_role", **rig.group, uids=USERS[4:], role="admin")
     rig.done("/group/remove", **rig.group, uids=["removed"])
@@ -54,7 +70,11 @@ def test_each_call_as_each_kind_of_user(rig, path):
     rig.done("/channel/blacklist_add", **rig.group, uids=["denied"])
     assert rig.rows("banned")
     rig.done("/channel/info", channel_id="banned", channel_type=1, ban=1)
-    fields, expected = CASES[path]
+    rig.done("/group/mute", **rig.group, uids=["muted"], seconds=600)
+    code = rig.link(needs_approval=True)
+    assert rig.tries("holder", "/group/join", code=code) == OK
+    path, (fields, expected) = case.split()[0], CASES[case]
+    fields = {"code": code} if fields is CODE else fields
     for user, wanted in reversed(list(zip(USERS, expected, strict=True))):
         message_id = str(rig.say("other"))
         rig.events()
@@ -62,13 +82,17 @@ def test_each_call_as_each_kind_of_user(rig, path):
         if wanted != OK and path.startswith(("/group", "/channel")) and path != "/group/leave":
             # No policy stands before a backend's call in the name of the user.
             _, answer = rig.post(path, **rig.group, **fields, login_uid=user)
-            assert answer.get("code") == wanted or (path, user) == ("/channel/members", BAN)
+            assert answer.get("code") == wanted or (user == BAN and path in READS)
         assert wanted == OK or not rig.events()
+
+
+def test_the_table_has_each_call_about_groups():
+    assert {one.path for one in ROUTES if one.tag == "groups"} <= set(CASES)
 
 
 def test_a_topology_without_features_gives_users_no_new_right():
     rig = GroupRig("")
-    for path in (one.path for one in ROUTES if one.feature and one.tag != "files"):
+    for path in (one.path for one in SWITCHED):
         assert rig.tries("owner", path, **CASES[path][0]) == "feature_off"
     assert rig.tries("owner", "/message/recall", message_id=str(rig.say("member"))) == OWN
     rig.done("/user/profile_set", uid="bob", name="Bob")
@@ -122,8 +146,7 @@ def test_bans_and_friends_only_hold_for_groups():
 def test_the_application_can_refuse_each_change_of_a_user(rig):
     rig.port.verdict = HookVerdict(200, text="not today")
     rig.events()
-    changes = [one for one in ROUTES if one.feature and one.scope == "manage"]
-    for path in (one.path for one in changes if one.tag != "files"):  # See test_avatars.py.
+    for path in (one.path for one in SWITCHED if one.scope == "manage" and one.path not in READS):
         assert rig.ask("owner", path, **CASES[path][0]).json()["msg"] == "not today"
         assert json.loads(rig.port.drafts[-1].payload)["call"] == path
     rig.port.verdict = HookVerdict(1, b'{"type": 1, "content": "***"}')

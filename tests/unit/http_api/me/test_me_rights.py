@@ -48,6 +48,7 @@ start_message_seq start_time topic uid unread update_cursor version since with_m
 avatar extra members name notify owner pinned role uids
 as_client event_id event_type headers occurred_at visibility
 comment note outcome reason report_id status target_uid
+accept code for_good hide_history link_id needs_approval recall rights seconds slow_seconds uses_max
 app auth device_flag device_id is_fid language p256dh sandbox service token
 """
 SHOW_HISTORY = {
@@ -150,7 +151,7 @@ def test_each_call_as_each_kind_of_user(rig, kind, name):
     for route in CALLS:
         if route.tag == "moderation":
             continue  # See test_report_rights.py.
-        if route.feature == "groups":
+        if route.path.startswith("/group/"):
             continue  # These calls need roles: see test_group_rights.py.
         for token in (stranger, removed):
             has_past = token == removed and has_members and route.path not in ONLY_MEMBERS

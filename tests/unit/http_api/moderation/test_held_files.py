@@ -8,6 +8,20 @@ from zmqim.chat.features.files.model import SweepFiles
 
 
 @pytest.mark.slow
+def test_a_removal_with_recall_keeps_only_the_reported_file(file_place):
+    with FileRig(file_place) as rig:
+        stored = [rig.stored(b"evidence", "bob", client_msg_no=one) for one in "12"]
+        first, _ = (rig.sent("bob", "team", "a file", one)["message_idstr"] for one in "12")
+        report = rig.done("/report/create", **TEAM, message_id=first, reason="spam")
+        rig.done("/group/remove", **TEAM, uids=["bob"], recall=True)
+        assert [rig.client.get(one["url"]).status_code for one in stored] == [404, 404]
+        removals = rig.port.partition.apply(SweepFiles([])).removals
+        assert [one.file_id for one in removals] == [stored[1]["file_id"]]
+        (kept,) = rig.done("/report/context", **report)["files"]
+        assert rig.client.get(kept["url"]).content == b"evidence"
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("end", ["erasure", "age"])
 @pytest.mark.parametrize("private", [False, True])
 def test_only_moderators_get_the_file_of_a_recalled_message_until_its_end(file_place, private, end):

@@ -5,7 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.chat.channels import named_in, peer_of
+from zmqim.chat.codes import Reason
 from zmqim.chat.features.access.model import Access, AccessPage, AccessQuery
+from zmqim.chat.features.controls.sending import silenced
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.messages.permissions import are_strangers, is_friend, judge
 from zmqim.chat.features.owners.floors import shared_floor
@@ -13,11 +15,14 @@ from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 
 
-def access_of(state: Tables, uid: str, channel_type: int, channel_id: str) -> Access:
-    """Return the place of a user in a channel."""
+def access_of(state: Tables, uid: str, channel_type: int, channel_id: str, hlc: int = 0) -> Access:
+    """Return the place of a user in a channel. A query passes its time as `hlc`."""
     channel = state.heads.find(channel_type, channel_id)
     send = SendMessage(channel_type, channel_id, uid, "", b"")
     reason = int(judge(state.heads, channel, send, state.sets))
+    if channel.head.controls is not None and reason == Reason.SUCCESS:
+        refusal = silenced(state, channel, uid, hlc or state.applied.hlc)
+        reason = reason if refusal is None else int(refusal.reason)
     if uid in named_in(channel_type, channel_id):
         peer = peer_of(channel_id, uid)
         has_written = channel.exists and state.senders.last(channel, peer) > shared_floor(
@@ -33,7 +38,7 @@ def access_of(state: Tables, uid: str, channel_type: int, channel_id: str) -> Ac
 
 
 def _page(state: Tables, query: AccessQuery, hlc: int) -> AccessPage:
-    return AccessPage([access_of(state, query.uid, kind, name) for kind, name in query.channels])
+    return AccessPage([access_of(state, query.uid, *channel, hlc) for channel in query.channels])
 
 
 RULES: Final[Rules] = Rules(operations={}, queries={AccessQuery: _page})

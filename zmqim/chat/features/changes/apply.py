@@ -45,7 +45,8 @@ from zmqim.chat.features.changes.model import (
     Refusal,
     Updated,
 )
-from zmqim.chat.features.groups.rows import group_of, moderates
+from zmqim.chat.features.controls import model as controls
+from zmqim.chat.features.groups.rows import group_of, lacks_right, moderates
 from zmqim.chat.features.messages.model import MessageRow, decode_send
 from zmqim.chat.features.messages.rows import RED_DOT, announces_stream
 from zmqim.chat.machine.rows.heads import Channel
@@ -227,6 +228,8 @@ def _pin(state: Tables, pin: Pin) -> Change | Changed:
     channel, message = _find(state, pin)
     if isinstance(message, Changed):
         return message
+    if pin.actor != Actor.BACKEND and lacks_right(state, channel, pin.uid, controls.PIN):
+        return _refused(Refusal.ROLE, "only owners and admins pin in this group")
     changes, chan16, sequence = state.changes, channel.chan16, message.sequence
     if changes.is_pinned(chan16, sequence) == pin.on:
         return _present(state, channel, sequence)

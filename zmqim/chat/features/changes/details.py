@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.emojis import reactions_of
+from zmqim.chat.features.controls.rows import controls_of
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.notices import EventNotice, decode_detailed
@@ -32,7 +33,8 @@ def with_change(
 
 def hidden_upto(state: Tables, channel: Channel) -> int:
     """Return a sequence after which no message is hidden from any member."""
-    return max([0, *[state.floor(uid, channel) for uid in channel.head.floors]])
+    floors = [state.floor(uid, channel) for uid in channel.head.floors]
+    return max([controls_of(channel).hidden_upto, *floors])
 
 
 def counts_of(tally: dict[str, int]) -> list[dict[str, object]]:

@@ -208,6 +208,7 @@ class Refusal(StrEnum):
     EDITS = "resource_exhausted"
     REACTIONS = "too_many_reactions"
     PINS = "too_many_pins"
+    ROLE = "role_too_low"
 
 
 class Changed(Result, tag=60, frozen=True):

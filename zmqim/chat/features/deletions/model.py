@@ -20,6 +20,7 @@ DELETION: Final = RowKind(
     m chan16 seq8   this message
     b chan16 seq8   all messages up to this one
     u uid hlc8      all messages that this user had sent at that time
+    s chan16 uid hlc8   the same, but only in this channel
     h               the hashes in all earlier markers
 """
 RETENTION: Final = RowKind(b"P", (), Backup.CONVERTED, with_message=Fate.KEPT, with_user=Fate.KEPT)

@@ -18,7 +18,7 @@ from typing import Final
 
 from zmqim.chat.features.deletions.model import DELETION
 from zmqim.chat.features.messages.body import is_marker, marker_of, send_in, stamp_in
-from zmqim.chat.machine.rows.keys import CHAN_BYTES, DELETED, ERASED, Keys
+from zmqim.chat.machine.rows.keys import CHAN_BYTES, DELETED, ERASED, EXPELLED, Keys
 from zmqim.replicated.view import RowView
 
 _STAMP: Final = Struct(">Q")
@@ -41,6 +41,8 @@ class Deletions:
         """For each chan16, the deletions of all messages up to a sequence: (sequence, stamp)."""
         self._senders: dict[str, list[int]] = {}
         """Stamps at which all messages of a sender were deleted, ascending."""
+        self._expelled: dict[bytes, list[tuple[str, int]]] = {}
+        """For each chan16, the deletions of all messages of a sender: (uid, stamp)."""
         self.purged = NOW
         """The search index has no words of deletions up to this stamp. Later rows must stay."""
         self.hashes_at = 0
@@ -70,7 +72,7 @@ class Deletions:
         """The chan16 of all channels that rows `L` concern, or None if that can be any channel."""
         if self._senders or self.hashes_at:
             return None
-        return sorted({*self._messages, *self._beginnings})
+        return sorted({*self._messages, *self._beginnings, *self._expelled})
 
     def is_erasing(self, uid: str) -> bool:
         """Return True if messages of the erased user `uid` may still be on the disk."""
@@ -87,6 +89,9 @@ class Deletions:
 
     def erase(self, hlc: int, uid: str) -> None:
         self._put(hlc, self._keys.erased_sender(uid, hlc))
+
+    def delete_of_sender(self, hlc: int, chan16: bytes, uid: str) -> None:
+        self._put(hlc, self._keys.expelled_sender(chan16, uid, hlc))
 
     def delete_hashes(self, hlc: int) -> None:
         self._put(hlc, self._keys.prefix + DELETION.key_of(HASHES))
@@ -117,6 +122,10 @@ class Deletions:
         if kind == ERASED:
             self._senders.setdefault(self._keys.erased_sender_of(key), []).append(stamp)
             return
+        if kind == EXPELLED:
+            chan16, uid = self._keys.expelled_sender_of(key)
+            self._expelled.setdefault(chan16, []).append((uid, stamp))
+            return
         chan16, sequence = place_in(key)
         if kind == DELETED:
             self._messages.setdefault(chan16, {})[sequence] = stamp
@@ -133,6 +142,12 @@ class Deletions:
             self._senders[uid].remove(stamp)
             if not self._senders[uid]:
                 del self._senders[uid]
+            return
+        if kind == EXPELLED:
+            chan16, uid = self._keys.expelled_sender_of(key)
+            self._expelled[chan16].remove((uid, stamp))
+            if not self._expelled[chan16]:
+                del self._expelled[chan16]
             return
         chan16, sequence = place_in(key)
         if kind == DELETED:
@@ -152,6 +167,11 @@ class Deletions:
         for upto, stamp in self._beginnings.get(chan16, ()):
             if sequence <= upto and stamp <= before:
                 return True
+        if chan16 in self._expelled:
+            sent, sender = stamp_in(body), send_in(body).from_uid
+            for uid, stamp in self._expelled[chan16]:
+                if uid == sender and sent < stamp <= before:
+                    return True
         if self._senders:
             own, stamps = stamp_in(body), self._senders.get(send_in(body).from_uid, ())
             return any(own < stamp <= before for stamp in stamps)

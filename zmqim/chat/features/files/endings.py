@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from typing import Final
 
+import msgspec
 from msgspec.structs import replace
 
 from zmqim.chat.encoding import encode
@@ -21,6 +22,7 @@ from zmqim.chat.features.files.model import (
     DELETED_BEGINNING,
     ENDED,
     ERASED_UPLOADER,
+    EXPELLED_SENDER,
     FILES_PAGE_MAX,
     HELD,
     HOLD,
@@ -44,6 +46,7 @@ _MARKS: Final[list[tuple[RowKind, RowKind]]] = [
 ]
 """Each kind of mark, and the index in which its files stand first."""
 _LAST_STAMP: Final = (1 << 64) - 1
+_decode_expelled: Final = msgspec.msgpack.Decoder(tuple[int, int, str]).decode
 
 
 class FileEndings:
@@ -64,6 +67,9 @@ class FileEndings:
         if not row.sequence:
             return False
         if row.bound <= self._retention.expiry.bound(to.channel_type):
+            return True
+        body = self._rows.get(EXPELLED_SENDER, (row.chan16, to.uid))
+        if body is not None and row.stage != HELD and row.bound <= _decode_expelled(body)[0]:
             return True
         return row.sequence <= self._mark(DELETED_BEGINNING, (row.chan16,))
 
@@ -90,6 +96,16 @@ class FileEndings:
         """End all files of a user, with or without a message."""
         self._put_mark(ERASED_UPLOADER, BY_UPLOADER, (uid,), hlc)
 
+    def end_of_sender(self, chan16: bytes, uid: str, hlc: int) -> None:
+        """End the files of all messages of a user in one channel, unless a report holds them."""
+        if not self._rows.scan(BY_UPLOADER, (uid,), 1):
+            return
+        for key, _ in self._rows.scan(HOLD, (chan16,), None):
+            first = self._files.listed(BY_MESSAGE, (chan16, key[1]), 1)
+            if first and first[0].attachment.uid == uid:
+                self.end_messages(chan16, [key[1]], hlc)
+        self._rows.put(EXPELLED_SENDER, (chan16, uid), encode((hlc, 0, "")))
+
     def is_erasing(self, uid: str) -> bool:
         """Return True if the store may still have files from before the user's erasure."""
         erased_at = number_in(self._rows.get(ERASED_AT, (uid,)))
@@ -105,7 +121,7 @@ class FileEndings:
         for mark, _ in _MARKS:
             if self._rows.scan(mark, (), 1):
                 return True
-        return bool(self._too_old(hlc, 1))
+        return bool(self._rows.scan(EXPELLED_SENDER, (), 1) or self._too_old(hlc, 1))
 
     def sweep(self, hlc: int) -> None:
         """Make the rows of at most FILES_PAGE_MAX ended files ENDED."""
@@ -118,7 +134,25 @@ class FileEndings:
                 if not room:
                     return
                 self._rows.delete_one(mark, tuple(values))
+        for values, body in self._rows.scan(EXPELLED_SENDER, (), room):
+            room -= self._sweep_sender(values[0], values[1], body, room)
+            if not room:
+                return
         self._end_each(self._too_old(hlc, room), hlc)
+
+    def _sweep_sender(self, chan16: bytes, uid: str, mark: bytes, room: int) -> int:
+        """Look at the next files of an expelled user, and return their number."""
+        upto, created, file_id = _decode_expelled(mark)
+        keys = [key for key, _ in self._rows.scan(BY_UPLOADER, (uid,), room, (created, file_id))]
+        for key in keys:
+            row = self._files.get(key[-1])
+            if row is not None and row.stage != HELD and row.chan16 == chan16 and row.bound <= upto:
+                self.end(row, row.created)
+        if len(keys) < room:
+            self._rows.delete_one(EXPELLED_SENDER, (chan16, uid))
+        else:
+            self._rows.put(EXPELLED_SENDER, (chan16, uid), encode((upto, *keys[-1][1:])))
+        return len(keys)
 
     def _mark(self, mark: RowKind, values: KeyValues) -> int:
         return number_in(self._rows.get(mark, values))

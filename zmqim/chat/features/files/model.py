@@ -57,6 +57,9 @@ ERASED_UPLOADER: Final = _kind(b"fe", Backup.CONVERTED, Part.USER)
 """A mark: the stamp up to which the files of a user have ended."""
 DELETED_BEGINNING: Final = _kind(b"fb", Backup.CONVERTED, Part.CHANNEL)
 """A mark: the sequence up to which the files of a channel have ended."""
+EXPELLED_SENDER: Final = _kind(b"fc", Backup.CONVERTED, Part.CHANNEL, Part.USER)
+"""A mark: the stamp up to which the files of a user's messages in a channel have ended, and the
+place in BY_UPLOADER that the sweeps have reached."""
 FILE: Final = _kind(b"ff", Backup.CONVERTED, Part.TEXT)
 """The `FileRow` with this id. All further kinds follow from these rows."""
 USAGE: Final = _kind(b"fq", Backup.FOR_REPLAY, Part.USER)
@@ -339,6 +342,7 @@ FEATURE: Final = Feature(
     rows=[
         ERASED_UPLOADER,
         DELETED_BEGINNING,
+        EXPELLED_SENDER,
         FILE,
         USAGE,
         BY_UPLOADER,

@@ -12,6 +12,7 @@ from zmqim.chat.features.files.model import (
     DELETED_BEGINNING,
     ENDED,
     ERASED_UPLOADER,
+    EXPELLED_SENDER,
     FILE,
     FileRow,
     decode_file,
@@ -21,7 +22,7 @@ from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.replicated.view import NoRows, RowView
 
-SAVED_TAGS: Final = (ERASED_UPLOADER.tag, DELETED_BEGINNING.tag, FILE.tag)
+SAVED_TAGS: Final = (ERASED_UPLOADER.tag, DELETED_BEGINNING.tag, EXPELLED_SENDER.tag, FILE.tag)
 
 
 class SavedFiles:

@@ -8,6 +8,8 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqim.chat.features.access.apply import access_of
+from zmqim.chat.features.controls.model import ADD
+from zmqim.chat.features.controls.rows import controls_of, muted_until
 from zmqim.chat.features.erasure_jobs.rows import note_maker
 from zmqim.chat.features.files.avatars import choose_avatar, end_avatar
 from zmqim.chat.features.groups.heirs import has_heir, note_succession
@@ -30,6 +32,7 @@ from zmqim.chat.features.groups.model import (
     RolesQuery,
 )
 from zmqim.chat.features.groups.rows import acting_role, group_of, moderates, put_group, record
+from zmqim.chat.features.joining.rows import end_entrance, is_barred
 from zmqim.chat.features.members.apply import add_members, remove_members
 from zmqim.chat.features.members.model import AddMembers, RemoveMembers
 from zmqim.chat.features.partition.model import Derived, Rejected
@@ -38,44 +41,79 @@ from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import DENY_TAG
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import HLC_COUNTER_BITS, ms_of
 
+NO_GROUP: Final = Decision("channel_not_found", "the group does not exist")
+NO_MEMBER: Final = Decision("channel_not_accessible", "the user is not a member of the group")
+_NO_ADMIN: Final = Decision("role_too_low", "only an owner or an admin of the group may do this")
 _DISBANDED: Final = Decision("group_closed", "the group is disbanded")
 _LAST_OWNER: Final = Decision("last_owner", "the group would have no owner")
 _decode_reservations: Final = msgspec.msgpack.Decoder(list[Reservation]).decode
 
 
-def _change(state: Tables, change: ChangeGroup) -> Change | Decision:
+def change_group(state: Tables, change: ChangeGroup) -> Change | Decision:
+    """Make a change if its user has the right."""
     channel = state.heads.find(GROUP_TYPE, change.channel_id)
     if change.kind == "create":
         return _create(state, channel, change)
-    if not channel.exists:
-        return Decision("channel_not_found", "the group does not exist")
     group = group_of(state, channel) or GroupRow()
-    if change.kind == "leave":
+    if change.kind == "leave" and channel.exists:
         return _leave(state, channel, group, change)
+    refusal = refusal_of(state, channel, group, change)
+    if refusal is None:
+        return _RULE_OF_KIND[change.kind](state, channel, group, change)
+    return ACCEPTED if refusal is _DISBANDED and change.kind == "disband" else refusal
+
+
+def refusal_of(
+    state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
+) -> Decision | None:
+    """Return why the group refuses a change, or None. A further kind needs an owner or an admin."""
+    if not channel.exists:
+        return NO_GROUP
     refusal = _missing_right(state, channel, group, change) if change.uid else None
-    if refusal is not None:
-        return refusal
-    if channel.head.disband:
-        return ACCEPTED if change.kind == "disband" else _DISBANDED
-    return _RULE_OF_KIND[change.kind](state, channel, group, change)
+    return refusal or (_DISBANDED if channel.head.disband else None)
+
+
+def missing_role(state: Tables, channel: Channel, group: GroupRow, uid: str) -> Decision | None:
+    """Return why `uid` may not read what owners, admins and backends read, or None."""
+    if not channel.exists:
+        return NO_GROUP
+    if uid and not state.sets.is_member(channel, uid):
+        return NO_MEMBER
+    return _NO_ADMIN if uid and acting_role(state, channel, group, uid) == MEMBER else None
 
 
 def _missing_right(
     state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
 ) -> Decision | None:
     if not state.sets.is_member(channel, change.uid):
-        return Decision("channel_not_accessible", "the user is not a member of the group")
+        return NO_MEMBER
     if channel.head.ban:
         return Decision("group_closed", "the group is banned")
+    if muted_until(state.rows, channel, change.uid, ms_of(state.applied.hlc)):
+        return Decision("muted", "the user is muted in the group")
     role = acting_role(state, channel, group, change.uid)
     removes_role = change.kind == "remove" and any(uid in group.roles for uid in change.uids)
     needs_owner = removes_role or change.kind in ("set_role", "disband")
     if role == OWNER or (role == ADMIN and not needs_owner):
         return None
-    who = "an owner" if needs_owner else "an owner or an admin"
-    return Decision("role_too_low", f"only {who} of the group may do this")
+    if needs_owner:
+        return Decision("role_too_low", "only an owner of the group may do this")
+    if change.kind == "add" and ADD not in controls_of(channel).for_admins:
+        return _add_by_member(state, channel, change)
+    return _NO_ADMIN
+
+
+def _add_by_member(state: Tables, channel: Channel, change: ChangeGroup) -> Decision | None:
+    """Keep a plain member from undoing a departure, a removal or a decline."""
+    if state.sets.holds(DENY_TAG, channel, change.uid):
+        return _NO_ADMIN
+    for uid in change.uids:
+        former = state.sets.of_member(channel, uid)
+        if (former is not None and not former.present) or is_barred(state, channel, uid):
+            return Decision("cannot_add", f"only an owner or an admin may bring {uid} back")
+    return None
 
 
 def _create(state: Tables, channel: Channel, change: ChangeGroup) -> Change | Decision:
@@ -85,12 +123,13 @@ def _create(state: Tables, channel: Channel, change: ChangeGroup) -> Change | De
     note_succession(state, channel, has_heir=False)
     note_maker(state, channel, change.owner)
     group = GroupRow(change.patch.applied_to(NO_PROFILE), {change.owner: OWNER}, is_owned=True)
-    return _add(state, channel, group, replace(change, uids=[change.owner, *change.uids]))
+    return add_to_group(state, channel, group, replace(change, uids=[change.owner, *change.uids]))
 
 
-def _add(
+def add_to_group(
     state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
 ) -> Change | Decision:
+    """Add members to an open group, without a check of the user's role."""
     uids = [uid for uid in dict.fromkeys(change.uids) if not state.sets.is_member(channel, uid)]
     if change.uid and uids:
         if channel.head.member_count + len(uids) > GROUP_MEMBERS_MAX:
@@ -173,6 +212,7 @@ def _disband(state: Tables, channel: Channel, group: GroupRow, change: ChangeGro
     channel.head.disband = True
     event = record(state, channel, group, change)
     end_avatar(state, channel)
+    end_entrance(state, channel)
     return Change(None, [event], ACCEPTED)
 
 
@@ -200,7 +240,7 @@ def _roles(state: Tables, query: RolesQuery, hlc: int) -> Roles:
 
 
 _RULE_OF_KIND: Final = {
-    "add": _add,
+    "add": add_to_group,
     "remove": _remove,
     "update": _update,
     "set_role": _set_role,
@@ -208,5 +248,5 @@ _RULE_OF_KIND: Final = {
 }
 
 RULES: Final[Rules] = Rules(
-    operations={ChangeGroup: _change, ReserveGroup: _reserve}, queries={RolesQuery: _roles}
+    operations={ChangeGroup: change_group, ReserveGroup: _reserve}, queries={RolesQuery: _roles}
 )

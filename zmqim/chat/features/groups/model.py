@@ -123,9 +123,14 @@ class Roles(Result, tag=106, frozen=True):
     """True if the user of the query may recall any message now."""
 
 
-def _check_change(change: ChangeGroup) -> None:
-    if change.channel_type != GROUP_TYPE:
+def check_group_type(request: Value) -> None:
+    """Reject an operation or a query about another type of channel."""
+    if getattr(request, "channel_type", 0) != GROUP_TYPE:
         raise WireError("a group has the channel_type 2")
+
+
+def _check_change(change: ChangeGroup) -> None:
+    check_group_type(change)
     if change.kind not in KINDS or change.role not in (OWNER, ADMIN, MEMBER):
         raise WireError("the kind of the change or the role is unknown")
     if change.kind == "create":

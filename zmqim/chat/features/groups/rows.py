@@ -13,8 +13,10 @@ from zmqim.chat.features.announcements.model import (
     GROUP_UPDATED,
     announcement,
 )
+from zmqim.chat.features.controls.rows import controls_of, hide_history
 from zmqim.chat.features.groups.heirs import note_succession
 from zmqim.chat.features.groups.model import GROUP, GROUP_TYPE, MEMBER, OWNER, ChangeGroup, GroupRow
+from zmqim.chat.features.joining.rows import end_entrance, end_links, note_added, note_join
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX, NO_PROFILE
@@ -48,21 +50,41 @@ def acting_role(state: Tables, channel: Channel, group: GroupRow, uid: str) -> s
     return MEMBER if is_suspended else group.roles.get(uid, MEMBER)
 
 
+def is_admin(state: Tables, channel: Channel, uid: str) -> bool:
+    """Return True if `uid` has the rights of an owner or an admin now."""
+    group = group_of(state, channel)
+    return group is not None and acting_role(state, channel, group, uid) != MEMBER
+
+
+def lacks_right(state: Tables, channel: Channel, uid: str, right: str) -> bool:
+    """Return True if the group leaves this right to owners and admins, and `uid` is neither."""
+    return right in controls_of(channel).for_admins and not is_admin(state, channel, uid)
+
+
 def moderates(state: Tables, channel: Channel, group: GroupRow, uid: str) -> bool:
     """Return True if `uid` may recall any message. Nobody may in a disbanded group, because any
     member can become its owner while the others leave."""
     return not channel.head.disband and acting_role(state, channel, group, uid) != MEMBER
 
 
-def record(state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup) -> Derived:
-    """Store a changed row, and return the event for the members."""
+def record(
+    state: Tables,
+    channel: Channel,
+    group: GroupRow,
+    change: ChangeGroup,
+    more: dict[str, object] | None = None,
+) -> Derived:
+    """Store a changed row, and return the event for the members, with `more` fields."""
     group.version += 1
     put_group(state, channel, group)
+    if change.kind in ("remove", "leave", "set_role"):
+        end_links(state, channel, group.roles)
     body: dict[str, object] = {
         "kind": change.kind,
         "operator": change.uid,
         "uids": change.uids,
         "version": group.version,
+        **(more or {}),
     }
     if change.kind == "set_role":
         body["role"] = change.role
@@ -79,6 +101,8 @@ def after_members(
     for uid in removed:
         group.roles.pop(uid, None)
     forget_if_ended(state, channel, group)
+    hide_history(state.rows, channel, added)
+    note_added(state, channel, added)
     name = channel.head.channel_id
     events: list[Derived] = []
     for uids, kind, own_kind in ((removed, "remove", "left"), (added, "add", "joined")):
@@ -90,15 +114,18 @@ def after_members(
             body: dict[str, object] = {"kind": own_kind, "uid": uid}
             events.append(announcement(GROUP_TYPE, name, uid, CONVERSATION_UPDATED, body))
         change = replace(cause or ChangeGroup(GROUP_TYPE, name, "", kind), uids=named)
-        events.append(record(state, channel, group, change))
+        event = record(state, channel, group, change)
+        if change.kind != "join" or note_join(state, channel):
+            events.append(event)
     return events + _pass_on(state, channel, group, "")
 
 
 def forget_if_ended(state: Tables, channel: Channel, group: GroupRow) -> None:
-    """Take the profile out of `group` if the group is disbanded and has no member."""
+    """Forget the profile and the links of a group that is disbanded and has no member."""
     head = channel.head
     if head.disband and not head.member_count and state.version.number >= V0_5.log_version:
         group.profile = NO_PROFILE
+        end_entrance(state, channel)
 
 
 def end_role(state: Tables, channel: Channel, uid: str) -> list[Derived]:

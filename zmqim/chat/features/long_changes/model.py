@@ -14,7 +14,9 @@ import msgspec
 
 from zmqim.chat.codes import ListAction, ListName, Reason
 from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.features.controls.model import Expel
 from zmqim.chat.features.groups.model import ChangeGroup
+from zmqim.chat.features.joining.model import DecideRequests, UseLink
 from zmqim.chat.features.members.model import AddMembers, ChangeList, RemoveMembers, UpsertChannel
 from zmqim.chat.features.owners.model import BeginErasure, ForgetUser
 from zmqim.chat.features.partition.model import Rejected
@@ -112,6 +114,9 @@ Waiting = (
     | Disband
     | SetSendBan
     | ChangeGroup
+    | Expel
+    | UseLink
+    | DecideRequests
     | Block
     | ForgetUser
     | BeginErasure

@@ -8,6 +8,7 @@ import msgspec
 
 from zmqim.chat.codes import ListAction
 from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.features.controls.model import Controls
 from zmqim.chat.schema.checks import check_count, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -75,6 +76,8 @@ class HeadRow(PlainHeadRow, frozen=True):
     floors: dict[str, tuple[int, int]] = msgspec.field(default_factory=dict)
     """For each erased user whom the channel's id names: the sequences of the last message and the
     last command at the erasure (`zmqim.chat.features.owners.floors`)."""
+    controls: Controls | None = None
+    """None until a group has got a control."""
 
 
 decode_head_row: Final = msgspec.msgpack.Decoder(HeadRow).decode

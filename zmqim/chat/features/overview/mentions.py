@@ -7,7 +7,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.channels import named_in
-from zmqim.chat.features.overview.model import MENTIONS, MENTIONS_OF_ALL, Mentioning
+from zmqim.chat.features.overview.model import MENTIONS, MENTIONS_OF_ALL, Mention, Mentioning
 from zmqim.chat.machine.rows.declared import KeyValues
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
@@ -33,15 +33,22 @@ def is_member(state: Tables, channel: Channel, uid: str) -> bool:
     return uid in named_in(kind, name) if membership is None else membership.present
 
 
+def mention_in(payload: bytes) -> Mention | None:
+    """Return the mention in a payload that has MENTION_MARK, or None."""
+    if payload.count(b"{") + payload.count(b"[") > _BRACKETS_MAX:
+        return None
+    try:
+        return _decode(payload).mention
+    except (msgspec.DecodeError, ValueError):
+        return None
+
+
 def note_mentions(state: Tables, channel: Channel, payload: bytes) -> None:
     """Note the members whom the channel's last message mentions."""
     if state.version.number < V0_4.log_version:
         return
-    if payload.count(b"{") + payload.count(b"[") > _BRACKETS_MAX:
-        return
-    try:
-        mention = _decode(payload).mention
-    except (msgspec.DecodeError, ValueError):
+    mention = mention_in(payload)
+    if mention is None:
         return
     sequence = channel.head.last_sequence
     if mention.all:

@@ -12,6 +12,7 @@ from typing import Final
 import msgspec
 from msgspec.structs import astuple
 
+from zmqim.chat.features.controls.model import Controls
 from zmqim.chat.features.members.model import HeadRow, PersonRule, PlainHeadRow, decode_head_row
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.machine.rows.keys import Keys, channel_digest, probes
@@ -36,6 +37,7 @@ class Head:
         "channel_id",
         "channel_type",
         "command",
+        "controls",
         "deny_count",
         "disband",
         "floors",
@@ -67,6 +69,7 @@ class Head:
         self.rules: list[PersonRule] = row.rules
         self.senders: dict[str, int] = row.senders
         self.floors: dict[str, tuple[int, int]] = row.floors
+        self.controls: Controls | None = row.controls
 
     def encode(self) -> bytes:
         row = PlainHeadRow(
@@ -87,6 +90,8 @@ class Head:
             self.rules,
             self.senders,
         )
+        if self.controls is not None:
+            return _encode((*astuple(row), self.floors, self.controls))
         return _encode((*astuple(row), self.floors) if self.floors else row)
 
 
@@ -115,6 +120,7 @@ class Channel:
         "head",
         "kept_bound",
         "message_prefix",
+        "muted",
         "newest",
     )
 
@@ -130,6 +136,8 @@ class Channel:
         self.kept_bound = 0
         self.newest: Newest | None = None
         """Cache of `MessageRows.newest`, which may be outdated."""
+        self.muted: set[str] | None = None
+        """Cache of the uids that may be muted, so that other senders cost no read."""
 
     def place(self, keys: Keys, chan16: bytes) -> None:
         """Set the channel's `chan16`, and the start of the keys of its messages."""

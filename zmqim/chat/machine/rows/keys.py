@@ -59,7 +59,9 @@ DENY_TAG: Final = DENIED.tag
 ALLOW_TAG: Final = ALLOWED.tag
 DELETED: Final = b"m"
 ERASED: Final = b"u"
-"""Kinds of rows `L`, for a deleted message and for all messages of an erased sender."""
+EXPELLED: Final = b"s"
+"""Kinds of rows `L`, for a deleted message, for all messages of an erased sender, and for those of
+a sender in one channel."""
 
 
 def install_of(key: bytes) -> int:
@@ -242,6 +244,13 @@ class Keys:
 
     def erased_sender_of(self, key: bytes) -> str:
         return key[len(self.prefix) + 2 : -_U64.size].decode()
+
+    def expelled_sender(self, chan16: bytes, uid: str, hlc: int) -> bytes:
+        return self.prefix + DELETION.tag + EXPELLED + chan16 + uid.encode() + _U64.pack(hlc)
+
+    def expelled_sender_of(self, key: bytes) -> tuple[bytes, str]:
+        rest = key[len(self.prefix) + 2 : -_U64.size]
+        return rest[:CHAN_BYTES], rest[CHAN_BYTES:].decode()
 
     def deletions(self) -> tuple[bytes, bytes]:
         return self.tagged(DELETION.tag)

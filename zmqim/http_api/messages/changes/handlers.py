@@ -45,6 +45,7 @@ from zmqim.ids import ms_of
 _READ_AGAIN: Final = "read the message again, and send a new edit with a new request_id"
 _REFUSALS: Final = {
     Refusal.NOT_ACCESSIBLE: (403, "the user was removed or blocked during the call"),
+    Refusal.ROLE: (403, "/group/info shows the rights in the group"),
     Refusal.NOT_FOUND: (404, "the message may be deleted, expired or in another channel"),
     Refusal.VERSION: (409, _READ_AGAIN),
     Refusal.EPOCH: (409, _READ_AGAIN),

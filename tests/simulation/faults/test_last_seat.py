@@ -1,0 +1,48 @@
+"""Two people want the last seat of a link, while processes die and links break."""
+
+from dataclasses import replace
+from random import Random
+
+import pytest
+from helpers.cores.seeds import seeds
+
+from zmqim.chat.features.joining import apply
+from zmqim.sim.cluster.faults import draw_small
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.run import Simulation, run
+from zmqim.sim.users.people.clients import Manners
+from zmqim.sim.world import SECOND
+
+SEEDS = range(181_000, 181_040)
+PLAN = replace(
+    draw_small(Random(0)),
+    gateways=2,
+    storages=3,
+    replicas=3,
+    readers=False,
+    rivals=False,
+    rival_joiners=2,
+    faults=("kill_gateway", "kill_router", "kill_storage", "crash_in_turn", "cut_one_way"),
+    fault_pause_ms=(500, 2_000),
+    safety_us=10 * SECOND,
+    manners=Manners(think_ms=(2_000, 4_000)),
+)
+
+
+@pytest.mark.promise("P18")
+@seeds(slow=SEEDS[:2], soak=SEEDS[2:])
+def test_one_of_two_people_gets_the_last_seat(seed):
+    simulation = Simulation(seed, Cores(), PLAN)
+    report = simulation.run()
+    assert not report.violations, report
+    made = [call for calls in simulation.history.changing_calls.values() for call in calls]
+    answers = {one.answer for one in made if one.is_known and " join " in one.request.name}
+    assert answers == {True, False}
+
+
+@pytest.mark.slow
+@pytest.mark.plain_source
+def test_a_seat_that_two_people_get_is_found(monkeypatch):
+    monkeypatch.setattr(apply, "_is_dead", lambda link, _: link.uses > link.uses_max)
+    reports = (run(seed, plan=PLAN) for seed in SEEDS[:4])
+    assert any(one.startswith("I-32 ") for report in reports for one in report.violations)

@@ -1,0 +1,155 @@
+"""Rules of a group's controls, of mutes, and of removals for good."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.features.announcements.model import announcement
+from zmqim.chat.features.changes.model import UPDATED_EVENT
+from zmqim.chat.features.controls.model import (
+    MUTED,
+    MUTED_MAX,
+    RIGHTS,
+    ControlsPage,
+    ControlsQuery,
+    Expel,
+    MuteMembers,
+    SetControls,
+)
+from zmqim.chat.features.controls.rows import controls_of, muted_until, mutes_in, put_number
+from zmqim.chat.features.groups.apply import NO_GROUP, NO_MEMBER, change_group, refusal_of
+from zmqim.chat.features.groups.model import ADMIN, GROUP_TYPE, MEMBER, OWNER, ChangeGroup, GroupRow
+from zmqim.chat.features.groups.rows import group_of, is_admin, record
+from zmqim.chat.features.joining.rows import bar, has_asked, requests_in
+from zmqim.chat.features.partition.model import Derived
+from zmqim.chat.features.profiles.model import ACCEPTED, Decision
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.ids import ms_of
+
+_RANKS: Final = (MEMBER, ADMIN, OWNER)
+
+
+def _set(state: Tables, wanted: SetControls) -> Change | Decision:
+    change = ChangeGroup(GROUP_TYPE, wanted.channel_id, wanted.uid, "update", patch=wanted.patch)
+    made = change_group(state, change)
+    if isinstance(made, Decision) and made.code:
+        return made
+    channel = state.heads.find(GROUP_TYPE, wanted.channel_id)
+    old = controls_of(channel)
+    roles = dict.fromkeys(old.for_admins, ADMIN) | wanted.rights
+    new = replace(old, for_admins=tuple([one for one in RIGHTS if roles.get(one) == ADMIN]))
+    if wanted.slow_seconds is not None:
+        new = replace(new, slow_seconds=wanted.slow_seconds)
+    if wanted.hides_history is not None:
+        new = replace(new, hides_history=wanted.hides_history)
+    if new == old:
+        return made
+    state.heads.changed(channel)
+    channel.head.controls = new
+    if isinstance(made, Change):  # The change of the profile has its event.
+        return made
+    group = group_of(state, channel) or GroupRow()
+    return Change(None, [record(state, channel, group, change)], ACCEPTED)
+
+
+def _mute(state: Tables, mute: MuteMembers) -> Change | Decision:
+    channel = state.heads.find(GROUP_TYPE, mute.channel_id)
+    group = group_of(state, channel) or GroupRow()
+    change = ChangeGroup(GROUP_TYPE, mute.channel_id, mute.uid, "mute", mute.uids)
+    refusal = refusal_of(state, channel, group, change) or _out_of_reach(
+        state, channel, group, mute
+    )
+    if refusal is not None:
+        return refusal
+    now = ms_of(state.applied.hlc)
+    until = now + mute.seconds * 1_000 if mute.seconds else 0
+    stored = mutes_in(state.rows, channel)
+    wanted = stored | dict.fromkeys(mute.uids, until)
+    kept = {uid: end for uid, end in wanted.items() if end > now}
+    if len(kept) > MUTED_MAX:
+        return Decision("too_many_muted", f"a group has at most {MUTED_MAX} muted users")
+    for uid in wanted:
+        if kept.get(uid) != stored.get(uid):
+            put_number(state.rows, MUTED, channel, uid, kept.get(uid, 0))
+    state.heads.changed(channel)
+    channel.head.controls = replace(controls_of(channel), muted_until=max([0, *kept.values()]))
+    channel.muted = None
+    return Change(None, [record(state, channel, group, change, {"until": until})], ACCEPTED)
+
+
+def _out_of_reach(
+    state: Tables, channel: Channel, group: GroupRow, mute: MuteMembers
+) -> Decision | None:
+    own = _RANKS.index(group.roles.get(mute.uid, MEMBER))
+    for uid in mute.uids:
+        if state.sets.of_member(channel, uid) is None:
+            return Decision("not_a_member", f"{uid} never was a member of the group")
+        if mute.uid and _RANKS.index(group.roles.get(uid, MEMBER)) >= own:
+            return Decision("role_too_low", f"only a higher role than that of {uid} may do this")
+    return None
+
+
+def _expel(state: Tables, expel: Expel) -> Change | Decision:
+    change = ChangeGroup(GROUP_TYPE, expel.channel_id, expel.uid, "remove", expel.uids)
+    made = change_group(state, change)
+    if isinstance(made, Decision):
+        return made
+    channel, uids = state.heads.find(GROUP_TYPE, expel.channel_id), list(dict.fromkeys(expel.uids))
+    if expel.for_good:
+        # Users must not fill the rows with names of their own choice.
+        bar(
+            state, channel, [uid for uid in uids if not expel.uid or _is_known(state, channel, uid)]
+        )
+    senders = [uid for uid in uids if expel.recall and state.senders.last(channel, uid)]
+    if not senders:
+        return made
+    events = [_recall_all(state, channel, uid) for uid in senders]
+    group = group_of(state, channel) or GroupRow()
+    events.append(record(state, channel, group, replace(change, kind="recall", uids=senders)))
+    return Change(made.notice, [*made.derived, *events], ACCEPTED)
+
+
+def _is_known(state: Tables, channel: Channel, uid: str) -> bool:
+    return state.sets.of_member(channel, uid) is not None or has_asked(state, channel, uid)
+
+
+def _recall_all(state: Tables, channel: Channel, uid: str) -> Derived:
+    """Delete the user's messages and their files without reading any, and return the event. Feeds
+    and devices treat this as they treat the erasure of a sender."""
+    chan16, hlc = channel.chan16, state.applied.hlc
+    state.deletions.delete_of_sender(hlc, chan16, uid)
+    state.file_endings.end_of_sender(chan16, uid, hlc)
+    channel.newest = None
+    state.changes.note_erasure(uid)
+    body: dict[str, object] = {
+        "kind": "erase",
+        "message_id": "0",
+        "message_seq": "0",
+        "version": "0",
+        "change_seq": state.changes.count(chan16, hlc),
+        "uid": uid,
+    }
+    return announcement(GROUP_TYPE, channel.head.channel_id, "", UPDATED_EVENT, body)
+
+
+def _page(state: Tables, query: ControlsQuery, hlc: int) -> ControlsPage | Decision:
+    channel, uid, now = state.heads.find(GROUP_TYPE, query.channel_id), query.uid, ms_of(hlc)
+    if not channel.exists:
+        return NO_GROUP
+    if uid and not state.sets.is_member(channel, uid):
+        return NO_MEMBER
+    if uid and not is_admin(state, channel, uid):
+        until = muted_until(state.rows, channel, uid, now)
+        return ControlsPage(controls_of(channel), {uid: until} if until else {}, 0)
+    muted = {one: end for one, end in mutes_in(state.rows, channel).items() if end > now}
+    return ControlsPage(controls_of(channel), muted, len(requests_in(state, channel)))
+
+
+RULES: Final[Rules] = Rules(
+    operations={SetControls: _set, MuteMembers: _mute, Expel: _expel},
+    queries={ControlsQuery: _page},
+)

@@ -1,0 +1,151 @@
+"""Rows, operations and queries of a group's controls."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.features.groups.model import ADMIN, MEMBER, check_group_type
+from zmqim.chat.features.profiles.model import NO_PATCH, ProfilePatch, check_named, check_patch
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.errors import WireError
+
+MUTED_MAX = 1_000
+"""Maximum number of users who are muted in a group at a time. When reached: status 409."""
+MUTE_SECONDS_MAX: Final = 366 * 86_400
+"""Maximum length of a mute in a group. When reached: status 400."""
+SLOW_SECONDS_MAX: Final = 86_400
+"""Maximum wait between two messages of a member in slow mode. When reached: status 400."""
+
+SEND: Final = "send"
+ADD: Final = "add"
+PIN: Final = "pin"
+MENTION_ALL: Final = "mention_all"
+RIGHTS: Final = (SEND, ADD, PIN, MENTION_ALL)
+
+_OF_USER: Final = (Part.CHANNEL, Part.USER)
+MUTED: Final = RowKind(
+    b"jm", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+)
+"""The time at which the user's mute ends. The row outlasts the membership."""
+LAST_SEND: Final = RowKind(
+    b"js", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+)
+"""The time of the user's last message in slow mode."""
+HIDDEN: Final = RowKind(b"jh", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT)
+"""The last sequence that is hidden from a member. The row stays with the member's tombstone,
+because a former member reads the history too."""
+
+
+class Controls(Value, frozen=True):
+    """A part of the group's head, so that a send reads no further row. All times of this feature
+    are milliseconds since 1970."""
+
+    for_admins: tuple[str, ...] = (ADD,)
+    """The RIGHTS that plain members lack."""
+    slow_seconds: int = 0
+    hides_history: bool = False
+    hidden_upto: int = 0
+    """No member has a row `jh` with a higher sequence."""
+    muted_until: int = 0
+    """No mute ends later than this."""
+
+
+NO_CONTROLS: Final = Controls()
+
+
+class SetControls(Operation, tag=180, frozen=True):
+    """Change the controls and the profile of a group, if `uid` has the right. None leaves a field
+    as it is. Result: `Decision`."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    patch: ProfilePatch = NO_PATCH
+    rights: dict[str, str] = msgspec.field(default_factory=dict)
+    """The lowest role that has each of these RIGHTS."""
+    slow_seconds: int | None = None
+    hides_history: bool | None = None
+    request_id: bytes = b""
+
+
+class MuteMembers(Operation, tag=181, frozen=True):
+    """Mute `uids` for `seconds` from now, if `uid` has a higher role. Result: `Decision`."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    uids: list[str]
+    seconds: int
+    request_id: bytes = b""
+
+
+class Expel(Operation, tag=182, frozen=True):
+    """Remove `uids` as `ChangeGroup` does. With `for_good` no link lets them in again, and `recall`
+    deletes their messages. Result: `Decision`."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    uids: list[str]
+    for_good: bool = False
+    recall: bool = False
+    request_id: bytes = b""
+
+
+class ControlsQuery(Query, tag=180, frozen=True):
+    """Read a group's controls as `uid`, or as a backend. Answer: `ControlsPage` or `Decision`."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+
+
+class ControlsPage(Result, tag=180, frozen=True):
+    """`muted` has the end of each mute that the reader may know, by uid."""
+
+    controls: Controls
+    muted: dict[str, int]
+    request_count: int
+
+
+def _check_set(change: SetControls) -> None:
+    check_group_type(change)
+    check_patch(change.patch)
+    for right, role in change.rights.items():
+        if right not in RIGHTS or role not in (ADMIN, MEMBER):
+            raise WireError("a right or its role is unknown")
+    if not 0 <= (change.slow_seconds or 0) <= SLOW_SECONDS_MAX:
+        raise WireError(f"slow_seconds is not between 0 and {SLOW_SECONDS_MAX}")
+
+
+def _check_users(change: MuteMembers | Expel) -> None:
+    check_group_type(change)
+    check_named(change.uids)
+
+
+def _check_mute(mute: MuteMembers) -> None:
+    _check_users(mute)
+    if not 0 <= mute.seconds <= MUTE_SECONDS_MAX:
+        raise WireError(f"seconds is not between 0 and {MUTE_SECONDS_MAX}")
+
+
+FEATURE: Final = Feature(
+    rows=[MUTED, LAST_SEND, HIDDEN],
+    operations=[
+        OperationKind(
+            SetControls, Sender.GATEWAY, Route.CHANNEL, Content.CARRIES, _check_set, log_version=5
+        ),
+        OperationKind(
+            MuteMembers, Sender.GATEWAY, Route.CHANNEL, Content.NONE, _check_mute, log_version=5
+        ),
+        OperationKind(
+            Expel, Sender.GATEWAY, Route.CHANNEL, Content.DELETES, _check_users, log_version=5
+        ),
+    ],
+    queries=[QueryKind(ControlsQuery, check_group_type)],
+    results=[ControlsPage],
+)

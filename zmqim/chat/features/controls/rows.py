@@ -1,0 +1,55 @@
+"""The rows that a group's controls keep for each user. Each body is one number."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from zmqim.chat.features.controls.model import HIDDEN, MUTED, NO_CONTROLS, Controls
+from zmqim.chat.machine.rows.declared import DeclaredRows
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.schema.row_kinds import RowKind
+
+
+def controls_of(channel: Channel) -> Controls:
+    """Return the controls of a channel, or the defaults."""
+    controls = channel.head.controls
+    return NO_CONTROLS if controls is None else controls
+
+
+def number_of(rows: DeclaredRows, kind: RowKind, channel: Channel, uid: str) -> int:
+    """Return the number in the user's row, or 0."""
+    return int.from_bytes(rows.get(kind, (channel.chan16, uid)) or b"", "big")
+
+
+def put_number(rows: DeclaredRows, kind: RowKind, channel: Channel, uid: str, number: int) -> None:
+    """Store the user's row, or delete it for 0."""
+    if number:
+        rows.put(kind, (channel.chan16, uid), number.to_bytes(8, "big"))
+    else:
+        rows.delete_one(kind, (channel.chan16, uid))
+
+
+def mutes_in(rows: DeclaredRows, channel: Channel) -> dict[str, int]:
+    """Return the end of each stored mute by uid, also of those that are over."""
+    found = rows.scan(MUTED, (channel.chan16,), None)
+    return {key[1]: int.from_bytes(body, "big") for key, body in found}
+
+
+def muted_until(rows: DeclaredRows, channel: Channel, uid: str, now_ms: int) -> int:
+    """Return the time at which the user's mute ends, or 0 if the user is not muted."""
+    if controls_of(channel).muted_until <= now_ms:
+        return 0
+    if channel.muted is None:
+        channel.muted = set(mutes_in(rows, channel))
+    until = number_of(rows, MUTED, channel, uid) if uid in channel.muted else 0
+    return until if until > now_ms else 0
+
+
+def hide_history(rows: DeclaredRows, channel: Channel, added: list[str]) -> None:
+    """Note where the history begins for new members. The caller has marked the head as changed."""
+    controls = controls_of(channel)
+    floor = channel.head.last_sequence if controls.hides_history else 0
+    if added and (floor or controls.hidden_upto):
+        for uid in added:
+            put_number(rows, HIDDEN, channel, uid, floor)
+        channel.head.controls = replace(controls, hidden_upto=max(controls.hidden_upto, floor))

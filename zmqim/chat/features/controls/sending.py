@@ -1,0 +1,62 @@
+"""Holds back the messages that a group's controls forbid. A repeat of a stored message gets its
+first answer before this check, so slow mode never refuses it."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.codes import MessageFlag, Reason
+from zmqim.chat.features.controls.model import LAST_SEND, MENTION_ALL, SEND
+from zmqim.chat.features.controls.rows import muted_until, number_of, put_number
+from zmqim.chat.features.groups.rows import is_admin, lacks_right
+from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.features.overview.mentions import MENTION_MARK, mention_in
+from zmqim.chat.features.partition.model import Rejected
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.tables import Tables
+from zmqim.ids import ms_of
+
+_NOT_IN_HISTORY: Final = int(MessageFlag.NO_PERSIST | MessageFlag.SYNC_ONCE)
+
+
+def silenced(state: Tables, channel: Channel, uid: str, hlc: int) -> Rejected | None:
+    """Return why a member may write nothing at the stamp `hlc`, or None."""
+    now = ms_of(hlc)
+    if until := muted_until(state.rows, channel, uid, now):
+        text = f"the sender is muted in this group for {_seconds(until - now)} s more"
+        return Rejected(Reason.SEND_BANNED, text)
+    if lacks_right(state, channel, uid, SEND):
+        return Rejected(Reason.NOT_IN_WHITELIST, "only owners and admins send in this group")
+    return None
+
+
+def held_back(state: Tables, channel: Channel, send: SendMessage, hlc: int) -> Rejected | None:
+    """Return the refusal of a member's message at the stamp `hlc`, or None."""
+    controls, uid = channel.head.controls, send.from_uid
+    if controls is None or send.backend or send.privileged:
+        return None
+    if controls.muted_until or SEND in controls.for_admins:
+        refusal = silenced(state, channel, uid, hlc)
+        if refusal is not None:
+            return refusal
+    if MENTION_ALL in controls.for_admins and send.payload.find(MENTION_MARK) >= 0:
+        mention = mention_in(send.payload)
+        if mention is not None and mention.all and not is_admin(state, channel, uid):
+            return Rejected(Reason.NOT_ALLOWED, "only owners and admins mention all in this group")
+    if controls.slow_seconds and not send.flags & _NOT_IN_HISTORY:
+        passed = ms_of(hlc) - number_of(state.rows, LAST_SEND, channel, uid)
+        wait = controls.slow_seconds * 1_000 - passed
+        # A clock that went back ends the wait.
+        if passed >= 0 and wait > 0 and not is_admin(state, channel, uid):
+            # Not RATE_LIMITED, because clients would repeat the message at once.
+            return Rejected(Reason.NOT_ALLOWED, f"slow mode is on: wait {_seconds(wait)} s")
+    return None
+
+
+def note_send(state: Tables, channel: Channel, uid: str, hlc: int) -> None:
+    """Begin the wait of slow mode for the sender of the group's last message."""
+    put_number(state.rows, LAST_SEND, channel, uid, ms_of(hlc))
+
+
+def _seconds(ms: int) -> int:
+    return (ms + 999) // 1_000

@@ -1,0 +1,1 @@
+"""Links into a group, and requests to join it."""

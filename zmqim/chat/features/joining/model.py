@@ -1,0 +1,233 @@
+"""Rows, operations and queries of links and requests. Times are milliseconds since 1970."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.features.groups.model import check_group_type
+from zmqim.chat.features.profiles.model import check_named
+from zmqim.chat.schema.checks import check_count, check_ids
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.errors import WireError
+
+LINKS_MAX = 50
+"""Maximum number of working links per group. When reached: status 409."""
+LINK_SECONDS_MAX: Final = 10 * 366 * 86_400
+"""Maximum lifetime of a link that has one. When reached: status 400."""
+LINK_USES_MAX: Final = 1_000_000
+"""Maximum `uses_max` of a link. When reached: status 400."""
+OPEN_REQUESTS_MAX = 1_000
+"""Maximum number of open requests to join a group. When reached: status 409."""
+REQUESTS_PAGE_MAX: Final = 200
+"""Maximum number of requests to join per page. When reached: another page follows."""
+LINK_ID_CHARACTERS_MAX: Final = 32
+"""Maximum length of the id of a link. When reached: status 400."""
+DIGEST_BYTES: Final = 32
+
+ENTRANCE: Final = RowKind(
+    b"jl", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""The `Entrance` of a group. A group without this row has no rows of the other two kinds."""
+JOIN_REQUEST: Final = RowKind(
+    b"jr", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+)
+BARRED: Final = RowKind(
+    b"jb", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""A user whom no link lets in. Users can erase themselves, so an erasure keeps the row."""
+
+
+class Link(Value, frozen=True):
+    """A way into a group. `digest` is the SHA-256 of its secret, and 0 stands for no limit."""
+
+    link_id: str
+    digest: bytes
+    creator: str
+    created_at: int
+    expires_at: int
+    uses_max: int
+    needs_approval: bool
+    uses: int = 0
+
+
+class Entrance(msgspec.Struct, array_like=True):
+    """Row `jl`: the links, and the times of the last events about a join and about a request."""
+
+    links: list[Link] = msgspec.field(default_factory=list)
+    join_told_at: int = 0
+    request_told_at: int = 0
+
+
+class JoinRequest(Value, frozen=True):
+    """Row `jr`: a user waits for the answer of an admin."""
+
+    link_id: str
+    asked_at: int
+
+
+class CreateLink(Operation, tag=183, frozen=True):
+    """Store a link, if `uid` has the right. Result: `Links` with this link, or `Decision`."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    link_id: str
+    digest: bytes
+    uses_max: int = 0
+    seconds: int = 0
+    needs_approval: bool = False
+    request_id: bytes = b""
+
+
+class RevokeLink(Operation, tag=184, frozen=True):
+    """Delete a link and its open requests, if `uid` has the right. Result: `Decision`."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    link_id: str
+    request_id: bytes = b""
+
+
+class UseLink(Operation, tag=185, frozen=True):
+    """Let `uid` join, or ask to join. Result: `Preview` afterwards, or `Decision`."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    digest: bytes
+    request_id: bytes = b""
+
+
+class DecideRequests(Operation, tag=186, frozen=True):
+    """Accept or decline the requests of `uids`, if `uid` has the right. Result: `Decision`."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    uids: list[str]
+    accepts: bool
+    request_id: bytes = b""
+
+
+class LinksQuery(Query, tag=183, frozen=True):
+    """Read the working links, if `uid` has the right. Answer: `Links` or `Decision`."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+
+
+class Links(Result, tag=183, frozen=True):
+    """Links of one group, oldest first."""
+
+    links: list[Link]
+
+
+class PreviewQuery(Query, tag=185, frozen=True):
+    """Read what a link shows to `uid`. Answer: `Preview` or `Decision`."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    digest: bytes
+
+
+class Preview(Result, tag=185, frozen=True):
+    """All that the holder of a link learns. `standing` is none, asked or member."""
+
+    name: str
+    avatar: str
+    member_count: int
+    needs_approval: bool
+    standing: str
+
+
+class JoinRequestsQuery(Query, tag=186, frozen=True):
+    """Read the requests after `after_uid`, if `uid` has the right. Answer: `JoinRequests` or
+    `Decision`."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    after_uid: str = ""
+    limit: int = REQUESTS_PAGE_MAX
+
+
+class JoinRequests(Result, tag=186, frozen=True):
+    """Open requests by uid, in byte order."""
+
+    requests: list[tuple[str, JoinRequest]]
+    more: bool
+
+
+class OwnRequestsQuery(Query, tag=187, frozen=True):
+    """Read the open requests of `uid` in one partition. Answer: `OwnRequests`."""
+
+    uid: str
+    after: bytes = b""
+
+
+class OwnRequests(Result, tag=187, frozen=True):
+    """The time of each request by the group's id, and the `after` of the next page, if any."""
+
+    asked_at: dict[str, int]
+    next_after: bytes
+
+
+def _check_link(link: CreateLink | RevokeLink) -> None:
+    check_group_type(link)
+    check_count(link.link_id, LINK_ID_CHARACTERS_MAX, "characters in link_id")
+
+
+def _check_create(link: CreateLink) -> None:
+    _check_link(link)
+    check_count(link.digest, DIGEST_BYTES, "bytes in digest")
+    if not (0 <= link.uses_max <= LINK_USES_MAX and 0 <= link.seconds <= LINK_SECONDS_MAX):
+        raise WireError("uses_max or seconds is out of bounds")
+
+
+def _check_use(use: UseLink) -> None:
+    check_group_type(use)
+    check_named([use.uid])
+    check_count(use.digest, DIGEST_BYTES, "bytes in digest")
+
+
+def _check_decide(decide: DecideRequests) -> None:
+    check_group_type(decide)
+    check_named(decide.uids)
+
+
+FEATURE: Final = Feature(
+    rows=[ENTRANCE, JOIN_REQUEST, BARRED],
+    operations=[
+        OperationKind(
+            CreateLink, Sender.GATEWAY, Route.CHANNEL, Content.NONE, _check_create, log_version=5
+        ),
+        OperationKind(
+            RevokeLink, Sender.GATEWAY, Route.CHANNEL, Content.NONE, _check_link, log_version=5
+        ),
+        OperationKind(
+            UseLink, Sender.GATEWAY, Route.CHANNEL, Content.NONE, _check_use, log_version=5
+        ),
+        OperationKind(
+            DecideRequests,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.NONE,
+            _check_decide,
+            log_version=5,
+        ),
+    ],
+    queries=[
+        QueryKind(LinksQuery, check_group_type, is_small=True),
+        QueryKind(PreviewQuery, check_group_type, is_small=True),
+        QueryKind(JoinRequestsQuery, check_group_type),
+        QueryKind(OwnRequestsQuery, check_ids),
+    ],
+    results=[Links, Preview, JoinRequests, OwnRequests],
+)

@@ -1,0 +1,122 @@
+"""Requests and answers of the calls about links and requests to join."""
+
+from __future__ import annotations
+
+from typing import Annotated, Literal
+
+from msgspec import Meta, Struct
+
+from zmqim.chat.features.joining.model import (
+    LINK_ID_CHARACTERS_MAX,
+    LINK_SECONDS_MAX,
+    LINK_USES_MAX,
+    REQUESTS_PAGE_MAX,
+)
+from zmqim.formats.json_reader import JsonObject
+from zmqim.http_api.calls.shapes import Flag, OptionalText, about
+from zmqim.http_api.groups.shapes import GroupRequest, GroupUsersRequest
+from zmqim.http_api.users.profile_fields import Avatar, Name
+
+LinkId = Annotated[
+    str, Meta(min_length=1, max_length=LINK_ID_CHARACTERS_MAX, description="The link's id.")
+]
+UsesMax = Annotated[
+    int,
+    Meta(ge=0, le=LINK_USES_MAX, description="Number of joins or requests. 0 is without a limit."),
+]
+Standing = Annotated[
+    Literal["none", "asked", "member"], about("Whether the user is a member, or has asked to join.")
+]
+
+
+class CreateLinkRequest(GroupRequest, kw_only=True):
+    """Body of /group/link_create."""
+
+    uses_max: UsesMax = 0
+    seconds: Annotated[
+        int, Meta(ge=0, le=LINK_SECONDS_MAX, description="The link's lifetime. 0 is for ever.")
+    ] = 0
+    needs_approval: Annotated[Flag, about("True if an admin must accept each user.")] = False
+
+
+class RevokeLinkRequest(GroupRequest, kw_only=True):
+    """Body of /group/link_revoke."""
+
+    link_id: LinkId
+
+
+class GroupLink(Struct):
+    """A link into a group."""
+
+    link_id: LinkId
+    code: Annotated[
+        str, about("The secret for /group/join. Empty if the API key has changed since then.")
+    ]
+    creator: Annotated[str, about("The user who made the link. Empty for a backend.")]
+    created_at: Annotated[int, about("Milliseconds since 1970.")]
+    expires_at: Annotated[int, about("Milliseconds since 1970, or 0.")]
+    uses: Annotated[int, about("Number of joins or requests so far.")]
+    uses_max: UsesMax
+    needs_approval: Annotated[bool, about("True if an admin must accept each user.")]
+
+
+class GroupLinks(Struct):
+    """The links of a group."""
+
+    links: Annotated[list[GroupLink], about("The links that still work, oldest first.")]
+
+
+class CodeRequest(JsonObject):
+    """Body of /group/preview and /group/join."""
+
+    code: Annotated[str, Meta(min_length=1, max_length=4_096, description="The code of a link.")]
+    login_uid: Annotated[OptionalText, about("The user who holds the link.")] = ""
+
+
+class Joined(Struct):
+    """The group of a link, and the user's standing in it."""
+
+    channel_id: str
+    channel_type: int
+    state: Standing
+
+
+class GroupPreview(Joined):
+    """All that the holder of a link learns before joining."""
+
+    name: Name
+    avatar: Avatar
+    member_count: Annotated[int, about("Number of members.")]
+    needs_approval: Annotated[bool, about("True if an admin must accept the user.")]
+
+
+class RequestsRequest(GroupRequest, kw_only=True):
+    """Body of /group/requests."""
+
+    cursor: Annotated[OptionalText, about("`next_cursor` of the page before.")] = ""
+    limit: Annotated[
+        int, Meta(ge=1, le=REQUESTS_PAGE_MAX, description="Maximum number of requests.")
+    ] = 100
+
+
+class OpenRequest(Struct):
+    """A user who asks to join."""
+
+    uid: str
+    name: Name
+    avatar: Avatar
+    link_id: LinkId
+    asked_at: Annotated[int, about("Milliseconds since 1970.")]
+
+
+class OpenRequests(Struct):
+    """A page of the requests to join a group."""
+
+    requests: Annotated[list[OpenRequest], about("Requests in the order of their uids.")]
+    next_cursor: Annotated[str, about("The `cursor` of the next page. Empty on the last page.")]
+
+
+class DecideRequest(GroupUsersRequest, kw_only=True):
+    """Body of /group/decide."""
+
+    accept: Annotated[Flag, about("True adds the users, and false declines them.")]

@@ -1,0 +1,236 @@
+"""Calls about links and requests to join. The rule in the group's partition checks the rights."""
+
+from __future__ import annotations
+
+import secrets
+from functools import partial
+from typing import Final, cast
+
+from zmqim.chat.features.groups.model import GROUP_TYPE
+from zmqim.chat.features.joining.model import (
+    CreateLink,
+    DecideRequests,
+    JoinRequests,
+    JoinRequestsQuery,
+    Link,
+    Links,
+    LinksQuery,
+    Preview,
+    PreviewQuery,
+    RevokeLink,
+    UseLink,
+)
+from zmqim.http_api.calls.channel_fields import NO_CHANNEL
+from zmqim.http_api.calls.dependencies import GivenCaller, GivenSigner
+from zmqim.http_api.calls.problems import bad_request
+from zmqim.http_api.calls.shapes import Ok
+from zmqim.http_api.document.example import DONE, TEAM, Example
+from zmqim.http_api.files.addresses import Signer
+from zmqim.http_api.groups.codes import code_of, read_code
+from zmqim.http_api.groups.handlers import admit, group_call, wait_for_lists
+from zmqim.http_api.groups.link_shapes import (
+    CodeRequest,
+    CreateLinkRequest,
+    DecideRequest,
+    GroupLink,
+    GroupLinks,
+    GroupPreview,
+    Joined,
+    OpenRequest,
+    OpenRequests,
+    RequestsRequest,
+    RevokeLinkRequest,
+    Standing,
+)
+from zmqim.http_api.groups.shapes import GroupRequest
+from zmqim.http_api.partitions.batches import request_id
+from zmqim.http_api.partitions.decisions import commit, granted_change, granted_read
+from zmqim.http_api.partitions.names import check_group, check_uids
+from zmqim.http_api.partitions.user_reader import profiles_of
+from zmqim.http_api.scopes import Cost, Right, Scope
+from zmqim.topology.user_settings import UserFeature
+
+_TEAM: Final = {"channel_id": TEAM["channel_id"]}
+_LINK: Final = {
+    "link_id": "9c1d7e5f0a2b4c6d",
+    "code": "q1Zl0x3nT8uVb2Kc7RfYwGRlbW8tdGVhbQ",
+    "creator": "demo-alice",
+    "created_at": 1767225600123,
+    "expires_at": 1767312000123,
+    "uses": 0,
+    "uses_max": 10,
+    "needs_approval": False,
+}
+_HELD: Final = {"code": _LINK["code"], "login_uid": "demo-carol"}
+_admin_call: Final = partial(group_call, feature=UserFeature.JOINING)
+_holder_call: Final = partial(_admin_call, for_users=Right.OWN, channels=NO_CHANNEL)
+
+
+@_admin_call(
+    "/group/link_create",
+    task="Make a link into a group | invite invitation QR code",
+    example=Example({**_TEAM, "uses_max": 10, "seconds": 86_400}, _LINK, "The new link."),
+)
+async def create_link(
+    data: CreateLinkRequest, caller: GivenCaller, signer: GivenSigner
+) -> GroupLink:
+    """Make a link, as an owner or an admin. Whoever has its `code` can join, or ask to join. The
+    link ends with the role of its creator."""
+    key = await admit(caller, "/group/link_create", data, reaches_others=True)
+    link_id = secrets.token_hex(8)
+    create = CreateLink(
+        *_named(data),
+        link_id,
+        code_of(signer, data.channel_id, link_id).digest,
+        data.uses_max,
+        data.seconds,
+        bool(data.needs_approval),
+        request_id(),
+    )
+    made = await granted_change(caller, key, create, Links)
+    return _shown(signer, data.channel_id, made.links[0])
+
+
+@_admin_call(
+    "/group/links",
+    may_conflict=False,
+    cost=Cost.FREE,
+    task="List the links into a group",
+    example=Example(_TEAM, {"links": [_LINK]}, "The links."),
+)
+async def list_links(data: GroupRequest, caller: GivenCaller, signer: GivenSigner) -> GroupLinks:
+    """Return the links that still work, as an owner or an admin. A code lets users in, so a key
+    that may only read lacks this call."""
+    key = check_group(GROUP_TYPE, data.channel_id)
+    found = await granted_read(caller, key, LinksQuery(*_named(data)), Links)
+    return GroupLinks([_shown(signer, data.channel_id, one) for one in found.links])
+
+
+@_admin_call(
+    "/group/link_revoke",
+    may_conflict=False,
+    cost=Cost.FREE,
+    task="Revoke a link into a group",
+    example=Example({**_TEAM, "link_id": _LINK["link_id"]}, DONE, "The link no longer works."),
+)
+async def revoke_link(data: RevokeLinkRequest, caller: GivenCaller) -> Ok:
+    """End a link and the open requests that came by it, as an owner or an admin."""
+    key = await admit(caller, "/group/link_revoke", data)
+    await commit(caller, key, RevokeLink(*_named(data), data.link_id, request_id()))
+    return Ok()
+
+
+@_holder_call(
+    "/group/preview",
+    scope=Scope.READ,
+    may_conflict=False,
+    task="Show the group of a link",
+    example=Example(
+        _HELD,
+        {**TEAM, "state": "none", "name": "Team", "avatar": "", "member_count": 2}
+        | {"needs_approval": False},
+        "The group.",
+    ),
+)
+async def preview_group(data: CodeRequest, caller: GivenCaller) -> GroupPreview:
+    """Return the name, the avatar and the size of a link's group. The call changes nothing."""
+    code = read_code(data.code)
+    query = PreviewQuery(GROUP_TYPE, code.channel_id, data.login_uid, code.digest)
+    seen = await granted_read(caller, check_group(GROUP_TYPE, code.channel_id), query, Preview)
+    return GroupPreview(
+        code.channel_id,
+        GROUP_TYPE,
+        cast(Standing, seen.standing),  # The rule knows only these three.
+        seen.name,
+        seen.avatar,
+        seen.member_count,
+        seen.needs_approval,
+    )
+
+
+@_holder_call(
+    "/group/join",
+    task="Join a group by a link",
+    example=Example(_HELD, {**TEAM, "state": "member"}, "The user has joined, or has asked."),
+)
+async def join_group(data: CodeRequest, caller: GivenCaller) -> Joined:
+    """Let `login_uid` join by a link, or ask to join if the link needs approval. A repeat gets the
+    same answer, and does not count as a use."""
+    if not data.login_uid:
+        raise bad_request("login_uid is missing", "name the user who joins")
+    code = read_code(data.code)
+    group = GroupRequest(channel_id=code.channel_id, login_uid=data.login_uid)
+    key = await admit(caller, "/group/join", group)
+    use = UseLink(*_named(group), code.digest, request_id())
+    seen = await granted_change(caller, key, use, Preview)
+    if seen.standing == "member":
+        await wait_for_lists(caller, key)
+    return Joined(code.channel_id, GROUP_TYPE, cast(Standing, seen.standing))
+
+
+@_admin_call(
+    "/group/requests",
+    scope=Scope.READ,
+    may_conflict=False,
+    task="List those who ask to join",
+    example=Example(
+        _TEAM,
+        {
+            "requests": [
+                {"uid": "demo-carol", "name": "Carol", "avatar": "", "link_id": _LINK["link_id"]}
+                | {"asked_at": 1767225660123}
+            ],
+            "next_cursor": "",
+        },
+        "A page of the open requests.",
+    ),
+)
+async def list_requests(data: RequestsRequest, caller: GivenCaller) -> OpenRequests:
+    """Return a page of the users who wait for an answer, as an owner or an admin."""
+    key = check_group(GROUP_TYPE, data.channel_id)
+    query = JoinRequestsQuery(*_named(data), data.cursor, data.limit)
+    page = await granted_read(caller, key, query, JoinRequests)
+    profiles = await profiles_of(caller, [uid for uid, _ in page.requests])
+    requests = [
+        OpenRequest(uid, profiles[uid].name, profiles[uid].avatar, one.link_id, one.asked_at)
+        for uid, one in page.requests
+    ]
+    return OpenRequests(requests, requests[-1].uid if page.more else "")
+
+
+@_admin_call(
+    "/group/decide",
+    cost=Cost.BYTES,
+    task="Accept or decline requests to join | approve",
+    example=Example(
+        {**_TEAM, "uids": ["demo-carol"], "accept": True}, DONE, "The requests are answered."
+    ),
+)
+async def decide_requests(data: DecideRequest, caller: GivenCaller) -> Ok:
+    """Answer requests, as an owner or an admin. The call skips a user who has no open request. No
+    link lets a declined user in, until an admin adds this user."""
+    check_uids(data.uids)
+    key = await admit(caller, "/group/decide", data)
+    decide = DecideRequests(*_named(data), data.uids, bool(data.accept), request_id())
+    await commit(caller, key, decide)
+    if data.accept:
+        await wait_for_lists(caller, key)
+    return Ok()
+
+
+def _named(data: GroupRequest) -> tuple[int, str, str]:
+    return GROUP_TYPE, data.channel_id, data.login_uid
+
+
+def _shown(signer: Signer, channel_id: str, link: Link) -> GroupLink:
+    code = code_of(signer, channel_id, link.link_id)
+    return GroupLink(
+        link.link_id,
+        code.text if code.digest == link.digest else "",
+        link.creator,
+        link.created_at,
+        link.expires_at,
+        link.uses,
+        link.uses_max,
+        link.needs_approval,
+    )
