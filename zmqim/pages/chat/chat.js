@@ -8,6 +8,10 @@ import "../login.js";
 import { translate } from "../words.js";
 import * as assistant from "./assistant.js";
 import { fillCallsPanel } from "./calls_panel.js";
+import { accountRow } from "./community/account.js";
+import { openLink } from "./community/joining.js";
+import { watchNotices } from "./community/notices.js";
+import { askReport } from "./community/reports.js";
 import { Composer, isComposing } from "./composer.js";
 import { drawConversations, nameFor, typingIn } from "./conversation_list.js";
 import { askName, askPeople, askPerson, askTarget } from "./dialogs.js";
@@ -61,6 +65,7 @@ let unseen = 0;
 let isExtending = false;
 
 watchConnection(part("connection"));
+watchNotices();
 part("me").title = say("changePerson");
 
 /** Replace the chat by the reason why it cannot start, for example a key with too few scopes. */
@@ -239,6 +244,7 @@ const actions = {
   forward,
   edit: (message) => composer.edit(message),
   recall: (message) => open.recall(message),
+  report: (message) => askReport(open, message),
   react: (message, emoji, on) => open.react(message, emoji, on),
   pin: (message) => open.pin(message, !message.isPinned),
 };
@@ -282,7 +288,7 @@ part("me").addEventListener("click", async () => {
 part("change-name").addEventListener("click", async () => {
   const changes = { set: (file) => chat.setAvatar(file), remove: () => chat.setProfile({ avatar: "" }) };
   const avatar = avatarRow({ type: PERSON, id: me }, changes);
-  const name = await askName("changeName", "shownName", chat.profile(me).name, [avatar, lastSeenRow()]);
+  const name = await askName("changeName", "shownName", chat.profile(me).name, [avatar, lastSeenRow(), accountRow()]);
   if (name !== null) await chat.setProfile({ name });
 });
 
@@ -369,6 +375,15 @@ await chat.ready.catch(giveUp);
 watchPresence();
 assistant.resume(me)?.catch(tellProblem);
 if (!open) await chooseFirst();
+addEventListener("hashchange", () => joinBy(new URLSearchParams(location.hash.slice(1))));
+await joinBy(wishes);
+
+async function joinBy(fragment) {
+  if (!fragment.get("join")) return;
+  history.replaceState(history.state, "", location.pathname + location.search);
+  const group = await openLink(fragment.get("join"));
+  if (group) await choose(group);
+}
 
 async function chooseFirst() {
   const before = JSON.parse(sessionStorage.getItem("open") ?? "null");

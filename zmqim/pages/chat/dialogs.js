@@ -71,7 +71,7 @@ export function askTarget(conversations) {
 /** Return true if the person presses `button`. */
 export const askYes = (title, button) => ask({ title, button, fields: [], read: () => true });
 
-function field(id, label, input, hint) {
+export function field(id, label, input, hint) {
   if (hint) input.setAttribute("aria-describedby", `${id}-hint`);
   return element(
     "div",
@@ -84,7 +84,7 @@ function field(id, label, input, hint) {
 
 /** Show a dialog. Return what `read` returns on submit, or null if the dialog was closed. `read`
  * throws an error if a field is wrong. */
-function ask({ title, button, fields, read }) {
+export function ask({ title, button, fields, read }) {
   const problem = element("p", { class: "hint bad", role: "alert", hidden: true });
   const form = element(
     "form",

@@ -1,8 +1,10 @@
 // The texts of the chat, in English and Chinese.
 
 import { language, textsOf } from "../words.js";
+import { COMMUNITY_TEXTS } from "./community/texts.js";
 
 const TEXTS = {
+  ...COMMUNITY_TEXTS,
   title: ["Chat", "聊天"],
   conversations: ["Conversations", "会话"],
   changePerson: ["Chat as somebody else", "换一个人聊天"],
@@ -192,11 +194,11 @@ const TEXTS = {
   refused3: ["you are not a member", "您不是成员"],
   refused4: ["you are on the blacklist here", "您在此处被列入黑名单"],
   refused5: ["this group does not exist", "此群聊不存在"],
-  refused11: ["you may not write here", "您不能在此发言"],
-  refused13: ["you are not on the whitelist here", "您不在此处的白名单中"],
+  refused11: ["you may not write this here, or must wait", "您不能在此发送此消息，或需稍后再试"],
+  refused13: ["only admins or listed people may write here", "仅管理员或白名单成员可以发言"],
   refused19: ["this conversation is banned", "此会话已被封禁"],
   refused24: ["this group was disbanded", "此群聊已解散"],
-  refused25: ["nobody may write here now", "此处已禁言"],
+  refused25: ["you may not write here now", "您目前不能在此发言"],
   // why a file fails, by the error's code
   refusedLimit: ["you have reached a limit. Try again {when}", "已达到使用上限，请于{when}重试"],
   refused_limit_reached: ["this is more than a user may do in a day", "超过了每位用户每天的上限"],

@@ -12,6 +12,8 @@ import { routeOf, untilServed, WEB } from "./server.js";
 /** The paths of each of the topology's `[me] features`. */
 const FEATURES = {
   profiles: /^\/user\/(profile|avatar)/,
+  joining: /^\/group\/(link|preview|join|requests|decide)/,
+  reports: /^\/(report\/|group\/mute)/,
   groups: /^\/group\//,
   members: /^\/channel\/members/,
   settings: /^\/conversations\/settings/,
@@ -25,6 +27,7 @@ let allowed = [];
 let files = null;
 
 export const servesMe = () => isServed;
+export const hasOwnAccount = () => allowed.includes("account");
 export const keepsLastSeen = () => allowed.includes("last_seen");
 
 export async function startChat({ uid, token }) {
@@ -46,7 +49,7 @@ function throwForClient(error) {
 
 async function makeCall(uid, path, body, accessToken) {
   if (path === "/login") return { ...(await logIn(body)), features: Object.keys(FEATURES) };
-  return isAllowed(path) ? callOnce(`/me${path}`, body, "", accessToken) : callAsBackend(uid, path, body);
+  return isAllowed(path, body) ? callOnce(`/me${path}`, body, "", accessToken) : callAsBackend(uid, path, body);
 }
 
 async function makeUpload(uid, target, transfer, accessToken) {
@@ -63,7 +66,9 @@ async function makeUpload(uid, target, transfer, accessToken) {
   }
 }
 
-function isAllowed(path) {
+function isAllowed(path, body = null) {
+  if (body?.hide_history !== undefined) return isAllowed("/group/join");
+  if (body?.slow_seconds !== undefined) return isAllowed("/group/mute");
   const feature = Object.keys(FEATURES).find((name) => FEATURES[name].test(path));
   return isServed && (!feature || allowed.includes(feature));
 }

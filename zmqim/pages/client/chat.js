@@ -1,5 +1,6 @@
 // The chat of one user, as an app sees it.
 
+import { itemsIn, previewIn, reportIn } from "./community/shapes.js";
 import { asChatError } from "./errors.js";
 import { channelIn, GROUP, PERSON, randomDigits, storedMessage, TEXT } from "./message.js";
 import { plainLine } from "./names.js";
@@ -133,6 +134,41 @@ export class Chat {
     const room = rooms.at(channelIn(created));
     await rooms.read(room);
     return room.conversation;
+  }
+
+  /** @param {string} code The code of a link. The user need not be a member. */
+  async previewLink(code) {
+    return previewIn(await this.call("/group/preview", { code }));
+  }
+
+  /**
+   * Join a group by a link, and return it. Return null if an admin must approve first.
+   * @param {string} code
+   */
+  async join(code) {
+    const joined = await this.call("/group/join", { code });
+    if (joined.state !== "member") return null;
+    const room = this.#session.rooms.at(channelIn(joined));
+    await this.#session.rooms.read(room);
+    return room.conversation;
+  }
+
+  /** Return the user's own reports with their outcomes, newest first. */
+  async reports(limit = 100) {
+    const pages = this.#session.api.pages("/report/list", {});
+    return (await itemsIn(pages, "reports", limit)).map(reportIn);
+  }
+
+  /** Fetch a zip file with the user's data. Read the answer with `blob()`, or from `body`. */
+  exportData() {
+    return this.#session.api.download("/user/export");
+  }
+
+  /** Erase the user with all messages and files, for good. This ends the client. */
+  async eraseAccount() {
+    await this.call("/user/erase");
+    this.close();
+    this.#session.outbox.clear();
   }
 
   /**

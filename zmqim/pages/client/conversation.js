@@ -1,5 +1,7 @@
 // A conversation as an app sees it. Each property has the present state.
 
+import { Admin } from "./community/admin.js";
+import { rulesIn } from "./community/shapes.js";
 import { ChatError, nullIfRefused } from "./errors.js";
 import { FILE } from "./files/shapes.js";
 import { fieldsOf, newMessage, PERSON, randomDigits, TEXT } from "./message.js";
@@ -350,7 +352,33 @@ export class Conversation {
     return this.#change("pin", message, { on });
   }
 
+  /**
+   * Report a `message`, or the member `uid`. Without both, report the other person or the group.
+   * @param {import("./community/shapes.js").Reason} reason
+   * @param {{message?: Message, uid?: string, comment?: string}} [details]
+   * @returns {Promise<string>} The id of the report.
+   */
+  async report(reason, { message, uid, comment = "" } = {}) {
+    if (message && !message.id) throw new ChatError("not_sent", "the message is not stored yet");
+    const { api } = this.#session;
+    const target =
+      this.type === PERSON && !message
+        ? { target_uid: this.id }
+        : { ...fieldsOf(this), message_id: message?.id, target_uid: uid };
+    return (await api.call("/report/create", { ...target, reason, comment })).report_id;
+  }
+
   // ---- a group ----
+
+  /** Links, requests, rules, mutes and reports. Only owners and admins may use them. */
+  get admin() {
+    return new Admin(this.#session.api, this);
+  }
+
+  /** Read who may do what in the group, and until when the user is muted. */
+  async rules() {
+    return rulesIn(await this.#call("/group/info", {}));
+  }
 
   /** @returns {Role} */
   get role() {
@@ -391,9 +419,12 @@ export class Conversation {
     return this.#manage("/group/add", { uids });
   }
 
-  /** @param {string[]} uids */
-  remove(uids) {
-    return this.#manage("/group/remove", { uids });
+  /**
+   * @param {string[]} uids
+   * @param {{forGood?: boolean, recall?: boolean}} [options] `recall` deletes their messages.
+   */
+  remove(uids, { forGood, recall } = {}) {
+    return this.#manage("/group/remove", { uids, for_good: forGood, recall });
   }
 
   /**

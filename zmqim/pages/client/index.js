@@ -6,6 +6,9 @@ export { ChatError } from "./errors.js";
 export { GROUP, Message, PERSON } from "./message.js";
 
 /** @typedef {import("./chat.js").Options} Options */
+/** @typedef {import("./community/shapes.js").Link} Link */
+/** @typedef {import("./community/shapes.js").Report} Report */
+/** @typedef {import("./community/shapes.js").Rules} Rules */
 /** @typedef {import("./files/shapes.js").Attachment} Attachment */
 /** @typedef {import("./message.js").Channel} Channel */
 /** @typedef {import("./message.js").Payload} Payload */

@@ -17,6 +17,14 @@ import { Rooms } from "./state/rooms.js";
 const CHECK_SECONDS = 60;
 const WISHES = { enabled: true, receipts: true, presence: true };
 
+/**
+ * Return false for the events that change no conversation of the user.
+ * @param {string} type
+ * @param {Json} data
+ */
+const isAboutRow = (type, { channel_id: id, kind }) =>
+  id && !type.startsWith("report.") && !["asked", "declined", "requests"].includes(kind);
+
 export class Session {
   revision = 0;
   /** @type {Record<string, boolean | undefined>} The WISHES that the last gateway has granted. */
@@ -165,7 +173,7 @@ export class Session {
    */
   #takeEvent(type, data) {
     if (type === "user.updated") this.people.markOld();
-    else if (data.channel_id) this.rooms.at(channelIn(data)).takeEvent(type, data);
+    else if (isAboutRow(type, data)) this.rooms.at(channelIn(data)).takeEvent(type, data);
     this.emit("event", { type, data });
   }
 }

@@ -2,6 +2,10 @@
 
 import { GROUP, PERSON } from "../../client/index.js";
 import { element, icon } from "../../elements.js";
+import { showInvitations } from "../community/joining.js";
+import { showMeasures, showRules } from "../community/measures.js";
+import { button, buttons, setting } from "../community/panel.js";
+import { askReport, showGroupReports } from "../community/reports.js";
 import { askName, askYes } from "../dialogs.js";
 import { avatarOf, face, nameOf, personName } from "../faces.js";
 import { avatarRow } from "../files/avatar_row.js";
@@ -40,7 +44,7 @@ export function showDetails(conversation) {
     content.replaceChildren(
       headOf(conversation, () => dialog.close()),
       ...settingsOf(conversation, act),
-      ...(type === PERSON ? [blockOf(conversation, act)] : groupOf(conversation, act)),
+      ...(type === PERSON ? [blockOf(conversation, act), buttons(reportButton(conversation, act))] : groupOf(conversation, act)),
     );
     document.getElementById(focused)?.focus();
   }
@@ -64,9 +68,6 @@ const headOf = (conversation, onclick) =>
     element("button", { id: "close-details", class: "icon-button", "aria-label": say("close"), onclick }, icon("close")),
   );
 
-const setting = (text, control) =>
-  element("label", { class: "line" }, element("span", { class: "grows" }, say(text)), control);
-
 const checkbox = (id, checked, onchange) => element("input", { id, type: "checkbox", checked, onchange });
 
 const options = (values, chosen) =>
@@ -87,10 +88,11 @@ function blockOf({ id }, act) {
   return setting("block", checkbox("block", chat.blocked.includes(id), block));
 }
 
+const reportButton = (conversation, act) => button("report", act(() => askReport(conversation)));
+
 function groupOf(group, act) {
   const role = group.isDisbanded ? "member" : group.role;
-  const button = (id, work, kind = "") =>
-    element("button", { id, class: `button small ${kind}`, onclick: act(work) }, say(id));
+  const action = (id, work, kind) => Object.assign(button(id, act(work), kind), { id });
   const ifSure = (id) => async () => (await askYes(say(`${id}Sure`), say(id))) && group[id]();
   async function rename() {
     const avatar = avatarRow(group, { set: (file) => group.setAvatar(file), remove: () => group.update({ avatar: "" }) });
@@ -101,13 +103,18 @@ function groupOf(group, act) {
   const hasOwner = group.type === GROUP && (group.memberCount > 0 || group.isDisbanded);
   return [
     element("ul", { class: "members", "aria-label": say("people") }, members),
-    element(
-      "div",
-      { class: "row end" },
-      group.hasMoreMembers && button("moreMembers", () => group.loadMoreMembers()),
-      role !== "member" && button("rename", rename),
-      hasOwner && button("leave", ifSure("leave"), "danger"),
-      role === "owner" && button("disband", ifSure("disband"), "danger"),
+    buttons(
+      group.hasMoreMembers && action("moreMembers", () => group.loadMoreMembers()),
+      ...(role === "member"
+        ? [group.type === GROUP && reportButton(group, act)]
+        : [
+            action("invite", () => showInvitations(group)),
+            action("rules", () => showRules(group)),
+            action("reports", () => showGroupReports(group)),
+            action("rename", rename),
+          ]),
+      hasOwner && action("leave", ifSure("leave"), "danger"),
+      role === "owner" && action("disband", ifSure("disband"), "danger"),
     ),
   ];
 }
@@ -127,6 +134,12 @@ function memberOf(group, ownRole, { uid, role }, act) {
     disabled: !outranks || uid === chat.uid,
     onclick: act(() => group.remove([uid])),
   };
+  const measures = {
+    ...removal,
+    id: `measures-${uid}`,
+    "aria-label": say("measuresOf", { name }),
+    onclick: () => showMeasures(group, uid),
+  };
   return element(
     "li",
     { class: "line" },
@@ -135,6 +148,7 @@ function memberOf(group, ownRole, { uid, role }, act) {
     ownRole === "owner"
       ? element("select", choice, options(["owner", "admin", "member"], role))
       : role !== "member" && element("span", { class: "badge" }, say(role)),
+    ownRole !== "member" && element("button", measures, icon("mute")),
     ownRole !== "member" && element("button", removal, icon("recall")),
   );
 }

@@ -1,4 +1,4 @@
-// The menu of a message: reactions, reply, pin, edit, recall, and who has read the message.
+// The menu of a message: reactions, reply, pin, edit, recall, report, and who has read the message.
 
 import { element, icon } from "../../elements.js";
 import { listed, personName } from "../faces.js";
@@ -9,7 +9,7 @@ const EMOJIS = ["👍", "❤️", "😂", "😮", "🎉", "🙏"];
 const READERS_SHOWN = 10;
 const MARGIN_PX = 8;
 
-/** Show the menu beside `anchor`. `actions` has react, reply, forward, pin, edit and recall. */
+/** Show the menu beside `anchor`. `actions` has react, reply, forward, pin, edit, recall and report. */
 export function showMenu(anchor, conversation, message, me, actions) {
   const isOwn = message.sender === me;
   const isInTime = (seconds) => Date.now() - message.time < 1000 * seconds;
@@ -18,8 +18,8 @@ export function showMenu(anchor, conversation, message, me, actions) {
     menu.close();
     act(message, ...given);
   };
-  const item = (name, text = name) =>
-    element("button", { class: `menu-item ${name}`, onclick: choice(actions[name]) }, icon(name), say(text));
+  const item = (name, text = name, drawing = name) =>
+    element("button", { class: `menu-item ${name}`, onclick: choice(actions[name]) }, icon(drawing), say(text));
   const emojis = EMOJIS.map((emoji) => {
     const isSet = Boolean(message.reactions?.some((one) => one.emoji === emoji && one.mine));
     const onclick = choice(actions.react, emoji, !isSet);
@@ -34,6 +34,7 @@ export function showMenu(anchor, conversation, message, me, actions) {
     item("pin", message.isPinned ? "unpin" : "pin"),
     isOwn && !message.stream && message.text && isInTime(chat.timeLimits.edit) && item("edit"),
     mayRecall && item("recall"),
+    !isOwn && item("report", "report", "warning"),
     isOwn && readersOf(conversation, message),
   );
   menu.addEventListener("click", (event) => event.target === menu && menu.close());

@@ -134,6 +134,19 @@ export class Api {
   }
 
   /**
+   * Make a call whose answer is a file, without a retry.
+   * @param {string} path
+   * @returns {Promise<Response>}
+   */
+  download(path) {
+    return this.#repeat(async (accessToken) => {
+      const headers = { authorization: `Bearer ${accessToken}` };
+      const answer = await fetch(this.base + path, { method: "POST", headers, body: "{}" });
+      return answer.ok ? answer : jsonOf(answer, this.base + path);
+    }, 0);
+  }
+
+  /**
    * @param {(accessToken: string) => Promise<any>} attempt
    * @param {number} patienceMs
    */

@@ -48,6 +48,12 @@ export class Outbox {
     }
   }
 
+  /** Drop all messages that wait. */
+  clear() {
+    this.#waiting = [];
+    this.#keep();
+  }
+
   /**
    * Send a message now, or as soon as there is a connection.
    * @param {Room} room

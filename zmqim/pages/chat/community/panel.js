@@ -1,0 +1,77 @@
+// A dialog whose content comes from the server, and the controls for such dialogs.
+
+import { element, icon } from "../../elements.js";
+import { language } from "../../words.js";
+import { problemOf, say } from "../texts.js";
+import { chat } from "../user_calls.js";
+
+export const HOUR = 3_600;
+export const DAY = 24 * HOUR;
+
+const dayAndClock = new Intl.DateTimeFormat(language, { dateStyle: "medium", timeStyle: "short" });
+export const timeText = (time) => dayAndClock.format(time);
+
+export function durationText(seconds) {
+  const units = [[DAY, "day"], [HOUR, "hour"], [60, "minute"], [1, "second"]];
+  const [size, unit] = units.find(([one]) => seconds % one === 0);
+  return new Intl.NumberFormat(language, { style: "unit", unit, unitDisplay: "long" }).format(seconds / size);
+}
+
+/** Show a dialog with the rows that `read(act)` returns. `act(work)` makes a listener that runs
+ * `work`, shows a refusal, and reads again. An event about the group `id` reads again too. */
+export function showPanel(title, read, id = "") {
+  const content = element("div", { class: "stack" });
+  const problem = element("p", { class: "hint bad", role: "alert" });
+  const close = { class: "icon-button close-panel", "aria-label": say("close"), onclick: () => dialog.close() };
+  const heading = element("h2", { class: "truncate grows" }, title);
+  const head = element("div", { class: "line" }, heading, element("button", close, icon("close")));
+  const dialog = element("dialog", { class: "dialog details panel", "aria-label": title }, head, content, problem);
+  const tell = (error) => (problem.textContent = problemOf(error));
+  let drawings = 0;
+
+  async function draw() {
+    const number = ++drawings;
+    const rows = await read(act);
+    if (number !== drawings) return;
+    const focused = document.activeElement.id;
+    content.replaceChildren(...rows.flat().filter(Boolean));
+    document.getElementById(focused)?.focus();
+  }
+
+  const act = (work) => async ({ target }) => {
+    problem.textContent = "";
+    try {
+      await work(target, dialog);
+    } catch (error) {
+      tell(error);
+    }
+    if (dialog.open) await draw().catch(tell);
+  };
+
+  const stop = chat.on("event", ({ type, data }) => {
+    if (type.endsWith(".updated") && data.channel_id === id) draw().catch(tell);
+  });
+  dialog.addEventListener("close", () => {
+    stop();
+    dialog.remove();
+  });
+  document.body.append(dialog);
+  dialog.showModal();
+  draw().catch(tell);
+}
+
+export const button = (name, onclick, kind = "") =>
+  element("button", { type: "button", class: `button small ${kind}`, "data-action": name, onclick }, say(name));
+
+export const buttons = (...children) => element("div", { class: "row end" }, children);
+
+export const setting = (text, control) =>
+  element("label", { class: "line" }, element("span", { class: "grows" }, say(text)), control);
+
+/** Return a list of choices. `textOf` gives the text of each value. */
+export const choice = (id, values, chosen, textOf, onchange) =>
+  element(
+    "select",
+    { id, onchange },
+    values.map((value) => element("option", { value, selected: value === chosen }, textOf(value))),
+  );
