@@ -44,7 +44,7 @@ _FENCED: Final = frozenset(
         if kind.sender is Sender.GATEWAY and not kind.may_be_late
     ]
 )
-_FENCED_TAGS: Final = frozenset([encode(struct.__struct_config__.tag)[:1] for struct in _FENCED])
+_FENCED_TAGS: Final = frozenset([encode(struct.__struct_config__.tag) for struct in _FENCED])
 
 
 def subject_of(operation: Operation) -> bytes | None:
@@ -57,8 +57,8 @@ def subject_of(operation: Operation) -> bytes | None:
 def needs_ticket(body: bytes) -> bool:
     """Return True if this encoded operation has a subject."""
     body, _ = unguarded(body)
-    tag = body[3:4] if body.startswith(_LONG_ARRAY) else body[1:2]
-    return tag in _FENCED_TAGS
+    tag = body[3:5] if body.startswith(_LONG_ARRAY) else body[1:3]
+    return tag[:1] in _FENCED_TAGS or tag in _FENCED_TAGS  # A tag from 128 on has two bytes.
 
 
 def with_ticket(ticket: Ticket, body: bytes) -> bytes:
