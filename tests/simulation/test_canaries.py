@@ -49,6 +49,7 @@ from zmqim.sim.checks.history import (
 )
 from zmqim.sim.checks.linearizable import Call
 from zmqim.sim.checks.promises import CHECKS, check
+from zmqim.sim.checks.read_marks import StoredMark
 from zmqim.sim.checks.reports import Incident
 from zmqim.sim.world import SECOND
 
@@ -588,6 +589,10 @@ def miss_an_edit(history: History) -> None:
     history.caught_up.append(CaughtUp("g", "bob", shown, 1, [{1: Intended(b"new", 1)}]))
 
 
+def lose_a_read_mark(history: History) -> None:
+    history.stored_marks.append(StoredMark("bob", found=1, least=2, most=2))
+
+
 def leave_a_conversation_to_the_next_owner(history: History) -> None:
     history.owner_views.append(([], ["g0"]))
 
@@ -756,6 +761,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-51", leave_erased_messages_unread),
     ("I-53", lift_the_ban_of_a_purge),
     ("I-34", miss_an_edit),
+    ("I-75", lose_a_read_mark),
     ("I-60", notify_of_a_muted_message),
     ("I-60", miss_a_notification),
     ("I-60", leave_a_badge_stuck),

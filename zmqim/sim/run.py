@@ -70,6 +70,7 @@ from zmqim.sim.users.channels import Channels, make_channels
 from zmqim.sim.users.people.clients import Client
 from zmqim.sim.users.people.connections import seen_in
 from zmqim.sim.users.people.list_receiver import ListReceiver
+from zmqim.sim.users.people.markers import Markers
 from zmqim.sim.users.people.onlookers import Onlookers
 from zmqim.sim.users.people.phone_changers import PhoneChanger
 from zmqim.sim.users.people.subscriber import UIDS, Subscriber
@@ -265,9 +266,13 @@ class Simulation:
         if self.plan.reporters:
             partitions = self.plan.partitions
             self.reporters = Reporters(self.world, self.history, self.gateways, partitions)
-        self.editors = [
+        self.editors: list[Editor | Markers] = [
             Editor(self.world, self.history, self.gateways, number)
             for number in range(self.plan.editors)
+        ]
+        self.editors += [
+            Markers(self.world, self.history, self.gateways, number)
+            for number in range(self.plan.markers)
         ]
         self.operator = Operator(
             self.world,

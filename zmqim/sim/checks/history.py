@@ -15,6 +15,7 @@ from zmqim.sim.checks.changes import CaughtUp
 from zmqim.sim.checks.changing_calls import Request
 from zmqim.sim.checks.files import FileRecord
 from zmqim.sim.checks.linearizable import Call
+from zmqim.sim.checks.read_marks import HeardMark, StoredMark
 from zmqim.sim.checks.reports import Incident
 
 ChannelKey = tuple[int, str, bool]
@@ -517,6 +518,8 @@ class History:
     subscriber_steps: list[SubscriberStep] = field(default_factory=list)
     deletions: list[Deletion] = field(default_factory=list)
     caught_up: list[CaughtUp] = field(default_factory=list)
+    stored_marks: list[StoredMark] = field(default_factory=list)
+    heard_marks: list[HeardMark] = field(default_factory=list)
     completed: list[Completed] = field(default_factory=list)
     owner_views: list[tuple[list[str], list[str]]] = field(default_factory=list)
     """The conversations and messages that a reused uid must have, and those that it has."""

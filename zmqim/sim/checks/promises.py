@@ -42,6 +42,7 @@ from zmqim.sim.checks.late_copies import changes_stay
 from zmqim.sim.checks.lists import lists_are_in_force
 from zmqim.sim.checks.logins import later_login_wins
 from zmqim.sim.checks.notifications import phones_are_notified
+from zmqim.sim.checks.read_marks import wrong_marks
 from zmqim.sim.checks.reading import (
     commands_are_shown_until_taken,
     counted_as_the_formula_says,
@@ -398,6 +399,11 @@ def one_zone_may_fail(history: History) -> Complaints:
     yield from history.zone_failures
 
 
+def marks_are_true(history: History) -> Complaints:
+    """P11: an answered read mark is stored, passes no message, and reaches only its audience."""
+    yield from wrong_marks(history.stored_marks, history.heard_marks)
+
+
 def devices_catch_up(history: History) -> Complaints:
     """P15: after catching up, every device shows the same state of each message."""
     yield from stale_messages(history.caught_up)
@@ -441,6 +447,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-51": strangers_do_no_harm,
     "I-53": jobs_leave_nothing,
     "I-34": devices_catch_up,
+    "I-75": marks_are_true,
     "I-60": phones_are_notified,
     "I-70": reports_stay,
 }

@@ -139,6 +139,8 @@ class Plan:
     transients: bool = False
     """True if the backend sends many messages with `no_persist` to the channel that the `fickle`
     member leaves."""
+    markers: int = 0
+    """Number of groups whose members send read marks as EVENTs."""
     editors: int = 0
     """Number of groups whose messages change while devices are away."""
 
@@ -378,7 +380,8 @@ def draw_edits(random: Random) -> Plan:
         (draw, draw_changing, draw_sealing, draw_backups, draw_splits, draw_zones)
     )
     plan = other(random)
-    return replace(plan if plan.one_split else _with_small_load(plan), editors=2, phone_changers=0)
+    plan = plan if plan.one_split else _with_small_load(plan)
+    return replace(plan, editors=2, markers=2, phone_changers=0)
 
 
 def draw_files(random: Random) -> Plan:
