@@ -187,7 +187,13 @@ class GatewayCore:
         )
         listeners = self._fan_out.channel_events.read_listeners
         self._marks = MarkGatherer(
-            self._sessions, self._requests, self._routers, self._wheel, self.budgets, listeners
+            self._sessions,
+            self._requests,
+            self._routers,
+            self._wheel,
+            self.budgets,
+            listeners,
+            self.counters,
         )
         self._presence = Presence(self._routers, self._wheel)
         self._rechecks = Rechecks(self._sessions, self._requests, self._wheel)
@@ -422,6 +428,8 @@ class GatewayCore:
     ) -> int:
         """Send a request to the partition of `key`, and return the request's number. One `Answered`
         with the same `token` follows."""
+        if user:
+            self.counters.count("user_requests")
         return self._questions.ask(now, token, kind, key, body, deadline_ms, user)
 
     def abandon(self, now: Milliseconds, request: int) -> None:

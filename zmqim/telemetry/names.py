@@ -110,6 +110,8 @@ HELP: Final = {
     "gateway_pushes_given_up": "Messages that are not pushed again any more, because the client "
     "never acknowledged them.",
     "gateway_read_seconds": "Time from a read of a partition until its answer.",
+    "gateway_user_requests": "Requests to partitions for which calls under /me/ or read marks "
+    "waited, without the check of the login.",
     "gateway_users_waiting": "Users whose work waits for its turn.",
     "gateway_presence_watched": "Channels and members in the subscriptions to presence.",
     "gateway_requests_waiting": "Requests to partitions without an answer, except SENDs.",

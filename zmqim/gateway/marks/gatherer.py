@@ -37,6 +37,7 @@ from zmqim.chat.results import decode_result
 from zmqim.errors import WireError
 from zmqim.gateway.budgets.ledger import Budgets
 from zmqim.gateway.budgets.prices import REQUEST_WORK
+from zmqim.gateway.counters import Counters
 from zmqim.gateway.marks.furthest import FurthestReads
 from zmqim.gateway.marks.listeners import ReadListeners
 from zmqim.gateway.marks.packets import MarkAnswer, MarkWish, answer_packet, answer_to, decode_wish
@@ -81,6 +82,7 @@ class MarkGatherer:
         wheel: Wheel,
         budgets: Budgets,
         listeners: ReadListeners,
+        counters: Counters,
     ) -> None:
         self.is_on = False
         """True if the cluster serves /me/ and checks tokens. Otherwise sessions mark nothing."""
@@ -91,6 +93,7 @@ class MarkGatherer:
         self._wheel = wheel
         self._budgets = budgets
         self._listeners = listeners
+        self._counters = counters
         self._furthest = FurthestReads()
         self._open_count = 0
         self._open_by_uid: dict[str, int] = {}
@@ -138,6 +141,7 @@ class MarkGatherer:
         self._is_gathering = False
         unchecked, self._unchecked = self._unchecked, []
         for key, some in self._portions(unchecked, by_user=False):
+            self._counters.count("user_requests")
             body = encode(ReadableQuery([one.mark for one in some]))
             self._requests.ask(now, _READ, key, body, READ_DEADLINE_MS, self._checked, some)
         self._store(now, None)
@@ -157,6 +161,7 @@ class MarkGatherer:
     def _store(self, now: int, _: None) -> None:
         unstored, self._unstored = self._unstored, []
         for key, some in self._portions(unstored, by_user=True):
+            self._counters.count("user_requests")
             body = encode(MarkRead([one.mark for one in some]))
             self._requests.ask(now, _WRITE, key, body, READ_DEADLINE_MS, self._stored, some)
 

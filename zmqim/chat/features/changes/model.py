@@ -247,6 +247,11 @@ class Updated(msgspec.Struct, omit_defaults=True):
     message_seqs: list[int] = msgspec.field(default_factory=list)
 
 
+def details_have_content(body: bytes) -> bool:
+    """Return True if the details of this UPDATED_EVENT have a payload or an emoji."""
+    return msgspec.json.decode(body, type=Updated).kind in ("edit", "reaction")
+
+
 class Cursor(Value, frozen=True):
     """A device's position in a feed. `membership` is the version of the reader's membership, and
     `erasures` the number of the partition's last erasure."""

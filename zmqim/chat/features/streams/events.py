@@ -24,6 +24,7 @@ from xxhash import xxh3_64_intdigest
 from zmqim.chat.channels import members_channel
 from zmqim.chat.codes import PUBLIC, EventType, Reason, StreamStatus
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.changes.model import details_have_content
 from zmqim.chat.features.members.rows import MemberSets
 from zmqim.chat.features.messages.model import DELETED_FLAG, SendMessage, decode_send
 from zmqim.chat.features.messages.permissions import is_friend, judge
@@ -280,7 +281,9 @@ class Streams:
             return body
         pushed = decode_pushed(notice.body)
         assert isinstance(pushed, PushedEvents)
-        if isinstance(pushed, DetailedEvent):  # The details can have the payload of an edit.
+        if isinstance(pushed, DetailedEvent):
+            if not details_have_content(pushed.body):
+                return body
             return encode(replace(notice, body=encode(without_details(pushed))))
         channel = self._heads.find(pushed.channel_type, pushed.channel_id)
         events = [one for one in pushed.events if self._has_message(channel, one)]
