@@ -61,7 +61,7 @@ class Tab:
             f"{self.cluster.http}/chat/#key={self.cluster.api_key}&as={self.uid}&with=demo-zoe"
         )
         self.page.wait_text("hello", "#messages")
-        self.page.wait("asked.filter(path => path === '/conversation/overview').length >= 2")
+        self.page.wait("asked.includes('/conversation/overview') && sockets[0]?.readyState === 1")
         self.settle()
         return self.page
 

@@ -85,6 +85,11 @@ def test_a_case_of_the_client(project, server, case):
     run(project, "node", "cases.mjs", case, env=environment(server))
 
 
+@pytest.mark.parametrize("members", ["20", "300"])
+def test_the_usual_actions_cost_few_calls_trips_and_frames(project, server, members):
+    run(project, "node", "costs.mjs", members, env=environment(server))
+
+
 @pytest.mark.parametrize("case", ["sending", "failing", "wukong"])
 def test_a_case_with_private_files(project, server, case):
     (project / "hills.jpg").write_bytes(landscape())

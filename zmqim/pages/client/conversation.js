@@ -8,7 +8,6 @@ import { fieldsOf, newMessage, PERSON, randomDigits, TEXT } from "./message.js";
 import { plainLine } from "./names.js";
 import { checkedFile } from "./network/api.js";
 import { encoded } from "./payloads.js";
-import { inTurns } from "./tasks.js";
 
 /** @typedef {import("./message.js").Message} Message */
 /** @typedef {import("./message.js").Payload} Payload */
@@ -33,7 +32,6 @@ export class Conversation {
   #session;
   #room;
   #typedAt = 0;
-  #readSequence = 0;
 
   /**
    * Apps get their conversations from a Chat.
@@ -173,7 +171,7 @@ export class Conversation {
     return this.#room.timeline.notedWith((one) => one.isPinned);
   }
 
-  /** Somebody else has read the messages up to this sequence. */
+  /** Somebody else has read the user's messages up to this sequence. */
   get readSequence() {
     return this.#room.history.readSequence;
   }
@@ -214,22 +212,17 @@ export class Conversation {
 
   /** Mark the messages as read. This does nothing if none is unread, so each drawing can call it. */
   markRead() {
-    const { isOpen, history, timeline, preview, unread, row } = this.#room;
+    const { isOpen, history, timeline, preview, unread, row, marks } = this.#room;
     const before = unread.count;
     if (!before) return;
     const newest = Math.max(timeline.lastSequence, preview?.sequence ?? 0, row.last_msg_seq ?? 0);
     const sequence = isOpen && !history.isLoaded ? history.pageEnd : newest;
     unread.readUpTo(sequence);
-    if (unread.count === before && sequence <= this.#readSequence) return;
-    this.#readSequence = sequence;
+    if (unread.count === before && sequence <= marks.sequence) return;
+    marks.sequence = sequence;
     this.#session.changed();
-    this.#session.start(this.#tellRead());
+    this.#session.start(marks.tell());
   }
-
-  #tellRead = inTurns(() => {
-    const body = { ...fieldsOf(this), message_seq: this.#readSequence };
-    return this.#session.api.insist("/conversations/clearUnread", body);
-  });
 
   /**
    * Return how many members have read a message, and the first of them.
@@ -479,11 +472,12 @@ export class Conversation {
    */
   async #change(kind, message, body) {
     if (!message.id) throw new ChatError("not_sent", "the message is not stored yet");
-    const { history } = this.#room;
-    await this.#call(`/message/${kind}`, { message_id: message.id, ...body }).catch((error) => {
+    const { history, changes } = this.#room;
+    const request = { message_id: message.id, ...body };
+    const { data } = await this.#call(`/message/${kind}`, request).catch((error) => {
       this.#session.start(history.pull()); // A refusal can mean that the client has an old state.
       throw error;
     });
-    await history.pull();
+    await ((await changes.reach(data.change_seq)) ? history.catchUp() : history.pull());
   }
 }

@@ -147,6 +147,36 @@ export function update(known, given) {
   Object.assign(known, given, { stream: given.isDeleted ? null : stream });
 }
 
+/** @type {(emoji: string) => string} Keyboards differ in the invisible selectors that they add. */
+const plainEmoji = (emoji) => emoji.replace(/[\ufe0e\ufe0f]/g, "");
+
+/**
+ * Apply the change in a `message_updated` to a message that has all earlier changes.
+ * @param {Message} message
+ * @param {Json} event
+ * @param {string} uid The user of this client.
+ */
+export function applyChange(message, { kind, change, change_seq: number, ...event }, uid) {
+  if (message.isDeleted || message.change >= number) return;
+  message.change = number;
+  message.version = Number(event.version);
+  if (kind === "edit") message.payload = payloadOf(change.payload);
+  if (kind === "pin") message.isPinned = change.on;
+  if (kind === "recall") {
+    const empty = { payload: {}, reactions: [], isPinned: false, stream: null };
+    Object.assign(message, empty, { isDeleted: true, revoker: change.revoker });
+  }
+  if (kind !== "reaction") return;
+  const mine = message.reactions.filter((one) => one.mine);
+  const own = new Map(mine.map(({ emoji }) => [plainEmoji(emoji), emoji]));
+  if (event.uid === uid && change.on) own.set(plainEmoji(change.emoji), change.emoji);
+  else if (event.uid === uid) own.delete(plainEmoji(change.emoji));
+  message.reactions = change.reactions.map((/** @type {Json} */ { emoji, count }) => {
+    const spelled = own.get(plainEmoji(emoji));
+    return { emoji: spelled ?? emoji, count, mine: spelled !== undefined };
+  });
+}
+
 /**
  * Apply an event to a streamed message. Return false if only the history can tell the result.
  * @param {Message} message

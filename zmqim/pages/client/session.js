@@ -1,6 +1,6 @@
 // Connects the inner parts of a client: it hands out what arrives, and starts each catch-up.
 
-import { asChatError } from "./errors.js";
+import { asChatError, nullIfRefused } from "./errors.js";
 import { Addresses } from "./files/addresses.js";
 import { Uploads } from "./files/uploads.js";
 import { channelIn, pushedMessage } from "./message.js";
@@ -10,12 +10,15 @@ import { Outbox } from "./network/outbox.js";
 import { Presence } from "./presence.js";
 import { People } from "./state/people.js";
 import { Rooms } from "./state/rooms.js";
+import { within } from "./tasks.js";
 
 /** @typedef {import("./chat.js").Events} Events */
 /** @typedef {import("./message.js").Json} Json */
 
 const CHECK_SECONDS = 60;
-const WISHES = { enabled: true, receipts: true, presence: true };
+/** The first list waits so long for the socket. An earlier list would need a second read. */
+const SOCKET_WAIT_MS_MAX = 2_000;
+const WISHES = { enabled: true, receipts: true, presence: true, details: true, marks: true };
 
 /**
  * Return false for the events that change no conversation of the user.
@@ -39,6 +42,8 @@ export class Session {
   presence = new Presence(this);
   /** @type {Uploads} */
   uploads = new Uploads(this);
+  /** @type {(read: {list: Promise<void>} | null) => void} Ends the first list's wait. */
+  #endWait = () => {};
   #checkMs;
   #checkTimer = 0;
   #isCheckDue = false;
@@ -69,13 +74,17 @@ export class Session {
     });
   }
 
-  /** Connect, and read the conversations. The list does not wait for the socket. */
+  /** Connect, and read the conversations. The list also comes without a socket. */
   async connect() {
     if (globalThis.document) this.#watchPage();
+    const waiting = new Promise((resolve) => (this.#endWait = resolve));
     this.connection.connect();
-    await this.rooms.readAll().catch((error) => {
+    const read = await within(SOCKET_WAIT_MS_MAX, waiting);
+    await (read?.list ?? this.rooms.readAll()).catch((/** @type {unknown} */ error) => {
       if (this.connection.state !== "ended") this.connection.end(asChatError(error));
-      throw this.connection.problem ?? error;
+      // A wrong topology is no refused login. `problem` names it.
+      if (!this.connection.problem?.code.endsWith("_listener"))
+        throw this.connection.problem ?? error;
     });
     this.outbox.restore();
   }
@@ -123,6 +132,10 @@ export class Session {
   #takeState() {
     const { state } = this.connection;
     clearInterval(this.#checkTimer);
+    if (state === "lost" || state === "ended") {
+      this.#endWait(null);
+      for (const room of this.rooms.all) room.marks.takeLoss();
+    }
     if (state === "ended") {
       this.#watching.abort();
       this.uploads.cancelAll();
@@ -142,15 +155,21 @@ export class Session {
     this.granted = granted;
     for (const room of this.rooms.all) room.markOld();
     this.people.markOld();
-    await this.rooms.readAll();
+    const list = this.rooms.readAll();
+    this.#endWait({ list });
+    await list;
   }
 
   /** Events can get lost while the socket stays open. A hidden page checks when it shows again. */
   #check() {
     this.#isCheckDue = Boolean(globalThis.document?.hidden);
     if (this.#isCheckDue) return;
-    this.people.markOld();
+    // The list itself brings the names of its conversations.
+    if (this.rooms.all.some((room) => room.isOpen)) this.people.markOld();
     this.start(this.rooms.readAll());
+    for (const { isOpen, history } of this.rooms.all) {
+      if (isOpen && history.isLoaded) this.start(history.readTicks().catch(nullIfRefused));
+    }
   }
 
   /** @param {Json} params */
@@ -172,6 +191,10 @@ export class Session {
    * @param {Json} data
    */
   #takeEvent(type, data) {
+    if (type === "message_read.done") {
+      if (data.channel_id) this.rooms.at(channelIn(data)).marks.takeAnswer(data);
+      return;
+    }
     if (type === "user.updated") this.people.markOld();
     else if (isAboutRow(type, data)) this.rooms.at(channelIn(data)).takeEvent(type, data);
     this.emit("event", { type, data });

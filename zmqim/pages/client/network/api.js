@@ -30,7 +30,11 @@ export class Api {
   files = null;
   /** While this is true, each call fails. */
   hasEnded = false;
+  /** False for a server without /channel/open. */
+  canOpen = false;
   #login;
+  /** @type {{ws_addr?: string, wss_addr?: string}} The addresses that the last login has named. */
+  #route = {};
   /** @type {Promise<string> | null} */
   #token = null;
   /** @type {Promise<string> | null} All calls share one login. */
@@ -85,6 +89,8 @@ export class Api {
       this.timeLimits = { edit: found.edit_seconds, recall: found.recall_seconds };
       const { files } = found;
       this.files = files ? { bytesMax: files.bytes_max, isPrivate: files.private } : null;
+      this.#route = found;
+      this.canOpen = "ws_addr" in found; // Fallback for 0.4: it has neither.
       return found.access_token;
     } catch (error) {
       if (asChatError(error).status !== 401) throw error;
@@ -197,7 +203,10 @@ export class Api {
 
   /** Return the address of the user's WebSocket. */
   async socketAddress() {
-    const { ws_addr: plain, wss_addr: secure } = await this.call("/route", null, 0);
+    this.#route = {};
+    const known = await this.#repeat(async () => this.#route, 0);
+    const route = "ws_addr" in known ? known : await this.call("/route", null, 0);
+    const { ws_addr: plain, wss_addr: secure } = route;
     if (!plain && !secure) {
       throw new ChatError("no_listener", "the gateway has no WebSocket listener", { status: 0 });
     }

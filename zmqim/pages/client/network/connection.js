@@ -121,6 +121,15 @@ export class Connection {
     });
   }
 
+  /**
+   * Send an event. If the server answers, it does so with an event.
+   * @param {string} type
+   * @param {object} data
+   */
+  signal(type, data) {
+    this.#socket?.send(JSON.stringify({ jsonrpc: "2.0", method: "event", params: { type, data } }));
+  }
+
   /** Give up this socket, and connect again after a pause. */
   lose(problem = lost(), isGatewayAway = false) {
     this.#drop();

@@ -2,15 +2,17 @@
 //
 // The cursor of the feed is taken before the history is read, so no change falls between them.
 
-import { nullIfRefused } from "../errors.js";
-import { fieldsOf, storedMessage } from "../message.js";
+import { asChatError, nullIfRefused } from "../errors.js";
+import { applyChange, fieldsOf, storedMessage } from "../message.js";
 import { inTurns, within } from "../tasks.js";
 
+/** @typedef {import("../message.js").Json} Json */
 /** @typedef {import("../message.js").Message} Message */
 
 const PAGE_SIZE = 40;
 /** The history waits so long for a cursor. A removed member gets none. */
 const CURSOR_WAIT_MS_MAX = 3_000;
+const WAITING_CHANGES_MAX = 1_000;
 
 export class History {
   /** True if the timeline reaches up to the newest message. */
@@ -22,6 +24,7 @@ export class History {
   /** The place in the feed of changes. */
   cursor = "";
   #session;
+  #room;
   #channel;
   #timeline;
   #needsPage = true;
@@ -33,16 +36,20 @@ export class History {
   #requested = new Set();
   /** @type {Promise<void> | null} */
   #extending = null;
+  /** The number of reads under way. Their answers can be older than an event. */
+  #reads = 0;
+  /** @type {Json[]} The events that wait for these answers. */
+  #changes = [];
 
   /**
    * @param {import("../session.js").Session} session
-   * @param {import("../message.js").Channel} channel
-   * @param {import("./timeline.js").Timeline} timeline
+   * @param {import("./room.js").Room} room
    */
-  constructor(session, channel, timeline) {
+  constructor(session, room) {
     this.#session = session;
-    this.#channel = fieldsOf(channel);
-    this.#timeline = timeline;
+    this.#room = room;
+    this.#channel = fieldsOf(room.channel);
+    this.#timeline = room.timeline;
   }
 
   /** Note that messages or changes may be missing. */
@@ -57,45 +64,125 @@ export class History {
     return this.catchUp();
   }
 
+  /** @param {Json} event The next `message_updated`, which carries its change. */
+  takeChange(event) {
+    if (this.#changes.push(event) > WAITING_CHANGES_MAX) {
+      this.#changes = [];
+      this.#room.pull();
+    }
+    this.#applyChanges();
+  }
+
+  #applyChanges() {
+    if (this.#reads) return;
+    const timeline = this.#timeline;
+    for (const event of this.#changes.splice(0)) {
+      const sequence = Number(event.message_seq);
+      const known = timeline.find(sequence);
+      if (known) applyChange(known, event, this.#session.api.uid);
+      if (!this.isLoaded) continue; // The next catch-up reads the feed.
+      if (known) timeline.note(known);
+      else if (event.kind === "pin" || sequence >= timeline.firstSequence) this.#room.pull();
+    }
+    this.#session.changed();
+  }
+
+  /** @param {Promise<void>} read */
+  #whileReading(read) {
+    this.#reads += 1;
+    return read.finally(() => {
+      this.#reads -= 1;
+      this.#applyChanges();
+    });
+  }
+
   /** Read all that may be missing. */
-  catchUp = inTurns(async () => {
-    try {
-      if (!this.cursor) await this.#takeCursor();
-      const wasOld = this.#needsPage;
-      if (wasOld) await this.#readNewest();
-      while (this.cursor && this.#needsChanges) await this.#readChanges();
-      if (!this.#timeline.lastSequence) return;
-      const reads = [this.readQuoted()];
-      if (this.cursor && this.#needsPins) reads.push(this.#readPins());
-      if (this.cursor && wasOld) reads.push(this.#readTicks(), this.readStreams());
-      await Promise.all(reads.map((read) => read.catch(nullIfRefused)));
-    } catch (error) {
+  catchUp = inTurns(() =>
+    this.#whileReading(this.#catchUp()).catch((error) => {
       this.markOld();
       throw error;
-    } finally {
-      this.#session.changed();
+    }),
+  );
+
+  async #catchUp() {
+    const wasOld = this.#needsPage || !this.cursor;
+    const opened = wasOld && this.#session.api.canOpen ? await this.#open() : null;
+    if (!opened) {
+      // Fallback for 0.4: it has a call for each part.
+      if (!this.cursor) await this.#takeCursor();
+      if (this.#needsPage) await this.#readNewest();
     }
-  });
+    while (this.cursor && this.#needsChanges) await this.#readChanges();
+    if (!this.#timeline.lastSequence) return;
+    const reads = [this.readQuoted()];
+    if (this.cursor && this.#needsPins) reads.push(this.#readPins());
+    if (this.cursor && wasOld && !opened?.hasTicks) reads.push(this.readTicks());
+    if (this.cursor && wasOld) reads.push(this.#readStreamsBefore(opened?.first ?? Infinity));
+    await Promise.all(reads.map((read) => read.catch(nullIfRefused)));
+  }
+
+  /** Read the feed, the newest page and all that goes with them. Null: the server lacks the call. */
+  async #open() {
+    const timeline = this.#timeline;
+    const known = timeline.lastSequence;
+    const takeMembers = this.#room.isOpen ? this.#room.members.delegate() : null;
+    this.#needsPage = this.#needsChanges = false;
+    const body = { update_cursor: this.cursor, limit: PAGE_SIZE, with_members: !!takeMembers };
+    const found = await this.#read("/channel/open", body).catch((error) => {
+      takeMembers?.();
+      if (asChatError(error).status !== 404) throw error;
+      this.#session.api.canOpen = false;
+      this.markOld();
+    });
+    if (!found) return null;
+    /** @type {Message[]} */
+    const page = found.messages.map(storedMessage);
+    const { changes } = found;
+    if (changes?.reset_required || !this.cursor) {
+      // A message that was pushed during the call can be newer than the page.
+      this.#restartAt("", Math.max(known, page.at(-1)?.sequence ?? 0));
+    }
+    this.cursor = changes?.next_update_cursor ?? this.cursor;
+    this.#needsChanges ||= Boolean(changes?.more);
+    this.#needsPins &&= !found.pins;
+    this.#takeNewest(page, found.has_older);
+    this.#note([...(changes?.updates ?? []), ...(found.pins ?? []), ...found.quoted]);
+    for (const { replyTo } of page) this.#requested.add(replyTo);
+    this.readSequence = Math.max(this.readSequence, found.read_seq ?? 0);
+    takeMembers?.(found.members);
+    const own = this.#lastOwn;
+    const first = page[0]?.sequence ?? 0;
+    return { first, hasTicks: found.read_seq !== null && (!own || own.sequence >= first) };
+  }
 
   async #takeCursor() {
     this.#needsChanges = false;
     const body = { ...this.#channel, update_cursor: "" };
     const asked = this.#session.api.call("/channel/messageupdates", body, 0).catch(nullIfRefused);
     this.#restartAt((await within(CURSOR_WAIT_MS_MAX, asked))?.next_update_cursor ?? "");
+    this.#needsPage = true;
   }
 
   /** @param {string} cursor */
-  #restartAt(cursor) {
+  #restartAt(cursor, last = Infinity) {
     this.cursor = cursor;
     this.#view += 1;
-    this.#needsPage = this.#needsPins = true;
+    this.#needsPins = true;
     this.#requested.clear();
-    this.#timeline.restart();
+    this.#timeline.restart(last);
   }
 
   async #readNewest() {
     this.#needsPage = false;
     const { page, hasOlder } = await this.#pageUpTo(0);
+    this.#takeNewest(page, hasOlder);
+  }
+
+  /**
+   * @param {Message[]} page
+   * @param {boolean} hasOlder
+   */
+  #takeNewest(page, hasOlder) {
     this.#timeline.putNewest(page, hasOlder);
     this.pageEnd = page.at(-1)?.sequence ?? 0;
     this.isLoaded = !this.#needsPage;
@@ -121,15 +208,21 @@ export class History {
     this.#needsPins = false;
   }
 
-  async #readTicks() {
+  get #lastOwn() {
     const { uid } = this.#session.api;
-    const own = this.#timeline.messages.findLast(
+    return this.#timeline.messages.findLast(
       (one) => one.id && one.sender === uid && !one.isDeleted,
     );
+  }
+
+  /** Ask whether somebody has read the user's last message, unless that is known. */
+  async readTicks() {
+    const own = this.#lastOwn;
     if (!own || own.sequence <= this.readSequence) return;
     const body = { ...this.#channel, message_id: own.id, limit: 1 };
     const found = await this.#session.api.call("/message/receipts", body, 0);
     this.readSequence = Math.max(this.readSequence, found.read_seq);
+    this.#session.changed();
   }
 
   /** Read the messages that the shown replies quote. */
@@ -143,16 +236,21 @@ export class History {
   }
 
   /** Read the open streams again, because their last events may be lost. */
-  readStreams = inTurns(() => {
-    const open = this.#timeline.messages.filter((one) => one.stream?.isOpen);
+  readStreams = inTurns(() => this.#readStreamsBefore(Infinity));
+
+  /** @param {number} end */
+  #readStreamsBefore(end) {
+    const open = this.#timeline.messages.filter((one) => one.stream?.isOpen && one.sequence < end);
     return this.#readAt(open.map((one) => one.sequence));
-  });
+  }
 
   /** @param {number[]} sequences */
   async #readAt(sequences) {
     while (sequences.length) {
       const body = { message_seqs: sequences.splice(0, PAGE_SIZE) };
-      this.#note((await this.#read("/messages", body)).messages);
+      await this.#whileReading(
+        this.#read("/messages", body).then((found) => this.#note(found.messages)),
+      );
     }
   }
 
@@ -161,7 +259,9 @@ export class History {
    * @param {"older" | "newer"} end
    */
   extend(end) {
-    return (this.#extending ??= this.#extend(end).finally(() => (this.#extending = null)));
+    return (this.#extending ??= this.#whileReading(this.#extend(end)).finally(
+      () => (this.#extending = null),
+    ));
   }
 
   /** @param {"older" | "newer"} end */
@@ -182,7 +282,12 @@ export class History {
   }
 
   /** @param {number} sequence */
-  async jumpTo(sequence) {
+  jumpTo(sequence) {
+    return this.#whileReading(this.#jumpTo(sequence));
+  }
+
+  /** @param {number} sequence */
+  async #jumpTo(sequence) {
     const view = ++this.#view;
     if (this.#timeline.shown.some((one) => one.sequence === sequence)) return;
     const last = sequence + PAGE_SIZE / 2;

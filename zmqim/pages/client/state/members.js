@@ -3,6 +3,7 @@
 import { fieldsOf, PERSON } from "../message.js";
 import { inTurns } from "../tasks.js";
 
+/** @typedef {import("../message.js").Json} Json */
 /** @typedef {"owner" | "admin" | "member"} Role */
 /** @typedef {{uid: string, name: string, avatar: string, role: Role}} Member */
 
@@ -14,6 +15,7 @@ export class Members {
   pageCount = 1;
   #session;
   #channel;
+  #reads = 0;
 
   /**
    * @param {import("../session.js").Session} session
@@ -24,17 +26,42 @@ export class Members {
     this.#channel = channel;
   }
 
+  get #isDue() {
+    const { features } = this.#session.api;
+    return this.isOld && this.#channel.type !== PERSON && features.includes("members");
+  }
+
   catchUp = inTurns(async () => {
-    const { api, people } = this.#session;
-    if (!this.isOld || this.#channel.type === PERSON || !api.features.includes("members")) return;
+    if (!this.#isDue) return;
     this.isOld = false;
+    this.#reads += 1;
+    const { api } = this.#session;
     const pages = [];
     for await (const page of api.pages("/channel/members", fieldsOf(this.#channel), Infinity)) {
       if (pages.push(page) >= this.pageCount) break;
     }
-    this.list = pages.flatMap((page) => page.members);
-    this.hasMore = Boolean(pages.at(-1).next_cursor);
-    for (const { uid, name, avatar } of this.list) people.put({ uid, name, avatar });
-    this.#session.changed();
+    this.#take(pages);
   });
+
+  /**
+   * Let another call bring the members, if one page is due. Return the function that takes its page.
+   * @returns {((page?: Json) => void) | null}
+   */
+  delegate() {
+    if (!this.#isDue || this.pageCount > 1) return null;
+    this.isOld = false;
+    const read = ++this.#reads;
+    return (page) => {
+      if (page && read === this.#reads) this.#take([page]);
+      else this.isOld = true;
+    };
+  }
+
+  /** @param {Json[]} pages */
+  #take(pages) {
+    this.list = pages.flatMap((page) => page.members);
+    this.hasMore = Boolean(pages.at(-1)?.next_cursor);
+    for (const { uid, name, avatar } of this.list) this.#session.people.put({ uid, name, avatar });
+    this.#session.changed();
+  }
 }

@@ -2,8 +2,10 @@
 
 import { Conversation } from "../conversation.js";
 import { nullIfRefused } from "../errors.js";
-import { applyEvent, newMessage, PERSON, storedMessage, update } from "../message.js";
+import { applyChange, applyEvent, newMessage, PERSON, storedMessage, update } from "../message.js";
+import { Changes } from "./changes.js";
 import { History } from "./history.js";
+import { Marks } from "./marks.js";
 import { Members } from "./members.js";
 import { Timeline } from "./timeline.js";
 import { Unread } from "./unread.js";
@@ -33,8 +35,6 @@ export class Room {
   /** @type {Map<string, number>} The timer of each user who types. */
   typing = new Map();
   #session;
-  /** The counter of changes up to which the feed was requested. */
-  #change = 0;
   #streamTimer = 0;
   /** @type {Set<string>} The ids of the last pushes. */
   #seen = new Set();
@@ -46,8 +46,12 @@ export class Room {
   constructor(session, channel) {
     this.#session = session;
     this.channel = channel;
-    this.history = new History(session, channel, this.timeline);
     this.members = new Members(session, channel);
+    this.marks = new Marks(session, channel);
+    /** @type {History} */
+    this.history = new History(session, this);
+    /** @type {Changes} */
+    this.changes = new Changes(session, this);
     /** @type {Conversation} */
     this.conversation = new Conversation(session, this);
   }
@@ -62,7 +66,7 @@ export class Room {
 
   /** Note that anything may be missing. An open conversation reads it at once. */
   markOld() {
-    this.members.isOld = true;
+    this.members.isOld = this.changes.isUnsure = true;
     this.#reload();
   }
 
@@ -111,22 +115,24 @@ export class Room {
    * @param {boolean} isCrossed True if a message arrived while the row was on its way.
    */
   takeRow(row, isCrossed) {
-    const { isGone, history, members } = this;
+    const { isGone, history, members, changes, preview } = this;
+    const hasTitle = row.title || this.row.title;
     members.isOld ||= row.group_version !== this.row.group_version;
     Object.assign(this, { row, hasRow: true, isGone: false, attemptsLeft: 0 });
     this.unread.takeRow(row);
     const last = row.last_message && storedMessage(row.last_message);
-    if (!isCrossed || last?.sequence >= (this.preview?.sequence ?? 0)) this.preview = last;
+    const isBehind = !changes.isUnsure && preview && preview.change > (row.change_seq ?? 0);
+    const isNewer = last?.sequence >= (preview?.sequence ?? 0) + Number(Boolean(isBehind));
+    if (isNewer || !(isCrossed || isBehind)) this.preview = last;
     const known = last && this.timeline.find(last.sequence);
     if (known && !history.cursor) update(known, last);
-    if (this.channel.type === PERSON && row.title) {
+    if (this.channel.type === PERSON && hasTitle) {
       const { title: name, avatar, extra } = row;
       this.#session.people.put({ uid: this.channel.id, name, avatar, extra });
     }
     if (isGone) this.markOld();
     else if (last?.sequence > this.timeline.lastSequence) this.#reload();
-    const change = row.change_seq ?? 0;
-    if (change !== this.#change) this.#pull(change);
+    changes.takeCounter(row.change_seq ?? 0);
     if (!this.isOpen) return;
     this.#session.start(members.catchUp().catch(nullIfRefused));
     this.#session.start(history.readStreams());
@@ -143,12 +149,22 @@ export class Room {
     }
   }
 
-  /** @param {number} change */
-  #pull(change) {
-    this.#change = change;
+  /** Note that changes of messages are missing. */
+  pull() {
     const { history } = this;
     if (this.isOpen || (history.cursor && history.isLoaded)) this.#session.start(history.pull());
     else history.markOld();
+  }
+
+  /** @param {Json} event The next `message_updated`, which carries its change. */
+  takeChange(event) {
+    const { api, rooms } = this.#session;
+    const sequence = Number(event.message_seq);
+    const newest = this.preview?.sequence ?? 0;
+    if (this.preview && sequence === newest) applyChange(this.preview, event, api.uid);
+    const isCounted = event.kind !== "recall" || this.unread.remove(sequence);
+    if (sequence > newest || !isCounted) rooms.readSoon(this);
+    this.history.takeChange(event);
   }
 
   /**
@@ -158,12 +174,8 @@ export class Room {
   takeEvent(type, event) {
     const { api, rooms } = this.#session;
     if (type.startsWith("stream.")) this.#takeStreamEvent(type, event);
-    else if (type === "message_updated") {
-      this.#pull(Number(event.change_seq));
-      const isMark = event.kind === "reaction" || event.kind === "pin";
-      // One event can stand for several changes, and a recall among them lowers the unread count.
-      if (!isMark || this.unread.count || !this.history.isLoaded) rooms.readSoon(this);
-    } else if (type !== "message_read") rooms.readSoon(this);
+    else if (type === "message_updated") this.changes.takeEvent(event);
+    else if (type !== "message_read") rooms.readSoon(this);
     else if (event.uid === api.uid) {
       this.unread.readUpTo(event.read_seq);
       if (this.unread.count) rooms.readSoon(this);

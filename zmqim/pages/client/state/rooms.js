@@ -15,6 +15,8 @@ export class Rooms {
   /** @type {Set<Room>} */
   #wanted = new Set();
   #wantsAll = false;
+  /** The server's time of the last whole list. */
+  #readAt = 0;
 
   /** @param {import("../session.js").Session} session */
   constructor(session) {
@@ -61,28 +63,37 @@ export class Rooms {
   #gather = inTurns(() => sleep(GATHER_MS).then(this.#readWanted));
 
   #readWanted = inTurns(async () => {
-    const wanted = [...this.#wanted];
+    let wanted = [...this.#wanted];
     this.#wanted.clear();
     if (this.#wantsAll || wanted.length > CHANNELS_PER_CALL) {
       this.#wantsAll = false;
-      await this.#readRows(this.all, {});
-    } else if (wanted.length) {
-      await this.#readRows(wanted, { channels: wanted.map((room) => fieldsOf(room.channel)) });
+      wanted = await this.#readRows(this.all, { since: this.#readAt });
+    }
+    if (wanted.length > CHANNELS_PER_CALL) await this.#readRows(this.all, { since: 0 });
+    else if (wanted.length) {
+      const channels = wanted.map((room) => fieldsOf(room.channel));
+      await this.#readRows(wanted, { since: 0, channels });
     }
   });
 
   /**
+   * Return the rooms whose rows the answers have left out, although the client lacks them.
    * @param {Room[]} expected
-   * @param {object} body
+   * @param {{since: number, channels?: object[]}} body
    */
   async #readRows(expected, body) {
+    const lacking = [];
+    let readAt = Infinity;
     const previews = new Map(expected.map((room) => [room, room.preview]));
     const absent = new Set(expected);
     for await (const page of this.#session.api.pages("/conversation/overview", body, Infinity)) {
-      for (const row of page.conversations) {
-        const room = this.at(channelIn(row));
+      readAt = Math.min(readAt, page.read_at ?? 0);
+      for (const given of [...page.conversations, ...(page.unchanged ?? [])]) {
+        const room = this.at(channelIn(given));
         absent.delete(room);
-        room.takeRow(row, room.preview !== (previews.get(room) ?? null));
+        const row = "unread" in given ? given : room.row;
+        if (row.tag !== given.tag) lacking.push(room);
+        else room.takeRow(row, room.preview !== (previews.get(room) ?? null));
       }
       for (const row of page.unresolved) {
         const room = this.at(channelIn(row));
@@ -91,6 +102,8 @@ export class Rooms {
       }
     }
     for (const room of absent) room.takeAbsence();
+    if (!body.channels) this.#readAt = readAt;
     this.#session.changed();
+    return lacking;
   }
 }

@@ -89,11 +89,11 @@ export class Timeline {
     this.messages = this.messages.filter((one) => !test(one));
   }
 
-  /** Distrust all stored messages. The next `putNewest` replaces them. */
-  restart() {
+  /** Distrust the stored messages up to a sequence. The next `putNewest` replaces them. */
+  restart(last = Infinity) {
     this.excerpt = null;
     this.#noted.clear();
-    this.#stale = new WeakSet(this.messages.filter((one) => one.sequence));
+    this.#stale = new WeakSet(this.messages.filter((one) => one.sequence && one.sequence <= last));
   }
 
   /**

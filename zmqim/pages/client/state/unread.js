@@ -35,6 +35,16 @@ export class Unread {
     if (sequence > Math.max(this.#counted.last, this.#read)) this.#pushed.set(sequence, isMention);
   }
 
+  /**
+   * Note a recall. Return false if only the server can tell the new count.
+   * @param {number} sequence
+   */
+  remove(sequence) {
+    const { count, last } = this.#counted;
+    this.#pushed.delete(sequence);
+    return sequence > last || !count || sequence <= this.#read;
+  }
+
   /** @param {number} sequence */
   has(sequence) {
     const { count, last } = this.#counted;
