@@ -29,6 +29,10 @@ CALLS = [
     ("/user/send_ban", {"uid": "troll", "send_ban": 1}, "mute", ["troll"], {"send_ban": 1}),
     ("/channel/send_ban", {"send_ban": 1}, "mute", [], {"send_ban": 1}),
     ("/channel/delete", {}, "disband", [], {}),
+    ("/group/mute", {"uids": ["troll"], "seconds": 60}, "mute", ["troll"], {"seconds": 60}),
+    ("/group/remove", {"uids": ["troll"], "recall": 1}, "remove", ["troll"], {"recall": 1}),
+    ("/group/set_role", {"uids": ["troll"], "role": "admin"}, "role", ["troll"], {"role": "admin"}),
+    ("/group/disband", {}, "disband", [], {}),
     ("/user/erase", {"uid": "troll"}, "erase", ["troll"], {"leave_channels": 0}),
 ]
 

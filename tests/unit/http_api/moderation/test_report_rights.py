@@ -29,6 +29,7 @@ def test_each_call_as_each_kind_of_user(rig, path):
     rig.done("/group/set_role", **rig.group, uids=USERS[5:], role="admin")
     rig.done("/group/remove", **rig.group, uids=["removed"])
     rig.done("/channel/blacklist_add", **rig.group, uids=["denied"])
+    rig.done("/group/mute", **rig.group, uids=["muted"], seconds=600)
     rig.done("/user/send_ban", uid="muted", send_ban=1)
     assert rig.rows("banned")
     rig.done("/channel/info", channel_id="banned", channel_type=1, ban=1)
@@ -50,6 +51,13 @@ def test_users_need_the_feature(path):
     with GroupRig('me.features = ["groups"]') as rig:
         fields = {"reason": "spam", "outcome": "dismissed", "report_id": "1"}
         assert rig.tries("owner", path, **fields) == "feature_off"
+
+
+def test_hidden_history_cannot_be_reported(rig):
+    rig.done("/group/update", **rig.group, hide_history=True)
+    rig.done("/group/add", **rig.group, uids=["late"])
+    report = {"reason": "spam", "message_id": rig.insult}
+    assert rig.tries("late", "/report/create", **report) == "message_not_found"
 
 
 def test_an_admin_gets_no_report_about_the_admin_the_group_or_another_channel(rig):
