@@ -71,7 +71,7 @@ from zmqim.commands.output.json_output import print_json
 from zmqim.commands.output.tables import console_of, stdout_console
 from zmqim.errors import EXIT_FAILED, EXIT_OK, NotRunning, UsageError
 from zmqim.node.cluster import Running, running_cluster
-from zmqim.topology import Gateway
+from zmqim.topology import Gateway, Topology
 
 _NOT_FOR_A_DAY = (
     "--connections", "--in-flight", "--payload", "--warmup", "--groups", "--group-size",
@@ -86,6 +86,8 @@ def run(arguments: dict[str, Any]) -> int:
     plan = plan_of(arguments)
     workers = _whole(arguments, "--workers", 1, 16)
     cluster = running_cluster(Path(arguments["--data"]))
+    if plan.shape != Shape.IDLE:
+        check_unlimited(cluster.topology(), arguments)
     target = target_of(cluster)
     processes = cluster.topology().processes(cluster.host)
     console = console_of(sys.stderr)
@@ -114,6 +116,7 @@ def run(arguments: dict[str, Any]) -> int:
 def _run_day(arguments: dict[str, Any]) -> int:
     day = day_of(arguments)
     cluster = running_cluster(Path(arguments["--data"]))
+    check_unlimited(cluster.topology(), arguments)
     console = console_of(sys.stderr)
     report = measure_day(
         day, target_of(cluster), lambda text: console.print(text, style="dim", markup=False)
@@ -124,6 +127,17 @@ def _run_day(arguments: dict[str, Any]) -> int:
     else:
         show_day(report, stdout_console())
     return EXIT_FAILED if report.faults else EXIT_OK
+
+
+def check_unlimited(topology: Topology, arguments: dict[str, Any]) -> None:
+    """Raise UsageError if a run at full load would only measure the refusals of `[public]`."""
+    if topology.public is not None and not arguments["--rate"]:
+        most = topology.public.messages_per_minute
+        raise UsageError(
+            f"The table [public] allows a user {most:,} messages a minute, so it would refuse a "
+            "run at full load.",
+            hint="Remove the table with `zmqim apply` while you measure, or give a low --rate.",
+        )
 
 
 def target_of(cluster: Running) -> Target:

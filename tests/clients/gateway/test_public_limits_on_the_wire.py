@@ -34,7 +34,7 @@ process.exit();
 
 
 async def third_message(cluster):
-    async with Client(cluster.tcp_address, uid="ann", token="secret") as ann:
+    async with Client(cluster.tcp, uid="ann", token="secret") as ann:
         for uid in "ab":
             await ann.send(uid, "hi")
         with pytest.raises(RefusedByServer, match="try again in 12 h") as refusal:
@@ -43,7 +43,7 @@ async def third_message(cluster):
 
 
 async def is_refused(cluster, text):
-    async with Client(cluster.tcp_address, uid="ann", token="secret") as ann:
+    async with Client(cluster.tcp, uid="ann", token="secret") as ann:
         try:
             await ann.send("a", text)
         except RefusedByServer as refusal:

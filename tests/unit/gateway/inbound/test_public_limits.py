@@ -9,8 +9,9 @@ from helpers.cores.gateway_rig import closed, connect_packet, user_row
 from helpers.cores.http_rig import TOPOLOGY
 
 from zmqim.chat.codes import MessageFlag, Reason
+from zmqim.commands.bench import check_unlimited
 from zmqim.commands.doctor import check_public
-from zmqim.errors import TopologyError
+from zmqim.errors import TopologyError, UsageError
 from zmqim.gateway.budgets.allowances import SHARES
 from zmqim.gateway.plugin import CloseReason
 from zmqim.http_api.routes import ROUTES
@@ -49,6 +50,13 @@ def test_the_doctor_asks_for_the_table_if_other_machines_reach_the_calls_of_user
     assert changes("", "127.0.0.1") == []
     assert changes("", "0.0.0.0") == changes('trusted_proxies = ["::1"]', "127.0.0.1") == [True]
     assert changes("public = {}", "0.0.0.0") == [False]
+
+
+def test_a_benchmark_at_full_load_names_the_table_that_would_refuse_it():
+    check_unlimited(topology(""), {"--rate": None})
+    check_unlimited(topology("public = {}"), {"--rate": "10"})
+    with pytest.raises(UsageError, match="120 messages a minute"):
+        check_unlimited(topology("public = {}"), {"--rate": None})
 
 
 def test_sockets_and_calls_share_the_messages_of_a_minute():
