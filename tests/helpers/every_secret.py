@@ -16,6 +16,7 @@ storage = [{ name = "storage-1", host = "host-3" }]
 [chat]
 [search]
 [me]
+[public]
 [datasource]
 url = "http://127.0.0.1:9000/uids"
 [[gateway]]

@@ -15,7 +15,13 @@ from zmqim.topology import load, parse, shipped
 from zmqim.topology.secrets import KINDS, secrets_in
 
 SUSPECT = re.compile(r"secret|key|cert|token|password|credential|_env$|_files?$")
-HARMLESS = {"check_tokens", "listeners.key", "listeners.wukongim_key", "apns.key_id"}
+HARMLESS = {
+    "check_tokens",
+    "listeners.key",
+    "listeners.wukongim_key",
+    "apns.key_id",
+    "public.words_file",
+}
 
 
 def test_each_key_that_the_parser_knows_for_a_secret_is_in_the_list(monkeypatch):
