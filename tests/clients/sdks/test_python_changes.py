@@ -78,3 +78,19 @@ def test_a_user_finds_only_own_messages(full_cluster, backend, uids):
     assert backend.search(uids[0], "hello", uids[1]).total == 1
     hits = asyncio.run(Me(full_cluster.http, uids[1], "token").search("HELLO"))
     assert [(one.channel_id, one.text) for one in hits.messages] == [(uids[0], "hello")]
+
+
+def test_a_client_with_details_gets_the_change_and_the_first_reader(full_cluster, uids):
+    ben = Me(full_cluster.http, uids[1], "token")
+    ann = Client(full_cluster.tcp, uids[0], "token", details=True)
+
+    async def play():
+        async with asyncio.timeout(60), ann:
+            assert (await anext(ann.events())).data["details"] is True
+            await ben.react(await ben.message(ann.uid, 1), "👍")
+            assert (await anext(ann.events())).change["reactions"] == [{"emoji": "👍", "count": 1}]
+            await ben.mark_read(ann.uid)
+            read = await anext(ann.events())
+            assert (read.name, read.data["read_seq"], read.change) == ("message_read", 1, None)
+
+    asyncio.run(play())

@@ -350,7 +350,7 @@ class Proposals:
             refusal = self._next_ticket(replica) + NO_RESULT
             self.answer_with(source, item, OutcomeCode.UNAVAILABLE, refusal)
             return
-        if not is_usual and self._needs_no_entry(replica, operation):
+        if not is_usual and self._needs_no_entry(replica, operation, ticket is not None):
             self._queue_read(replica, now, source, item, Probe())
             return
         index = replica.raft.propose(body, wall_ms)
@@ -362,11 +362,12 @@ class Proposals:
         self.repeats.note(source, item, (replica.raft.term, index))
         self.touched[item.partition] = replica
 
-    def _needs_no_entry(self, replica: Partition, operation: Operation) -> bool:
+    def _needs_no_entry(self, replica: Partition, operation: Operation, has_ticket: bool) -> bool:
         """Return True for a read mark that moves nothing. A `Probe` then gives its answer."""
         # `operations` lacks the unapplied entries of earlier leaders.
         is_known = replica.state.applied.term == replica.raft.term
-        return is_known and moves_nothing(replica.state, operation, replica.operations.values())
+        pending = replica.operations.values()
+        return is_known and moves_nothing(replica.state, operation, pending, has_ticket)
 
     def _passes_fence(
         self, replica: Partition, now: int, operation: Operation, ticket: Ticket | None

@@ -202,11 +202,16 @@ def test_a_mark_that_moves_nothing_needs_no_entry_and_changes_no_row():
     partition = Group(5).partition
     state, again = partition.state, MarkRead([ReadMark("bob", 2, "g", 1)])
     call, unread = MoveCursor("bob", 2, "g", 1, marked_count=0), MoveCursor("bob", 2, "g", 0, 0, 1)
-    assert [moves_nothing(state, one, []) for one in (again, call)] == [False, False]
+    assert [moves_nothing(state, one, [], True) for one in (again, call)] == [False, False]
     partition.apply(again)
     row = state.conversations.get("bob", 2, "g")
-    assert [moves_nothing(state, one, []) for one in (again, call, unread)] == [True, True, False]
-    assert not moves_nothing(state, call, [unread])
+    assert [moves_nothing(state, one, [], True) for one in (again, call, unread)] == [
+        True,
+        True,
+        False,
+    ]
+    assert not moves_nothing(state, call, [unread], True)
+    assert not moves_nothing(state, call, [], False)
     partition.apply(again)
     assert state.conversations.get("bob", 2, "g") == row
 

@@ -23,7 +23,9 @@ from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 
 
-def moves_nothing(state: Tables, operation: Operation, pending: Iterable[Operation]) -> bool:
+def moves_nothing(
+    state: Tables, operation: Operation, pending: Iterable[Operation], has_ticket: bool
+) -> bool:
     """Return True for read marks that need no log entry. `pending` are the unapplied entries."""
     if isinstance(operation, MarkRead):
         for mark in operation.marks:
@@ -32,6 +34,10 @@ def moves_nothing(state: Tables, operation: Operation, pending: Iterable[Operati
                 return False
         return True
     if not isinstance(operation, MoveCursor) or operation.listed or operation.deleted:
+        return False
+    # Without an entry nobody remembers the request id, so a late copy could end a later "mark as
+    # unread". Only the ticket of /conversations/clearUnread rules that out.
+    if operation.marked_count == 0 and not (has_ticket and operation.read):
         return False
     row = state.conversations.get(operation.uid, operation.channel_type, operation.channel_id)
     if operation.read > row.read or operation.marked_count > 0 or row.marked_count:
