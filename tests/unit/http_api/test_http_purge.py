@@ -91,7 +91,7 @@ def test_a_purge_ends_the_groups_that_the_user_made_and_no_others(rig, monkeypat
     assert purge(rig)["groups"] == 5
     assert list(listed(rig, "member")) == ["Team"]
     history = rig.done("/messages", channel_id=given_away, channel_type=2, message_seqs=[1])
-    assert not any(one["payload"] for one in history["messages"])
+    assert [one["is_deleted"] for one in history["messages"]] == [1]
 
 
 def test_the_next_owner_of_a_uid_has_not_made_the_groups_of_the_erased_owner(rig):
