@@ -140,6 +140,56 @@ def test_an_erased_user_is_shown_as_erased(two_gateways: RunningCluster, page: P
     page.wait_text("was erased")
 
 
+def test_an_operator_deletes_a_message_disbands_a_group_and_erases_a_user(two_gateways, page):
+    group = post(two_gateways, "/group/create", owner="una", name="Old club")
+    post(two_gateways, "/user/token", uid="una", token="secret")
+    payload = base64.b64encode(HARMFUL.encode()).decode()
+    post(two_gateways, "/message/send", from_uid="una", payload=payload, **group)
+    show(page, "user", "una")
+    page.click("text=Old club")
+    page.click("text=Delete")
+    page.wait_text(HARMFUL, "dialog")
+    page.click("text=Cancel")
+    [kept] = post(two_gateways, "/messages", message_seqs=[1], **group)["messages"]
+    assert kept["payload"] == payload
+    confirm(page, "Delete")
+    page.wait_text("(deleted)", ".table")
+    confirm(page, "Disband")
+    page.wait_text("disband", ".facts")
+    show(page, "user", "una")
+    confirm(page, "Erase")
+    page.wait_text("was erased")
+    assert post(two_gateways, "/cluster/channel", **group)["members"] == []
+
+
+@pytest.mark.parametrize(
+    ("language", "gateway", "button", "done"),
+    [("en-US", 0, "Ban and purge", "Purged at"), ("zh-CN", 1, "封禁并清除", "清除完毕")],
+)
+def test_an_operator_finds_a_spammer_and_purges_the_user(
+    two_gateways, chromium, language, gateway, button, done
+):
+    uid, victim = f"spammer-{language}", f"victim-{language}"
+    post(two_gateways, "/group/create", login_uid=uid, name=HARMFUL, members=[victim])
+    with session_of(two_gateways, uid, gateway) as spammer:
+        for number in range(3):
+            place = {"channelId": f"{victim}|{number}", "channelType": 3}
+            assert "result" in request(spammer, "send", payload={"content": "x" * 50_000}, **place)
+    page = chromium.open(
+        f"{two_gateways.http}/console/#key={two_gateways.api_key}", language=language
+    )
+    page.click("[data-view=usage]")
+    page.click(f"text={uid}")
+    page.wait_text(HARMFUL, "#view")
+    page.wait_text("150.", ".facts")
+    confirm(page, button)
+    page.wait_text(done, ".purge")
+    assert post(two_gateways, "/conversation/overview", uid=victim)["conversations"] == []
+    assert post(two_gateways, "/cluster/user", uid=uid)["ban"] == 1
+    assert (page.errors, page.run("window.isHarmed")) == ([], None)
+    page.close()
+
+
 def test_an_operator_finds_a_connection_and_ends_it(
     two_gateways: RunningCluster, page: Page, chromium: Chromium
 ) -> None:
@@ -507,3 +557,56 @@ def test_lists_show_names_and_roles(two_gateways, page):
     show(page, "channel", "2", "named")
     page.wait_text("<b>Ada</b>", ".badge q")
     page.wait_text("owner", ".badge strong")
+
+
+@pytest.mark.parametrize(
+    ("language", "words"),
+    [
+        ("en-US", "Delete|Mute in the group|Remove from the group|Ban|Close as handled|Closed"),
+        ("zh-CN", "删除|群内禁言|移出群组|封禁|标记为已处理|已处理"),
+    ],
+    ids=["en", "zh"],
+)
+def test_a_moderator_handles_a_report_and_sees_nothing_else(
+    two_gateways, chromium, language, words
+):
+    *measures, resolve, closed = words.split("|")
+    troll, name = f"troll-{language}", f"mods-{language}".lower()
+    group = post(two_gateways, "/group/create", owner="ada", name=name, members=["bob", troll])
+    for sender, text in (("ada", "Good morning"), (troll, HARMFUL), ("bob", "Stop that")):
+        payload = base64.b64encode(json.dumps({"type": 1, "content": text}).encode()).decode()
+        sent = post(two_gateways, "/message/send", from_uid=sender, payload=payload, **group)
+        if sender == troll:
+            report = {"message_id": sent["data"]["message_id"], "comment": HARMFUL, **group}
+            post(two_gateways, "/report/create", login_uid="bob", reason="harassment", **report)
+    data = ("--data", str(two_gateways.data))
+    key = zmqim("keys", "add", name, "--scope", "moderate", *data).stdout.strip()
+    page = chromium.open(f"{two_gateways.http}/console/", language=language)
+    page.wait(f"fetch('../key', {{headers: {{token: {key!r}}}}}).then(answer => answer.ok)")
+    page.write("#api-key", key)
+    page.press("Enter")
+    page.wait_text("Stop that", ".neighbours")
+    views = "[...document.querySelectorAll('.console a[href]')].map(one => one.hash)"
+    assert page.run(views) == ["#/reports", "#/audit"]
+
+    def audit():
+        entries = post(two_gateways, "/audit/list")["entries"]
+        return [one["action"] for one in reversed(entries) if one["key"] == name]
+
+    for count, measure in enumerate(measures, 1):
+        page.run("document.querySelector('.neighbours').classList.add('old')")
+        confirm(page, measure)
+        page.wait("document.querySelector('.neighbours:not(.old)') !== null")
+        wait_for(lambda count=count: len(audit()) == count, 20, "the entry of the measure")
+    assert audit() == ["delete", "mute", "remove", "ban"]
+    assert HARMFUL not in page.run("document.querySelector('.neighbours').innerText")
+    page.wait_text(HARMFUL, ".report blockquote")
+    confirm(page, resolve)
+    page.wait("document.querySelector('.empty') !== null")
+    page.click(f"text={closed}")
+    page.wait_text(name, ".report .facts")
+    page.click("[data-view=audit]")
+    page.wait_text("/group/mute seconds=3600", ".table")
+    errors = [one for one in page.errors if "status of 401" not in one]
+    assert (errors, page.run("window.isHarmed")) == ([], None)
+    page.close()

@@ -48,7 +48,7 @@ function ask(hadKey) {
       event.preventDefault();
       const key = input.value.trim();
       try {
-        await callOnce("/route", null, key);
+        await callOnce("/key", null, key);
       } catch (refusal) {
         hint.textContent = refusal.code === "no_key" ? say("wrong") : refusal.message;
         hint.classList.add("bad");

@@ -2,13 +2,15 @@
 
 import { element, icon } from "../elements.js";
 import "../frame.js";
-import "../login.js";
 import { translate } from "../words.js";
+import { showAudit } from "./audit.js";
 import { showChannel } from "./channel.js";
 import { showConnections } from "./connections.js";
 import { showHealth } from "./health.js";
+import { hasScope } from "./key.js";
 import { showLetters } from "./letters.js";
 import { showMessage } from "./message.js";
+import { showReports } from "./reports.js";
 import { showSearch } from "./search.js";
 import { say } from "./texts.js";
 import { showUsage } from "./usage.js";
@@ -17,9 +19,11 @@ import { showUser } from "./user.js";
 /** For each view its icon, the function that fills the page, and perhaps another title. The function
  * gets the place, the words of the address after the name, and a signal that is aborted when the
  * view ends. */
-const VIEWS = {
+const ALL_VIEWS = {
   health: ["pulse", showHealth],
   connections: ["people", showConnections],
+  reports: ["mute", showReports],
+  audit: ["book", showAudit],
   usage: ["disk", showUsage],
   user: ["person", showUser, "users"],
   channel: ["chat", showChannel, "channels"],
@@ -27,6 +31,7 @@ const VIEWS = {
   message: ["send", showMessage],
   letters: ["warning", showLetters],
 };
+const VIEWS = hasScope("read") ? ALL_VIEWS : { reports: ALL_VIEWS.reports, audit: ALL_VIEWS.audit };
 const titleOf = (name) => say(VIEWS[name][2] ?? name);
 const place = document.querySelector("#view");
 const links = Object.entries(VIEWS).map(([name, [mark]]) =>
@@ -45,7 +50,7 @@ function show() {
   ending = new AbortController();
   document.querySelector("dialog[data-action]")?.close(); // Its button acts on the old view.
   const [, asked, ...words] = location.hash.split("/").map(wordOf);
-  const name = Object.hasOwn(VIEWS, asked) ? asked : "health";
+  const name = Object.hasOwn(VIEWS, asked) ? asked : Object.keys(VIEWS)[0];
   for (const link of links) {
     if (link.dataset.view === name) {
       link.setAttribute("aria-current", "page");

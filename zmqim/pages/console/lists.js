@@ -1,4 +1,4 @@
-// All users and all channels, page by page.
+// Lists that come page by page, such as all users and all channels.
 
 import { call } from "../calls.js";
 import { element } from "../elements.js";
@@ -12,7 +12,7 @@ const PERSON = 1;
 
 /** Fill `place` with the users whose uids begin with `prefix`. */
 export const listUsers = (place, prefix) =>
-  showPage(place, "users", { prefix }, async (users) => {
+  showListing(place, "users", { prefix }, async (users) => {
     // The list also works without the names, for example during an upgrade.
     const profiles = await call("/user/profiles", { uids: users.map((one) => one.uid) }).catch(() => []);
     const names = new Map(profiles.map((one) => [one.uid, one.name]));
@@ -22,7 +22,7 @@ export const listUsers = (place, prefix) =>
 
 /** Fill `place` with the channels of one type, or with all for type 0. */
 export const listChannels = (place, type) =>
-  showPage(place, "channels", { channel_type: type }, (channels) =>
+  showListing(place, "channels", { channel_type: type }, (channels) =>
     table(
       ["channel", "type", "members", "lastSequence", "flags"],
       channels.toSorted((a, b) => a.channel_id.localeCompare(b.channel_id)).map((one) => [
@@ -44,18 +44,28 @@ function flagsOf(one) {
   return flags.length ? element("div", { class: "row" }, flags) : "–";
 }
 
-/** Show a page of /cluster/`what`. `cursors` has the cursors of all pages up to this one. */
-function showPage(place, what, filter, tableOf, cursors = [""]) {
+/** Show the pages of /cluster/`what`. */
+function showListing(place, what, filter, tableOf) {
+  async function read(cursor, limit) {
+    const page = await call(`/cluster/${what}?${new URLSearchParams({ ...filter, cursor, limit })}`);
+    return [page[what], page.next_cursor];
+  }
+  showPages(place, read, tableOf);
+}
+
+/** Show a page of a list, and buttons to turn it. `read` gets a cursor and a limit, and returns rows
+ * and the next cursor. `cursors` has the cursors of all pages up to this one. */
+export function showPages(place, read, tableOf, size = PAGE_ROWS, cursors = [""]) {
   fill(place, async () => {
     const rows = [];
     let cursor = cursors.at(-1);
-    for (let calls = 0; calls < CALLS_MAX && rows.length < PAGE_ROWS; calls++) {
-      const page = await call(`/cluster/${what}?${new URLSearchParams({ ...filter, cursor, limit: PAGE_ROWS - rows.length })}`);
-      rows.push(...page[what]);
-      cursor = page.next_cursor;
+    for (let calls = 0; calls < CALLS_MAX && rows.length < size; calls++) {
+      const [found, next] = await read(cursor, size - rows.length);
+      rows.push(...found);
+      cursor = next;
       if (!cursor) break;
     }
-    const turnTo = (page) => showPage(place, what, filter, tableOf, [...cursors, cursor].slice(0, page));
+    const turnTo = (page) => showPages(place, read, tableOf, size, [...cursors, cursor].slice(0, page));
     const shown = cursor && !rows.length ? element("p", { class: "empty" }, say("nothingYet")) : await tableOf(rows);
     return [...pager(cursors.length, Boolean(cursor), turnTo), shown];
   });

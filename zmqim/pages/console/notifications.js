@@ -54,7 +54,7 @@ export function notificationsOf(uid) {
   const read = async (path) => {
     const { devices } = await call(path, { uid });
     if (!devices.length) return [element("p", { class: "empty" }, say("noDevices"))];
-    const button = action("testDevices", element("p", {}, say("aboutTestDevices", { uid })), test, { isDangerous: false });
+    const button = action("testDevices", element("p", {}, say("aboutTestDevices", { uid })), test, { isDangerous: false, scopes: ["send"] });
     return [tableOfReports(devices), element("div", { class: "row" }, button)];
   };
   fill(place, () => read("/notifications/devices"));

@@ -48,5 +48,5 @@ export function sendButton({ id, type }, then = () => {}) {
       then();
     }
   };
-  return action("sendAsSystem", about, send, { isDangerous: false });
+  return action("sendAsSystem", about, send, { isDangerous: false, scopes: ["send"] });
 }

@@ -4,6 +4,7 @@
 import { call } from "../calls.js";
 import { element, toast } from "../elements.js";
 import { language } from "../words.js";
+import { hasScope } from "./key.js";
 import { say } from "./texts.js";
 
 const DEVICES = { 0: "App", 1: "Web", 2: "PC" };
@@ -109,8 +110,9 @@ export const section = (heading, ...children) =>
 
 const addressOf = (words) => `#/${words.map(encodeURIComponent).join("/")}`;
 
-/** Return a link to another view, with the text `name` if there is one. */
-export const namedLink = (name, ...words) => element("a", { href: addressOf(words) }, name || words.at(-1));
+/** Return a link to another view, with the text `name` if there is one. For a moderator's key,
+ * which opens no such view, return only the text. */
+export const namedLink = (name, ...words) => element("a", { href: hasScope("read") && addressOf(words) }, name || words.at(-1));
 
 /** Return a link to another view. */
 export const link = (...words) => namedLink("", ...words);
@@ -128,8 +130,10 @@ export function field(name, properties = {}) {
   return element("div", { class: "field" }, element("label", { for: id }, say(name)), element("input", { id, name, autocomplete: "off", ...properties }));
 }
 
-/** Return a button that explains in a dialog what it does, and then does it. */
-export function action(name, explanation, act, { isDangerous = true, label = say(name) } = {}) {
+/** Return a button that explains in a dialog what it does, and then does it. Return null unless
+ * the key has one of the `scopes`. */
+export function action(name, explanation, act, { isDangerous = true, label = say(name), scopes = ["manage"] } = {}) {
+  if (!hasScope(...scopes)) return null;
   const ask = () => {
     const dialog = element(
       "dialog",

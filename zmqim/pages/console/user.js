@@ -4,7 +4,7 @@ import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { tableOf } from "./connections.js";
 import { listUsers } from "./lists.js";
-import { eraseButton, purgeButton } from "./measures.js";
+import { banButton, eraseButton, purgeButton } from "./measures.js";
 import { notificationsOf } from "./notifications.js";
 import { progressOf, purgeCard } from "./purge.js";
 import { sendButton, shortText } from "./texts_of_messages.js";
@@ -74,31 +74,13 @@ async function read(uid, again) {
     ...(purge && purge.step !== "none" ? [purgeCard(uid, purge, again)] : []),
     usage,
     section(say("connections"), tableOf(connections), ...silentOf(online)),
-    notificationsOf(uid),
     ...conversations,
+    notificationsOf(uid),
   ];
 }
 
 // The call needs all partitions. The view also works without them.
 const wasErased = (uid) => call(`/user/erase?${new URLSearchParams({ uid })}`).then((answer) => answer.is_erased, () => false);
-
-function banButton(state, then) {
-  const ban = state.ban ? 0 : 1;
-  const name = ban ? "banUser" : "unbanUser";
-  return action(
-    name,
-    element("p", {}, say(ban ? "aboutBanUser" : "aboutUnbanUser", state)),
-    async () => {
-      // The call sets all flags, and the others may have changed since the view was drawn.
-      const now = await attempt("/cluster/user", { uid: state.uid });
-      if (!now) return;
-      const flags = { send_ban: now.send_ban, allow_stranger: now.allow_stranger };
-      await attempt("/channel/info", { channel_id: state.uid, channel_type: 1, ban, ...flags });
-      then();
-    },
-    { isDangerous: Boolean(ban) },
-  );
-}
 
 function logoutButton(uid, flag, then) {
   const values = { uid, device: device(flag) };

@@ -1,0 +1,47 @@
+// Who has deleted, banned, muted, removed, erased or changed a role, newest first.
+
+import { call } from "../calls.js";
+import { element } from "../elements.js";
+import { showPages } from "./lists.js";
+import { say } from "./texts.js";
+import { badge, field, go, link, number, table, time } from "./tools.js";
+
+const UIDS_SHOWN = 5;
+
+export function showAudit(place, [uid = "", channel = "", type = "2"]) {
+  const form = element(
+    "form",
+    {
+      class: "search",
+      onsubmit: (event) => {
+        event.preventDefault();
+        go("audit", ...[...new FormData(form).values()].map((one) => one.trim()));
+      },
+    },
+    field("uid", { value: uid, placeholder: say("any") }),
+    field("channel", { value: channel, placeholder: say("any") }),
+    field("type", { type: "number", min: 1, max: 255, required: true, value: type }),
+    element("button", { class: "button primary" }, say("show")),
+  );
+  const found = element("div", { class: "stack" });
+  place.append(form, found);
+  async function read(cursor, limit) {
+    const page = await call("/audit/list", { uid, channel_id: channel, channel_type: Number(type), cursor, limit });
+    return [page.entries, page.next_cursor];
+  }
+  showPages(found, read, (entries) => table(["time", "actor", "measure", "users", "channel", "details"], entries.map(rowOf)));
+}
+
+function rowOf(entry) {
+  const uids = entry.uids.slice(0, UIDS_SHOWN);
+  const others = entry.uid_count - uids.length;
+  const details = Object.entries(entry.details).map(([name, value]) => `${name}=${value}`);
+  return [
+    time(entry.time_ms),
+    element("div", { class: "row" }, entry.login_uid ? link("user", entry.login_uid) : null, entry.key ? badge("", entry.key) : null),
+    element("div", { class: "row" }, say(`audit_${entry.action}`), entry.is_certain ? null : badge("warn", say("uncertain"))),
+    element("div", { class: "row" }, uids.map((one) => link("user", one)), others > 0 && `+${number(others)}`),
+    entry.channel_id ? link("channel", entry.channel_type, entry.channel_id) : "–",
+    element("span", { class: "text mono small" }, [entry.call, ...details].join(" ")),
+  ];
+}

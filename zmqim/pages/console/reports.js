@@ -1,0 +1,90 @@
+// The reports of users: each with the reported version, the messages around it, and the measures.
+
+import { API, call } from "../calls.js";
+import { element } from "../elements.js";
+import { showPages } from "./lists.js";
+import { banButton, deleteButton, disbandButton, muteButton, purgeButton, removeButton, resolveButton } from "./measures.js";
+import { say } from "./texts.js";
+import { shortText } from "./texts_of_messages.js";
+import { badge, bytes, facts, fill, go, link, time } from "./tools.js";
+
+const PAGE_REPORTS = 10;
+const GROUP = 2;
+const STATUSES = ["open", "resolved"];
+
+export function showReports(place, [asked]) {
+  const status = STATUSES.includes(asked) ? asked : "open";
+  const choice = (one) =>
+    element("button", { class: `button small ${one === status ? "primary" : ""}`, "aria-pressed": String(one === status), onclick: () => go("reports", one) }, say(`status_${one}`));
+  const found = element("div", { class: "stack" });
+  place.append(element("div", { class: "row" }, STATUSES.map(choice)), found);
+  async function read(cursor, limit) {
+    const page = await call("/report/list", { status, cursor, limit });
+    return [page.reports, page.next_cursor];
+  }
+  const cardsOf = (reports) =>
+    reports.length ? element("div", { class: "stack" }, reports.map((one) => cardOf(one, again))) : element("p", { class: "empty" }, say("nothing"));
+  const again = () => showPages(found, read, cardsOf, PAGE_REPORTS);
+  again();
+}
+
+function cardOf(report, then) {
+  const isOpen = report.status === "open";
+  const channel = { id: report.channel_id, type: report.channel_type };
+  const context = element("div", { class: "stack" });
+  const readContext = () => report.kind === "message" && fill(context, () => contextOf(report, channel, readContext));
+  readContext();
+  return element(
+    "article",
+    { class: "card stack report" },
+    element("div", { class: "row" }, element("h2", {}, say(`reported_${report.kind}`)), badge("warn", say(`reason_${report.reason}`))),
+    facts(factsOf(report)),
+    report.comment ? element("p", {}, element("q", {}, report.comment)) : null,
+    report.message && element("blockquote", {}, shortText(report.message)),
+    report.kind === "message" && context,
+    isOpen && element("div", { class: "row" }, measuresOf(report, channel, readContext)),
+    isOpen && element("div", { class: "row end" }, resolveButton(report, "dismissed", then), resolveButton(report, "action_taken", then)),
+  );
+}
+
+function factsOf(report) {
+  const isResolved = report.status === "resolved";
+  return [
+    report.target_uid && ["user", link("user", report.target_uid)],
+    report.channel_id && ["channel", link("channel", report.channel_type, report.channel_id)],
+    report.profile?.name && ["profileName", report.profile.name],
+    ["reporter", report.reporter ? link("user", report.reporter) : "–"],
+    ["time", time(report.created_at_ms)],
+    isResolved && ["outcome", say(`outcome_${report.outcome}`)],
+    isResolved && ["resolvedBy", report.resolved_by || report.resolved_with_key || "–"],
+    report.note && ["note", report.note],
+  ].filter(Boolean);
+}
+
+function measuresOf(report, channel, then) {
+  const uid = report.target_uid;
+  const isInGroup = channel.type === GROUP;
+  return [
+    uid && isInGroup && muteButton(uid, channel, then),
+    uid && isInGroup && removeButton(uid, channel, then),
+    uid && banButton({ uid, ban: 0 }, then),
+    uid && purgeButton(uid, then),
+    isInGroup && disbandButton(channel, then),
+  ].filter(Boolean);
+}
+
+/** Return the reported message as it is now among its neighbours, and links to its kept files. */
+async function contextOf(report, channel, then) {
+  const { messages, files } = await call("/report/context", { report_id: report.report_id });
+  const lineOf = (one) =>
+    element(
+      "li",
+      { "aria-current": one.message_seq === report.message_seq && "true" },
+      element("span", { class: "text" }, element("strong", {}, one.from_uid || say("system")), " ", shortText(one)),
+      one.message_seq === report.message_seq && deleteButton(one, channel, then),
+    );
+  const fileOf = (one) =>
+    element("p", {}, element("a", { href: new URL(one.url.replace(/^\//, ""), API), target: "_blank", rel: "noreferrer" }, one.name || one.file_id), ` · ${bytes(one.size)}`);
+  const neighbours = [element("h3", {}, say("neighbours")), element("ol", { class: "neighbours" }, messages.map(lineOf))];
+  return [...files.map(fileOf), ...(messages.length ? neighbours : [])];
+}
