@@ -154,7 +154,7 @@ def test_an_operator_deletes_a_message_disbands_a_group_and_erases_a_user(two_ga
     assert kept["payload"] == payload
     confirm(page, "Delete")
     page.wait_text("(deleted)", ".table")
-    confirm(page, "Disband")
+    confirm(page, "Disband the group")
     page.wait_text("disband", ".facts")
     show(page, "user", "una")
     confirm(page, "Erase")

@@ -174,7 +174,7 @@ export const say = textsOf({
   deleteMessage: ["Delete", "删除"],
   aboutDeleteMessage: ["Everybody loses this message and its files for good.", "此消息及其文件将对所有人永久删除。"],
   deleteMessageDone: ["The message is deleted.", "消息已删除。"],
-  disband: ["Disband", "解散"],
+  disband: ["Disband the group", "解散群组"],
   aboutDisband: [
     "Nobody can send to {id} or join it any more. The members still see the old messages.",
     "任何人都无法再向 {id} 发送消息或加入。成员仍可查看旧消息。",
@@ -226,6 +226,8 @@ export const say = textsOf({
   reason_other: ["other", "其他"],
   reason_words: ["a listed word", "命中敏感词"],
   reporter: ["Reported by", "举报人"],
+  comment: ["The reporter's comment", "举报人的说明"],
+  keptVersion: ["The message as it was reported", "被举报时的消息"],
   neighbours: ["The conversation now", "当前的上下文"],
   outcome: ["Outcome", "结果"],
   outcome_action_taken: ["action taken", "已采取措施"],
