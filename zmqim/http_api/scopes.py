@@ -52,7 +52,7 @@ class Cost(StrEnum):
     """The limits of `[public]` that a user's call counts towards."""
 
     FREE = "free"
-    """The call stores nothing, or a user at a limit must still have it."""
+    """The call stores nothing, or ends the user's login."""
     BYTES = "bytes"
     """The writes of the call count as stored bytes."""
     MESSAGE = "message"

@@ -179,7 +179,7 @@ async def remove_from_group(data: RemoveRequest, caller: GivenCaller) -> Ok:
     audit=Audit("mute"),
     for_moderators=True,
     feature=UserFeature.REPORTS,
-    cost=Cost.FREE,
+    cost=Cost.BYTES,
     task="Mute members for a time | silence timeout",
     example=Example({**_WITH_CAROL, "seconds": 600}, DONE, "The users are muted."),
 )

@@ -109,7 +109,7 @@ async def list_links(data: GroupRequest, caller: GivenCaller, signer: GivenSigne
 @_admin_call(
     "/group/link_revoke",
     may_conflict=False,
-    cost=Cost.FREE,
+    cost=Cost.BYTES,
     task="Revoke a link into a group",
     example=Example({**_TEAM, "link_id": _LINK["link_id"]}, DONE, "The link no longer works."),
 )

@@ -113,7 +113,7 @@ _report_call: Final = partial(
 @_report_call(
     "/report/create",
     scope=Scope.SEND,
-    cost=Cost.FREE,
+    cost=Cost.BYTES,
     may_lack=True,
     may_conflict=True,
     task="Report a message, a user or a group | flag abuse spam 举报",

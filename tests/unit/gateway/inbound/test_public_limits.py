@@ -121,7 +121,7 @@ def test_edits_and_blocks_count_as_stored_bytes():
 
 def test_each_call_that_changes_anything_has_a_cost():
     changes = [one for one in ROUTES if one.for_users and one.scope is not Scope.READ]
-    assert all(one.user_cost is not Cost.FREE or one.cost is Cost.FREE for one in changes)
+    assert [one.path for one in changes if one.user_cost is Cost.FREE] == ["/group/links"]
     rig = PublicRig(bytes_per_day=1_000)
     assert rig.tries("owner", "/user/block", uids=strangers(10)) == 200
     fields = {"message_id": 1, "uids": ["bob"], "emoji": "+", "name": "A", "role": "admin"}
