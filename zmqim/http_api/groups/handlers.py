@@ -76,7 +76,7 @@ from zmqim.http_api.groups.shapes import (
     RoleRequest,
     UpdateGroupRequest,
 )
-from zmqim.http_api.partitions.additions import count_additions
+from zmqim.http_api.partitions.additions import count_additions, count_first_members
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import (
@@ -138,6 +138,7 @@ async def create_group(data: CreateGroupRequest, caller: GivenCaller) -> Channel
         channel_id = await _reserve(caller, data, identity)
         key = route_key_of_channel(GROUP_TYPE, channel_id)
         change = replace(change, channel_id=channel_id, request_id=request_id())
+        await count_first_members(caller, channel_id, change.uids)
         decision = await caller.change(key, change, Decision)
         if not decision.code or data.request_id:
             await wait_for_lists(caller, key)
@@ -376,6 +377,7 @@ async def _check_users(caller: Caller, change: ChangeGroup, data: Struct) -> Non
     await check_bans(caller, uid, reaches_others=adds or change.kind == "update")
     if adds:
         await _check_consent(caller, uid, [one for one in change.uids if one != uid])
+    if change.kind == "add":
         await count_additions(caller, change.uids, data)
 
 

@@ -8,8 +8,10 @@ from typing import Final
 import msgspec
 from xxhash import xxh3_64_hexdigest
 
-from zmqim.chat.channels import canonical_channel_id
+from zmqim.chat.channels import canonical_channel_id, route_key_of_channel
 from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.groups.model import GROUP_TYPE
+from zmqim.chat.features.members.model import ChannelQuery, ChannelRow
 from zmqim.gateway.budgets.allowances import ADDITIONS
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of
@@ -17,7 +19,7 @@ from zmqim.http_api.partitions.channel_reader import access_of
 _PERSON: Final = int(ChannelType.PERSON)
 
 
-async def count_additions(caller: Caller, uids: Sequence[str], request: msgspec.Struct) -> None:
+async def count_additions(caller: Caller, uids: Sequence[str], request: object) -> None:
     """Raise `Problem` if the caller may not add so many strangers. A stranger has never written to
     the caller, and does not have the caller on the whitelist."""
     if caller.public is None:
@@ -30,3 +32,14 @@ async def count_additions(caller: Caller, uids: Sequence[str], request: msgspec.
         await caller.public.claim(
             ADDITIONS, strangers, xxh3_64_hexdigest(msgspec.json.encode(request))
         )
+
+
+async def count_first_members(caller: Caller, channel_id: str, uids: Sequence[str]) -> None:
+    """Count the members of a new group. The request cannot tell a retry, because an equal request
+    makes another group once the first is disbanded."""
+    if caller.public is None or not uids:
+        return
+    query = ChannelQuery(GROUP_TYPE, channel_id)
+    row = await caller.read(route_key_of_channel(GROUP_TYPE, channel_id), query, ChannelRow)
+    if not row.exists:
+        await count_additions(caller, uids, (channel_id, uids))

@@ -165,6 +165,16 @@ def test_additions_count_strangers_in_all_groups_and_a_retry_is_free():
     assert len(rig.roles()) == 8
 
 
+def test_an_equal_group_after_a_disbanded_one_counts_its_strangers_again():
+    rig = PublicRig(additions_per_day=10)
+    create = {"name": "Offer", "members": strangers(5)}
+    for _ in "12":
+        group = rig.ask("eve", "/group/create", **create).json()
+        assert rig.ask("eve", "/group/create", **create).json() == group
+        assert rig.tries("eve", "/group/disband", **group) == 200
+    assert rig.tries("eve", "/group/create", **create) == "limit_reached"
+
+
 def test_backends_and_exempt_bots_have_no_limits():
     rig = PublicRig(messages_per_minute=1, additions_per_day=1, exempt_uids=["admin"])
     assert rig.accepted(rig.connect("admin"), strangers(60)) == 60
