@@ -57,6 +57,7 @@ def wait_count(page, selector, count):
 
 
 def close_dialogs(page):
+    page.call("Page.bringToFront")  # A hidden tab gets no event when a dialog closes.
     page.run("document.querySelectorAll('dialog').forEach(one => one.close())")
     wait_count(page, "dialog", 0)
 
@@ -90,6 +91,7 @@ def report(page, text, comment):
     select(page, "#reason", "harassment")
     page.write("#comment", comment)
     submit(page)
+    wait_count(page, "dialog", 0)
 
 
 @pytest.mark.parametrize(
