@@ -47,6 +47,10 @@ from zmqim.http_api.partitions.caller import Caller, StorageTooOld
 from zmqim.limits import HTTP_SENDS_AT_ONCE_MAX, MEMBERS_PER_ENTRY_MAX
 from zmqim.ring.partitions import partition_of
 
+LOOKS_AT_ONCE_MAX: Final = 8
+"""Maximum number of partitions whose channels an erasure looks through at the same time. When
+reached: the others wait, so that no read waits in a storage until its deadline."""
+
 _PERSON: Final = int(ChannelType.PERSON)
 _TEMPORARY: Final = int(ChannelType.TEMPORARY)
 
@@ -92,7 +96,9 @@ class Eraser:
             await self._empty_list(ListName.ALLOW)
         await self._wait_for_outboxes()
         await self._for_each_conversation(self._forget)
-        await self._together(map(self._look_through, self._keys.values()))
+        keys = list(self._keys.values())
+        for first in range(0, len(keys), LOOKS_AT_ONCE_MAX):
+            await self._together(map(self._look_through, keys[first : first + LOOKS_AT_ONCE_MAX]))
         await self._wait_for_outboxes()
         begun_at = tuple(one.log_index for one in self._begun)
         stamps = tuple(one.hlc for one in self._begun)

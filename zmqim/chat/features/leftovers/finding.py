@@ -28,7 +28,7 @@ DEAD_COMMANDS_MAX: Final = 100
 stay, without unread messages."""
 
 _PERSON: Final = int(ChannelType.PERSON)
-_WORK_MAX: Final = 10_000
+_WORK_MAX: Final = 2_000
 """The work after which a page ends early, in rows."""
 
 
