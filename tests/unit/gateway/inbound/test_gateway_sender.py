@@ -132,6 +132,8 @@ class TestOneSend:
     def test_an_agent_channel_has_one_lane_under_both_its_names(self, rig: Rig) -> None:
         rig.packets(1, send_packet("bot", b"1", 1, channel_type=11))
         rig.packets(1, send_packet("ada@bot", b"2", 2, channel_type=11))
+        rig.turn()
+        rig.answer(rig.asked[0], user_row("bot"))
         assert [m.channel_id for m in submitted(rig.turn())] == ["ada@bot", "ada@bot"]
         rig.packets(1, send_packet("bot", b"3", 3, channel_type=11))
         assert submitted(rig.turn()) == []
