@@ -72,3 +72,43 @@ def test_users_need_no_backend_for_their_group(cluster):
     asyncio.run(play())
     assert backend.overview("ann") == backend.overview("ben") == []
     assert [one.disbanded for one in backend.overview("u1")] == [True]
+
+
+def test_users_join_by_a_link_and_admins_stop_a_troll(cluster):
+    backend = BlockingBackend(cluster.http, cluster.api_key)
+    for uid in ("ann", "ben"):
+        backend.set_token(uid, "token")
+    ann = Me(cluster.http, "ann", "token")
+    ben = Client(cluster.tcp, "ben", "token", api=cluster.http, events=True)
+
+    async def play():
+        async with asyncio.timeout(90), ben:
+            await hear(ben, "message_updates.ready", None)
+            group = await ann.start_group("Hikers")
+            await backend.backend.send("ann", group, "before", channel_type=2)
+            await ann.update_group(group, rights={"pin": "admin"}, hide_history=True)
+            link = await ann.create_link(group, needs_approval=True)
+            assert await ann.links(group) == [link]
+            assert (await ben.me.preview_group(link.code)).name == "Hikers"
+            assert await ben.me.join_group(link.code) == (group, "asked")
+            assert [one.uid for one in await ann.join_requests(group)] == ["ben"]
+            await ann.decide_requests(group, ["ben"], accept=True)
+            assert await hear(ben, "conversation.updated", "joined") == group
+            await ben.send(group, b"spam", channel_type=2)
+            assert [one.payload for one in await ben.me.history(group, 2)] == [b"spam"]
+
+            await ann.mute_in_group(group, ["ben"], 600)
+            assert await hear(ben, "group.updated", "mute") == group
+            info = await ben.me.group_info(group)
+            assert (info.rights["pin"], info.muted) == ("admin", {"ben": info.muted_until})
+            with pytest.raises(RefusedByServer) as refusal:
+                await ben.send(group, b"more spam", channel_type=2)
+            assert refusal.value.reason == 25
+            await ann.remove_from_group(group, ["ben"], for_good=True, recall=True)
+            assert [one.is_deleted for one in await ann.history(group, 2)] == [False, True]
+            with pytest.raises(RefusedByServer, match="does not let this user join"):
+                await ben.me.join_group(link.code)
+            await ann.revoke_link(group, link.link_id)
+            assert await ann.links(group) == []
+
+    asyncio.run(play())
