@@ -37,7 +37,7 @@ def mutes_in(rows: DeclaredRows, channel: Channel) -> dict[str, int]:
 
 def muted_until(rows: DeclaredRows, channel: Channel, uid: str, now_ms: int) -> int:
     """Return the time at which the user's mute ends, or 0 if the user is not muted."""
-    if controls_of(channel).muted_until <= now_ms:
+    if not controls_of(channel).muted_until:
         return 0
     if channel.muted is None:
         channel.muted = set(mutes_in(rows, channel))

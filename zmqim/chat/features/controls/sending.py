@@ -35,7 +35,8 @@ def held_back(state: Tables, channel: Channel, send: SendMessage, hlc: int) -> R
     controls, uid = channel.head.controls, send.from_uid
     if controls is None or send.backend or send.privileged:
         return None
-    if controls.muted_until or SEND in controls.for_admins:
+    may_be_muted = controls.muted_until and (channel.muted is None or uid in channel.muted)
+    if may_be_muted or SEND in controls.for_admins:
         refusal = silenced(state, channel, uid, hlc)
         if refusal is not None:
             return refusal

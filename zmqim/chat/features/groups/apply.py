@@ -43,8 +43,10 @@ from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import HLC_COUNTER_BITS, ms_of
 
-NO_GROUP: Final = Decision("channel_not_found", "the group does not exist")
-NO_MEMBER: Final = Decision("channel_not_accessible", "the user is not a member of the group")
+NO_GROUP: Final[Decision] = Decision("channel_not_found", "the group does not exist")
+NO_MEMBER: Final[Decision] = Decision(
+    "channel_not_accessible", "the user is not a member of the group"
+)
 _NO_ADMIN: Final = Decision("role_too_low", "only an owner or an admin of the group may do this")
 _DISBANDED: Final = Decision("group_closed", "the group is disbanded")
 _LAST_OWNER: Final = Decision("last_owner", "the group would have no owner")

@@ -54,7 +54,7 @@ from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import is_over, ms_of
 
-NO_LINK: Final = Decision("link_not_found", "the link is wrong, revoked, expired or used up")
+_NO_LINK: Final = Decision("link_not_found", "the link is wrong, revoked, expired or used up")
 _BARRED: Final = Decision("cannot_join", "the group does not let this user join")
 
 
@@ -167,13 +167,13 @@ def _seen(
     because the user's own first try may have used it up."""
     head = channel.head
     if not channel.exists or head.disband or head.ban:
-        return NO_LINK
+        return _NO_LINK
     if state.sets.is_member(channel, uid):
         standing = "member"
     else:
         standing = "asked" if has_asked(state, channel, uid) else "none"
         if link is None and standing == "none":
-            return NO_LINK
+            return _NO_LINK
         if is_barred(state, channel, uid) or state.sets.holds(DENY_TAG, channel, uid):
             return _BARRED
     needs_approval = standing == "asked" if link is None else link.needs_approval
