@@ -12,6 +12,7 @@ from zmqim.chat.features.erasure_jobs.model import (
     ERASURE,
     ErasureJobQuery,
     LeaseErasureJob,
+    MadeGroupsQuery,
     StartErasureJob,
 )
 from zmqim.http_api.partitions.caller import Shared
@@ -99,6 +100,12 @@ def test_the_next_owner_of_a_uid_has_not_made_the_groups_of_the_erased_owner(rig
     rig.done("/user/erase", uid="eve", leave_channels=1)
     assert purge(rig)["groups"] == 0
     assert "Hikers" in listed(rig, "member")
+
+
+def test_a_group_that_has_ended_forgets_its_maker(rig):
+    group = rig.done("/group/create", login_uid="eve", name="Alone")
+    rig.done("/group/leave", **group, login_uid="eve")
+    assert rig.port.partition.query(MadeGroupsQuery("eve")).channel_ids == []
 
 
 def test_the_ban_begins_with_the_job_and_outlasts_another_erasure(rig):

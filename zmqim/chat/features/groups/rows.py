@@ -14,6 +14,7 @@ from zmqim.chat.features.announcements.model import (
     announcement,
 )
 from zmqim.chat.features.controls.rows import controls_of, hide_history
+from zmqim.chat.features.erasure_jobs.model import MAKER
 from zmqim.chat.features.groups.heirs import note_succession
 from zmqim.chat.features.groups.model import GROUP, GROUP_TYPE, MEMBER, OWNER, ChangeGroup, GroupRow
 from zmqim.chat.features.joining.rows import end_entrance, end_links, note_added, note_join
@@ -121,11 +122,12 @@ def after_members(
 
 
 def forget_if_ended(state: Tables, channel: Channel, group: GroupRow) -> None:
-    """Forget the profile and the links of a group that is disbanded and has no member."""
+    """Forget the profile, links and maker of a group that is disbanded and has no member."""
     head = channel.head
     if head.disband and not head.member_count and state.version.number >= V0_5.log_version:
         group.profile = NO_PROFILE
         end_entrance(state, channel)
+        state.rows.delete(MAKER, (channel.chan16,))
 
 
 def end_role(state: Tables, channel: Channel, uid: str) -> list[Derived]:
