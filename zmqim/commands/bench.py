@@ -2,11 +2,14 @@
 
 Usage:
   zmqim bench day [--users N] [--kinds LIST] [--lasting S] [options]
+  zmqim bench apps [--users N] [options]
   zmqim bench [person|group|crowd|idle] [options]
 
 Shapes:
   day     An ordinary day: users write to ten contacts and a group, read, and log in. The command
           checks what arrives, and finds the highest rate with a p99 of 200 ms. Plan with this rate.
+  apps    A day of the same users without a backend. Their apps make the calls of the JavaScript
+          client, and each user acts every 30 s. The command prints what a user costs.
   person  Connections form pairs, and each writes to its partner (default). This is the peak.
   group   Groups whose members are all online. Some members write.
   crowd   One group of --group-size members, of whom --connections are online. One of them writes.
@@ -19,6 +22,11 @@ Kinds of work in a day, with their shares of the mix:
   read     25 %  a message, and clearUnread    login   5 %  a login
   history  15 %  a page of history             http    4 %  a message over HTTP
   group    10 %  a message to 20 members       first   1 %  the first message of a conversation
+
+Actions of apps, which also ping, check their lists, and watch who is online:
+  message  30 %  a message to a contact        group  10 %  a message that 20 members read
+  read     25 %  a message that is read        react   5 %  a reaction in the group
+  open     25 %  opening a chat                start   5 %  opening the app
 
 Options:
   --users N         Users of a day, a multiple of 20. Nine in ten stay online [default: 2000].
@@ -46,6 +54,7 @@ exit code is 0. It is 1 if a message was refused, damaged or not answered, or if
 lost. If a process of the cluster is down before the measured time ends, the report names the
 process as `ended`. The report then has no figures for this process, and no records per sync.
 A day ends with an error in this case. A day takes only the options that name it, --data and --json.
+Apps take --users, --seconds, --data and --json. Give them 120 s, to include all periodic work.
 
 The users and messages of a run stay in the cluster. So use a cluster without real users.
 """
@@ -61,6 +70,7 @@ from typing import Any
 import msgspec
 from docopt import docopt
 
+from zmqim.bench.apps.run import measure_apps
 from zmqim.bench.day.plan import Day, Target, kinds_of, users_of
 from zmqim.bench.day.report import show_day
 from zmqim.bench.day.run import measure_day
@@ -83,6 +93,8 @@ def run(arguments: dict[str, Any]) -> int:
     """Run the command and return its exit code."""
     if arguments["day"]:
         return _run_day(arguments)
+    if arguments["apps"]:
+        return _run_apps(arguments)
     plan = plan_of(arguments)
     workers = _whole(arguments, "--workers", 1, 16)
     cluster = running_cluster(Path(arguments["--data"]))
@@ -140,6 +152,29 @@ def check_unlimited(topology: Topology, arguments: dict[str, Any]) -> None:
         )
 
 
+def _run_apps(arguments: dict[str, Any]) -> int:
+    _refuse_options(arguments, "apps", (*_NOT_FOR_A_DAY, "--rate"))
+    users, seconds = users_of(arguments["--users"]), _whole(arguments, "--seconds", 1, 86_400)
+    cluster = running_cluster(Path(arguments["--data"]))
+    console = console_of(sys.stderr)
+    report = measure_apps(
+        users, seconds, target_of(cluster), lambda text: console.print(text, style="dim")
+    )
+    if arguments["--json"]:
+        fields = msgspec.to_builtins(report)
+        print_json({"compiled": is_compiled(cluster), "shape": "apps", **fields})
+    else:
+        stdout_console().print(str(report), markup=False)
+    return EXIT_FAILED if report.actions.faults else EXIT_OK
+
+
+def _refuse_options(arguments: dict[str, Any], shape: str, options: tuple[str, ...]) -> None:
+    defaults = docopt(__doc__, ["bench"])
+    for option in options:
+        if arguments[option] != defaults[option]:
+            raise UsageError(f"The shape `{shape}` does not use {option}. Remove the option.")
+
+
 def target_of(cluster: Running) -> Target:
     """Return the addresses and processes of this host. Raise a ZmqimError if the load generator
     cannot use the listeners."""
@@ -159,10 +194,7 @@ def target_of(cluster: Running) -> Target:
 
 def day_of(arguments: dict[str, Any]) -> Day:
     """Return the day that the command line describes. Raise UsageError if an option is wrong."""
-    defaults = docopt(__doc__, ["bench"])
-    for option in _NOT_FOR_A_DAY:
-        if arguments[option] != defaults[option]:
-            raise UsageError(f"The shape `day` does not use {option}. Remove the option.")
+    _refuse_options(arguments, "day", _NOT_FOR_A_DAY)
     return Day(
         users_of(arguments["--users"]),
         _whole(arguments, "--seconds", 1, 86_400),

@@ -1,5 +1,6 @@
 """The JavaScript client, packed and installed into an empty project, against real clusters."""
 
+import asyncio
 import json
 import os
 import re
@@ -13,8 +14,10 @@ from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
 import jwt
 import pytest
+from helpers.clients.app_trace import shapes_of, steps_of_the_benchmark
+from helpers.clients.http_calls import Api
 from helpers.real.drawings import landscape
-from helpers.real.running_cluster import RunningCluster, topology_text
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from helpers.real.two_builds import Installed, NoHistory, export
 from helpers.repository import ROOT, TESTS
 
@@ -109,6 +112,30 @@ def test_apps_return_spread_after_a_restart_and_see_nobody_leave(project, server
         for line in script.stdout:
             os.kill(server.pid(line.strip()), signal.SIGTERM)
     assert script.returncode == 0
+
+
+def test_an_app_of_the_benchmark_sends_what_the_client_sends(project, server):
+    api = Api(server.http, server.api_key)
+    api.done("/user/token", uid="copy", token="t", device_flag=1)
+    api.done("/channel", channel_id="traced", channel_type=2, subscribers=["real", "copy"])
+    api.sent("real", "traced", "{}", channel_type=2)
+    for uid in ("real", "copy"):
+        api.sent("friend", uid, "{}")
+        api.sent(uid, "friend", "{}")
+        listed = partial(api.done, "/conversation/sync", uid=uid)
+        wait_for(lambda listed=listed: len(listed()) == 2, 30, "the chats are not listed")
+    real = json.loads(run(project, "node", "trace.mjs", env=environment(server)))
+    receive = partial(api.sent, "friend", "copy", "{}")
+    copy = asyncio.run(steps_of_the_benchmark(server.http, "copy", "t", receive))
+    assert shapes_of(copy) == shapes_of(real)
+
+
+def test_a_day_of_apps_runs_without_faults(server):
+    words = ("--users", "40", "--seconds", "5", "--json", "--data", str(server.data))
+    done = zmqim("bench", "apps", *words, timeout=200)
+    assert done.returncode == 0, done.stdout + done.stderr
+    report = json.loads(done.stdout)
+    assert (report["online"], report["actions"]["done"] > 0) == (36, True)
 
 
 def test_the_client_works_during_an_upgrade(project, new_cluster, tmp_path, monkeypatch):

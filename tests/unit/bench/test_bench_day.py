@@ -11,6 +11,7 @@ import pytest
 from docopt import docopt
 from msgspec.structs import replace
 
+from zmqim.bench.apps.crowd import SHARES
 from zmqim.bench.day.clients import Failure
 from zmqim.bench.day.messages import DAMAGED, MISSING, PAGE_WITH_GAP, Arrivals, Texts
 from zmqim.bench.day.pace import FAILURES_IN_A_ROW_MAX, Pacer, next_rate
@@ -27,6 +28,12 @@ def test_the_help_states_the_shares_of_the_mix() -> None:
     assert sum(kind.share for kind in KINDS.values()) == 100
     for name in KINDS.keys() - {MIX}:
         assert f"{name} {KINDS[name].share} %" in " ".join(bench.__doc__.split())
+
+
+def test_the_help_states_the_shares_of_apps() -> None:
+    assert sum(SHARES.values()) == 100
+    text = " ".join(bench.__doc__.partition("Actions of apps")[2].split())
+    assert [name for name, share in SHARES.items() if f"{name} {share} %" not in text] == []
 
 
 def test_each_user_has_ten_contacts_and_later_first_messages_go_to_strangers() -> None:

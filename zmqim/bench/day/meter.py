@@ -7,8 +7,8 @@ import re
 from collections import defaultdict
 from collections.abc import Awaitable, Callable
 from time import perf_counter, process_time
+from typing import Protocol
 
-from zmqim.bench.day.actions import Users
 from zmqim.bench.day.messages import Arrivals
 from zmqim.bench.day.pace import Pacer
 from zmqim.bench.day.report import Result
@@ -24,10 +24,16 @@ BUSY_CORES = 0.2
 """A server is busy while it uses this much more than before the load."""
 
 
+class Receivers(Protocol):
+    """The users of a run, who note each push."""
+
+    arrivals: Arrivals
+
+
 class Meter:
     """Watches the processes of a server, and the indexers that its storages have started."""
 
-    def __init__(self, pids: dict[str, int], users: Users) -> None:
+    def __init__(self, pids: dict[str, int], users: Receivers) -> None:
         self._users = users
         indexers = children_of(set(pids.values()))
         self._pids = pids | {f"indexer-{number}": pid for number, pid in enumerate(indexers, 1)}
@@ -46,7 +52,7 @@ class Meter:
         # because one timeout would decide the rate of a short load.
         ended = max(pacer.last_answer_at, arrivals.last_push_at) or answered
         arrivals.give_up()
-        await self._settle(sum(idle_cores.values()))
+        await self.settle(sum(idle_cores.values()))
         idle_seconds, done = perf_counter() - ended, pacer.times.total
         to_us = 1e6 / max(done, 1)
         return Result(
@@ -75,7 +81,8 @@ class Meter:
             )
         return usages
 
-    async def _settle(self, idle_cores: float) -> None:
+    async def settle(self, idle_cores: float) -> None:
+        """Wait until the server uses hardly more than `idle_cores`."""
         for _ in range(round(SETTLE_SECONDS_MAX / LOOK_SECONDS)):
             if sum((await self._cores()).values()) < idle_cores + BUSY_CORES:
                 return

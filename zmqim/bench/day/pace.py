@@ -56,7 +56,7 @@ class Pacer:
             for _ in range(at_once):
                 group.create_task(one_after_the_other())
 
-    async def at_rate(self, action: Action, rate: int, seconds: float, late_max: float) -> None:
+    async def at_rate(self, action: Action, rate: float, seconds: float, late_max: float) -> None:
         """Start actions at random times, whether earlier actions have ended or not. The time of an
         action counts from when it was due. End early after more than `late_max` late answers."""
         random, due = Random(), perf_counter()

@@ -33,16 +33,21 @@ come in waves."""
 def measure_day(day: Day, target: Target, tell: Callable[[str], None]) -> Report:
     """Put the day's load on a server, and return the report. `tell` gets lines of progress."""
     users = Users(day.users, target, Random())
+    prepare_process(day.users, len(users.people.online))
+    return uvloop.run(_Run(day, users, Meter(target.pids, users), tell).report())
+
+
+def prepare_process(users: int, online: int) -> None:
+    """Prepare this process for the connections of `online` users, or raise UsageError."""
     raise_soft_limits()
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
-    needed = len(users.people.online) + SPARE_FILES
+    needed = online + SPARE_FILES
     if files < needed:
         raise UsageError(
-            f"{day.users:,} users need {needed:,} open files, but the limit is {files:,}.",
+            f"{users:,} users need {needed:,} open files, but the limit is {files:,}.",
             hint=f"Lower --users, or run `ulimit -n {needed}` first.",
         )
     gc.set_threshold(50_000, 20, 100)  # A collection in the client would look like a slow server.
-    return uvloop.run(_Run(day, users, Meter(target.pids, users), tell).report())
 
 
 class _Run:
@@ -69,11 +74,11 @@ class _Run:
     async def _set_up(self) -> None:
         users, people, results = self._users, self._users.people, self._report.kinds
         self._tell(f"registering {len(people.uids):,} users and {len(people.groups):,} groups")
-        await _complete(partial(users.register, uid) for uid in people.uids)
-        await _complete(partial(users.create_group, *group) for group in people.groups)
+        await complete(partial(users.register, uid) for uid in people.uids)
+        await complete(partial(users.create_group, *group) for group in people.groups)
         logins = {uid: partial(users.come_online, uid) for uid in people.online}
         results["login"] = await self._at_full_load("login", logins.values())
-        await _complete(login for uid, login in logins.items() if uid not in users.phones)
+        await complete(login for uid, login in logins.items() if uid not in users.phones)
         self._tell(f"starting {people.contact_pairs_count:,} conversations")
         first_messages = repeat(users.actions["first"], people.contact_pairs_count)
         results["first"] = await self._at_full_load("first", first_messages)
@@ -126,12 +131,14 @@ class _Run:
         return result
 
 
-async def _complete(actions: Iterable[Action]) -> None:
+async def complete(
+    actions: Iterable[Action], hint: str = "`zmqim status` may show the cause."
+) -> None:
     """Run actions that the day depends on. Raise ZmqimError if an action fails."""
     pacer = Pacer()
     await pacer.at_full_load(actions, SETUP_AT_ONCE)
     if pacer.failures:
         raise ZmqimError(
             f"The users could not be set up: {', '.join(pacer.failures)}.",
-            hint="`zmqim status` may show the cause.",
+            hint=hint,
         )

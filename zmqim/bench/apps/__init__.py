@@ -1,0 +1,1 @@
+"""`zmqim bench apps`: a day of users whose apps make the calls of the JavaScript client."""

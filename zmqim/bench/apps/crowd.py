@@ -1,0 +1,179 @@
+"""The users of a day of apps, and their actions. They are the people of an ordinary day."""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+from collections import deque
+from collections.abc import Awaitable, Callable, Iterable
+from itertools import count, cycle
+from random import Random
+from time import perf_counter
+from typing import Final
+
+import aiohttp
+
+from zmqim.bench.apps.app import CHECK_SECONDS, GROUP, PERSON, PING_SECONDS, WEB, App, Params
+from zmqim.bench.day.actions import Action
+from zmqim.bench.day.clients import Backend, Failure
+from zmqim.bench.day.messages import Arrivals, Texts
+from zmqim.bench.day.people import People
+from zmqim.bench.day.plan import Target
+from zmqim.ids import Channel
+
+SHARES: Final = {"message": 30, "read": 25, "open": 25, "group": 10, "react": 5, "start": 5}
+"""Percent of the actions. Like the shares of an ordinary day, these are assumptions."""
+GROUP_OPENS: Final = 0.2
+"""Share of the group among the chats that a user opens."""
+_READ: Final = "read-"
+"""Begins the `client_msg_no` of a message that its receivers read at once."""
+
+
+class Crowd:
+    """All users of a run, with their apps and their backend."""
+
+    def __init__(
+        self, users: int, target: Target, http: aiohttp.ClientSession, random: Random
+    ) -> None:
+        self.people = People(users, random)
+        self.arrivals = Arrivals()
+        self.apps: dict[str, App] = {}
+        actions: dict[str, Action] = {
+            "message": self._write_to_contact,
+            "read": self._write_to_reader,
+            "open": self._open_chat,
+            "group": self._write_to_group,
+            "react": self._react,
+            "start": self._visit,
+        }
+        self._mix = [actions[name] for name, share in SHARES.items() for _ in range(share)]
+        self._random = random
+        self._http = http
+        self._texts = Texts(random)
+        self._token = secrets.token_hex(12)
+        self._backend = Backend(target.http, target.key)
+        self._addresses = cycle(
+            f"http://[{host}]:{port}" if ":" in host else f"http://{host}:{port}"
+            for host, port in target.http
+        )
+        self._away = cycle(self.people.away)
+        self._visitors: deque[App] = deque()
+
+    async def register(self, uid: str, due: float) -> None:
+        """Give a user a token."""
+        await self._backend.post("/user/token", uid=uid, token=self._token, device_flag=WEB)
+
+    async def create_group(self, group: str, members: list[str], due: float) -> None:
+        """Create a group with its members and its first message."""
+        channel = {"channel_id": group, "channel_type": GROUP}
+        await self._backend.post("/channel", **channel, subscribers=members)
+        await self._post(members[0], (GROUP, group))
+
+    async def introduce(self, one: str, other: str, due: float) -> None:
+        """Let two users write to each other, so that they see each other online."""
+        await self._post(one, (PERSON, other))
+        await self._post(other, (PERSON, one))
+
+    async def come_online(self, uid: str, due: float) -> None:
+        """Start a user's app for the rest of the run."""
+        self.apps[uid] = await self._start(uid)
+
+    async def stay_online(self) -> None:
+        """Send the pings and the periodic checks of all apps, spread over time, until cancelled."""
+        async with asyncio.TaskGroup() as group:
+            for second in count():
+                await asyncio.sleep(1)
+                apps = list(self.apps.values())
+                for work, seconds in ((App.ping, PING_SECONDS), (App.check, CHECK_SECONDS)):
+                    some = apps[second % seconds :: seconds]
+                    for number, app in enumerate(some):
+                        group.create_task(self._later(number / len(some), work, app))
+
+    async def close(self) -> None:
+        """Close all connections."""
+        self._backend.close()
+        await asyncio.gather(*[app.close() for app in (*self.apps.values(), *self._visitors)])
+
+    def any_action(self, due: float) -> Awaitable[None]:
+        """Take one action of the mix."""
+        return self._random.choice(self._mix)(due)
+
+    async def _later(
+        self, seconds: float, work: Callable[[App], Awaitable[object]], app: App
+    ) -> None:
+        await asyncio.sleep(seconds)
+        try:
+            await work(app)
+        except (Failure, OSError) as error:
+            self.arrivals.faults[str(error)] += 1
+
+    async def _post(self, sender: str, channel: Channel) -> None:
+        number, payload = self._texts.message_of(sender)
+        await self._backend.post(
+            "/message/send",
+            from_uid=sender,
+            channel_id=channel[1],
+            channel_type=channel[0],
+            client_msg_no=number,
+            payload=payload,
+        )
+
+    async def _start(self, uid: str) -> App:
+        app = App(self._http, next(self._addresses), uid, self._note_push)
+        try:
+            await app.start(self._token)
+        except BaseException:
+            await app.close()
+            raise
+        return app
+
+    async def _visit(self, due: float) -> None:
+        # A visitor stays for a while, so that the contacts see the visitor come and leave.
+        self._visitors.append(await self._start(next(self._away)))
+        if len(self._visitors) > len(self.people.away) // 2:
+            await self._visitors.popleft().close()
+
+    async def _write_to_contact(self, due: float) -> None:
+        sender, receiver = self.people.contacts()
+        await self._write(sender, (PERSON, receiver), [receiver], "", due)
+
+    async def _write_to_reader(self, due: float) -> None:
+        sender, receiver = self.people.contacts()
+        await self._write(sender, (PERSON, receiver), [receiver], _READ, due)
+
+    async def _write_to_group(self, due: float) -> None:
+        sender, group, members = self.people.group_member()
+        await self._write(sender, (GROUP, group), members, _READ, due)
+
+    async def _open_chat(self, due: float) -> None:
+        if self._random.random() < GROUP_OPENS:
+            uid, group, _ = self.people.group_member()
+            await self.apps[uid].open((GROUP, group))
+        else:
+            uid, contact = self.people.contacts()
+            await self.apps[uid].open((PERSON, contact))
+
+    async def _react(self, due: float) -> None:
+        uid, group, members = self.people.group_member()
+        if (GROUP, group) in self.apps[uid].last_ids:
+            await self.apps[uid].react((GROUP, group))
+        else:
+            await self._write(uid, (GROUP, group), members, _READ, due)
+
+    async def _write(
+        self, sender: str, channel: Channel, members: Iterable[str], prefix: str, due: float
+    ) -> None:
+        number, payload = self._texts.message_of(sender)
+        number = prefix + number
+        if receivers := {uid for uid in members if uid != sender and uid in self.apps}:
+            self.arrivals.awaited[number] = due, receivers
+        try:
+            await self.apps[sender].send(channel, number, payload)
+        except BaseException:
+            self.arrivals.awaited.pop(number, None)
+            raise
+
+    def _note_push(self, receiver: str, push: Params) -> bool:
+        self.arrivals.check(push.client_msg_no, push.from_uid, bytes(push.payload))
+        self.arrivals.note_push(push.client_msg_no, receiver, perf_counter())
+        return push.client_msg_no.startswith(_READ)
