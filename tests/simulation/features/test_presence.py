@@ -113,6 +113,15 @@ def test_a_stranger_shows_after_writing_and_a_block_hides_the_next_change(cluste
     assert rows(cluster, ann) == []
 
 
+def test_a_block_also_hides_the_user_in_an_agent_channel(cluster):
+    agent = {"channel_id": "ann@ben", "channel_type": 11}
+    cluster.done("/message/send", **agent, from_uid="ben", payload="aGk=")
+    come(cluster, "ben")
+    assert rows(cluster, watcher(cluster, "ann", agent)) == [agent | {"uids": ["ben"]}]
+    cluster.done("/user/block", uid="ben", uids=["ann"])
+    assert rows(cluster, watcher(cluster, "ann", agent)) == [agent | {"uids": []}]
+
+
 @pytest.mark.plain_source
 def test_the_periodic_check_clears_what_a_removed_member_sees(cluster, monkeypatch):
     monkeypatch.setattr(subscriptions, "RECHECK_MS", 5_000)

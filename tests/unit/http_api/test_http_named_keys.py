@@ -32,7 +32,6 @@ READING_POSTS = """
 /file/sign /message /message/eventsync /message/receipts /message/sync /messages
 /notifications/devices /notifications/services /plugins/wk.plugin.search/search
 /plugins/wk.plugin.search/usersearch /route/batch /user/blocked /user/onlinestatus /user/profiles
-/user/last_seen
 """
 SENDING_POSTS = """
 /file/copy /file/upload /message/event /message/react /message/send /message/sendbatch

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
+from zmqim.chat.channels import peers_of, person_channel_id
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.features.access.model import Access
+from zmqim.ids import Channel
 from zmqim.topology.user_settings import UserFeature
 from zmqim.topology.values import Topology
 
@@ -17,8 +19,21 @@ def shows_presence(channel_type: int, access: Access) -> bool:
     of two, so there the other user must have agreed."""
     if channel_type not in TYPES_OF_TWO:
         return access.is_member and channel_type != ChannelType.TEMPORARY
-    is_blocked = access.send_reason in (Reason.IN_BLACKLIST, Reason.NOT_IN_WHITELIST)
-    return (access.has_peer_written or access.is_friend) and not is_blocked
+    is_refused = access.send_reason in (Reason.IN_BLACKLIST, Reason.NOT_IN_WHITELIST)
+    return (access.has_peer_written or access.is_friend) and not is_refused
+
+
+def blocks_of(channel: Channel) -> Channel | None:
+    """Return the person channel that knows the blocks between the two users of an agent channel."""
+    if channel[0] != ChannelType.AGENT:
+        return None
+    one, other = peers_of(channel[1])
+    return int(ChannelType.PERSON), person_channel_id(one, other)
+
+
+def is_blocked(access: Access) -> bool:
+    """Return True if the other user of a person channel has blocked the user."""
+    return access.send_reason == Reason.IN_BLACKLIST
 
 
 def offers_presence(topology: Topology) -> bool:

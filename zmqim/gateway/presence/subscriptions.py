@@ -33,7 +33,7 @@ from zmqim.gateway.counters import Counters
 from zmqim.gateway.presence.events import Row, channels_in, error_event, rows_event
 from zmqim.gateway.presence.people import People, Person
 from zmqim.gateway.presence.reads import Reads, result_in
-from zmqim.gateway.presence.rights import shows_presence
+from zmqim.gateway.presence.rights import blocks_of, is_blocked, shows_presence
 from zmqim.gateway.presence.views import Group, Subscription, View
 from zmqim.gateway.requests.contact import Contact
 from zmqim.gateway.requests.requests import Numbers, Requests
@@ -233,8 +233,23 @@ class Subscriptions:
         if access is None:
             self._retry_check(now, view)
             return
-        is_self = view.peer == view.subscription.session.uid
-        if is_self or not (self.is_offered and shows_presence(view.channel[0], access)):
+        uid, blocks = view.subscription.session.uid, blocks_of(view.channel)
+        may_see = self.is_offered and view.peer != uid and shows_presence(view.channel[0], access)
+        if may_see and blocks is not None:
+            self.reads.access(now, uid, blocks, partial(self._blocks_read, view))
+        else:
+            self._take_right(now, view, may_see)
+
+    def _blocks_read(self, view: View, now: int, access: Access | None) -> None:
+        if view.is_over:
+            return
+        if access is None:
+            self._retry_check(now, view)
+        else:
+            self._take_right(now, view, not is_blocked(access))
+
+    def _take_right(self, now: int, view: View, may_see: bool) -> None:
+        if not may_see:
             self._detach(view)
             self._hidden.setdefault(view.channel, {})[view] = None
             self._end_check(now, view, view.peer_row(False, 0))

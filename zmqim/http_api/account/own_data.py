@@ -25,6 +25,7 @@ from zmqim.chat.features.conversations.model import (
 from zmqim.chat.features.devices.model import DevicesPage, DevicesQuery
 from zmqim.chat.features.files.model import FileRow, FilesPage, UploadsQuery
 from zmqim.chat.features.joining.model import OwnRequests, OwnRequestsQuery
+from zmqim.chat.features.last_seen.model import LastSeenPage, LastSeenQuery
 from zmqim.chat.features.members.model import ListQuery, MembersPage
 from zmqim.chat.features.messages.model import MessagesPage, MessagesQuery, decode_send
 from zmqim.chat.features.overview.model import DEFAULT_SETTINGS, SettingsPage, SettingsQuery
@@ -71,8 +72,11 @@ class OwnData:
         """Return the settings of the account. Tokens are secrets, and stay out."""
         user = await self._read(self._home, UserQuery(self._uid, 0), UserRow)
         devices = await self._read(self._home, DevicesQuery([self._uid]), DevicesPage)
+        seen = (await self._read(self._home, LastSeenQuery([self._uid]), LastSeenPage)).rows[0]
         return {
             "allow_stranger": user.allow_stranger,
+            "last_seen": seen.seconds,
+            "hides_last_seen": seen.is_hidden,
             "blocked": await self._list(ListName.DENY),
             "allowed": await self._list(ListName.ALLOW),
             "devices": [

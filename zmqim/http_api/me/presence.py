@@ -11,7 +11,7 @@ from zmqim.chat.channels import members_channel, named_in, route_key_of_channel
 from zmqim.chat.features.members.model import MembersPage, MembersQuery
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES
 from zmqim.formats.json_reader import JsonObject
-from zmqim.gateway.presence.rights import shows_presence
+from zmqim.gateway.presence.rights import blocks_of, is_blocked, shows_presence
 from zmqim.http_api.calls.channel_fields import CHANNEL_LIST
 from zmqim.http_api.conversations.shapes import ChannelKeys
 from zmqim.http_api.me.policy import ChannelName, channels_in
@@ -41,8 +41,11 @@ class OnlineUsers(Struct):
 async def online_users(caller: Caller, data: OnlineRequest) -> list[OnlineUsers]:
     """Return a row for each channel. It is empty if the user may not see who is online there."""
     channels = channels_in(caller.uid, CHANNEL_LIST, {"channels": data.channels})
-    access = await access_of(caller, channels)
-    users = {one: set(named_in(*one)) for one in access if shows_presence(one[0], access[one])}
+    blocks = {one: other for one in channels if (other := blocks_of(one))}
+    access = await access_of(caller, [*channels, *blocks.values()])
+    blocked = {one for one, other in blocks.items() if is_blocked(access[other])}
+    shown = [one for one in channels if shows_presence(one[0], access[one]) and one not in blocked]
+    users = {one: set(named_in(*one)) for one in shown}
     groups = [one for one in users if one[0] in MEMBER_TYPES]
     reads = [_members(caller, one, MEMBERS_MAX // len(groups)) for one in groups]
     cut = set()

@@ -7,6 +7,7 @@ from typing import Annotated, Final
 from msgspec import Struct
 
 from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.last_seen.model import HideLastSeen, LastSeenPage, LastSeenQuery
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
@@ -16,6 +17,7 @@ from zmqim.http_api.calls.shapes import Flag, Ok, Text, about
 from zmqim.http_api.conversations.shapes import UidRequest
 from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.partitions.batches import request_id
+from zmqim.http_api.partitions.decisions import ask_application
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.topology.user_settings import UserFeature
@@ -68,6 +70,7 @@ async def read_last_seen(data: UidRequest, caller: GivenCaller) -> UserLastSeen:
 async def hide_last_seen(data: HideRequest, caller: GivenCaller) -> Ok:
     """Hide a user's last seen from everybody, or show it again. Hiding deletes the stored time."""
     check_uid(data.uid)
+    await ask_application(caller, (int(ChannelType.PERSON), data.uid), "/user/last_seen_hide", data)
     choice = HideLastSeen(data.uid, bool(data.on), request_id())
     await caller.write(route_key_of_user(data.uid), choice)
     return Ok()

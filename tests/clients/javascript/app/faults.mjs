@@ -105,6 +105,13 @@ async function compareMessages(uid, place) {
   assert.deepEqual(roles(place), roles(await backend("/channel/members", named(uid, place))));
 }
 
+async function compareReadMarks(uid, place) {
+  const own = place.messages.findLast((one) => one.id && one.sender === uid && !one.isDeleted);
+  if (!own) return;
+  const { read_seq: furthest } = await backend("/message/receipts", { ...named(uid, place), message_id: own.id });
+  assert.equal(place.readSequence >= own.sequence, furthest >= own.sequence, `${uid} in ${place.id}`);
+}
+
 async function comparePresence(chat) {
   const places = chat.conversations.filter((one) => one.time);
   await chat.readPresence();
@@ -120,6 +127,7 @@ for (const chat of chats) {
   for (const place of chat.conversations) {
     await place.open();
     await eventually(() => compareMessages(chat.uid, place));
+    await eventually(() => compareReadMarks(chat.uid, place));
     const own = sent.filter(([where, one]) => where === place && one.state === "sent").map(([, one]) => one.id);
     assert.deepEqual(place.messages.map((one) => one.id).filter((id) => own.includes(id)), own);
   }

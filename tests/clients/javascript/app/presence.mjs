@@ -81,7 +81,7 @@ const CASES = {
     const uids = Array.from({ length: 24 }, (_, index) => `app-${index}-${run}`);
     await Promise.all(uids.map((uid, index) => write(uids.at(index - 1), uid)));
     const chats = await Promise.all(uids.map((uid) => online(uid)));
-    const seeAll = () => chats.every((chat, index) => chat.person(uids.at(index - 1)).isOnline);
+    const seeAll = () => chats.map((chat, index) => chat.person(uids.at(index - 1)).isOnline).every(Boolean);
     await becomes(seeAll, true);
     const returns = [];
     const offline = [];

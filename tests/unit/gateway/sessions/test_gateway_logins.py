@@ -333,7 +333,7 @@ class TestTemporaryTrouble:
         ]
         rig.core.close_all(rig.now)
         assert rig.turn() == [
-            Send("router-1", Withdraw([2])),
+            Send("router-1", Withdraw([2], may_return=True)),
             CloseClient(2, CloseReason.DRAINING),
         ]
 

@@ -69,7 +69,8 @@ def test_an_export_has_all_own_data_and_nothing_of_others(rig):
     assert response.headers["content-type"] == "application/zip"
     found = unpacked(response.content)
     assert found.pop("profile.json")["name"] == "安"
-    assert found.pop("settings.json")["blocked"] == ["eve"]
+    settings = found.pop("settings.json")
+    assert (settings["blocked"], settings["hides_last_seen"]) == (["eve"], False)
     assert [one["target_uid"] for one in found.pop("reports.json")] == ["bob"]
     assert found.pop("groups.json") == [{**TEAM, "name": "The team", "role": "owner"}]
     assert [one["channel_id"] for one in found.pop("join_requests.json")] == [club["channel_id"]]

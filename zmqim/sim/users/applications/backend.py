@@ -12,8 +12,13 @@ from functools import partial
 from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
-from zmqim.chat.channels import members_channel, route_key_of_channel, route_key_of_user
-from zmqim.chat.codes import MessageFlag, Reason
+from zmqim.chat.channels import (
+    members_channel,
+    person_channel_id,
+    route_key_of_channel,
+    route_key_of_user,
+)
+from zmqim.chat.codes import ChannelType, MessageFlag, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.operations import (
     AddMembers,
@@ -87,6 +92,12 @@ class Backend:
         """Add members, as `/channel/subscriber_add` does."""
         operation = AddMembers(channel_type, channel_id, list(uids), False)
         self._change(route_key_of_channel(channel_type, channel_id), operation)
+
+    def introduce(self, sender: str, receiver: str) -> None:
+        """Write the first message of a person channel that the checks of messages leave alone."""
+        channel = int(ChannelType.PERSON), person_channel_id(sender, receiver)
+        message = SendMessage(*channel, sender, "hello", b"hello", backend=True)
+        self._change(route_key_of_channel(*channel), message)
 
     def remove_member(
         self, channel_type: int, channel_id: str, uid: str, done: Callable[[], None]

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.client.events import event_of
 from zmqim.client.presence import Watch
@@ -111,9 +110,7 @@ class Onlookers:
         backend.add_members(*GROUP, uids)
         for one in self._people:
             backend.set_token(one.uid, 0, one.uid)
-            channel = (PERSON, person_channel_id(one.uid, one.friend), False)
-            history.members[channel] = []
-            backend.post(one.friend, channel, "hello")
+            backend.introduce(one.friend, one.uid)
 
     def live(self) -> None:
         """Let all but the latecomer begin, and plan the removal."""
