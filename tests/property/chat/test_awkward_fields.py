@@ -156,7 +156,7 @@ TO_ROUTERS = [
     bus.PresenceDigest([bus.ShardDigest(0, 1, 1)]),
     bus.PresenceShard(0, [SESSION]),
     bus.DeliverAck(1),
-    bus.OnlineQuery(1, ["ada"]),
+    bus.OnlineQuery(1, ["ada"], 0, ["bob"]),
     bus.GatewayCall(1, "gateway-2", 1, b""),
     bus.MissingPlan(0, 0, 1),
 ]
