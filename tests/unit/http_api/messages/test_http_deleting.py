@@ -13,6 +13,7 @@ from helpers.cores.http_rig import HttpRig
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user, uid_list_id
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.audit.model import RecordAction
 from zmqim.chat.features.owners.model import BeginErasure, EndErasure, ForgetUser
 from zmqim.chat.operations import ClearToken, decode_operation
 from zmqim.chat.queries import OutboxQuery
@@ -187,6 +188,7 @@ def test_an_erasure_first_ends_the_sessions_and_marks_the_user_only_after_all_pa
 
     monkeypatch.setattr(rig.port, "ask", noted)
     rig.done("/user/erase", uid=ADA)
+    assert writes.pop()[1] is RecordAction
     assert (writes[0], writes[-1]) == ((True, ClearToken), (True, EndErasure))
     assert [kind for _, kind in writes[1 : count + 1]] == [BeginErasure] * count
 
