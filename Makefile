@@ -9,8 +9,12 @@ SERVER := .venv/.server
 TESTS := .venv/.tests
 ALL := .venv/.all
 COMPILED ?=
-JOBS ?= $(shell expr $$(nproc) \* 3 / 2)
-PYTEST := -m pytest -n $(JOBS) --dist loadfile --no-loadscope-reorder
+JOBS ?= $(shell expr $$(nproc) \* $(JOBS_ON_TWO_CORES) / 2)
+JOBS_ON_TWO_CORES := 3
+# Tests with real processes mostly wait, so it takes more workers to keep the cores busy.
+test-all test-plain processes: JOBS_ON_TWO_CORES := 5
+test-compiled: JOBS_ON_TWO_CORES := 4
+PYTEST = -m pytest -n $(JOBS) --dist loadfile --no-loadscope-reorder
 # With COVERAGE=1, `make test` also runs the other tests of the cores, and checks their coverage.
 COVERAGE ?=
 # Runs a suite of tests/helpers/hooks/suites.py, and keeps the time of each test in build/tests.
@@ -83,8 +87,10 @@ lint-client: $(ALL)  ## Check the types and style of the JavaScript client.
 
 # The first collection compiles the tests and all that they import. Otherwise each worker of the
 # first run does that work. The run itself reports the errors.
-.venv/.collected: $(TESTS)
-	@PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest --suite=quick --collect-only >/dev/null || true
+.venv/.collected: SUITE := quick
+.venv/.collected-all: SUITE := slow
+.venv/.collected .venv/.collected-all: $(TESTS)
+	@PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest --suite=$(SUITE) --collect-only >/dev/null || true
 	@touch $@
 
 test: .venv/.collected  ## Run the quick tests. JOBS=2 runs two at a time.

@@ -22,7 +22,7 @@ NEMESES = (
     "second-start", *CLOCK,
 )  # fmt: skip
 SEED = 20
-RUN_SECONDS_MAX = 240
+RUN_SECONDS_MAX = 400
 
 pytestmark = [
     pytest.mark.compiled,
