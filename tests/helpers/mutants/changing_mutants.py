@@ -23,6 +23,7 @@ from zmqim.meta.steps import Observed, Wait, Wish, _surplus_wish, next_wish
 from zmqim.raft import catch_up, log, progress
 from zmqim.raft.catch_up import CatchUp
 from zmqim.raft.leader import Lead
+from zmqim.sim import run
 from zmqim.sim.cluster import operator
 from zmqim.sim.cluster.faults import CALM, Plan, draw
 from zmqim.sim.cluster.nodes import Cores, StorageNode
@@ -40,6 +41,8 @@ SEED = 1
 """Seed of the scripted runs. A schedule causes its case on purpose, so other seeds work too."""
 BUSY_SECONDS = 7
 ONE_ENTRY_IN_A_ROUND = (Patch(progress, "CATCH_UP_BYTES", 1), Patch(catch_up, "CATCH_UP_BYTES", 1))
+SHORT_WAIT = Patch(run, "CHANGES_US_MAX", 30 * SECOND)
+"""For mutants that never end a change. The product needs up to half of this time."""
 WINDOW_ENTRIES = 32
 SMALL_SEND_WINDOW = (
     Patch(log, "SEND_WINDOW_ENTRIES_MAX", WINDOW_ENTRIES),
@@ -247,14 +250,20 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a replica that the log has overtaken gets no snapshot",
         "I-17 all changes are made",
-        Directed(the_log_overtakes_a_new_replica, (Patch(Lead, "appends", keeps_streaming),)),
+        Directed(
+            the_log_overtakes_a_new_replica, (SHORT_WAIT, Patch(Lead, "appends", keeps_streaming))
+        ),
     ),
     Mutant(
         "a replica that is far behind never gets the other entries",
         "I-17 all changes are made",
         Directed(
             a_storage_takes_the_place_of_another,
-            (*ONE_ENTRY_IN_A_ROUND, Patch(CatchUp, "next_round", forgets_the_next_round)),
+            (
+                SHORT_WAIT,
+                *ONE_ENTRY_IN_A_ROUND,
+                Patch(CatchUp, "next_round", forgets_the_next_round),
+            ),
         ),
     ),
     Mutant(

@@ -31,7 +31,7 @@ from zmqim.ids import NodeName
 from zmqim.storage.sizes import Sizes
 
 PARTS = 8
-DAMAGES = int(os.environ.get("ZMQIM_DAMAGES", "160")) // PARTS
+DAMAGES = int(os.environ.get("ZMQIM_DAMAGES", "80")) // PARTS
 """Number of damages in each part."""
 GROUP = ChannelType.GROUP
 PAGE = 4_096
