@@ -6,19 +6,19 @@ import pytest
 from helpers.real.forks import Forks
 
 FRESH = (
-    "/test_chaos.py::test_whatever_is_killed",
-    "/test_every_capability.py::test_everything_the_easy_sdk_can[quickstart]",
-    "/test_up_down_status.py::test_ctrl_c_stops_in_order",
-    "/test_up_down_status.py::test_the_key_is_in_no_command_line",
-    "/test_up_down_status.py::test_up_that_can_never_serve",
-    "/test_up_down_status.py::test_what_lies_in_the_current_folder",
+    "tests/processes/chaos/test_chaos.py::test_whatever_is_killed",
+    "tests/clients/scenarios/test_every_capability.py::test_everything_the_easy_sdk_can[quickstart]",
+    "tests/processes/commands/test_up_down_status.py::test_ctrl_c_stops_in_order",
+    "tests/processes/commands/test_up_down_status.py::test_the_key_is_in_no_command_line",
+    "tests/processes/commands/test_up_down_status.py::test_up_that_can_never_serve",
+    "tests/processes/commands/test_up_down_status.py::test_what_lies_in_the_current_folder",
     "tests/processes/hosts/test_service_units.py",
     "tests/processes/upgrades/test_replaced_build.py",
     "tests/unit/commands/test_cli.py",
     "tests/unit/commands/test_environments.py",
 )
-"""Parts of the ids of the tests that start each process as a new Python. They test how a process
-starts or ends, or they compare replicas, which should have different hash seeds."""
+"""The places of the tests that start each process as a new Python. They test how a process starts
+or ends, or they compare replicas, which should have different hash seeds."""
 
 
 class Starting:
@@ -32,4 +32,4 @@ class Starting:
         if self._forks is None:  # Only now have all other plug-ins set their variables.
             self._forks = Forks()
             self._forks.install()
-        self._forks.is_on = not any(part in item.nodeid for part in FRESH)
+        self._forks.is_on = not item.nodeid.startswith(FRESH)

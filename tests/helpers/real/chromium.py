@@ -228,12 +228,12 @@ class Page:
 
         If the tab loads a page meanwhile, the wait goes on in the new page.
         """
-        deadline = time.monotonic() + seconds
+        began = time.monotonic()
         while not (value := self._value_of(condition)):
-            if time.monotonic() > deadline:
+            if (waited := time.monotonic() - began) > seconds:
                 text = self.run("document.body.innerText")
                 raise AssertionError(f"not within {seconds} s: {condition}\n{self.errors}\n{text}")
-            time.sleep(0.02)
+            time.sleep(min(0.02 + waited / 5, 0.2))  # Each look costs the browser some work.
         return value
 
     def _value_of(self, condition: str) -> Any:

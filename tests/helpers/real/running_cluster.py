@@ -214,14 +214,15 @@ class RunningCluster:
         if self.process is None:
             return
         self.process.send_signal(signal.SIGSTOP)  # it would start them again
-        children = _children_of(self.process.pid)
         # The children come first, because a child leaves in order when its supervisor is gone.
-        for pid in children:
-            os.kill(pid, signal.SIGKILL)
+        # A fork that is just starting becomes a child only later.
+        while children := list(filter(_runs, _children_of(self.process.pid))):
+            for pid in children:
+                os.kill(pid, signal.SIGKILL)
+            wait_for(lambda: not any(map(_runs, children)), 20, f"the end of {children}")
         self.process.kill()
         self.process.wait()
         self.process = None
-        wait_for(lambda: not any(map(_runs, children)), 20, f"the end of {children}")
 
     def status(self) -> dict[str, Any]:
         """Return what `zmqim status --json` prints.
