@@ -14,11 +14,12 @@ FRESH = (
     "tests/processes/commands/test_up_down_status.py::test_what_lies_in_the_current_folder",
     "tests/processes/hosts/test_service_units.py",
     "tests/processes/upgrades/test_replaced_build.py",
+    "tests/tools/test_compare.py::test_both_topologies_are_measured",
     "tests/unit/commands/test_cli.py",
     "tests/unit/commands/test_environments.py",
 )
 """The places of the tests that start each process as a new Python. They test how a process starts
-or ends, or they compare replicas, which should have different hash seeds."""
+or ends, count the children of a process, or compare replicas, which need different hash seeds."""
 
 
 class Starting:
