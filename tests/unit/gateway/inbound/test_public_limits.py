@@ -1,6 +1,7 @@
 """The limits of `[public]` hold for a user on every way to write."""
 
 import base64
+from itertools import islice
 
 import pytest
 from helpers.clients.me_rig import outcome
@@ -219,3 +220,57 @@ def test_an_address_has_few_connections_that_have_not_logged_in():
     gateway.answer(gateway.asked[-1], user_row("ann"))
     gateway.admit(gateway.turn())
     assert opens(31, *["10.0.0.1"] * 3) == {33: refused}
+
+
+@pytest.mark.slow
+def test_with_the_defaults_a_user_reaches_350_new_people_a_day():
+    rig, names = PublicRig(), iter(strangers(1_000))
+    eve = rig.connect("eve")
+
+    def reached():
+        added = 0
+        while rig.tries("eve", "/group/create", name="A", members=list(islice(names, 100))) == 200:
+            added += 100
+        return added + rig.accepted(eve, islice(names, 55))
+
+    assert reached() == 350
+    rig.wait(DAY / 2 + 1)
+    assert reached() == 100 + 25  # The next group of 100 fits only after 16 hours.
+
+
+WAYS_TO_STORE = {
+    "short messages": lambda rig, eve, n: rig.write(eve, "bob", b"x") == 1,
+    "long messages": lambda rig, eve, n: rig.write(eve, "bob", bytes(2_000)) == 1,
+    "long numbers": lambda rig, eve, n: rig.write(eve, "bob", client_msg_no=f"{n:900}") == 1,
+    "new chats": lambda rig, eve, n: rig.write(eve, f"{n:0500}") == 1,
+    "blocks": lambda rig, eve, n: rig.tries("eve", "/user/block", uids=long_uids(n)) == 200,
+    "groups": lambda rig, eve, n: (
+        rig.tries("eve", "/group/create", name="A", members=long_uids(n)) == 200
+    ),
+    "settings": lambda rig, eve, n: (
+        rig.tries(
+            "eve", "/conversations/settings", channel_id=f"{n:0500}", channel_type=1, pinned=True
+        )
+        == 200
+    ),
+}
+
+
+def long_uids(number):
+    return [f"{number:0499}{last}" for last in range(3)]
+
+
+@pytest.mark.parametrize("way", WAYS_TO_STORE)
+def test_no_way_to_write_stores_much_more_than_it_counts(way):
+    rig = PublicRig(bytes_per_day=20_000)
+    eve, state = rig.connect("eve"), rig.port.partition.state
+
+    def size():
+        state.flush()
+        return sum(
+            len(key + body) for key, body in state.view.scan(state.keys.prefix, state.keys.stop)
+        )
+
+    before = size()
+    assert next(n for n in range(120) if not WAYS_TO_STORE[way](rig, eve, n)) > 0
+    assert size() - before <= 2 * 20_000

@@ -87,11 +87,11 @@ class Meter:
             is_large = not _QUERY_OF_TAG[tag].is_small
             work += prices.ROW_WORK * sum(len(one) for one in fields if isinstance(one, list))
         else:  # The members get an event about the change.
-            rows = _named_rows(body)
-            work += rows * prices.CHANGED_ROW_WORK
+            names = _names_in(body)
+            work += len(names) * prices.CHANGED_ROW_WORK
             self.stored += len(body)
             if self.public is not None:
-                self.public.wrote(len(body), rows)
+                self.public.wrote(len(body), names)
             event_work = self._budgets.audience_of(key) * prices.PACKET_WORK
         return asyncio.create_task(self._charged(send, work, event_work, is_large))
 
@@ -171,8 +171,8 @@ class Meter:
             self.is_over = True
 
 
-def _named_rows(body: bytes) -> int:
-    """Return the number of uids and other names in the lists of an operation."""
+def _names_in(body: bytes) -> list[str]:
+    """Return the uids and other names in the lists of an operation."""
     fields = msgspec.msgpack.decode(unguarded(body)[0])
     lists = [one for one in fields if isinstance(one, list)]
-    return sum(len(one) for one in lists if all(isinstance(item, str) for item in one))
+    return [name for one in lists if all(isinstance(item, str) for item in one) for name in one]

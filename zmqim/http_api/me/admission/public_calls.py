@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, Final
 
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.codes import Reason
@@ -24,6 +24,9 @@ from zmqim.gateway.words.changes import finding_in, report_about
 from zmqim.gateway.words.word_list import FORBIDDEN_WORD, Finding
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.scopes import Cost
+
+_COPIES_OF_A_NAME: Final = 6
+"""Number of times that the keys and rows of a member or a block have the uid."""
 
 
 class PublicRefusal(Problem):
@@ -66,10 +69,11 @@ class PublicCall:
         if not self._allowances.channel_types.issuperset(channel_types):
             raise PublicRefusal(WRONG_TYPE)
 
-    def wrote(self, size: int, rows: int) -> None:
-        """Count a log entry of `size` bytes, which causes this number of further rows."""
+    def wrote(self, size: int, names: list[str]) -> None:
+        """Count a log entry of `size` bytes, and the rows for each uid that it names."""
         if self._cost is not Cost.FREE:
-            self._allowances.charge(self._now(), self._uid, BYTES, size + (1 + rows) * ROW_BYTES)
+            rows = sum(ROW_BYTES + _COPIES_OF_A_NAME * len(one.encode()) for one in names)
+            self._allowances.charge(self._now(), self._uid, BYTES, size + ROW_BYTES + rows)
 
     def screen(self, operation: Operation) -> Finding | None:
         """Refuse an operation with a forbidden word. Return the words that need a report."""
