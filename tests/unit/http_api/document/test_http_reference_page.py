@@ -11,6 +11,7 @@ from urllib.parse import parse_qsl, urlsplit
 
 import pytest
 from helpers.clients.http_examples import EXAMPLES, OPEN_PATHS
+from helpers.clients.me_rig import ALL_FEATURES, MeRig
 from helpers.cores.http_rig import HttpRig
 
 from zmqim.http_api.document.user_calls import USER_CALLS
@@ -49,16 +50,15 @@ def test_each_example_is_a_curl_line_with_the_request_of_the_document(page: str)
 
 def test_the_examples_of_the_calls_for_users_work(page: str) -> None:
     lines = re.findall(rf">(curl {ADDRESS}/me/.*?)</pre>", page, re.S)
-    assert len(lines) == 3
-    with HttpRig() as rig:
-        rig.done("/user/token", uid="demo-alice", token="her token")
-        token = ""
-        for line in lines:
+    assert len(lines) == len(USER_CALLS)
+    with MeRig(ALL_FEATURES) as rig:
+        for line in lines:  # Some calls end the login.
+            rig.done("/user/token", uid="demo-alice", token="her token")
+            token = rig.try_login("demo-alice", "her token").json()["access_token"]
             _, url, *options = shlex.split(unescape(line).replace("$ACCESS_TOKEN", token))
             headers = dict(one.split(": ") for one in options if one.startswith("Authorization"))
             answer = rig.client.post(url, content=options[-1], headers=headers)
             assert answer.status_code == 200, url
-            token = token or answer.json()["access_token"]
 
 
 def test_each_group_of_calls_has_a_heading_for_people(page: str) -> None:
