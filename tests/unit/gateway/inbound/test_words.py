@@ -185,7 +185,8 @@ def test_each_operation_with_a_text_for_other_users_is_searched():
         and not {"payload", "patch", "info", "emoji"}.intersection(struct.__struct_fields__)
     }
     # A report must be able to quote a word, and nobody else sees a device.
-    assert unsearched <= {"FileReport", "ResolveReport", "PutDevice", "ClaimToken"}
+    unsearched -= {"FileReport", "ResolveReport", "PutDevice", "ClaimToken"}
+    assert unsearched <= {"DropLeftovers", "ForgetLists"}  # The steps of an erasure have only ids.
 
 
 def test_a_bad_file_is_named_and_leaves_the_old_words_in_use(tmp_path):
