@@ -133,6 +133,7 @@ V0_5: Final = Release(
     topology_keys={
         "": "public",
         "files": "versions_expire",
+        "me": "hide_blocked",
         "public": (
             "channel_types messages_per_minute bytes_per_day file_bytes_per_day strangers_per_day "
             "additions_per_day connections_per_user logins_per_address exempt_uids words_file"

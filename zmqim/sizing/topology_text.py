@@ -35,6 +35,7 @@ folder = "{data_folder}"      # relative to where `zmqim up` is started
 [me]                       # what users may do without a backend: docs/build/groups.md
 features = ["profiles", "groups", "members", "settings", "blocks", "joining", "reports", \
 "account", "last_seen"]
+hide_blocked = true        # a block also hides the person's messages in groups
 # To let a bot stream its answers with its own token, uncomment this line.
 # stream_uids = ["echo"]
 

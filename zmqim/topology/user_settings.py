@@ -44,6 +44,8 @@ class MeSettings:
     features: tuple[str, ...] = ()
     stream_uids: tuple[str, ...] = ()
     """The users who may stream their own messages. "*" stands for all users."""
+    hide_blocked: bool = False
+    """True if a block also hides the person's messages in groups."""
 
     def may_stream(self, uid: str) -> bool:
         """Return True if the user may add events to own messages."""
@@ -79,6 +81,7 @@ def read_me(table: Table) -> MeSettings:
     table.only(values)
     del values["features"]
     del values["stream_uids"]
+    del values["hide_blocked"]
     uids = table.array("stream_uids")
     if not all(one and isinstance(one, str) for one in uids):
         table.fault("stream_uids", 'must list uids in quotes, or "*" for all users')
@@ -88,7 +91,12 @@ def read_me(table: Table) -> MeSettings:
     for name in features:
         if name not in list(UserFeature):
             table.fault("features", f"there is no {name!r}; choose from {', '.join(UserFeature)}")
-    return MeSettings(**values, features=features, stream_uids=tuple(map(str, uids)))
+    return MeSettings(
+        **values,
+        features=features,
+        stream_uids=tuple(map(str, uids)),
+        hide_blocked=table.flag("hide_blocked", False),
+    )
 
 
 def read_jwt(table: Table, read_url: Callable[[Table, str], str]) -> JwtSettings:

@@ -88,6 +88,12 @@ def test_a_case_of_the_client(project, server, case):
     run(project, "node", "cases.mjs", case, env=environment(server))
 
 
+def test_a_block_hides_messages_in_groups(project, new_cluster, tmp_path):
+    text = topology(tmp_path, UserFeature, "[search]\n")
+    server = new_cluster(text.replace("[me]\n", "[me]\nhide_blocked = true\n")).up()
+    run(project, "node", "blocks.mjs", env=environment(server))
+
+
 @pytest.mark.parametrize("members", ["20", "300"])
 def test_the_usual_actions_cost_few_calls_trips_and_frames(project, server, members):
     run(project, "node", "costs.mjs", members, env=environment(server))

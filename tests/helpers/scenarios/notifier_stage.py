@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+from dataclasses import replace
 from itertools import count
 from random import Random
 
@@ -27,7 +28,7 @@ RED_DOT = 2
 class NotifierStage(Stage):
     """The clients are at gateway-1, and gateway-2 notifies."""
 
-    def __init__(self, **settings):
+    def __init__(self, hide_blocked=False, **settings):
         super().__init__()
         self.accepted = []
         self.answers = {}
@@ -36,6 +37,9 @@ class NotifierStage(Stage):
         self._calls = Calls(self.world, self.gateways[:1])
         self._numbers, self._random = count(), Random(0)
         self.gateways[0].core.remember_receipts()
+        topology = self.gateways[1].topology
+        me = replace(topology.me, hide_blocked=hide_blocked)
+        self.gateways[1].topology = replace(topology, me=me)
         chosen = NotificationSettings(gateways=(self.gateways[1].name,), **settings)
         self.plugin = SimulatedPlugin(self.gateways[1], chosen, self._serve)
 

@@ -8,7 +8,7 @@ from zmqim.chat.features.changes.model import RecallMessage
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.news.model import NOTIFIER
 from zmqim.chat.features.overview.model import ChangeSettings
-from zmqim.chat.features.profiles.model import ProfilePatch, SetProfile
+from zmqim.chat.features.profiles.model import Block, ProfilePatch, SetProfile
 from zmqim.chat.operations import AddMembers, ClearToken, MoveCursor, RemoveMembers, SetUser
 from zmqim.gateway.notifications.services.values import Answer, Outcome
 from zmqim.gateway.notifications.stages import audience, delivery, plans
@@ -45,6 +45,25 @@ def test_an_absent_device_gets_names_and_the_real_badge_within_two_seconds(stage
     stage.say("a reply reads too", "ann", PERSON, sender=bob)
     assert stage.got() == [("phone", "", 0)]
     stage.commit(MoveCursor(bob, GROUP, stage.group, marked_count=5))
+    assert stage.got() == [("phone", "", 5)]
+
+
+@pytest.mark.parametrize("stage", [{"hide_blocked": True}], indirect=True)
+def test_a_blocked_person_causes_no_notification_and_leaves_the_badge(stage):
+    bob = stage.near
+    stage.register(bob)
+    stage.say("from a backend", sender="cy")
+    assert stage.got() == [("phone", "from a backend", 1)]
+    stage.say("rude")
+    assert stage.got() == [("phone", "rude", 2)]
+    stage.commit(Block(PERSON, bob, ["ann"], True, b"1"))
+    assert stage.got() == [("phone", "", 1)]
+    stage.say("again", mention={"all": 1})
+    assert [one for one in stage.got() if one != ("phone", "", 1)] == []
+    stage.say("kind", sender="cy")
+    stage.say("and again")
+    assert [one for one in stage.got() if one[1]] == [("phone", "kind", 2)]
+    stage.commit(Block(PERSON, bob, ["ann"], False, b"2"))
     assert stage.got() == [("phone", "", 5)]
 
 

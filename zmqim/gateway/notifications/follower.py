@@ -70,7 +70,8 @@ class Follower:
 
     async def _next_page(self) -> NewsPage | None:
         cursor, reads, sweeps = self._cursor, self._tools.reads, self._delivery.sweeps
-        page = await reads.page(cursor.key, NewsQuery(cursor.upto, reads.counts_all), NewsPage)
+        query = NewsQuery(cursor.upto, reads.counts_all, reads.hides_blocked)
+        page = await reads.page(cursor.key, query, NewsPage)
         if page is not None and page.position < 0 and cursor.upto < 0:
             # A process died after it had told only some partitions to keep their logs.
             await cursor.register()

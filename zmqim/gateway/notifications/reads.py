@@ -6,6 +6,8 @@ import asyncio
 from collections.abc import Callable, Sequence
 from typing import Final, TypeVar
 
+from msgspec.structs import replace
+
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.encoding import Operation, Query
 from zmqim.chat.features.devices.model import (
@@ -36,6 +38,8 @@ from zmqim.ring.partitions import partition_of
 _ItemT = TypeVar("_ItemT")
 _RowT = TypeVar("_RowT")
 _ITEMS_MAX: Final = min(DEVICE_USERS_MAX, NAMED_UIDS_MAX)
+_BLOCKED_BYTES: Final = 64_000
+"""Size of the users' blocks at which an `UnreadQuery` ends. The next query takes the rest."""
 
 
 class Reads:
@@ -45,6 +49,7 @@ class Reads:
         topology = port.context.topology
         self.keys = keys_of_partitions(topology.partitions)
         self.counts_all = not topology.chat.unread_needs_red_dot
+        self.hides_blocked = topology.me.hide_blocked
         self._port = port
 
     def partition_of(self, key: bytes) -> int:
@@ -70,7 +75,11 @@ class Reads:
 
     async def receivers(self, uids: Sequence[str]) -> list[Receiver | None]:
         return await self._each(
-            uids, route_key_of_user, ReceiversQuery, Receivers, lambda page: page.rows
+            uids,
+            route_key_of_user,
+            lambda some: ReceiversQuery(some, self.hides_blocked),
+            Receivers,
+            lambda page: page.rows,
         )
 
     async def profiles(self, uids: Sequence[str]) -> list[ProfileRow | None]:
@@ -82,7 +91,7 @@ class Reads:
         return await self._each(
             wanted,
             lambda one: route_key_of_channel(one.channel_type, one.channel_id),
-            lambda some: UnreadQuery(some, self.counts_all),
+            lambda some: UnreadQuery(_each_block_once(some), self.counts_all),
             UnreadPage,
             lambda page: page.rows,
         )
@@ -111,3 +120,19 @@ class Reads:
 
         await asyncio.gather(*(read(*group) for group in groups.items()))
         return found
+
+
+def _each_block_once(wanted: list[UnreadWanted]) -> list[UnreadWanted]:
+    """Return the first conversations, with the blocks of each user in only one of them."""
+    found: list[UnreadWanted] = []
+    sizes: dict[str, int] = {}
+    for one in wanted:
+        if one.uid in sizes:
+            found.append(replace(one, blocked=b""))
+            continue
+        found.append(one)
+        if one.blocked:
+            sizes[one.uid] = len(one.blocked)
+            if sum(sizes.values()) >= _BLOCKED_BYTES:
+                break
+    return found

@@ -15,9 +15,11 @@ from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.channels import named_in, route_key_of_channel, route_key_of_user
-from zmqim.chat.codes import ChannelType
+from zmqim.chat.codes import ChannelType, ListName
+from zmqim.chat.features.conversations.blocked import packed_blocks
 from zmqim.chat.features.conversations.model import ActiveChannels, ActivityQuery, ConversationRow
 from zmqim.chat.features.parking.model import LIST_TYPE, ListsQuery, QueuePage, QueueQuery
+from zmqim.chat.features.profiles.model import BLOCKED_MAX
 from zmqim.chat.operations import AcknowledgeCommands, BindCommands, MoveCursor, NoteCommands
 from zmqim.chat.queries import (
     CommandsQuery,
@@ -25,6 +27,7 @@ from zmqim.chat.queries import (
     ConversationsQuery,
     HeadsQuery,
     HeadWanted,
+    ListQuery,
     MembershipQuery,
     MessagesQuery,
     OutboxQuery,
@@ -35,6 +38,7 @@ from zmqim.chat.results import (
     ConversationsPage,
     Done,
     HeadView,
+    MembersPage,
     PackedHeads,
     PackedMessages,
     PendingCommands,
@@ -59,6 +63,7 @@ their changed channels."""
 FEWER: Final = 4
 """Divisor of the number of messages per channel, after too large an answer."""
 _NEVER = 1 << 63
+_PERSON: Final = int(ChannelType.PERSON)
 _GROUP: Final = int(ChannelType.GROUP)
 _EMPTY_VIEW_BYTES: Final = 64
 """No encoded `HeadView` of a dead channel is longer."""
@@ -94,6 +99,17 @@ class Directory:
         self._with_temporary = with_temporary
         self.may_omit_messages = False
         """True if `all_heads` leaves out large messages, rather than refuse the call."""
+        self._blocked: list[str] | None = None
+
+    async def blocked(self) -> list[str] | None:
+        """Return the people whose messages the caller does not see in groups. Return None for a
+        backend, and without `hide_blocked`."""
+        caller = self.caller
+        if self._blocked is None and caller.user and caller.port.context.topology.me.hide_blocked:
+            query = ListQuery(_PERSON, caller.uid, ListName.DENY, limit=BLOCKED_MAX)
+            page = await caller.read(route_key_of_user(caller.uid), query, MembersPage)
+            self._blocked = page.uids
+        return self._blocked
 
     async def rows(self, uid: str) -> Rows:
         """Return all conversation rows of `uid` except parked lists, and park the lists if there
@@ -264,10 +280,13 @@ class Directory:
         views: list[bytes | None] = [None] * len(wanted)
         watermark = _NEVER
         counts_all = not self.caller.chat.unread_needs_red_dot
+        blocked = packed_blocks(await self.blocked() or [])
         async for numbers, page in pages_of(
             self.caller,
             wanted,
-            lambda some: HeadsQuery(uid, some, counts_all, past_removal, with_summaries, share),
+            lambda some: HeadsQuery(
+                uid, some, counts_all, past_removal, with_summaries, share, blocked
+            ),
             PackedHeads,
             AnswerRoom(),
         ):

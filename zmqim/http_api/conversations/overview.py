@@ -150,6 +150,10 @@ class Overview(Struct):
     read_at: Annotated[
         int | UnsetType, about("With `since`: milliseconds since 1970 at which the read began.")
     ] = UNSET
+    blocked: Annotated[
+        list[str] | UnsetType,
+        about("Under /me/ with `hide_blocked`, and without `channels`: the senders to hide."),
+    ] = UNSET
 
 
 _EXAMPLE_ROW: Final = {
@@ -267,6 +271,8 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
             answer.conversations.append(shown)
     if data.since is not None:
         answer.unchanged, answer.read_at = unchanged, wall_ms
+    if not data.channels and (blocked := await directory.blocked()) is not None:
+        answer.blocked = blocked
     return answer
 
 

@@ -233,7 +233,8 @@ export class Chat {
   /** @param {string[]} uids */
   async block(uids, on = true) {
     await this.call("/user/block", { uids, on });
-    await this.#session.people.readBlocked();
+    const { people, rooms } = this.#session;
+    await Promise.all([people.readBlocked(), people.hidden && rooms.readAll()]);
   }
 
   /** Wait until `isOnline` is known. It makes a call only if the server pushes no presence. */
@@ -255,8 +256,12 @@ export class Chat {
     const highlights = highlight ? ["payload.content"] : [];
     const body = { payload: { content: words }, payload_types: [TEXT], page, highlights };
     const found = await this.#session.api.call("/plugins/wk.plugin.search/usersearch", body, 0);
+    const { rooms } = this.#session;
+    const shown = found.messages.filter(
+      (/** @type {Json} */ row) => !rooms.at(channelIn(row)).hides(row.from_uid),
+    );
     return {
-      hits: found.messages.map((/** @type {Json} */ row) => ({
+      hits: shown.map((/** @type {Json} */ row) => ({
         conversation: this.conversation(channelIn(row)),
         message: Object.assign(storedMessage(row), { stream: null }),
       })),

@@ -75,6 +75,7 @@ export class Conversation {
     const { timeline, history, preview } = this.#room;
     const last = timeline.messages.at(-1);
     if (last?.state === "sending") return last;
+    if (this.#room.hides(preview?.sender)) return null;
     return (preview && history.isLoaded && timeline.find(preview.sequence)) || preview;
   }
 
@@ -128,7 +129,7 @@ export class Conversation {
 
   /** The uids of those who type now. */
   get typers() {
-    return [...this.#room.typing.keys()];
+    return [...this.#room.typing.keys()].filter((uid) => !this.#room.hides(uid));
   }
 
   /** @param {{notify?: Notify, pinned?: boolean}} settings They apply to all devices of the user. */
@@ -164,11 +165,13 @@ export class Conversation {
   /** The messages to show, oldest first. */
   get messages() {
     const hidden = this.#room.row.deleted_to_seq ?? 0;
-    return this.#room.timeline.shown.filter(({ sequence }) => !sequence || sequence > hidden);
+    return this.#room.timeline.shown.filter(
+      ({ sequence, sender }) => (!sequence || sequence > hidden) && !this.#room.hides(sender),
+    );
   }
 
   get pins() {
-    return this.#room.timeline.notedWith((one) => one.isPinned);
+    return this.#room.timeline.notedWith((one) => one.isPinned && !this.#room.hides(one.sender));
   }
 
   /** Somebody else has read the user's messages up to this sequence. */
@@ -178,7 +181,8 @@ export class Conversation {
 
   /** @param {number} sequence For example the `replyTo` of a shown message. */
   find(sequence) {
-    return this.#room.timeline.find(sequence);
+    const found = this.#room.timeline.find(sequence);
+    return this.#room.hides(found?.sender) ? undefined : found;
   }
 
   get hasOlder() {

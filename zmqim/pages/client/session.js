@@ -182,6 +182,7 @@ export class Session {
       const message = room.take(pushed, header.redDot);
       if (message) this.emit("message", { conversation: room.conversation, message });
     } else if (pushed.payload.cmd !== "typing") {
+      if (room?.hides(pushed.sender)) return;
       this.emit("command", { conversation: room?.conversation ?? null, message: pushed });
     } else if (pushed.sender !== this.api.uid) room?.takeTyping(pushed.sender);
   }
@@ -195,8 +196,10 @@ export class Session {
       if (data.channel_id) this.rooms.at(channelIn(data)).marks.takeAnswer(data);
       return;
     }
-    if (type === "user.updated") this.people.markOld();
-    else if (isAboutRow(type, data)) this.rooms.at(channelIn(data)).takeEvent(type, data);
+    if (type === "user.updated") {
+      this.people.markOld();
+      if (this.people.hidden && data.kind !== "profile") this.start(this.rooms.readAll());
+    } else if (isAboutRow(type, data)) this.rooms.at(channelIn(data)).takeEvent(type, data);
     this.emit("event", { type, data });
   }
 }

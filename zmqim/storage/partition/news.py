@@ -23,7 +23,7 @@ def read_news(replica: Partition, journal: JournalReader, query: NewsQuery) -> N
     base = replica.raft.log.extent.first - 1
     upto = max(page.upto, base)
     last = min(upto + NEWS_ENTRIES_MAX, replica.durable)
-    news = News(replica.state, query.counts_all)
+    news = News(replica.state, query.counts_all, query.hides_blocked)
     if last > upto:
         for body in journal.read(replica.partition, upto + 1, last, FOLLOWED_PAGE_BYTES_MAX):
             entry = decode_entry(body)

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import named_in, peers_of
 from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.conversations.blocked import blocks_in, is_hidden, last_shown, unread_shown
 from zmqim.chat.features.conversations.model import (
     EMPTY_HEAD,
     ActiveChannels,
@@ -87,7 +88,7 @@ def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
         if 0 < query.bytes_each < size:
             view, size = replace(view, messages=[], streams=[], omits_messages=True), 0
         if query.with_cards:
-            summary = summary_of(state, query.uid, wanted, view.sent)
+            summary = summary_of(state, query.uid, wanted, view.sent, query.blocked)
             view = replace(view, card=summary)
             if summary.profile is not None:
                 size += len(summary.profile.avatar) + len(summary.profile.extra)
@@ -129,17 +130,22 @@ def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tup
         return HeadView(0, 0, 0, sent, [], read_to, is_removed=True), 0
     hidden = state.floor(uid, channel)
     floor = max(wanted.floor, sent, hidden)
-    unread = state.erased.unread(channel, floor, counts_all)
+    blocked = blocks_in(wanted.channel_type, query.blocked)
+    unread = unread_shown(state, channel, floor, counts_all, blocked)
     newest = state.messages.newest(channel)
     if newest is None or last == hidden:
         return HeadView(0, 0, unread, sent, []), 0
-    first, mode = max(wanted.above + 1, last - wanted.messages + 1, hidden + 1), wanted.streams
+    top = last_shown(channel, blocked)
+    first, mode = max(wanted.above + 1, top - wanted.messages + 1, hidden + 1), wanted.streams
     if first == last:
         messages, size, announced = [newest.row], newest.size, newest.announces_stream
     else:
-        messages = state.messages.run(channel, first, last, down=True, bytes_max=PULL_BYTES_MAX)
+        messages = state.messages.run(channel, first, top, down=True, bytes_max=PULL_BYTES_MAX)
         size = size_of_messages(messages)
         announced = mode != 0 and any(announces_stream(message) for message in messages)
+    if blocked:
+        messages = [message for message in messages if not is_hidden(message, blocked)]
+        size = size_of_messages(messages)
     shown = state.with_extras(channel, messages, uid, down=True)
     if shown is not messages:
         messages, size = shown, size_of_messages(shown)
@@ -150,6 +156,8 @@ def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tup
         messages, streams = with_streams(state, channel, messages, uid, mode, hlc, down=True)
         size = size_of_messages(messages) + sum([size_of(stream) for stream in streams])
     view = HeadView(last, newest.hlc, unread, sent, messages, read_to, streams, streams_hlc)
+    if blocked and wanted.messages and not messages:
+        view = replace(view, omits_messages=True)
     return _with_changes(state, channel, uid, view), size
 
 

@@ -138,6 +138,8 @@ class HeadsQuery(Query, tag=21, frozen=True):
     with_cards: bool = False
     bytes_each: int = 0
     """If it is not 0, a channel whose messages are larger gets a view without them."""
+    blocked: bytes = b""
+    """The senders whose messages the views leave out (`blocked.py`)."""
 
 
 class ActivityQuery(Query, tag=27, frozen=True):
@@ -224,7 +226,7 @@ class HeadView(Value, frozen=True):
     card: Summary | None = None
     """Only if the query is `with_cards`."""
     omits_messages: bool = False
-    """True if the messages were larger than `HeadsQuery.bytes_each`."""
+    """True if the messages were larger than `HeadsQuery.bytes_each`, or are all hidden."""
 
 
 EMPTY_HEAD: Final[HeadView] = HeadView(0, 0, 0, 0, [])

@@ -6,8 +6,15 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.codes import MessageFlag
+from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.features.changes.feed import message_at
+from zmqim.chat.features.conversations.blocked import (
+    blocks_in,
+    is_hidden,
+    last_shown,
+    packed_blocks,
+    unread_shown,
+)
 from zmqim.chat.features.devices.model import DEVICE_BYTES_MAX, DEVICES
 from zmqim.chat.features.devices.rows import devices_of
 from zmqim.chat.features.groups.rows import group_of
@@ -26,7 +33,9 @@ from zmqim.chat.features.news.model import (
 )
 from zmqim.chat.features.overview.mentions import is_member, last_mention
 from zmqim.chat.features.overview.model import SETTINGS, SETTINGS_MAX, Settings
+from zmqim.chat.features.profiles.model import BLOCKED_MAX
 from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import DENY_TAG
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, FOLLOWED_PAGE_BYTES_MAX
@@ -35,6 +44,7 @@ LOOK_BACK_MAX: Final = 64
 """Maximum number of a conversation's newest messages among which a partition looks for one that
 notifies. When reached: only the badge changes."""
 
+_PERSON: Final = int(ChannelType.PERSON)
 _RED_DOT: Final = int(MessageFlag.RED_DOT)
 _NOTHING: Final = Unread(0)
 _NO_MEMBER: Final = Unread(0, False)
@@ -52,16 +62,16 @@ def _receivers(state: Tables, query: ReceiversQuery, hlc: int) -> Receivers:
     found: list[Receiver] = []
     size = 0
     for uid in query.uids:
-        one = _receiver(state, uid)
+        one = _receiver(state, uid, query.with_blocked)
         found.append(one)
-        size += len(one.conversations) + len(one.devices) * DEVICE_BYTES_MAX
+        size += len(one.conversations) + len(one.blocked) + len(one.devices) * DEVICE_BYTES_MAX
         size += sum([len(name) for _, name, _ in one.quiet])
         if size >= FOLLOWED_PAGE_BYTES_MAX:
             break
     return Receivers(found)
 
 
-def _receiver(state: Tables, uid: str) -> Receiver:
+def _receiver(state: Tables, uid: str, with_blocked: bool) -> Receiver:
     quiet: list[tuple[int, str, str]] = []
     for key, body in state.rows.scan(SETTINGS, (uid,), SETTINGS_MAX):
         notify = _decode_settings(body).notify
@@ -70,16 +80,23 @@ def _receiver(state: Tables, uid: str) -> Receiver:
     rows, following = state.conversations.unparked_page(uid, b"", CONVERSATIONS_PAGE_MAX)
     user = state.users.find(uid)
     is_banned = user is not None and user.ban
+    blocked = b""
+    if with_blocked:
+        lists = state.heads.find(_PERSON, uid)
+        if lists.head.deny_count:
+            blocked = packed_blocks(state.sets.page(DENY_TAG, lists, "", BLOCKED_MAX).uids)
     return Receiver(
-        devices_of(state, uid), is_banned, quiet, msgspec.msgpack.encode(rows), following
+        devices_of(state, uid), is_banned, quiet, msgspec.msgpack.encode(rows), following, blocked
     )
 
 
 def _unread_page(state: Tables, query: UnreadQuery, hlc: int) -> UnreadPage:
     found: list[Unread] = []
     size = 0
+    blocks = {wanted.uid: wanted.blocked for wanted in query.wanted if wanted.blocked}
     for wanted in query.wanted:
-        one = _unread(state, wanted, query.counts_all, hlc)
+        blocked = blocks_in(wanted.channel_type, blocks.get(wanted.uid, b""))
+        one = _unread(state, wanted, query.counts_all, blocked, hlc)
         found.append(one)
         if one.message is not None:
             size += len(one.message.operation) + len(one.message.extras)
@@ -88,7 +105,9 @@ def _unread_page(state: Tables, query: UnreadQuery, hlc: int) -> UnreadPage:
     return UnreadPage(found)
 
 
-def _unread(state: Tables, wanted: UnreadWanted, counts_all: bool, hlc: int) -> Unread:
+def _unread(
+    state: Tables, wanted: UnreadWanted, counts_all: bool, blocked: bytes, hlc: int
+) -> Unread:
     """Count as /conversation/overview does."""
     channel, uid = state.heads.find(wanted.channel_type, wanted.channel_id), wanted.uid
     last = channel.head.last_sequence
@@ -101,15 +120,15 @@ def _unread(state: Tables, wanted: UnreadWanted, counts_all: bool, hlc: int) -> 
         return _NO_MEMBER
     floor = max(wanted.floor, state.senders.last(channel, uid), hidden)
     seen = max(floor, wanted.deleted)
-    first, last = max(wanted.first, seen + 1), min(wanted.last, last)
+    first, last = max(wanted.first, seen + 1), min(wanted.last, last_shown(channel, blocked))
     if wanted.needs_mention:
-        mention = last_mention(state, channel, uid, seen)
+        mention = last_mention(state, channel, uid, seen, blocked)
         if not mention:
             return _NOTHING
         first, last = max(first, mention), min(last, mention)
-    unread = state.erased.unread(channel, floor, counts_all)
+    unread = unread_shown(state, channel, floor, counts_all, blocked)
     count = max(unread, wanted.marked_count)
-    message = _newest(state, channel, first, last, counts_all, hlc) if unread else None
+    message = _newest(state, channel, first, last, counts_all, blocked, hlc) if unread else None
     if message is None:
         return Unread(count)
     group = group_of(state, channel)
@@ -118,12 +137,18 @@ def _unread(state: Tables, wanted: UnreadWanted, counts_all: bool, hlc: int) -> 
 
 
 def _newest(
-    state: Tables, channel: Channel, first: int, last: int, counts_all: bool, hlc: int
+    state: Tables,
+    channel: Channel,
+    first: int,
+    last: int,
+    counts_all: bool,
+    blocked: bytes,
+    hlc: int,
 ) -> MessageRow | None:
     """Return the newest of these messages that has its content and counts as unread."""
     for sequence in range(last, max(first - 1, last - LOOK_BACK_MAX), -1):
         message = message_at(state, channel, sequence, hlc)
-        if message is not None:
+        if message is not None and not is_hidden(message, blocked):
             flags = decode_send(message.operation).flags
             if not flags & DELETED_FLAG and (counts_all or flags & _RED_DOT):
                 return message

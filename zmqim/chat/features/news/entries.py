@@ -15,6 +15,7 @@ from zmqim.chat.features.leftovers.model import DropConversations
 from zmqim.chat.features.messages.model import SendMessage, decode_send
 from zmqim.chat.features.news.model import NewsPage, Run
 from zmqim.chat.features.overview.model import ChangeSettings
+from zmqim.chat.features.profiles.model import Block
 from zmqim.chat.features.receipts.model import MarkRead
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import decode_logged
@@ -31,9 +32,10 @@ _TEMPORARY: Final = int(ChannelType.TEMPORARY)
 class News:
     """The news of some applied entries."""
 
-    def __init__(self, state: ChatState, counts_all: bool) -> None:
+    def __init__(self, state: ChatState, counts_all: bool, hides_blocked: bool) -> None:
         self._state = state
         self._counts_all = counts_all
+        self._hides_blocked = hides_blocked
         self._runs: dict[tuple[int, str], Run] = {}
         self._senders: dict[tuple[int, str], str] = {}
         self._channels: dict[tuple[int, str], None] = {}
@@ -55,6 +57,8 @@ class News:
                     raise
         elif isinstance(operation, (MoveCursor, ChangeSettings, DropConversations)):
             self._uids[operation.uid] = None
+        elif self._hides_blocked and isinstance(operation, Block):
+            self._uids[operation.channel_id] = None
         elif isinstance(operation, MarkRead):
             for mark in operation.marks:
                 self._uids[mark.uid] = None

@@ -22,6 +22,8 @@ class NewsQuery(Query, tag=120, frozen=True):
     after: int
     counts_all: bool = False
     """As in `HeadsQuery`."""
+    hides_blocked: bool = False
+    """True if a block changes unread counts."""
 
 
 class Run(Value, frozen=True):
@@ -60,6 +62,7 @@ class ReceiversQuery(Query, tag=119, frozen=True):
     """Read users of one partition for their notifications. Answer: `Receivers`."""
 
     uids: list[str]
+    with_blocked: bool = False
 
 
 class Receiver(Value, frozen=True):
@@ -72,6 +75,8 @@ class Receiver(Value, frozen=True):
     conversations: bytes
     """An encoded list of the first `ConversationRow`s. `next` is as in `ConversationsPage`."""
     next: bytes
+    blocked: bytes = b""
+    """As in `HeadsQuery`, if the query is `with_blocked`."""
 
 
 class Receivers(Result, tag=119, frozen=True):
@@ -95,6 +100,8 @@ class UnreadWanted(Value, frozen=True):
     needs_mention: bool
     first: int = 0
     last: int = 0
+    blocked: bytes = b""
+    """As in `HeadsQuery`. A query needs it only in the first conversation of each user."""
 
 
 class UnreadQuery(Query, tag=118, frozen=True):

@@ -7,6 +7,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.channels import named_in
+from zmqim.chat.features.conversations.blocked import is_hidden
 from zmqim.chat.features.overview.model import MENTIONS, MENTIONS_OF_ALL, Mention, Mentioning
 from zmqim.chat.machine.rows.declared import KeyValues
 from zmqim.chat.machine.rows.heads import Channel
@@ -63,8 +64,8 @@ def _note(state: Tables, kind: RowKind, key: KeyValues, sequence: int) -> None:
     state.rows.put(kind, key, body[: _KEPT * _SEQUENCE_BYTES])
 
 
-def last_mention(state: Tables, channel: Channel, uid: str, floor: int) -> int:
-    """Return the sequence of the last message after `floor` that mentions `uid`, or 0."""
+def last_mention(state: Tables, channel: Channel, uid: str, floor: int, blocked: bytes) -> int:
+    """Return the sequence of the last shown message after `floor` that mentions `uid`, or 0."""
     if floor >= channel.head.last_sequence:
         return 0
     chan16, last = channel.chan16, 0
@@ -73,6 +74,14 @@ def last_mention(state: Tables, channel: Channel, uid: str, floor: int) -> int:
     for start in range(0, len(body), _SEQUENCE_BYTES):
         packed = body[start : start + _SEQUENCE_BYTES]
         sequence = int.from_bytes(packed, "big")
-        if sequence > max(floor, last) and not state.messages.is_gone(chan16 + packed):
+        if sequence <= max(floor, last) or state.messages.is_gone(chan16 + packed):
+            continue
+        if not (blocked and _is_hidden_at(state, channel, sequence, blocked)):
             last = sequence
     return last
+
+
+def _is_hidden_at(state: Tables, channel: Channel, sequence: int, blocked: bytes) -> bool:
+    if sequence < state.messages.first_kept(channel):
+        return True
+    return is_hidden(state.messages.get(channel, sequence), blocked)

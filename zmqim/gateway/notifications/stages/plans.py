@@ -259,7 +259,7 @@ class Planner:
         if len(rows) > QUICK_COUNTS_MAX:
             plan.pause = len(rows) / COUNTS_PER_SECOND_MAX
         return [
-            self._question(plan, name, row, needs_mention=name in quiet)
+            self._question(plan, name, row, receiver.blocked, needs_mention=name in quiet)
             for name, row in rows.items()
             if (row.present or name in work_item.runs) and quiet.get(name) != "none"
         ]
@@ -298,13 +298,27 @@ class Planner:
         return found
 
     def _question(
-        self, plan: DevicePlan, name: Name, row: ConversationRow, *, needs_mention: bool
+        self,
+        plan: DevicePlan,
+        name: Name,
+        row: ConversationRow,
+        blocked: bytes,
+        *,
+        needs_mention: bool,
     ) -> _Asked:
         if row.deleted and self._deleting_marks_read:
             row = with_deleted_as_read(row)
         floor = max(row.joined, row.read)
         wanted = UnreadWanted(
-            plan.target.uid, *name, floor, row.deleted, row.marked_count, needs_mention
+            plan.target.uid,
+            *name,
+            floor,
+            row.deleted,
+            row.marked_count,
+            needs_mention,
+            0,
+            0,
+            blocked,
         )
         if plan.work_item.gaps and self._gap_ms(plan, name) < _NEWEST:
             wanted = replace(wanted, last=_NEWEST)

@@ -21,6 +21,8 @@ export class People {
   /** @type {string[]} */
   #blocked = [];
   #isBlockedFresh = false;
+  /** @type {Set<string> | null} The senders to hide in groups. Null if the server hides nobody. */
+  hidden = null;
 
   /** @param {import("../session.js").Session} session */
   constructor(session) {

@@ -28,7 +28,7 @@ export class Room {
   hasRow = false;
   /** How often the client still asks for the first row. */
   attemptsLeft = 0;
-  /** @type {Message | null} The newest stored message. */
+  /** @type {Message | null} The newest stored message that no block hides. */
   preview = null;
   isOpen = false;
   isGone = false;
@@ -36,6 +36,8 @@ export class Room {
   typing = new Map();
   #session;
   #streamTimer = 0;
+  /** The sequence of the last push that a block hides. */
+  #lastHidden = 0;
   /** @type {Set<string>} The ids of the last pushes. */
   #seen = new Set();
 
@@ -64,6 +66,11 @@ export class Room {
     );
   }
 
+  /** @param {string | undefined} sender Return true if a block hides this sender here. */
+  hides(sender = "") {
+    return this.channel.type !== PERSON && Boolean(this.#session.people.hidden?.has(sender));
+  }
+
   /** Note that anything may be missing. An open conversation reads it at once. */
   markOld() {
     this.members.isOld = this.changes.isUnsure = true;
@@ -81,7 +88,8 @@ export class Room {
   }
 
   /**
-   * Take a message that was pushed or acknowledged. Return the kept object, or null for a repeat.
+   * Take a message that was pushed or acknowledged. Return the kept object, or null for a repeat
+   * and for a hidden message.
    * @param {Message} message
    * @param {boolean} hasRedDot
    */
@@ -93,12 +101,19 @@ export class Room {
     const { uid } = this.#session.api;
     if (sequence > this.timeline.lastSequence + 1) this.#reload();
     // The server must count the unread messages in a gap.
-    const newest = Math.max(this.preview?.sequence ?? 0, this.row.last_msg_seq ?? 0);
+    const newest = Math.max(
+      this.preview?.sequence ?? 0,
+      this.row.last_msg_seq ?? 0,
+      this.#lastHidden,
+    );
     if (sequence > newest + 1) this.#session.rooms.readSoon(this);
     const kept = this.timeline.put(message);
-    if (sequence > (this.preview?.sequence ?? 0)) this.preview = newMessage(kept);
+    const isHidden = this.hides(sender);
+    if (isHidden) this.#lastHidden = sequence;
+    else if (sequence > (this.preview?.sequence ?? 0)) this.preview = newMessage(kept);
     if (sender === uid) this.unread.readUpTo(sequence);
-    else if (hasRedDot && !kept.isDeleted) this.unread.add(sequence, kept.mentions(uid));
+    else if (hasRedDot && !kept.isDeleted && !isHidden)
+      this.unread.add(sequence, kept.mentions(uid));
     this.#endTyping(sender);
     if (!this.isOpen) this.timeline.trim(CLOSED_MESSAGES_MAX);
     else if (kept.replyTo) this.#session.start(this.history.readQuoted());
@@ -106,7 +121,7 @@ export class Room {
       this.attemptsLeft = LIST_ATTEMPTS;
       this.#session.rooms.readSoon(this);
     }
-    return kept;
+    return isHidden ? null : kept;
   }
 
   /**
@@ -123,7 +138,7 @@ export class Room {
     const last = row.last_message && storedMessage(row.last_message);
     const isBehind = !changes.isUnsure && preview && preview.change > (row.change_seq ?? 0);
     const isNewer = last?.sequence >= (preview?.sequence ?? 0) + Number(Boolean(isBehind));
-    if (isNewer || !(isCrossed || isBehind)) this.preview = last;
+    if (isNewer || !(isCrossed || isBehind) || this.hides(preview?.sender)) this.preview = last;
     const known = last && this.timeline.find(last.sequence);
     if (known && !history.cursor) update(known, last);
     if (this.channel.type === PERSON && hasTitle) {

@@ -88,6 +88,7 @@ export class Rooms {
     const absent = new Set(expected);
     for await (const page of this.#session.api.pages("/conversation/overview", body, Infinity)) {
       readAt = Math.min(readAt, page.read_at ?? 0);
+      if (!body.channels) this.#session.people.hidden = page.blocked ? new Set(page.blocked) : null;
       for (const given of [...page.conversations, ...(page.unchanged ?? [])]) {
         const room = this.at(channelIn(given));
         absent.delete(room);

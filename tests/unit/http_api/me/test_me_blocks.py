@@ -1,0 +1,107 @@
+"""With `hide_blocked`, the lists under /me/ leave out a blocked person's messages in groups."""
+
+import json
+from base64 import b64decode, b64encode
+
+import pytest
+from helpers.clients.me_rig import ALL_FEATURES, MeRig
+
+from zmqim.chat.features.conversations.blocked import HIDDEN_LOOK_MAX
+from zmqim.chat.features.partition.model import RaiseVersion
+from zmqim.releases import CURRENT
+
+TEAM = {"channel_id": "team", "channel_type": 2}
+OTHERS = [f"user-{number}" for number in range(20)]
+
+
+class Scene(MeRig):
+    def __init__(self, settings="me.hide_blocked = true\n"):
+        super().__init__(f"me.calls_per_second = 10_000\n{ALL_FEATURES}{settings}")
+        self.port.partition.apply(RaiseVersion(CURRENT.log_version))
+        self.done("/channel", **TEAM, subscribers=["ann", "bob", "eve", *OTHERS])
+        self.token = self.log_in("bob")
+
+    def me(self, path, **fields):
+        return self.call(self.token, path, **fields).raise_for_status().json()
+
+    def say(self, sender, text, channel=TEAM, **more):
+        payload = b64encode(json.dumps({"content": text, **more}).encode()).decode()
+        fields = {"from_uid": sender, "payload": payload, "header": {"red_dot": 1}}
+        return self.done("/message/send", **channel, **fields)
+
+    def shown(self):
+        """Return the preview, the count and the mention, on which all lists agree."""
+        (row,) = self.me("/conversation/overview")["conversations"]
+        (listed,) = self.me("/conversation/list")["conversations"]
+        (synced,) = self.me("/conversation/sync", msg_count=1)
+        lasts = [row["last_message"], listed.get("last_message"), *(synced["recents"] or [None])]
+        (text,) = {one and json.loads(b64decode(one["payload"]))["content"] for one in lasts}
+        assert row["unread"] == listed["unread"] == synced["unread"]
+        return text, row["unread"], row["mention_seq"]
+
+
+@pytest.fixture
+def scene():
+    with Scene() as scene:
+        yield scene
+
+
+def test_a_block_hides_previews_counts_and_mentions_until_its_end(scene):
+    scene.me("/user/block", uids=["eve"])
+    scene.say("eve", "first", mention={"all": 1})
+    assert scene.shown() == (None, 0, 0)
+    scene.say("ann", "kind", mention={"uids": ["bob"]})
+    scene.say("eve", "rude", mention={"uids": ["bob"]})
+    assert scene.shown() == ("kind", 1, 2)
+    scene.say("ann", "calm")
+    (synced,) = scene.me("/conversation/sync", msg_count=10)
+    assert {one["from_uid"] for one in synced["recents"]} == {"ann"}
+    assert scene.me("/conversation/overview")["blocked"] == ["eve"]
+    scene.say("eve", "last")
+    (row,) = scene.done("/conversation/overview", uid="bob")["conversations"]
+    assert (row["unread"], row["last_message"]["from_uid"]) == (5, "eve"), "a backend sees all"
+    scene.me("/user/block", uids=["eve"], on=False)
+    assert scene.shown() == ("last", 5, 3)
+
+
+def test_a_recalled_hidden_message_leaves_the_count_only_once(scene):
+    scene.me("/user/block", uids=["eve"])
+    scene.say("eve", "rude")
+    scene.say("ann", "kind")
+    (first,) = scene.done("/messages", **TEAM, login_uid="eve", message_seqs=[1])["messages"]
+    scene.done("/message/recall", **TEAM, login_uid="eve", message_id=first["message_idstr"])
+    assert scene.shown() == ("kind", 1, 0)
+
+
+def test_a_flood_is_not_unread_and_reading_clears_what_stays(scene):
+    scene.me("/user/block", uids=["eve"])
+    scene.say("ann", "kind")
+    for _ in range(HIDDEN_LOOK_MAX + 2):
+        scene.say("eve", "rude")
+    assert scene.shown() == ("kind", 1, 0)
+    scene.say("ann", "calm")
+    assert scene.shown() == ("calm", 4, 0)
+    scene.me("/conversations/clearUnread", **TEAM)
+    assert scene.shown() == ("calm", 0, 0)
+
+
+def test_a_sender_stays_hidden_behind_many_others(scene):
+    scene.me("/user/block", uids=["eve"])
+    for uid in ["eve", *OTHERS]:
+        scene.say(uid, uid)
+    assert scene.shown() == (OTHERS[-1], len(OTHERS), 0)
+
+
+def test_the_chat_with_the_blocked_person_keeps_its_preview(scene):
+    scene.say("eve", "before", {"channel_id": "bob", "channel_type": 1})
+    scene.me("/user/block", uids=["eve"])
+    (row,) = scene.me("/conversation/sync", msg_count=1)
+    assert (row["unread"], len(row["recents"])) == (1, 1)
+
+
+def test_without_the_setting_a_block_hides_nothing():
+    with Scene("") as scene:
+        scene.me("/user/block", uids=["eve"])
+        scene.say("eve", "rude", mention={"all": 1})
+        assert scene.shown() == ("rude", 1, 1)
+        assert "blocked" not in scene.me("/conversation/overview")
