@@ -180,7 +180,7 @@ class App:
         answer = self._waiting[number] = asyncio.get_running_loop().create_future()
         try:
             await self._put(method, params, id=number)
-            frame = await answer
+            frame: _Frame = await answer
         finally:
             del self._waiting[number]
         if frame.error is not None:

@@ -166,10 +166,12 @@ async def add_to_group(data: GroupUsersRequest, caller: GivenCaller) -> Ok:
 )
 async def remove_from_group(data: RemoveRequest, caller: GivenCaller) -> Ok:
     """Remove members, as an owner or an admin. Only an owner removes admins and other owners.
-    `for_good` and `recall` also work for a user who has left."""
+    `for_good` and `recall` also work for a user who has left. Users need the feature `reports` for
+    both."""
     change = replace(_change_of(data, "remove"), uids=data.uids)
     if not (data.for_good or data.recall):
         return await _make(caller, change, data)
+    check_feature(caller, UserFeature.REPORTS)
     how = bool(data.for_good), bool(data.recall)
     expel = Expel(GROUP_TYPE, data.channel_id, data.login_uid, data.uids, *how, request_id())
     return await _make(caller, change, data, expel)
@@ -202,15 +204,15 @@ async def mute_in_group(data: MuteRequest, caller: GivenCaller) -> Ok:
 )
 async def update_group(data: UpdateGroupRequest, caller: GivenCaller) -> Ok:
     """Change the profile or the rules of a group, as an owner or an admin. A field that the request
-    lacks stays as it is. Users need the feature `joining` for `hide_history`, and `reports` for
-    `slow_seconds`."""
+    lacks stays as it is. Users need the feature `joining` for `hide_history` and for all `rights`
+    but `pin`, and `reports` for `slow_seconds`."""
     patch = patch_of(data.name, data.avatar, data.extra)
     change = replace(_change_of(data, "update"), patch=patch)
     rights = {str(right): str(role) for right, role in (data.rights or {}).items()}
     hides = None if data.hide_history is None else bool(data.hide_history)
     if not rights and hides is None and data.slow_seconds is None:
         return await _make(caller, change, data)
-    if hides:
+    if hides or rights.keys() - {"pin"}:  # Admins could always take a pin away.
         check_feature(caller, UserFeature.JOINING)
     if data.slow_seconds:
         check_feature(caller, UserFeature.REPORTS)

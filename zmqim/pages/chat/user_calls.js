@@ -67,8 +67,8 @@ async function makeUpload(uid, target, transfer, accessToken) {
 }
 
 function isAllowed(path, body = null) {
-  if (body?.hide_history !== undefined) return isAllowed("/group/join");
-  if (body?.slow_seconds !== undefined) return isAllowed("/group/mute");
+  if (body?.hide_history !== undefined || body?.rights) return isAllowed("/group/join");
+  if (body?.slow_seconds !== undefined || body?.for_good) return isAllowed("/group/mute");
   const feature = Object.keys(FEATURES).find((name) => FEATURES[name].test(path));
   return isServed && (!feature || allowed.includes(feature));
 }

@@ -178,10 +178,12 @@ def test_the_audit_log_has_each_measure(rig):
     assert (entries[2]["login_uid"], entries[2]["details"]) == ("admin", {"seconds": 60})
 
 
-def test_the_feature_groups_alone_gives_rights_but_no_measures():
+def test_the_feature_groups_alone_gives_no_new_right_but_that_to_keep_the_pins():
     rig = GroupRig('me.features = ["groups"]')
     assert rig.tries("owner", "/group/update", rights={"pin": "admin"}) == OK
     assert rig.tries("owner", "/group/update", slow_seconds=1) == "feature_off"
+    assert rig.tries("owner", "/group/update", rights={"add": "member"}) == "feature_off"
+    assert rig.tries("owner", "/group/remove", uids=["member"], recall=True) == "feature_off"
     assert rig.tries("owner", "/group/update", hide_history=True) == "feature_off"
 
 

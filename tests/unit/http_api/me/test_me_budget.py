@@ -16,8 +16,10 @@ from msgspec import inspect
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.audit.model import RecordAction
 from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.search.model import Hit, Hits, SearchQuery
+from zmqim.chat.operations import decode_operation
 from zmqim.chat.queries import MessagesQuery, UserQuery, decode_query
 from zmqim.gateway.budgets import ledger
 from zmqim.gateway.plugin import Answer
@@ -91,7 +93,7 @@ class Scene:
         )
         with rig:
             self.tokens = {uid: rig.log_in(uid) for uid in (ALICE, "bob")}
-            rig.done("/channel", **TEAM, subscribers=[ALICE, "bob"])
+            rig.done("/channel", **TEAM, subscribers=[ALICE, "bob", "cy"])
             rig.done("/group/set_role", **TEAM, uids=[ALICE, "bob"], role="owner")
             stream = {"client_msg_no": "stream", "payload": "e30=", "setting": 2}
             rig.done("/message/send", **TEAM, from_uid=ALICE, **stream)
@@ -110,7 +112,7 @@ class Scene:
     async def _ask(self, uid, kind, key, body, deadline_ms):
         query = decode_query(body) if kind == ItemKind.READ else None
         if not uid:
-            self.unmetered.add(type(query))
+            self.unmetered.add(type(query or decode_operation(body)))
         if isinstance(query, SearchQuery):  # The rig has no indexer. Each message matches.
             hits = [Hit(0, 2, TEAM["channel_id"], number + 1) for number in range(MESSAGES)]
             answer = Answer(OutcomeCode.DONE, encode(Hits(hits, MESSAGES, True)))
@@ -143,6 +145,8 @@ class Scene:
         fields |= {name: type(fields[name])(real[name]) for name in real if name in fields}
         if "role" in fields:  # Only members get a role.
             fields["uids"] = ["bob"] * len(fields["uids"])
+        if path == "/me/group/mute":
+            fields["uids"] = ["cy"] * len(fields["uids"])
         return await self.call(ALICE, path, fields, method)
 
 
@@ -165,7 +169,8 @@ def check_largest_calls(path):
     page, bytes_before_page, answers = asyncio.run(flood())
     assert page.status == 200
     assert answers[0].status == 200 or b"answer_too_large" in answers[0].body, answers[0].body
-    assert scene.unmetered == {UserQuery}
+    # An audit entry passes no budget, so that a user at a limit cannot act unrecorded.
+    assert scene.unmetered - {RecordAction} == {UserQuery}
     assert scene.open_count_max <= 10, "too much work"
     assert max(scene.open_bytes_max, bytes_before_page) <= 4 * READ_BYTES_MAX, "too much work"
     scene.rig.gateway.core.budgets.charge(scene.rig.gateway.now, ALICE, ledger.BUDGET_WORK_MAX - 1)
