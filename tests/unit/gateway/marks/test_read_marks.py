@@ -263,6 +263,16 @@ def test_an_event_has_no_change_of_a_message_that_a_member_cannot_see():
     assert told == [False, True]
 
 
+def test_a_later_list_of_receivers_gets_no_edit_of_a_message_to_an_earlier_list():
+    partition = Group(5).partition
+    partition.apply(AddMembers(8, "list", ["ann"]))
+    sent = partition.apply(SendMessage(8, "list", "ann", "1", b"{}"))
+    partition.apply(AddMembers(8, "list", ["bob"]))
+    partition.apply(EditMessage(8, "list", sent.message_id, "ann", payload=b"secret", edit_id="1"))
+    body = partition.notices[-1][1].body
+    assert (b"message_updated" in body, b"c2VjcmV0" in body) == (True, False)
+
+
 def test_before_the_end_of_an_upgrade_the_logged_events_stay_as_they_were():
     group = Group(5, version=4)
     group.change(React(2, "g", group.first, "bob", emoji="+"))

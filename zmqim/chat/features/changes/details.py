@@ -7,6 +7,7 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.emojis import reactions_of
 from zmqim.chat.features.controls.rows import controls_of
@@ -25,6 +26,8 @@ def with_change(
     """Return the notice with the change, if every member may see the changed message."""
     if state.version.number < V0_5.log_version or sequence <= hidden_upto(state, channel):
         return notice
+    if channel.head.channel_type == ChannelType.TEMPORARY:
+        return notice  # The message may have gone to an earlier list of receivers.
     details = msgspec.json.encode(change)
     if len(details) > DETAILS_BYTES_MAX:
         return notice
