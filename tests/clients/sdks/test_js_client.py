@@ -83,7 +83,9 @@ def test_the_package_is_small_and_has_the_version_of_the_server():
     assert json.loads((PACKAGE / "package.json").read_text())["version"] == __version__
 
 
-@pytest.mark.parametrize("case", ["renewal", "refusals", "reload", "gaps", "pages", "wukong"])
+@pytest.mark.parametrize(
+    "case", ["renewal", "closing", "refusals", "reload", "gaps", "pages", "wukong"]
+)
 def test_a_case_of_the_client(project, server, case):
     run(project, "node", "cases.mjs", case, env=environment(server))
 

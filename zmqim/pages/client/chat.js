@@ -288,6 +288,7 @@ export class Chat {
 
   /** End this client. */
   close() {
+    this.#session.flushMarks();
     this.#session.connection.end(null);
   }
 

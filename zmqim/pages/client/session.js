@@ -114,6 +114,11 @@ export class Session {
     work.catch((error) => error.code !== "ended" && this.emit("error", error));
   }
 
+  /** Send the read marks that still wait. The socket is about to close. */
+  flushMarks() {
+    for (const room of this.rooms.all) room.marks.flush();
+  }
+
   #watchPage() {
     this.#watching = new AbortController();
     const { signal } = this.#watching;
@@ -125,6 +130,7 @@ export class Session {
     for (const name of ["online", "pageshow", "visibilitychange"]) {
       addEventListener(name, wake, { signal });
     }
+    addEventListener("pagehide", () => this.flushMarks(), { signal });
     // A browser can freeze a page with its socket. The user would then seem to be online.
     addEventListener("pagehide", () => this.connection.lose(), { signal });
   }

@@ -32,6 +32,17 @@ const CASES = {
     ben.close();
   },
 
+  /** Only an HTTP call ends a "mark as unread", and the client does not wait to learn that. */
+  async closing() {
+    const unread = async () => (await backend("/conversation/overview", { uid: ann.uid })).conversations[0].unread;
+    await receive("one");
+    await becomes(() => ann.person(BEN).unread, 1);
+    await backend("/conversations/setUnread", { uid: ann.uid, channel_id: BEN, channel_type: 1, unread: 1 });
+    ann.person(BEN).markRead();
+    ann.close();
+    await eventually(async () => assert.equal(await unread(), 0));
+  },
+
   async refusals() {
     const tokens = { no_token: "", no_uid: "plain", login_failed: jwtOf(BEN, -100) };
     for (const [code, token] of Object.entries(tokens)) {

@@ -4,6 +4,7 @@ import { fieldsOf } from "../message.js";
 import { inTurns, within } from "../tasks.js";
 
 const ANSWER_MS_MAX = 12_000;
+const CLEAR = "/conversations/clearUnread";
 
 export class Marks {
   /** The last sequence that the app has marked. */
@@ -12,6 +13,7 @@ export class Marks {
   #channel;
   /** @type {{sequence: number, resolve: (isStored: boolean) => void} | null} */
   #open = null;
+  #unsettled = 0;
 
   /**
    * @param {import("../session.js").Session} session
@@ -22,19 +24,36 @@ export class Marks {
     this.#channel = fieldsOf(channel);
   }
 
-  /** Store `sequence`. The socket is the cheap way, and the HTTP call is the sure one. */
-  tell = inTurns(async () => {
+  /** Store `sequence`. */
+  tell() {
+    this.#unsettled += 1;
+    return this.#store().finally(() => (this.#unsettled -= 1));
+  }
+
+  /** Send a mark that the server may lack, because the client cannot wait for an answer. */
+  flush() {
+    if (!this.#unsettled) return;
+    const { api, connection, granted } = this.#session;
+    // A page that closes can still write to its socket, but may lose its calls.
+    if (granted.marks && connection.state === "online") this.#signal();
+    api.call(CLEAR, { ...this.#channel, message_seq: this.sequence }, 0).catch(() => {});
+  }
+
+  #signal() {
+    const mark = { ...this.#channel, read_seq: this.sequence };
+    this.#session.connection.signal("message_read.set", mark);
+  }
+
+  /** The socket is the cheap way, and the HTTP call is the sure one. */
+  #store = inTurns(async () => {
     const { api, connection, granted } = this.#session;
     if (granted.marks && connection.state === "online") {
       const { sequence } = this;
       const answer = new Promise((resolve) => (this.#open = { sequence, resolve }));
-      connection.signal("message_read.set", { ...this.#channel, read_seq: sequence });
+      this.#signal();
       if (await within(ANSWER_MS_MAX, answer)) return;
     }
-    await api.insist("/conversations/clearUnread", {
-      ...this.#channel,
-      message_seq: this.sequence,
-    });
+    await api.insist(CLEAR, { ...this.#channel, message_seq: this.sequence });
   });
 
   /** @param {import("../message.js").Json} answer */
