@@ -35,6 +35,7 @@ def open_tab(new_cluster, chromium):
     )
     for uid in VISITORS:
         api.sent(uid, "demo-ann", '{"type":1,"content":"hi"}')
+    api.sent("demo-ann", VISITORS[0], '{"type":1,"content":"hi"}')
     api.sent("member-0", "Crowd", '{"type":1,"content":"Welcome"}', channel_type=2)
 
     def open_tab(uid, other, language):
