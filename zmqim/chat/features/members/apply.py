@@ -274,6 +274,9 @@ def _members(state: Tables, query: MembersQuery, hlc: int) -> MembersPage:
         after = query.after_uid.encode()
         left = [uid for uid in both if uid.encode() > after]
         return MembersPage(head.member_version, len(both), left[:limit], len(left) > limit)
+    if not head.member_version and not head.member_count:
+        # An empty scan steps over all deleted rows that follow it in LevelDB, such as old notices.
+        return MembersPage(0, 0, [], False)
     is_past = 0 <= query.as_of < head.member_version
     undone = state.sets.recent.since(channel, query.as_of) if is_past else None
     rows_max = limits.MEMBER_ROWS_MAX if query.may_be_short else 0
