@@ -9,7 +9,7 @@ from helpers.clients.me_rig import ALL_FEATURES
 from helpers.cores.search_rig import SearchRig
 
 from zmqim.chat.codes import MessageFlag, Reason
-from zmqim.chat.features.changes.model import Actor, React, Refusal
+from zmqim.chat.features.changes.model import Actor, React, RecallMessage, Refusal
 from zmqim.chat.features.controls import apply as controls
 from zmqim.chat.features.controls.model import HIDDEN, LAST_SEND, MUTED
 from zmqim.chat.features.messages.model import SendMessage, Sent
@@ -133,6 +133,25 @@ def test_a_mute_covers_all_writing_outlasts_leaving_and_ends_by_itself(rig):
     assert partition.state.refusal(typing, partition.hlc) is None
     assert rig.ask("admin", "/group/info").json()["muted"] == []
     assert (outcomes(), sends(rig, "member")) == ({OK}, Reason.SUCCESS)
+
+
+def test_a_muted_admin_recalls_only_own_messages_and_reviews_no_report(rig):
+    own, other = rig.say("admin"), rig.say("member")
+    report = rig.ask("owner", "/report/create", message_id=str(other), reason="spam").json()
+
+    def outcomes():
+        return [
+            rig.tries("admin", "/report/resolve", **report, outcome="dismissed"),
+            rig.tries("admin", "/message/recall", message_id=str(other)),
+            rig.tries("admin", "/message/recall", message_id=str(own)),
+        ]
+
+    assert rig.tries("owner", "/group/mute", uids=["admin"], seconds=60) == OK
+    late = RecallMessage(2, rig.group["channel_id"], other, "admin", actor=Actor.USER)
+    assert rig.port.partition.apply(late).refusal == Refusal.NOT_ACCESSIBLE
+    assert outcomes() == [LOW, "not_own_message", OK]
+    rig.wait(60)
+    assert outcomes() == [OK] * 3
 
 
 @pytest.mark.plain_source

@@ -49,7 +49,7 @@ CASES = {
     "/user/last_seen": ({}, EVERYBODY),
     "/user/last_seen_hide": ({}, EVERYBODY),
     "/conversation/overview": ({}, EVERYBODY),
-    "/message/recall": ({}, (OK, OK, OWN, OUT, OUT, OK, OWN, OK, BAN)),
+    "/message/recall": ({}, (OK, OK, OWN, OUT, OUT, OK, OWN, OWN, BAN)),
 }
 READS = ("/channel/members", "/group/info", "/group/links", "/group/requests", "/group/preview")
 SWITCHED = [one for one in ROUTES if one.feature and one.path in CASES]

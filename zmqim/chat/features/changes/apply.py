@@ -180,7 +180,7 @@ def _lacks_role(
     if recall.actor == Actor.BACKEND or decode_send(message.operation).from_uid == recall.uid:
         return False
     group = group_of(state, channel)
-    return group is not None and not moderates(state, channel, group, recall.uid)
+    return group is not None and not moderates(state, channel, group, recall.uid, state.applied.hlc)
 
 
 def _react(state: Tables, react: React) -> Change | Changed:

@@ -104,7 +104,7 @@ def _missing_right(state: Tables, reserve: ReserveFile) -> Decision | Rejected |
         return None if reason is Reason.SUCCESS else Rejected(reason)
     if reserve.channel_type == GROUP_TYPE and not reserve.backend:
         group = group_of(state, channel)
-        if group is None or not moderates(state, channel, group, reserve.uid):
+        if group is None or not moderates(state, channel, group, reserve.uid, state.applied.hlc):
             return Decision("role_too_low", "only an owner or an admin of the group may do this")
     return None
 

@@ -13,7 +13,7 @@ from zmqim.chat.features.announcements.model import (
     GROUP_UPDATED,
     announcement,
 )
-from zmqim.chat.features.controls.rows import controls_of, hide_history
+from zmqim.chat.features.controls.rows import controls_of, hide_history, muted_until
 from zmqim.chat.features.erasure_jobs.model import MAKER
 from zmqim.chat.features.groups.heirs import note_succession
 from zmqim.chat.features.groups.model import GROUP, GROUP_TYPE, MEMBER, OWNER, ChangeGroup, GroupRow
@@ -24,6 +24,7 @@ from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX, NO_PROFILE
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import DENY_TAG, MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
+from zmqim.ids import ms_of
 from zmqim.releases import V0_5
 
 _HEIRS_MAX: Final = 200
@@ -62,10 +63,12 @@ def lacks_right(state: Tables, channel: Channel, uid: str, right: str) -> bool:
     return right in controls_of(channel).for_admins and not is_admin(state, channel, uid)
 
 
-def moderates(state: Tables, channel: Channel, group: GroupRow, uid: str) -> bool:
-    """Return True if `uid` may recall any message. Nobody may in a disbanded group, because any
-    member can become its owner while the others leave."""
-    return not channel.head.disband and acting_role(state, channel, group, uid) != MEMBER
+def moderates(state: Tables, channel: Channel, group: GroupRow, uid: str, hlc: int) -> bool:
+    """Return True if `uid` may recall any message and review reports at the stamp `hlc`. Nobody may
+    in a disbanded group, because any member can become its owner while the others leave."""
+    if channel.head.disband or acting_role(state, channel, group, uid) == MEMBER:
+        return False
+    return not muted_until(state.rows, channel, uid, ms_of(hlc))
 
 
 def record(
