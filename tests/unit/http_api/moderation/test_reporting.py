@@ -254,6 +254,14 @@ def test_a_purge_closes_the_reports_and_leaves_the_copy_until_an_erasure(rig):
     assert b"insult" not in rig.moderation_rows()
 
 
+def test_an_erasure_takes_the_admin_and_the_note_out_of_a_report(rig):
+    verdict = {"report_id": rig.report(), "outcome": "dismissed", "note": "my words"}
+    assert rig.tries("admin", "/report/resolve", **verdict) == 200
+    rig.done("/user/erase", uid="admin")
+    (report,) = rig.reports()
+    assert (report["outcome"], report["resolved_by"], report["note"]) == ("dismissed", "", "")
+
+
 def test_an_erasure_takes_the_reporter_out_of_a_report(rig):
     rig.report(comment="my words")
     rig.done("/user/erase", uid="member")

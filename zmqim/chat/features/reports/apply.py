@@ -46,6 +46,7 @@ from zmqim.chat.features.reports.rows import (
     about_user,
     add_report,
     by_reporter,
+    by_resolver,
     change_report,
     delete_evidence,
     delete_report,
@@ -184,6 +185,9 @@ def _erase(state: Tables, erasure: BeginErasure) -> None:
     for report_id in newest(state, by_reporter(uid), _ANY, count):
         old = listed_report(state, report_id)
         change_report(state, report_id, old, replace(old, reporter="", comment=""))
+    for report_id in newest(state, by_resolver(uid), _ANY, count):
+        old = listed_report(state, report_id)
+        change_report(state, report_id, old, replace(old, resolver="", note=""))
 
 
 def _page(state: Tables, query: ReportsQuery, hlc: int) -> ReportsPage:

@@ -36,6 +36,11 @@ def by_reporter(uid: str) -> str:
     return f"by#{uid}"
 
 
+def by_resolver(uid: str) -> str:
+    """Return the name of the list of the reports that an admin has resolved."""
+    return f"closed#{uid}"
+
+
 def about_user(uid: str) -> str:
     """Return the name of the list of the reports about a user and the user's messages."""
     return f"about#{uid}"
@@ -143,6 +148,8 @@ def _list_keys(report_id: int, report: Report) -> list[KeyValues]:
         names.append(about_user(report.target_uid))
     if report.channel_id:
         names.append(in_channel(report.channel_type, report.channel_id))
+    if report.resolver:
+        names.append(by_resolver(report.resolver))
     stage = RESOLVED if report.outcome else OPEN
     return [(MODERATION, name, stage, report_id) for name in names]
 
