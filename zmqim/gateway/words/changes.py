@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from zmqim.chat.encoding import Operation, encode
 from zmqim.chat.features.changes.model import Changed, EditMessage, React
+from zmqim.chat.features.controls.model import SetControls
 from zmqim.chat.features.files.model import FileInfo
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.messages.model import MessageRow, SendMessage
@@ -41,7 +42,7 @@ def report_about(
         send = encode(SendMessage(*channel, uid, "", operation.payload))
         message = MessageRow(result.sequence, operation.message_id, result.updated_hlc, 0, send)
         return server_report(uid, finding.comment, channel, message=message)
-    if isinstance(operation, SetProfile | ChangeGroup):
+    if isinstance(operation, SetProfile | ChangeGroup | SetControls):
         profile, of_group = operation.patch.applied_to(NO_PROFILE), bool(channel[1])
         return server_report(uid, finding.comment, channel, profile=profile, of_group=of_group)
     return server_report(uid, finding.comment, channel)

@@ -168,6 +168,13 @@ def test_a_reported_word_is_stored_as_it_is_and_filed_once():
     assert [base64.b64decode(one["payload"]) for one in history["messages"]] == [b"CRYPTO"]
 
 
+def test_a_report_keeps_a_name_that_comes_with_new_rules():
+    rig = rig_with_words()
+    assert rig.tries("owner", "/group/update", name="crypto", slow_seconds=5) == 200
+    (report,) = rig.done("/report/list")["reports"]
+    assert (report["kind"], report["profile"]["name"]) == ("group", "crypto")
+
+
 def test_the_retry_of_a_stored_message_passes_a_list_that_has_changed():
     rig = rig_with_words()
     ann = rig.connect("ann")
