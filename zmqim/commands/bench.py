@@ -98,9 +98,9 @@ def run(arguments: dict[str, Any]) -> int:
     plan = plan_of(arguments)
     workers = _whole(arguments, "--workers", 1, 16)
     cluster = running_cluster(Path(arguments["--data"]))
+    target = target_of(cluster)
     if plan.shape != Shape.IDLE:
         check_unlimited(cluster.topology(), arguments)
-    target = target_of(cluster)
     processes = cluster.topology().processes(cluster.host)
     console = console_of(sys.stderr)
     report = asyncio.run(

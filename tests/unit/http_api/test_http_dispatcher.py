@@ -75,7 +75,8 @@ def test_no_value_is_a_fault_of_the_server(rig: HttpRig, data: st.DataObject) ->
             del body[key]
     else:
         body = data.draw(VALUES)
-    assert rig.post(path, body)[0] != 500
+    content = {} if body is None else body
+    assert rig.client.post(path, json=content, headers={"token": KEY}).status_code != 500
 
 
 @pytest.mark.parametrize(

@@ -34,7 +34,7 @@ def test_a_deleted_message_is_named() -> None:
 def test_a_file_shows_its_facts_and_a_whole_address() -> None:
     lines = {
         '{"type": 8, "url": "/me/files/a", "name": "a\\u001b.pdf", "size": 48213}': (
-            "(file a\ufffd.pdf, 48.2 kB) http://api/me/files/a"
+            "(file a.pdf, 48.2 kB) http://api/me/files/a"
         ),
         '{"type": 2, "url": "data:image/png,A", "width": 4.0, "height": 3}': "(picture, 4x3)",
         '{"type": 4, "url": "https://other/a", "timeTrad": 7}': "(audio, 7 s) https://other/a",

@@ -80,7 +80,7 @@ EVENT = AppendEvent(GROUP, "g", "ada", "1", 0, "e", EventType.OPEN, "main")
         (AddMembers(GROUP, "g", []), "uids", ["😀" * 128], ["ada", "😀" * 129]),
         (ChangeList(GROUP, "g", 0, ListAction.SET, []), "uids", ["x" * 512], ["x" * 513]),
         (ChangeList(PERSON, "", 0, ListAction.ADD, ["bob"]), "channel_id", "x" * 512, LONG_ID),
-        (MoveCursor("ada", GROUP, ""), "channel_id", LONGEST_ID, LONG_ID),
+        (MoveCursor("ada", GROUP, "", read=1), "channel_id", LONGEST_ID, LONG_ID),
         (SetUser("", False, False), "uid", "x" * 512, LONG_ID),
         (SetUser("ada", False, False), "request_id", bytes(16), LONG_ID.encode()),
         (EVENT, "visibility", "restricted", "x" * 513),
