@@ -36,14 +36,14 @@ def test_the_words_of_a_task_find_its_calls(cluster, chromium):
         page.write("#search", words)
         return page.run(SHOWN)
 
-    creating = ["POST-channel", "POST-group-create"]
+    creating = ["POST-channel", "POST-group-create", "POST-group-link_create", "POST-report-create"]
     assert found("create group") == found("how to create a group") == creating
     page.wait_text("Create a group", ".calls nav")
-    assert page.run("document.querySelectorAll('section[data-group]:not([hidden])').length") == 2
+    assert page.run("document.querySelectorAll('section[data-group]:not([hidden])').length") == 3
     assert found("recall") == ["POST-message-recall"]
     muting = found("mute")
-    assert {"POST-user-send_ban", "POST-channel-send_ban"} <= set(muting)
-    assert len(muting) < 8
+    assert {"POST-group-mute", "POST-user-send_ban", "POST-channel-send_ban"} <= set(muting)
+    assert len(muting) < 10
 
 
 def test_the_reader_tries_the_first_call_and_then_another_one(cluster, chromium):

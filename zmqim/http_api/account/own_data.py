@@ -13,6 +13,7 @@ from zmqim.backoff import growing_pause
 from zmqim.chat.channels import SYSTEM_UIDS, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.encoding import Query, Value
+from zmqim.chat.features.controls.model import ControlsPage, ControlsQuery
 from zmqim.chat.features.conversations.model import (
     ConversationRow,
     ConversationsPage,
@@ -24,7 +25,7 @@ from zmqim.chat.features.conversations.model import (
 )
 from zmqim.chat.features.devices.model import DevicesPage, DevicesQuery
 from zmqim.chat.features.files.model import FileRow, FilesPage, UploadsQuery
-from zmqim.chat.features.joining.model import OwnRequests, OwnRequestsQuery
+from zmqim.chat.features.joining.model import Links, LinksQuery, OwnRequests, OwnRequestsQuery
 from zmqim.chat.features.last_seen.model import LastSeenPage, LastSeenQuery
 from zmqim.chat.features.members.model import ListQuery, MembersPage
 from zmqim.chat.features.messages.model import MessagesPage, MessagesQuery, decode_send
@@ -101,9 +102,10 @@ class OwnData:
         async for rows in self._conversation_rows():
             for row in rows:
                 is_group = row.present and row.channel_type == ChannelType.GROUP
-                if is_group and (summary := (await self._head(row)).card):
+                if is_group and (summary := (await self._head(row)).card) and summary.role:
                     name = summary.profile.name if summary.profile else ""
-                    yield [self._channel(row) | {"name": name, "role": summary.role}]
+                    place = {"name": name, "role": summary.role}
+                    yield [self._channel(row) | place | await self._mute_and_links(row)]
 
     async def join_requests(self) -> AsyncIterator[list[Json]]:
         for key in keys_of_partitions(self._caller.partition_count).values():
@@ -153,6 +155,23 @@ class OwnData:
             row = await self._read(self._home, UserQuery(user.uid, user.device_flag), UserRow)
             if row.endings != user.endings:
                 raise Problem(401, "no_access_token", "the login has ended")
+
+    async def _mute_and_links(self, row: ConversationRow) -> Json:
+        """Return the user's mute in a group, and the user's links without their secrets."""
+        group = row.channel_type, row.channel_id
+        key = route_key_of_channel(*group)
+        # As for a backend, so that no change of the role can refuse the reads.
+        controls = await self._read(key, ControlsQuery(*group, ""), ControlsPage)
+        links = await self._read(key, LinksQuery(*group, ""), Links)
+        until = controls.muted.get(self._uid)
+        return {
+            "muted_until": time_of(until // 1_000) if until else None,
+            "links": [
+                {"link_id": one.link_id, "time": time_of(one.created_at // 1_000), "uses": one.uses}
+                for one in links.links
+                if one.creator == self._uid
+            ],
+        }
 
     async def _list(self, which: int) -> list[str]:
         uids: list[str] = []

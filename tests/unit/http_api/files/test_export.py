@@ -64,6 +64,7 @@ def test_an_export_has_all_own_data_and_nothing_of_others(rig):
     club = rig.done("/group/create", owner="bob", name="Club")
     code = rig.done("/group/link_create", **club, needs_approval=True)["code"]
     rig.done("/group/join", code=code, login_uid="ann")
+    link = rig.done("/group/link_create", **TEAM, login_uid="ann")
 
     response = ask(rig)
     assert response.headers["content-type"] == "application/zip"
@@ -72,7 +73,9 @@ def test_an_export_has_all_own_data_and_nothing_of_others(rig):
     settings = found.pop("settings.json")
     assert (settings["blocked"], settings["hides_last_seen"]) == (["eve"], False)
     assert [one["target_uid"] for one in found.pop("reports.json")] == ["bob"]
-    assert found.pop("groups.json") == [{**TEAM, "name": "The team", "role": "owner"}]
+    (group,) = found.pop("groups.json")
+    assert [one["link_id"] for one in group.pop("links")] == [link["link_id"]]
+    assert group == {**TEAM, "name": "The team", "role": "owner", "muted_until": None}
     assert [one["channel_id"] for one in found.pop("join_requests.json")] == [club["channel_id"]]
     pinned = {one["channel_id"]: one["pinned"] for one in found.pop("conversations.json")}
     assert pinned == {"team": True, "bob": False}
@@ -98,6 +101,15 @@ def test_an_export_has_all_pages_also_of_a_group_that_the_user_has_left(rig):
     assert [one["payload"] for one in found["messages.json"]] == list(range(PAGE_ROWS + 1))
     assert len({found[one["path"]] for one in found["files.json"]}) == FILES_PAGE_MAX + 1
     assert found["groups.json"] == []
+
+
+def test_an_export_has_a_mute_also_beside_a_closed_group(rig):
+    rig.done("/group/mute", **TEAM, uids=["bob"], seconds=600)
+    closed = rig.done("/group/create", name="Old", owner="bob", members=["ann"])
+    rig.done("/group/disband", **closed)
+    groups = unpacked(ask(rig, "bob").content)["groups.json"]
+    muted = {one["channel_id"]: one["muted_until"] is not None for one in groups}
+    assert muted == {"team": True, closed["channel_id"]: False}
 
 
 def test_a_user_exports_only_the_own_data_and_only_a_few_times_a_day(rig, tmp_path):
