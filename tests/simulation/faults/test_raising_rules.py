@@ -109,4 +109,4 @@ def test_no_promise_breaks(seed: int, replicas: int, monkeypatch: pytest.MonkeyP
 def test_a_storage_that_keeps_half_of_an_entry_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(RowView, "undo", lambda view: None)
     with pytest.raises(AssertionError, match=HALF_APPLIED):
-        WithRaisingRules(0, 1, monkeypatch).run()
+        WithRaisingRules(2, 1, monkeypatch).run()  # In this seed a replica stops.
