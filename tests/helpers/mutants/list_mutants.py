@@ -28,17 +28,17 @@ from zmqim.storage.requests.proposals import Proposals
 
 
 class _Welcoming(ChatState):
-    def _refusal(self, base: Channel, send: SendMessage, fence: int) -> bytes | None:
+    def _refusal(self, base: Channel, send: SendMessage, fence: int, hlc: int) -> bytes | None:
         if send.stranger == Stranger.UNWELCOME:
             send = replace(send, stranger=Stranger.WELCOME)
-        return super()._refusal(base, send, fence)
+        return super()._refusal(base, send, fence, hlc)
 
 
 class _TrustingAcquaintances(ChatState):
-    def _refusal(self, base: Channel, send: SendMessage, fence: int) -> bytes | None:
+    def _refusal(self, base: Channel, send: SendMessage, fence: int, hlc: int) -> bytes | None:
         if base.head.last_sequence:
             send = replace(send, stranger=Stranger.UNSAID)
-        return super()._refusal(base, send, fence)
+        return super()._refusal(base, send, fence, hlc)
 
 
 class _OneWindow(ChatState):
