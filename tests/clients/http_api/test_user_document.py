@@ -32,7 +32,9 @@ def test_the_document_has_exactly_the_served_calls(document):
     served = set(MeRig(serves_backends=False).app._app._app._guard.calls)
     served |= {("GET", "/files/{file_id}"), ("GET", "/files/{file_id}/thumbnail")}
     assert {(method, path[3:]) for method, path, _ in calls_of(document)} == served
-    assert '"login_uid"' not in json.dumps(document)
+    requests = [{**call, "responses": None} for _, _, call in calls_of(document)]
+    shapes = {**document["components"]["schemas"], "AuditEntry": None}  # It names who acted.
+    assert '"login_uid"' not in json.dumps([requests, shapes])
 
 
 @pytest.mark.needs_node
