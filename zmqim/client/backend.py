@@ -540,6 +540,7 @@ class BlockingBackend:
     download = _blocking(Backend.download)
     read_file = _blocking(Backend.read_file)
     upload = _blocking(Backend.upload)
+    export_data = _blocking(Backend.export_data)
     copy_payload = _blocking(Backend.copy_payload)
     report = _blocking(Backend.report)
     reports = _blocking(Backend.reports)
