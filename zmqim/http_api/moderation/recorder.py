@@ -91,26 +91,27 @@ def _detail(name: str, value: object) -> object:
 
 
 async def _record(caller: Caller, action: Action, message_id: int) -> None:
-    """Store an entry. It passes no budget, so that a user at a limit cannot act unrecorded."""
-    task = asyncio.create_task(_store(caller.port, action, message_id))
+    """Store an entry. The write passes no budget, so a user at a limit cannot act unrecorded."""
+    if message_id and (author := await _author_of(caller, action, message_id)):
+        if author == action.actor:
+            return  # A user who recalls an own message moderates nobody.
+        action = replace(action, uids=[author], uid_count=1)
+    task = asyncio.create_task(_store(caller.port, action))
     caller.shared.hints.add(task)
     task.add_done_callback(caller.shared.hints.discard)
     await asyncio.wait([task], timeout=ENTRY_WAIT_MS_MAX / 1_000)
 
 
-async def _store(port: GatewayPort, action: Action, message_id: int) -> None:
-    if message_id and (author := await _author_of(port, action, message_id)):
-        if author == action.actor:
-            return  # A user who recalls an own message moderates nobody.
-        action = replace(action, uids=[author], uid_count=1)
+async def _store(port: GatewayPort, action: Action) -> None:
     if not isinstance(await try_write(port, REPORTS_KEY, RecordAction(action, request_id())), Done):
         _log(port, action)
 
 
-async def _author_of(port: GatewayPort, action: Action, message_id: int) -> str:
+async def _author_of(caller: Caller, action: Action, message_id: int) -> str:
     channel = action.channel_type, action.channel_id
     query = MessagesBy(*channel, message_ids=[message_id])
-    found = await try_read(port, route_key_of_channel(*channel), query, MessagesFound)
+    key = route_key_of_channel(*channel)
+    found = await try_read(caller, key, query, MessagesFound, ENTRY_WAIT_MS_MAX)
     return decode_send(found.messages[0].operation).from_uid if found and found.messages else ""
 
 

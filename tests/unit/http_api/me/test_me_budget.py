@@ -87,13 +87,17 @@ def largest(kind, example):
 class Scene:
     """A large channel, and a partition that answers in order, more slowly than calls ask."""
 
-    def __init__(self, settings="me.calls_per_second = 1000"):
+    def __init__(self, settings="me.calls_per_second = 1000", *, has_troll=False):
         rig = self.rig = MeRig(
             f"search = {{}}\nme.stream_uids = ['*']\n{ALL_FEATURES}{NOTIFICATIONS}{settings}"
         )
         with rig:
             self.tokens = {uid: rig.log_in(uid) for uid in (ALICE, "bob")}
-            rig.done("/channel", **TEAM, subscribers=[ALICE, "bob", "cy"])
+            rig.done("/channel", **TEAM, subscribers=[ALICE, "bob"])
+            if has_troll:
+                rig.done("/channel/subscriber_add", **TEAM, subscribers=["cy"])
+                report = {"login_uid": "bob", "target_uid": "cy", "reason": "spam"}
+                self.report = rig.done("/report/create", **TEAM, **report)
             rig.done("/group/set_role", **TEAM, uids=[ALICE, "bob"], role="owner")
             stream = {"client_msg_no": "stream", "payload": "e30=", "setting": 2}
             rig.done("/message/send", **TEAM, from_uid=ALICE, **stream)
@@ -147,6 +151,10 @@ class Scene:
             fields["uids"] = ["bob"] * len(fields["uids"])
         if path == "/me/group/mute":
             fields["uids"] = ["cy"] * len(fields["uids"])
+        if path == "/me/report/create":  # Nobody reports an own message.
+            fields = {**TEAM, "target_uid": "cy", "reason": "spam"}
+        if path == "/me/report/resolve":
+            fields |= TEAM | self.report
         return await self.call(ALICE, path, fields, method)
 
 
@@ -158,7 +166,7 @@ def no_time_passes(monkeypatch):
 
 
 def check_largest_calls(path):
-    scene = Scene()
+    scene = Scene(has_troll=path.startswith(("/me/group/mute", "/me/report/")))
 
     async def flood():
         calls = [scene.largest_call(path) for _ in range(4)]
