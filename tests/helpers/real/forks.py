@@ -45,7 +45,7 @@ MODULES = (
     "zmqim.router.shell",
     "zmqim.storage.shell",
 )
-"""What the server imports besides the commands and the listeners."""
+"""The modules that the server imports besides the commands and the listeners."""
 PROGRAMS = ("zmqim", "zmqim.cli", "zmqim.node.main", "zmqim.bench.", "tools.bench.")
 """The modules that start as forks. A name with a dot at its end stands for a package."""
 PARENTS = ("up", "wukongim", "bench")

@@ -16,7 +16,7 @@ ActionName = Literal["delete", "ban", "mute", "remove", "erase", "role", "disban
 
 @dataclass(frozen=True)
 class Audit:
-    """What a call does, in the words of the audit log."""
+    """The action of a call, in the words of the audit log."""
 
     action: ActionName
     only_if: Callable[[Any], object] | None = None

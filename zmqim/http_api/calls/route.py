@@ -69,7 +69,7 @@ class Route:
     feature: UserFeature | None = None
     """The word in `[me] features` without which users lack the call."""
     cost: Cost | None = None
-    """What the call costs a user under `[public]`, if that differs from `user_cost`'s rule."""
+    """The cost of the call for a user under `[public]`, if that differs from `user_cost`'s rule."""
 
     @property
     def user_cost(self) -> Cost:

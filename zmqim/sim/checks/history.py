@@ -526,7 +526,7 @@ class History:
     victim_views: list[tuple[str, object, object]] = field(default_factory=list)
     """A thing that a stranger may have harmed, as it must be, and as it is."""
     purge_views: list[tuple[list[str], list[str]]] = field(default_factory=list)
-    """What must be left after an erasure job, and what is left."""
+    """The expected and the real traces of a user after an erasure job."""
     files: dict[str, FileRecord] = field(default_factory=dict)
     incidents: dict[str, Incident] = field(default_factory=dict)
     erasures_seen: list[ErasureSeen] = field(default_factory=list)

@@ -1,1 +1,1 @@
-"""What admins set for a group: rights, slow mode, mutes and hidden history."""
+"""The controls of a group: rights, slow mode, mutes and hidden history."""

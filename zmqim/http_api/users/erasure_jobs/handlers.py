@@ -29,7 +29,7 @@ class PurgeRequest(JsonObject):
 
 
 class PurgeProgress(Struct):
-    """How far the last purge of a user has come."""
+    """The progress of the last purge of a user."""
 
     step: Annotated[Step, about("The steps come in this order. `none`: there is no purge.")]
     groups: Annotated[int, about("Number of the user's groups that the purge has ended.")]
