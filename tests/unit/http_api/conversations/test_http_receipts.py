@@ -52,6 +52,8 @@ def test_a_large_group_has_pages_and_reading_it_adds_no_work(rig):
     rig.done("/channel/subscriber_add", **GROUP, subscribers=[f"u{n:04}" for n in range(2_100)])
     message = rig.sent("ann", "g", "1")
     read(rig, "bob", "u0001")
+    # A mark is announced after its answer. This call lets that request leave before the count.
+    assert receipts(rig, message)["read_count"] == 2
     rig.port.asked.clear()
     read(rig, "u2099")
     assert len(rig.port.asked) <= 3  # The third request announces the mark.
