@@ -12,8 +12,7 @@ COMPILED ?=
 JOBS ?= $(shell expr $$(nproc) \* $(JOBS_ON_TWO_CORES) / 2)
 JOBS_ON_TWO_CORES := 3
 # Tests with real processes mostly wait, so it takes more workers to keep the cores busy.
-test-all test-plain processes: JOBS_ON_TWO_CORES := 5
-test-compiled: JOBS_ON_TWO_CORES := 4
+test-all test-compiled test-plain processes: JOBS_ON_TWO_CORES := 4
 PYTEST = -m pytest -n $(JOBS) --dist loadfile --no-loadscope-reorder
 # With COVERAGE=1, `make test` also runs the other tests of the cores, and checks their coverage.
 COVERAGE ?=

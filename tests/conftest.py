@@ -11,6 +11,7 @@ import signal
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -29,8 +30,6 @@ from zmqim.version import is_compiled
 MEMORY = Path("/dev/shm")
 MEMORY_BYTES_MIN = 1 << 30
 """Free memory for files that unit tests need at the same time, with some to spare."""
-SHARING = pytest.StashKey[set[Path]]()
-"""The files whose chosen tests use the shared cluster."""
 GC_THRESHOLDS = (50_000, 10, 10)
 """With Python's own thresholds, a worker spends a tenth of its time in the garbage collector."""
 
@@ -84,8 +83,7 @@ def pytest_collection_modifyitems(
     if suite := config.getoption("suite"):
         _keep(config, items, suites.SUITES[suite])
     yield  # pytest chooses the tests by their markers.
-    config.stash[SHARING] = {item.path for item in items if "shared_clusters" in item.fixturenames}
-    items.sort(key=lambda item: dealing.rank(item, config.stash[SHARING]))
+    items.sort(key=dealing.is_dealt_late)
 
 
 def _keep(
@@ -129,51 +127,19 @@ def tmp_path(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Path]:
         yield Path(folder)
 
 
-@pytest.fixture(scope="session")
-def shared_clusters() -> Iterator[list[RunningCluster]]:
-    """The cluster that the fixture `cluster` has started in this worker process, if any."""
-    started: list[RunningCluster] = []
-    yield started
-    _close_all(started)
-
-
-def _close_all(clusters: list[RunningCluster]) -> None:
-    while clusters:
-        clusters.pop().close()
-
-
-@pytest.fixture(scope="module", autouse=True)
-def _no_idle_cluster(request: pytest.FixtureRequest) -> None:
-    """Stop the shared cluster when the worker leaves the files whose tests use the cluster."""
-    if request.path not in request.config.stash[SHARING]:
-        _close_all(request.getfixturevalue("shared_clusters"))
-
-
 @pytest.fixture(scope="module")
-def cluster(
-    shared_clusters: list[RunningCluster], tmp_path_factory: pytest.TempPathFactory
-) -> RunningCluster:
-    """A running cluster with one process of each kind.
-
-    All test modules of a worker process share this cluster. After a test has stopped or killed one
-    of its processes, the next module gets a new cluster.
-    """
-    if shared_clusters and shared_clusters[-1].is_untouched:
-        return shared_clusters[-1]
-    _close_all(shared_clusters)
-    shared_clusters.append(RunningCluster(tmp_path_factory.mktemp("cluster")))
-    return shared_clusters[-1].up()
+def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RunningCluster]:
+    """A cluster for the tests of a module, with one process of each kind."""
+    with closing(RunningCluster(tmp_path_factory.mktemp("cluster"))) as running:
+        yield running.up()
 
 
 @pytest.fixture(scope="module")
 def full_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RunningCluster]:
     """A cluster for the tests of a module, which serves all that quickstart serves."""
-    text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text())
-    running = RunningCluster(tmp_path_factory.mktemp("cluster"), f"{text}[search]\n")
-    try:
+    text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text()) + "[search]\n"
+    with closing(RunningCluster(tmp_path_factory.mktemp("cluster"), text)) as running:
         yield running.up()
-    finally:
-        running.close()
 
 
 @pytest.fixture(scope="module")

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 from xdist.scheduler import LoadFileScheduling
 
@@ -15,10 +13,9 @@ ONE_BY_ONE = ("tests/simulation/", "tests/unit/storage/audit/test_damages_everyw
 take one worker several minutes."""
 
 
-def rank(item: pytest.Item, sharing: set[Path]) -> tuple[bool, bool]:
-    """Return the place of a test in the run. The files in `sharing` use the shared cluster. They
-    run in a row, because an idle cluster needs processor time too."""
-    return not item.nodeid.startswith(LONGEST), item.path in sharing
+def is_dealt_late(item: pytest.Item) -> bool:
+    """Return True if a test runs after those in LONGEST."""
+    return not item.nodeid.startswith(LONGEST)
 
 
 class ByFile(LoadFileScheduling):

@@ -28,6 +28,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any
 
+from helpers.machine.patience import stretched
 from websockets.sync.client import connect
 
 PROGRAM = "chromium"
@@ -90,7 +91,7 @@ class Chromium:
         self._pages: dict[str, Page] = {}
 
     def _address(self, folder: Path) -> str:
-        deadline = time.monotonic() + START_SECONDS_MAX
+        deadline = time.monotonic() + stretched(START_SECONDS_MAX)
         while time.monotonic() < deadline and self._process.poll() is None:
             found = re.search(r"ws://\S+", (folder / "chromium.log").read_text())
             if found:
@@ -133,7 +134,7 @@ class Chromium:
 
     def opened_by_page(self) -> Page:
         """Return the tab that a page has opened last, once it is there."""
-        deadline = time.monotonic() + WAIT_SECONDS
+        deadline = time.monotonic() + stretched(WAIT_SECONDS)
         while time.monotonic() < deadline:
             for target in self.call("Target.getTargets")["targetInfos"]:
                 known = {page.target for page in self._pages.values()}
@@ -230,9 +231,9 @@ class Page:
         """
         began = time.monotonic()
         while not (value := self._value_of(condition)):
-            if (waited := time.monotonic() - began) > seconds:
+            if (waited := time.monotonic() - began) > stretched(seconds):
                 text = self.run("document.body.innerText")
-                raise AssertionError(f"not within {seconds} s: {condition}\n{self.errors}\n{text}")
+                raise AssertionError(f"after {waited:.0f} s: {condition}\n{self.errors}\n{text}")
             time.sleep(min(0.02 + waited / 5, 0.2))  # Each look costs the browser some work.
         return value
 

@@ -32,13 +32,14 @@ from pathlib import Path
 from typing import Any
 
 import orjson
+from helpers.machine.patience import stretched
 
 from tools.bench.parts.servers import has_home_leaders
 from tools.ports import free_ports
 from zmqim.commands.status import settled
 from zmqim.node.cluster import running_cluster as cluster_on
 
-UP_SECONDS_MAX = 40.0
+UP_SECONDS_MAX = 60.0
 DOWN_SECONDS_MAX = 40.0
 LOOK_SECONDS = 0.05
 """Shortest pause between two looks whether a condition holds."""
@@ -49,15 +50,15 @@ SCHEMES = ("wkproto", "ws", "http")
 
 def wait_for(condition: Callable[[], Any], seconds: float, what: str | Callable[[], str]) -> Any:
     """Return the first true value of `condition`. If there is none in time, fail with the text
-    `what`."""
-    deadline = time.monotonic() + seconds
+    `what`. A busy machine gets more time."""
+    start = time.monotonic()
     while True:
         began = time.monotonic()
         if value := condition():
             return value
-        if (now := time.monotonic()) > deadline:
+        if (now := time.monotonic()) - start > stretched(seconds):
             raise AssertionError(
-                f"not within {seconds} s: {what if isinstance(what, str) else what()}"
+                f"not within {now - start:.0f} s: {what if isinstance(what, str) else what()}"
             )
         time.sleep(min(LOOK_SECONDS + 2 * (now - began), LOOK_SECONDS_MAX))
 
@@ -107,7 +108,7 @@ def zmqim(
         [sys.executable, "-P", "-m", "zmqim.cli", *words],
         capture_output=True,
         text=True,
-        timeout=timeout,
+        timeout=stretched(timeout),
         cwd=cwd,
         env=_environment(api_key),
         check=False,
@@ -173,14 +174,14 @@ class RunningCluster:
         assert self.process is not None
         done = zmqim("down", "--data", str(self.data))
         assert done.returncode == 0, done.stderr
-        self.process.wait(DOWN_SECONDS_MAX)
+        self.process.wait(stretched(DOWN_SECONDS_MAX))
         self.process = None
 
     def signal(self, number: int) -> int:
         """Send a signal to the supervisor, wait for its end, and return its exit code."""
         assert self.process is not None
         self.process.send_signal(number)
-        code = self.process.wait(DOWN_SECONDS_MAX)
+        code = self.process.wait(stretched(DOWN_SECONDS_MAX))
         self.process = None
         return code
 
@@ -298,7 +299,7 @@ class RunningCluster:
         if self.process is not None:
             self.process.send_signal(signal.SIGTERM)
             try:
-                self.process.wait(DOWN_SECONDS_MAX)
+                self.process.wait(stretched(DOWN_SECONDS_MAX))
             except subprocess.TimeoutExpired:
                 self.process.kill()
                 self.process.wait()

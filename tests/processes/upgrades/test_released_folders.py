@@ -10,6 +10,7 @@ import asyncio
 import json
 import re
 from collections.abc import Iterator
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 from zlib import crc32
@@ -80,6 +81,9 @@ class Opened:
             unpack(name, self.cluster.data)
             for node in self.cluster.data.glob("*/NODE"):
                 adopt(node.parent)
+
+    def up(self) -> None:
+        """Start the cluster."""
         self.cluster.up()
         self.api = Api(self.cluster.http, self.cluster.api_key)
 
@@ -95,12 +99,14 @@ def opened(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Opened]:
     application = Application().start()
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("IM_SECRET", SECRET)
-        found = Opened(request.param, tmp_path_factory.mktemp("released"), application)
-    yield found
-    found.cluster.close()
-    application.stop()
+    with ExitStack() as ending:
+        ending.callback(application.stop)
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("IM_SECRET", SECRET)
+            found = Opened(request.param, tmp_path_factory.mktemp("released"), application)
+            ending.callback(found.cluster.close)
+            found.up()
+        yield found
 
 
 def differences(was: Any, now: Any, where: str = "") -> list[str]:
