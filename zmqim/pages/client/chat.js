@@ -4,6 +4,7 @@ import { itemsIn, previewIn, reportIn } from "./community/shapes.js";
 import { asChatError } from "./errors.js";
 import { channelIn, GROUP, PERSON, randomDigits, storedMessage, TEXT } from "./message.js";
 import { plainLine } from "./names.js";
+import { UIDS_PER_CALL } from "./network/api.js";
 import { Session } from "./session.js";
 
 /** @typedef {import("./conversation.js").Conversation} Conversation */
@@ -13,7 +14,10 @@ import { Session } from "./session.js";
 /** @typedef {{conversation: Conversation, message: Message}} PlacedMessage */
 /**
  * @typedef {object} Settings
- * @property {import("./network/outbox.js").Store} [storage] Keeps unsent messages over a reload.
+ * @property {import("./network/outbox.js").Store} [storage] Keeps unsent messages over a reload,
+ *   and the device id of a phone.
+ * @property {import("./session.js").Offline} [offline] The result of `offlineCopy`.
+ * @property {import("./session.js").Lifecycle} [lifecycle] Tells when the app is in the background.
  * @property {new (address: string) => unknown} [WebSocket] For Node.js before version 22.
  * @property {number} [checkSeconds] How often the client looks for lost events. 60 by default.
  */
@@ -51,6 +55,16 @@ export class Chat {
   /** After "lost" the client connects again by itself. After "ended" it does not. */
   get state() {
     return this.#session.connection.state;
+  }
+
+  /** True while the conversations come from the offline copy, and not yet from the server. */
+  get isFromCopy() {
+    return Boolean(this.#session.copy?.isShown && !this.#session.rooms.listCount);
+  }
+
+  /** Return the id by which the server knows this browser or phone, or "" if nothing keeps one. */
+  deviceId() {
+    return this.#session.deviceId;
   }
 
   /** Why the state is "lost" or "ended". */
@@ -98,13 +112,7 @@ export class Chat {
 
   /** Pinned conversations stand first, then the newest. */
   get conversations() {
-    const listed = this.#session.rooms.all.filter((room) => room.isListed);
-    const time = (/** @type {Conversation} */ one) => one.time || Number.MAX_SAFE_INTEGER;
-    return listed
-      .map((room) => room.conversation)
-      .sort(
-        (one, other) => Number(other.isPinned) - Number(one.isPinned) || time(other) - time(one),
-      );
+    return this.#session.rooms.listed.map((room) => room.conversation);
   }
 
   /** The number of unread messages, without those of quiet conversations. */
@@ -128,11 +136,16 @@ export class Chat {
   }
 
   /** @param {Details & {name: string, members?: string[]}} group */
-  async createGroup(group) {
+  async createGroup({ members = [], ...details }) {
     const { rooms } = this.#session;
-    const created = await this.call("/group/create", { ...group, request_id: randomDigits() });
-    const room = rooms.at(channelIn(created));
-    await rooms.read(room);
+    const later = members.slice(UIDS_PER_CALL);
+    const body = {
+      ...details,
+      members: members.slice(0, UIDS_PER_CALL),
+      request_id: randomDigits(),
+    };
+    const room = rooms.at(channelIn(await this.call("/group/create", body)));
+    await (later.length ? room.conversation.add(later) : rooms.read(room));
     return room.conversation;
   }
 
@@ -169,6 +182,7 @@ export class Chat {
     await this.call("/user/erase");
     this.close();
     this.#session.outbox.clear();
+    await this.#session.copy?.clear();
   }
 
   /**
@@ -186,11 +200,11 @@ export class Chat {
 
   /** @param {Details} details */
   async setProfile(details) {
-    await this.call("/user/profile_set", details);
+    await this.#session.api.change("/user/profile_set", details);
     await this.#session.people.read(this.uid);
   }
 
-  /** @param {Blob} file A JPEG, PNG, GIF or WebP picture. */
+  /** @param {import("./network/transfer.js").Source} file A picture. */
   async setAvatar(file) {
     await this.#session.api.upload("/user/avatar", {}, { file });
     await this.#session.people.read(this.uid);
@@ -232,7 +246,7 @@ export class Chat {
 
   /** @param {string[]} uids */
   async block(uids, on = true) {
-    await this.call("/user/block", { uids, on });
+    await this.#session.api.change("/user/block", { uids, on });
     const { people, rooms } = this.#session;
     await Promise.all([people.readBlocked(), people.hidden && rooms.readAll()]);
   }
@@ -244,7 +258,7 @@ export class Chat {
 
   /** Hide from everybody when the user was last online, or show it again. */
   async hideLastSeen(on = true) {
-    await this.call("/user/last_seen_hide", { on });
+    await this.#session.api.change("/user/last_seen_hide", { on });
   }
 
   /**
@@ -294,7 +308,9 @@ export class Chat {
 
   /** End all logins of the user with this device flag. */
   async logOut() {
+    this.#session.copy?.clear(); // The call fails without a network.
     await this.call("/logout");
     this.close();
+    await this.#session.copy?.clear();
   }
 }

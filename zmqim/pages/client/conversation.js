@@ -11,6 +11,7 @@ import { encoded } from "./payloads.js";
 
 /** @typedef {import("./message.js").Message} Message */
 /** @typedef {import("./message.js").Payload} Payload */
+/** @typedef {import("./network/transfer.js").Source} Source */
 /** @typedef {import("./state/members.js").Role} Role */
 /** @typedef {"all" | "mentions" | "none"} Notify */
 /** @typedef {{name?: string, avatar?: string, extra?: Record<string, unknown>}} Details */
@@ -32,6 +33,7 @@ export class Conversation {
   #session;
   #room;
   #typedAt = 0;
+  #opens = 0;
 
   /**
    * Apps get their conversations from a Chat.
@@ -143,10 +145,11 @@ export class Conversation {
 
   /** Read the newest messages and the members, and keep them up to date until `close`. */
   open() {
+    const call = ++this.#opens;
     this.#room.isOpen = true;
     this.#session.changed();
     return this.#room.catchUp().catch((error) => {
-      if (error.code !== "ended") this.close();
+      if (error.code !== "ended" && call === this.#opens) this.close();
       throw error;
     });
   }
@@ -210,7 +213,7 @@ export class Conversation {
   }
 
   showNewest() {
-    this.#room.timeline.excerpt = null;
+    this.#room.history.showNewest();
     this.#session.changed();
   }
 
@@ -218,7 +221,7 @@ export class Conversation {
   markRead() {
     const { isOpen, history, timeline, preview, unread, row, marks } = this.#room;
     const before = unread.count;
-    if (!before) return;
+    if (!before || this.#session.connection.state === "asleep") return;
     const newest = Math.max(timeline.lastSequence, preview?.sequence ?? 0, row.last_msg_seq ?? 0);
     const sequence = isOpen && !history.isLoaded ? history.pageEnd : newest;
     unread.readUpTo(sequence);
@@ -256,7 +259,7 @@ export class Conversation {
 
   /**
    * Upload a file, and then send it. Return the message at once: it has the `progress`.
-   * @param {Blob & {name?: string}} file
+   * @param {Source} file
    * @param {{name?: string, replyTo?: Message, fields?: Payload}} [options] `fields` go into the payload.
    */
   sendFile(file, { name, replyTo, fields = {} } = {}) {
@@ -289,12 +292,15 @@ export class Conversation {
     if (!sender) throw new ChatError("not_ready", "await chat.ready before the first message");
     // The app can change its objects while the message waits.
     const payload = JSON.parse(JSON.stringify(given));
+    this.showNewest();
     return newMessage({ number: randomDigits(), sender, time: Date.now(), payload });
   }
 
   /** @param {Message} message A failed message. */
   retry(message) {
-    if (message.state === "failed") this.#session.uploads.send(this.#room, message);
+    if (message.state !== "failed") return;
+    this.showNewest();
+    this.#session.uploads.send(this.#room, message);
   }
 
   /** @param {Message} message A failed message, or one whose upload is to end. */
@@ -327,6 +333,7 @@ export class Conversation {
     return this.#change("update", message, {
       payload: encoded(typeof content === "string" ? { ...message.payload, content } : content),
       expected_version: String(message.version),
+      expected_content_epoch: this.#session.api.epoch?.toString(),
       request_id: randomDigits(),
     });
   }
@@ -437,7 +444,7 @@ export class Conversation {
     return this.#manage("/group/update", details);
   }
 
-  /** @param {Blob} file A JPEG, PNG, GIF or WebP picture. */
+  /** @param {Source} file A picture. */
   async setAvatar(file) {
     await this.#session.api.upload("/group/avatar", { channel_id: this.id }, { file });
     await this.#session.rooms.read(this.#room);
@@ -464,7 +471,7 @@ export class Conversation {
    * @param {object} body
    */
   async #manage(path, body) {
-    await this.#call(path, body);
+    await this.#session.api.change(path, { ...body, ...fieldsOf(this) });
     await this.#session.rooms.read(this.#room);
     if (this.#room.isOpen) await this.#room.members.catchUp().catch(nullIfRefused);
   }
@@ -477,8 +484,8 @@ export class Conversation {
   async #change(kind, message, body) {
     if (!message.id) throw new ChatError("not_sent", "the message is not stored yet");
     const { history, changes } = this.#room;
-    const request = { message_id: message.id, ...body };
-    const { data } = await this.#call(`/message/${kind}`, request).catch((error) => {
+    const request = { message_id: message.id, ...body, ...fieldsOf(this) };
+    const { data } = await this.#session.api.change(`/message/${kind}`, request).catch((error) => {
       this.#session.start(history.pull()); // A refusal can mean that the client has an old state.
       throw error;
     });

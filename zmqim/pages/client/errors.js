@@ -44,6 +44,9 @@ export class ChatError extends Error {
 export const asChatError = (error) =>
   error instanceof ChatError ? error : new ChatError("unreachable", String(error), { status: 0 });
 
+/** @param {unknown} error The error of a store that is full or broken. */
+export const storageFailed = (error) => new ChatError("storage_failed", String(error));
+
 /**
  * Return null for a call that the server refused or could not serve.
  * @param {unknown} error

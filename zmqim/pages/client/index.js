@@ -1,4 +1,4 @@
-// The client of zmqim, for browsers and Node.js. Its manual is docs/build/javascript.md.
+// The client of zmqim, for browsers, Node.js and React Native. See docs/build/javascript.md.
 
 export { Chat } from "./chat.js";
 export { Conversation } from "./conversation.js";
@@ -10,6 +10,7 @@ export { GROUP, Message, PERSON } from "./message.js";
 /** @typedef {import("./community/shapes.js").Report} Report */
 /** @typedef {import("./community/shapes.js").Rules} Rules */
 /** @typedef {import("./files/shapes.js").Attachment} Attachment */
+/** @typedef {import("./network/transfer.js").Source} Source */
 /** @typedef {import("./message.js").Channel} Channel */
 /** @typedef {import("./message.js").Payload} Payload */
 /** @typedef {import("./state/members.js").Member} Member */

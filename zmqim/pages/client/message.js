@@ -24,6 +24,8 @@ export class Message {
   sender = "";
   /** Milliseconds since 1970. */
   time = 0;
+  /** The time at which the message expires, or 0. */
+  expiresAt = 0;
   /** @type {Payload} */
   payload = {};
   /** @type {"sending" | "sent" | "failed"} */
@@ -78,9 +80,13 @@ export const channelIn = (row) => ({ type: row.channel_type, id: row.channel_id 
 /** @param {Channel} channel */
 export const fieldsOf = ({ type, id }) => ({ channel_id: id, channel_type: type });
 
-/** Return 32 random hexadecimal digits. */
+/** Return 32 random hexadecimal digits. They are unique, but no secret. */
 export function randomDigits() {
-  const bytes = crypto.getRandomValues(new Uint8Array(16));
+  const empty = new Uint8Array(16);
+  // React Native has no `crypto`. The time keeps two runs apart whose Math.random is the same.
+  const bytes =
+    globalThis.crypto?.getRandomValues?.(empty) ??
+    empty.map((_, index) => 256 * Math.random() + Date.now() / 256 ** index);
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
@@ -89,6 +95,12 @@ function payloadOf(given) {
   const value = typeof given === "string" ? decoded(given) : given;
   return value && typeof value === "object" && !Array.isArray(value) ? value : {};
 }
+
+/** @param {Json} row */
+const timesOf = ({ timestamp, expire }) => ({
+  time: 1000 * timestamp,
+  expiresAt: expire ? 1000 * (timestamp + expire) : 0,
+});
 
 const newStream = () => ({ text: "", event: 0, isOpen: true, hasFailed: false });
 
@@ -111,7 +123,7 @@ export const storedMessage = (row) =>
     id: row.message_idstr ?? row.message_id,
     sequence: Number(row.message_seq),
     sender: row.from_uid,
-    time: 1000 * row.timestamp,
+    ...timesOf(row),
     payload: row.is_deleted ? {} : payloadOf(row.payload),
     isDeleted: Boolean(row.is_deleted),
     revoker: row.revoker ?? "",
@@ -129,7 +141,7 @@ export const pushedMessage = (params) =>
     id: params.messageId,
     sequence: params.messageSeq,
     sender: params.fromUid,
-    time: 1000 * params.timestamp,
+    ...timesOf(params),
     payload: payloadOf(params.payload),
     stream: params.setting?.stream ? newStream() : null,
   });

@@ -3,7 +3,6 @@
 
 import { ChatError } from "./errors.js";
 import { fieldsOf, PERSON } from "./message.js";
-import { browserId } from "./network/browser_id.js";
 import { bytesOf } from "./payloads.js";
 import { inTurns, sleep, within } from "./tasks.js";
 
@@ -194,7 +193,7 @@ export class Notifications {
       service: "webpush",
       token,
       ...keys,
-      device_id: browserId(),
+      device_id: await this.#chat.deviceId(),
       language: language(),
     };
     await this.#chat.call("/notifications/register", device);

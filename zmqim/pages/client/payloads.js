@@ -4,10 +4,7 @@
  * Return a payload as the HTTP API wants it.
  * @param {object} payload
  */
-export function encoded(payload) {
-  const bytes = new TextEncoder().encode(JSON.stringify(payload));
-  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
-}
+export const encoded = (payload) => btoa(unescape(encodeURIComponent(JSON.stringify(payload))));
 
 /**
  * Return the bytes of a base64 payload.
@@ -21,7 +18,11 @@ export const bytesOf = (payload) => Uint8Array.from(atob(payload), (sign) => sig
  */
 export function decoded(payload) {
   try {
-    return JSON.parse(new TextDecoder().decode(bytesOf(payload))) ?? {};
+    // Hermes long had no TextDecoder. The other way reads only valid UTF-8.
+    const text = globalThis.TextDecoder
+      ? new TextDecoder().decode(bytesOf(payload))
+      : decodeURIComponent(escape(atob(payload)));
+    return JSON.parse(text) ?? {};
   } catch {
     return {};
   }

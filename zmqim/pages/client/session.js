@@ -6,7 +6,9 @@ import { Uploads } from "./files/uploads.js";
 import { channelIn, pushedMessage } from "./message.js";
 import { Api } from "./network/api.js";
 import { Connection } from "./network/connection.js";
-import { Outbox } from "./network/outbox.js";
+import { readDeviceId } from "./network/device_id.js";
+import { Outbox, STORE_MS_MAX } from "./network/outbox.js";
+import { isReactNative } from "./network/platform.js";
 import { Presence } from "./presence.js";
 import { People } from "./state/people.js";
 import { Rooms } from "./state/rooms.js";
@@ -14,6 +16,19 @@ import { within } from "./tasks.js";
 
 /** @typedef {import("./chat.js").Events} Events */
 /** @typedef {import("./message.js").Json} Json */
+/**
+ * Calls `sleep` when the app goes to the background. Calls `wake` when the app is back, and when it
+ * gets a network in the foreground. Returns a function that ends this.
+ * @typedef {(client: {sleep: () => void, wake: () => void}) => () => void} Lifecycle
+ */
+/**
+ * @typedef {object} Copy
+ * @property {Promise<void>} loaded Resolves within a few seconds, also if the store fails.
+ * @property {boolean} isShown True if the store had a list.
+ * @property {import("./network/outbox.js").Store} unsent The store of the outbox.
+ * @property {() => Promise<void>} clear
+ */
+/** @typedef {(session: Session) => Copy} Offline */
 
 const CHECK_SECONDS = 60;
 /** The first list waits so long for the socket. An earlier list would need a second read. */
@@ -49,6 +64,7 @@ export class Session {
   #isCheckDue = false;
   #changeTimer = 0;
   #watching = new AbortController();
+  #lifecycle;
 
   /** @param {import("./chat.js").Options} options */
   constructor(options) {
@@ -57,13 +73,26 @@ export class Session {
     if (!(checkSeconds >= 1 && checkSeconds <= 86_400)) {
       throw new RangeError("checkSeconds must be from 1 to 86400");
     }
+    const { storage, lifecycle } = options;
+    if (!lifecycle && isReactNative()) {
+      throw new TypeError('give the option lifecycle, from "zmqim/phone"');
+    }
+    this.#lifecycle = lifecycle;
     this.#checkMs = 1000 * checkSeconds;
-    this.api = new Api(options);
+    this.api = new Api(options, () => {
+      for (const room of this.rooms.all) room.forget();
+      this.start(this.rooms.readAll());
+    });
+    /** @type {Copy | undefined} */
+    this.copy = options.offline?.(this);
+    this.deviceId = within(STORE_MS_MAX, readDeviceId(lifecycle && storage)).then((id) => id ?? "");
     this.addresses = new Addresses(this.api, () => this.changed());
     /** @type {Outbox} */
-    this.outbox = new Outbox(this, options.storage);
+    this.outbox = new Outbox(this, this.copy?.unsent ?? storage);
     /** @type {Connection} */
     this.connection = new Connection(this.api, WebSocket, {
+      // The copy must be in place before the first push.
+      deviceId: async () => (await this.copy?.loaded, this.deviceId),
       changed: () => this.#takeState(),
       traced: (frame) => this.emit("frame", frame),
       notified: (method, params) => {
@@ -74,11 +103,21 @@ export class Session {
     });
   }
 
-  /** Connect, and read the conversations. The list also comes without a socket. */
+  /** Connect, and wait for the conversations: those of the copy, or else those of the server. */
   async connect() {
-    if (globalThis.document) this.#watchPage();
+    const listed = this.#readFirstList();
+    this.#watch();
+    listed.catch(() => {}); // `problem` has the error.
+    await this.copy?.loaded;
+    if (!this.copy?.isShown || this.rooms.listCount) await listed;
+    await this.outbox.restore();
+  }
+
+  /** The list also comes without a socket. */
+  async #readFirstList() {
     const waiting = new Promise((resolve) => (this.#endWait = resolve));
     this.connection.connect();
+    await this.copy?.loaded;
     const read = await within(SOCKET_WAIT_MS_MAX, waiting);
     await (read?.list ?? this.rooms.readAll()).catch((/** @type {unknown} */ error) => {
       if (this.connection.state !== "ended") this.connection.end(asChatError(error));
@@ -86,7 +125,6 @@ export class Session {
       if (!this.connection.problem?.code.endsWith("_listener"))
         throw this.connection.problem ?? error;
     });
-    this.outbox.restore();
   }
 
   /**
@@ -119,12 +157,25 @@ export class Session {
     for (const room of this.rooms.all) room.marks.flush();
   }
 
-  #watchPage() {
+  /** Follow the states of the app and of the page until the chat ends. */
+  #watch() {
     this.#watching = new AbortController();
     const { signal } = this.#watching;
+    const { connection } = this;
+    const stop = this.#lifecycle?.({
+      // Timers stop in the background, so the socket closes at once.
+      sleep: () => {
+        if (signal.aborted || connection.state === "asleep") return;
+        this.flushMarks();
+        connection.sleep();
+      },
+      wake: () => (connection.state === "asleep" ? connection.connect() : connection.hurry()),
+    });
+    if (stop) signal.addEventListener("abort", () => stop());
+    if (!globalThis.document) return;
     const wake = () => {
       if (document.hidden) return;
-      this.connection.hurry();
+      connection.hurry();
       if (this.#isCheckDue) this.#check();
     };
     for (const name of ["online", "pageshow", "visibilitychange"]) {
@@ -132,13 +183,13 @@ export class Session {
     }
     addEventListener("pagehide", () => this.flushMarks(), { signal });
     // A browser can freeze a page with its socket. The user would then seem to be online.
-    addEventListener("pagehide", () => this.connection.lose(), { signal });
+    addEventListener("pagehide", () => connection.lose(), { signal });
   }
 
   #takeState() {
     const { state } = this.connection;
     clearInterval(this.#checkTimer);
-    if (state === "lost" || state === "ended") {
+    if (state !== "online" && state !== "connecting") {
       this.#endWait(null);
       for (const room of this.rooms.all) room.marks.takeLoss();
     }

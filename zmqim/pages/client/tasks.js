@@ -27,6 +27,19 @@ export function within(ms, work) {
 }
 
 /**
+ * Return the result of `work`, or reject at the abort, also if `work` never ends.
+ * @template T
+ * @param {AbortSignal} signal
+ * @param {Promise<T>} work
+ * @returns {Promise<T>}
+ */
+export const untilAborted = (signal, work) =>
+  new Promise((resolve, reject) => {
+    signal.addEventListener("abort", reject);
+    work.then(resolve, reject);
+  });
+
+/**
  * Return a function that runs `work`, one run at a time. All calls during a run share the next run.
  * So a caller's run always begins after the call, and an old answer never follows a newer one.
  * @param {() => Promise<unknown>} work

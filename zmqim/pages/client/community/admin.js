@@ -103,7 +103,7 @@ export class Admin {
    * @param {object} body
    */
   #call(path, body) {
-    return this.#api.call(path, { ...body, ...this.#channel });
+    return this.#api.change(path, { ...body, ...this.#channel });
   }
 
   /**

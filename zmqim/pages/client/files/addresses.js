@@ -37,11 +37,8 @@ export class Addresses {
   plain(url, { thumbnail, download } = {}, query = "") {
     const id = fileIdIn(url);
     if (!id) return HARMLESS.test(url) ? url : null;
-    const address = new URL(
-      `${this.#api.base}/files/${id}${thumbnail ? "/thumbnail" : ""}${query}`,
-    );
-    if (download) address.searchParams.set("download", "1");
-    return address.href;
+    const address = `${this.#api.base}/files/${id}${thumbnail ? "/thumbnail" : ""}${query}`;
+    return download ? `${address}${query ? "&" : "?"}download=1` : address;
   }
 
   /**

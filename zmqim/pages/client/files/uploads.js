@@ -3,6 +3,7 @@
 
 import { asChatError, ChatError, nullIfRefused } from "../errors.js";
 import { fieldsOf } from "../message.js";
+import { untilAborted } from "../tasks.js";
 import { measure } from "./media.js";
 import { fileIdIn, payloadFor, VIDEO, VOICE } from "./shapes.js";
 
@@ -32,7 +33,7 @@ export class Uploads {
   /**
    * @param {Room} room
    * @param {Message} message
-   * @param {Blob} file
+   * @param {import("../network/transfer.js").Source} file
    * @param {() => Payload} lastFields Returns the fields that replace those of the file.
    */
   upload(room, message, file, lastFields) {
@@ -47,9 +48,10 @@ export class Uploads {
         api.upload("/file/upload", { ...targetOf(room, message), name }, { ...transfer, signal });
       const payload = payloadFor(
         await store(message.payload.name, { file, onProgress }),
-        file.type,
+        file.type ?? "",
       );
-      const media = payload.type === VOICE || payload.type === VIDEO ? await measure(file) : null;
+      const isMedia = payload.type === VOICE || payload.type === VIDEO;
+      const media = isMedia ? await measure(/** @type {Blob} */ (file)) : null;
       if (media && payload.type === VOICE) payload.timeTrad = media.seconds;
       else if (media) {
         const { width, height, seconds, cover } = media;
@@ -121,7 +123,9 @@ export class Uploads {
    * @param {AbortSignal} signal
    */
   async #run(room, message, job, signal) {
-    const result = signal.aborted ? null : await job(signal).catch(asChatError);
+    const result = signal.aborted
+      ? null
+      : await untilAborted(signal, job(signal)).catch(asChatError);
     this.#waiting.delete(message);
     message.progress = null;
     this.#session.changed();

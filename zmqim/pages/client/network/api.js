@@ -2,6 +2,7 @@
 
 import { asChatError, ChatError } from "../errors.js";
 import { decoded } from "../payloads.js";
+import { checkGlobals, isReactNative } from "./platform.js";
 import { pauseAfter, sleep, within } from "../tasks.js";
 import { postFile } from "./transfer.js";
 
@@ -12,7 +13,8 @@ import { postFile } from "./transfer.js";
  * @property {() => string | Promise<string>} token Returns a JWT or a registered token.
  * @property {string} [uid] By default the JWT's `sub`.
  * @property {number} [deviceFlag] 0 app, 1 web (default), 2 PC.
- * @property {(path: string, body: object | null, accessToken: string) => Promise<any>} [request]
+ * @property {(path: string, body: object | null, accessToken: string,
+ *   takeHeaders: (headers: Headers) => void) => Promise<any>} [request]
  *   Makes one HTTP call in place of `fetch`. Returns the JSON, or throws a ChatError.
  * @property {(path: string, transfer: Transfer, accessToken: string) => Promise<any>} [upload]
  *   Does the same for an upload.
@@ -20,7 +22,10 @@ import { postFile } from "./transfer.js";
 
 const ANSWER_MS_MAX = 20_000;
 const PATIENCE_MS = 30_000;
-const LOOPBACK = ["127.0.0.1", "0.0.0.0", "[::1]", "[::]", "localhost"];
+export const UIDS_PER_CALL = 200;
+// React Native's URL finds no host after ws://, and cannot change one.
+const LOOPBACK = /\/\/(127\.0\.0\.1|0\.0\.0\.0|\[::1?\]|localhost)(?=[:/]|$)/;
+const HOST = /\/\/(\[.*?\]|[^:/]*)/;
 
 export class Api {
   /** @type {string[]} */
@@ -32,7 +37,14 @@ export class Api {
   hasEnded = false;
   /** False for a server without /channel/open. */
   canOpen = false;
+  /** @type {number | undefined} The content epoch. A restore of the cluster raises it. */
+  epoch;
+  /** The time of the last waking, or Infinity during a sleep. A sleep uses up no patience. */
+  wokeAt = 0;
   #login;
+  #onRestore;
+  /** @type {Map<unknown, Promise<unknown>>} The last change of each channel, and of the user. */
+  #changes = new Map();
   /** @type {{ws_addr?: string, wss_addr?: string}} The addresses that the last login has named. */
   #route = {};
   /** @type {Promise<string> | null} */
@@ -40,14 +52,21 @@ export class Api {
   /** @type {Promise<string> | null} All calls share one login. */
   #access = null;
 
-  /** @param {Login} login */
-  constructor(login) {
+  /**
+   * @param {Login} login
+   * @param {() => void} onRestore Runs before anybody gets the first answer of a new epoch.
+   */
+  constructor(login, onRestore = () => {}) {
+    checkGlobals();
     if (typeof login.token !== "function") throw new TypeError("token must be a function");
-    if (!/^(https?:\/)?\//.test(login.address)) {
-      throw new TypeError("address must begin with http://, https:// or /");
+    const { address } = login;
+    const page = /^\//.test(address) && globalThis.location?.href;
+    this.base = String(page ? new URL(address, page) : address).replace(/\/?$/, "/me");
+    if (!/^https?:\/\//.test(this.base)) {
+      throw new TypeError("address must begin with http://, https:// or in a page /");
     }
     this.#login = login;
-    this.base = new URL(login.address.replace(/\/?$/, "/me"), globalThis.location?.href);
+    this.#onRestore = onRestore;
     this.uid = login.uid ?? "";
     this.deviceFlag = login.deviceFlag ?? 1;
   }
@@ -73,7 +92,8 @@ export class Api {
       throw new ChatError("no_token", "the token function returned no token");
     }
     const claims = (token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/");
-    this.uid ||= String(decoded(claims).sub ?? "");
+    // The `atob` of some versions of Hermes needs the padding.
+    this.uid ||= String(decoded(claims + "=".repeat(-claims.length & 3)).sub ?? "");
     if (!this.uid) throw new ChatError("no_uid", "the token is no JWT with sub, so give a uid");
     return token;
   }
@@ -111,13 +131,34 @@ export class Api {
   }
 
   /**
+   * Make a call after the earlier changes of its channel, so that the later change wins. Many
+   * `uids` take several calls.
+   * @param {string} path
+   * @param {import("../message.js").Json} body
+   */
+  change(path, body) {
+    const { channel_id: channel, uids } = body;
+    const end = performance.now() + PATIENCE_MS;
+    const left = uids?.slice();
+    const next = () => ({ ...body, uids: left?.splice(0, UIDS_PER_CALL) });
+    const run = async () => {
+      const answer = await this.call(path, next(), end - performance.now());
+      while (left?.length) await this.call(path, next());
+      return answer;
+    };
+    const done = this.#changes.get(channel)?.then(run, run) ?? run();
+    this.#changes.set(channel, done);
+    return done;
+  }
+
+  /**
    * Make a call whose body is a file.
    * @param {string} path
    * @param {Record<string, any>} query
    * @param {Transfer} transfer
    */
   async upload(path, query, transfer) {
-    const { size } = checkedFile(transfer.file);
+    const { size = 0 } = checkedFile(transfer.file);
     const target = `${path}?${new URLSearchParams(query)}`;
     return this.#repeat(async (accessToken) => {
       if (!this.files) {
@@ -157,7 +198,7 @@ export class Api {
    * @param {number} patienceMs
    */
   async #repeat(attempt, patienceMs) {
-    const end = performance.now() + patienceMs;
+    const start = performance.now();
     let wasRenewed = false;
     for (let failures = 1; !this.hasEnded; failures++) {
       const access = (this.#access ??= this.#logIn());
@@ -169,6 +210,7 @@ export class Api {
         const error = asChatError(thrown);
         const hasExpired = error.code === "no_access_token";
         if (this.#access === access && (hasExpired || accessToken === null)) this.#access = null;
+        const end = patienceMs && Math.max(start, this.wokeAt) + patienceMs;
         const mayRepeat = hasExpired ? !wasRenewed : error.isTemporary && performance.now() < end;
         if (!mayRepeat) throw error;
         wasRenewed = hasExpired;
@@ -210,15 +252,13 @@ export class Api {
     if (!plain && !secure) {
       throw new ChatError("no_listener", "the gateway has no WebSocket listener", { status: 0 });
     }
-    const named = this.base.protocol === "https:" ? secure : plain || secure;
+    const named = this.base.startsWith("https:") ? secure : plain || secure;
     if (!named) {
       throw new ChatError("no_secure_listener", "https:// needs a wss:// listener", { status: 0 });
     }
     if (!/^wss?:\/\//.test(named)) throw noSocket(named);
-    const address = new URL(named);
     // A gateway without `advertise` names its own loopback address.
-    if (LOOPBACK.includes(address.hostname)) address.hostname = this.base.hostname;
-    return address.href;
+    return named.replace(LOOPBACK, `//${HOST.exec(this.base)?.[1]}`);
   }
 
   /**
@@ -227,19 +267,34 @@ export class Api {
    * @param {string} accessToken
    */
   async #request(path, body, accessToken) {
-    if (this.#login.request) return this.#login.request(path, body, accessToken);
+    if (this.#login.request) return this.#login.request(path, body, accessToken, this.#takeHeaders);
     const url = this.base + path;
-    const answer = await fetch(url, {
-      method: body ? "POST" : "GET",
-      headers: accessToken ? { authorization: `Bearer ${accessToken}` } : {},
-      body: body && JSON.stringify(body),
-      signal: AbortSignal.timeout(ANSWER_MS_MAX),
-    }).catch(() => {
-      const hint = "Check the address, and the listener's cors_origins.";
-      throw new ChatError("unreachable", `${url} does not answer`, { status: 0, hint });
-    });
-    return jsonOf(answer, url);
+    const ending = new AbortController();
+    const timer = setTimeout(() => ending.abort(), ANSWER_MS_MAX);
+    try {
+      const answer = await fetch(url, {
+        method: body ? "POST" : "GET",
+        headers: accessToken ? { authorization: `Bearer ${accessToken}` } : {},
+        body: body && JSON.stringify(body),
+        signal: ending.signal,
+      }).catch(() => {
+        const hint = "Check the address, and the listener's cors_origins.";
+        throw new ChatError("unreachable", `${url} does not answer`, { status: 0, hint });
+      });
+      this.#takeHeaders(answer.headers);
+      return await jsonOf(answer, url);
+    } finally {
+      clearTimeout(timer);
+    }
   }
+
+  /** @param {Headers} headers */
+  #takeHeaders = (headers) => {
+    const epoch = headers.get("x-wk-content-epoch");
+    if (!epoch || Number(epoch) <= (this.epoch ??= Number(epoch))) return;
+    this.epoch = Number(epoch);
+    this.#onRestore();
+  };
 }
 
 /**
@@ -259,10 +314,11 @@ export async function jsonOf(answer, url) {
   return found;
 }
 
-/** @param {Blob} file */
+/** @param {import("./transfer.js").Source} file */
 export function checkedFile(file) {
-  if (typeof file?.stream !== "function") throw new TypeError("a file must be a File or a Blob");
-  return file;
+  const { slice, size, uri } = Object(file);
+  if (slice ? size >= 0 : uri && isReactNative()) return file;
+  throw new TypeError("a file must be a File or a Blob, or in React Native {uri}");
 }
 
 /** @param {string} address The address becomes the error's hint. */

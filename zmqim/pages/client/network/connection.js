@@ -4,13 +4,13 @@ import { asChatError, ChatError } from "../errors.js";
 import { randomDigits } from "../message.js";
 import { pauseAfter } from "../tasks.js";
 import { noSocket } from "./api.js";
-import { browserId } from "./browser_id.js";
 
 /** @typedef {import("../message.js").Json} Json */
-/** @typedef {"connecting" | "online" | "lost" | "ended"} State */
+/** @typedef {"connecting" | "online" | "lost" | "asleep" | "ended"} State */
 /** @typedef {{method: string, sent: string | null, received: string}} Frame */
 /**
  * @typedef {object} Owner
+ * @property {() => Promise<string>} deviceId Returns the lasting start of the device id.
  * @property {() => void} changed The state or the problem has changed.
  * @property {(method: string, params: Json) => void} notified
  * @property {(frame: Frame) => void} traced
@@ -38,7 +38,7 @@ export class Connection {
   #owner;
   #Socket;
   /** Each client is a device of its own. A second session of one device would end the first. */
-  #device = browserId() + randomDigits();
+  #device = randomDigits();
   #address = "";
   /** @type {WebSocket | null} */
   #socket = null;
@@ -69,14 +69,15 @@ export class Connection {
   async connect() {
     this.#drop();
     const attempt = this.#attempt;
-    if (this.state === "ended") this.#change("connecting", null);
+    if (this.state === "ended" || this.state === "asleep") this.#change("connecting", null);
     try {
       this.#address = await this.#api.socketAddress().catch((error) => {
         if (!this.#hasOpened) throw error;
         return this.#address; // The socket may work while the HTTP listener is away.
       });
       const token = await this.#api.token();
-      if (attempt === this.#attempt) this.#use(new this.#Socket(this.#address), token);
+      const deviceId = (await this.#owner.deviceId()) + this.#device;
+      if (attempt === this.#attempt) this.#use(new this.#Socket(this.#address), token, deviceId);
     } catch (thrown) {
       if (attempt !== this.#attempt) return;
       const error = asChatError(thrown);
@@ -88,6 +89,12 @@ export class Connection {
   /** Skip the pause before the next attempt. */
   hurry() {
     if (this.#retry) this.connect();
+  }
+
+  /** Close the socket, and open none until `connect`. */
+  sleep() {
+    this.#drop();
+    this.#change("asleep", null);
   }
 
   /**
@@ -132,6 +139,7 @@ export class Connection {
 
   /** Give up this socket, and connect again after a pause. */
   lose(problem = lost(), isGatewayAway = false) {
+    if (this.state === "asleep") return;
     this.#drop();
     // One failure may be this device's network. After two, other apps probably wait too.
     const isSpread = (++this.#failures > 1 && this.#hasOpened) || isGatewayAway;
@@ -152,11 +160,12 @@ export class Connection {
   /**
    * @param {WebSocket} socket
    * @param {string} token
+   * @param {string} deviceId
    */
-  #use(socket, token) {
+  #use(socket, token, deviceId) {
     this.#socket = socket;
     this.#expectFrame();
-    socket.onopen = () => this.#logIn(token);
+    socket.onopen = () => socket === this.#socket && this.#logIn(token, deviceId);
     socket.onerror = () => socket === this.#socket && this.#fail();
     socket.onclose = ({ code }) => socket === this.#socket && this.#fail(code === TRY_AGAIN_LATER);
     socket.onmessage = ({ data }) => socket === this.#socket && this.#take(String(data));
@@ -167,13 +176,16 @@ export class Connection {
     this.lose(isWrongAddress ? noSocket(this.#address) : lost(), isGatewayAway);
   }
 
-  /** @param {string} token */
-  async #logIn(token) {
+  /**
+   * @param {string} token
+   * @param {string} deviceId
+   */
+  async #logIn(token, deviceId) {
     this.#hasOpened = true;
     const attempt = this.#attempt;
     const { uid, deviceFlag } = this.#api;
     try {
-      await this.request("connect", { uid, token, deviceId: this.#device, deviceFlag });
+      await this.request("connect", { uid, token, deviceId, deviceFlag });
     } catch (thrown) {
       const { isTemporary, message, reason } = asChatError(thrown);
       if (!isTemporary) this.#takeRefusal("login_failed", message, reason);
@@ -250,6 +262,8 @@ export class Connection {
    * @param {ChatError | null} problem
    */
   #change(state, problem) {
+    if (this.state === "asleep") this.#api.wokeAt = performance.now();
+    if (state === "asleep") this.#api.wokeAt = Infinity;
     this.state = state;
     this.problem = problem;
     this.#api.hasEnded = state === "ended";

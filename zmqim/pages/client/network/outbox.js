@@ -1,15 +1,21 @@
 // Sends messages in their order, and keeps each until the server answers. A repeat has the same
 // client_msg_no, so the server stores the message once.
 
-import { asChatError, ChatError, isLongLimit } from "../errors.js";
+import { asChatError, ChatError, isLongLimit, storageFailed } from "../errors.js";
 import { fileIdIn } from "../files/shapes.js";
 import { newMessage } from "../message.js";
-import { inTurns, sleep } from "../tasks.js";
+import { inTurns, sleep, within } from "../tasks.js";
 
 /** @typedef {import("../message.js").Message} Message */
 /** @typedef {import("../state/room.js").Room} Room */
-/** @typedef {{getItem(key: string): string | null, setItem(key: string, value: string): void}} Store */
+/**
+ * @typedef {object} Store Each method may return a promise.
+ * @property {(key: string) => string | null | undefined | Promise<string | null | undefined>} getItem
+ * @property {(key: string, value: string) => unknown} setItem
+ */
 
+/** The client goes on without a store that takes longer. */
+export const STORE_MS_MAX = 5_000;
 const BUSY = 22;
 const BUSY_PAUSE_MS = 1_000;
 const WAITING_MAX = 1_000;
@@ -24,6 +30,8 @@ export class Outbox {
   /** @type {{room: Room, message: Message, quoted: string}[]} */
   #waiting = [];
   #isRestored = false;
+  /** @type {Promise<unknown> | undefined} */
+  #restoring;
 
   /**
    * @param {import("../session.js").Session} session
@@ -40,12 +48,26 @@ export class Outbox {
 
   /** Take the messages from before a reload. The uid must be known. */
   restore() {
-    if (this.#isRestored) return;
-    this.#isRestored = true;
-    const rows = JSON.parse(this.#storage?.getItem(this.#key) ?? "[]");
-    for (const { channel, message, quoted } of rows) {
-      this.add(this.#session.rooms.at(channel), newMessage(message), quoted);
+    return (this.#restoring ??= within(STORE_MS_MAX, this.#useStorage(this.#read())));
+  }
+
+  async #read() {
+    try {
+      const rows = JSON.parse((await this.#storage?.getItem(this.#key)) ?? "[]");
+      const later = [...this.#waiting];
+      for (const { channel, message, quoted } of rows) {
+        this.add(this.#session.rooms.at(channel), newMessage(message), quoted);
+      }
+      for (const { room, message, quoted } of later) this.add(room, message, quoted);
+    } finally {
+      this.#isRestored = true;
+      if (this.#waiting.length) this.#keep();
     }
+  }
+
+  /** @param {Promise<unknown>} work If it fails, the messages are still sent. */
+  #useStorage(work) {
+    return work.catch((error) => this.#session.emit("error", storageFailed(error)));
   }
 
   /** Drop all messages that wait. */
@@ -61,7 +83,7 @@ export class Outbox {
    * @param {string} quoted The number of an unsent message that this message answers.
    */
   add(room, message, quoted = "") {
-    this.restore();
+    this.#remove(message);
     const isTooLarge = JSON.stringify(message.payload).length > PAYLOAD_LENGTH_MAX;
     Object.assign(message, { state: "sending", problem: null });
     room.timeline.put(message);
@@ -76,6 +98,7 @@ export class Outbox {
 
   flush = inTurns(async () => {
     const { connection } = this.#session;
+    if (this.#waiting.length) await this.restore();
     while (this.#waiting.length && connection.state === "online") {
       const { room, message } = this.#waiting[0];
       try {
@@ -102,7 +125,7 @@ export class Outbox {
         }
         room.timeline.fail(message, error);
       }
-      this.#waiting.shift();
+      this.#remove(message);
       this.#keep();
     }
   });
@@ -126,13 +149,19 @@ export class Outbox {
     }
   }
 
+  /** @param {Message} message */
+  #remove(message) {
+    this.#waiting = this.#waiting.filter((one) => one.message !== message);
+  }
+
   #keep() {
     this.#session.changed();
+    // An earlier write would replace the messages from before the reload.
+    if (this.#isRestored) this.#useStorage(this.#write());
+  }
+
+  async #write() {
     const rows = this.#waiting.map(({ room, ...rest }) => ({ channel: room.channel, ...rest }));
-    try {
-      this.#storage?.setItem(this.#key, JSON.stringify(rows));
-    } catch {
-      // The storage is full. The messages are still sent, unless the page closes.
-    }
+    await this.#storage?.setItem(this.#key, JSON.stringify(rows));
   }
 }

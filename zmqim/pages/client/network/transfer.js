@@ -1,10 +1,16 @@
 // Posts the bytes of a file, and reports the progress.
 
 import { ChatError } from "../errors.js";
+import { untilAborted } from "../tasks.js";
 
 /**
+ * React Native reads a file at an address by itself.
+ * @typedef {{uri: string, name?: string, type?: string, size?: number}} FileAddress
+ */
+/** @typedef {(Blob & {name?: string}) | FileAddress} Source */
+/**
  * @typedef {object} Transfer
- * @property {Blob} file
+ * @property {Source} file
  * @property {AbortSignal} [signal]
  * @property {(share: number) => void} [onProgress] Gets the sent share, from 0 to 1.
  */
@@ -19,13 +25,6 @@ const SILENCE_MS_MAX = 120_000;
  * @param {Transfer} transfer
  */
 export async function postFile(url, login, { file, signal, onProgress }) {
-  // A folder, or a file that has changed on the disk, would look like a fault of the network.
-  await file
-    .slice(0, 1)
-    .arrayBuffer()
-    .catch(() => {
-      throw new ChatError("unreadable", "the file cannot be read");
-    });
   const ending = new AbortController();
   const end = () => ending.abort();
   let timer = 0;
@@ -38,13 +37,11 @@ export async function postFile(url, login, { file, signal, onProgress }) {
   signal?.addEventListener("abort", end);
   try {
     advance(0);
-    signal?.throwIfAborted();
-    const post = "XMLHttpRequest" in globalThis ? postInBrowser : postAsStream;
-    // The server would read a multipart file, such as a saved web page, as a form.
-    const type = file.type.replace(/^multipart.*/, "") || "application/octet-stream";
-    const headers = { ...login, "content-type": type };
-    return await post(url, headers, { file, signal: ending.signal, onProgress: advance });
-  } catch {
+    if (signal?.aborted) throw signal;
+    const transfer = { file, signal: ending.signal, onProgress: advance };
+    return await untilAborted(ending.signal, post(url, login, transfer));
+  } catch (error) {
+    if (error instanceof ChatError) throw error;
     if (signal?.aborted) throw new ChatError("cancelled", "the upload was cancelled");
     throw new ChatError("unreachable", "the connection broke during the upload", { status: 0 });
   } finally {
@@ -54,22 +51,38 @@ export async function postFile(url, login, { file, signal, onProgress }) {
   }
 }
 
-/** @type {Poster} A browser's `fetch` reports no progress. */
-const postInBrowser = (url, headers, { file, signal, onProgress }) =>
-  new Promise((resolve, reject) => {
-    const request = new XMLHttpRequest();
+/** @type {Poster} */
+async function post(url, login, transfer) {
+  const { file, signal } = transfer;
+  // A folder, or a file that has changed on the disk, would look like a fault of the network.
+  // React Native's Blob has no `arrayBuffer`.
+  const start = "slice" in file ? file.slice(0, 1) : null;
+  await start?.arrayBuffer?.().catch(() => {
+    throw new ChatError("unreadable", "the file cannot be read");
+  });
+  if (signal.aborted) throw signal;
+  // The server would read a multipart file, such as a saved web page, as a form.
+  const type = file.type?.replace(/^multipart.*/, "") || "application/octet-stream";
+  const poster = "XMLHttpRequest" in globalThis ? postAsRequest : postAsStream;
+  return poster(url, { ...login, "content-type": type }, transfer);
+}
+
+/** @type {Poster} The `fetch` of browsers and React Native reports no progress. */
+async function postAsRequest(url, headers, { file, signal, onProgress }) {
+  const request = new XMLHttpRequest();
+  await new Promise((resolve, reject) => {
     request.open("POST", url);
     for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
-    request.upload.onprogress = ({ loaded }) => onProgress(loaded / (file.size || 1));
-    request.onerror = request.onabort = reject;
-    request.onload = () => {
-      const { response, status } = request;
-      const type = request.getResponseHeader("content-type") ?? "";
-      resolve(new Response(response || null, { status, headers: { "content-type": type } }));
-    };
+    request.upload.onprogress = ({ loaded, total }) => onProgress(loaded / (total || 1));
+    request.onerror = request.onabort = request.ontimeout = reject;
+    request.onload = resolve;
     signal.onabort = () => request.abort();
-    request.send(file);
+    request.send(/** @type {Blob} */ (file));
   });
+  const { response, status } = request;
+  const type = request.getResponseHeader("content-type") ?? "";
+  return new Response(response || null, { status, headers: { "content-type": type } });
+}
 
 /** @type {Poster} */
 async function postAsStream(url, headers, { file, signal, onProgress }) {
@@ -85,7 +98,7 @@ async function postAsStream(url, headers, { file, signal, onProgress }) {
   const request = {
     method: "POST",
     headers: { ...headers, "content-length": String(file.size) },
-    body: file.stream().pipeThrough(counter),
+    body: /** @type {Blob} */ (file).stream().pipeThrough(counter),
     duplex: "half",
     // Otherwise `fetch` keeps all bytes in memory for a second request.
     redirect: "error",

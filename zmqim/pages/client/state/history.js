@@ -30,12 +30,14 @@ export class History {
   #needsPage = true;
   #needsChanges = false;
   #needsPins = true;
-  /** Rises with each restart and jump. A page that was requested earlier no longer fits. */
+  /** Rises with each restart. A page that was requested earlier no longer fits. */
   #view = 0;
+  /** The sequence of the last jump, or 0 after `showNewest`. */
+  #target = 0;
   /** @type {Set<number>} The quoted messages that were requested. */
   #requested = new Set();
-  /** @type {Promise<void> | null} */
-  #extending = null;
+  /** @type {{older?: Promise<void>, newer?: Promise<void>}} The reads for the shown messages. */
+  #extending = {};
   /** The number of reads under way. Their answers can be older than an event. */
   #reads = 0;
   /** @type {Json[]} The events that wait for these answers. */
@@ -56,6 +58,15 @@ export class History {
   markOld() {
     this.isLoaded = false;
     this.#needsPage = this.#needsChanges = true;
+  }
+
+  /** Drop all stored messages. */
+  forget() {
+    this.showNewest();
+    this.#restartAt("");
+    this.#timeline.remove((one) => one.sequence > 0);
+    this.readSequence = this.pageEnd = 0;
+    this.markOld();
   }
 
   /** Read the feed to its end. */
@@ -165,11 +176,14 @@ export class History {
 
   /** @param {string} cursor */
   #restartAt(cursor, last = Infinity) {
+    const { excerpt } = this.#timeline;
     this.cursor = cursor;
+    this.#extending = {};
     this.#view += 1;
     this.#needsPins = true;
     this.#requested.clear();
     this.#timeline.restart(last);
+    if (excerpt) this.#session.start(this.#whileReading(this.#readAround(this.#target)));
   }
 
   async #readNewest() {
@@ -259,9 +273,8 @@ export class History {
    * @param {"older" | "newer"} end
    */
   extend(end) {
-    return (this.#extending ??= this.#whileReading(this.#extend(end)).finally(
-      () => (this.#extending = null),
-    ));
+    const reads = this.#extending;
+    return (reads[end] ??= this.#whileReading(this.#extend(end)).finally(() => delete reads[end]));
   }
 
   /** @param {"older" | "newer"} end */
@@ -282,20 +295,41 @@ export class History {
   }
 
   /** @param {number} sequence */
-  jumpTo(sequence) {
-    return this.#whileReading(this.#jumpTo(sequence));
+  async jumpTo(sequence) {
+    this.#target = sequence;
+    // Only the newest page tells whether the jump needs an excerpt.
+    const isOffline = this.#session.connection.state !== "online";
+    if (!this.isLoaded && !(isOffline && this.#shows(sequence))) await this.catchUp();
+    await this.#whileReading(this.#readAround(sequence));
+  }
+
+  /** End the jump, also one that is still on its way. */
+  showNewest() {
+    this.#target = 0;
+    if (this.#timeline.excerpt) this.#leaveExcerpt();
+  }
+
+  #leaveExcerpt() {
+    this.#timeline.excerpt = null;
+    this.#extending = {};
   }
 
   /** @param {number} sequence */
-  async #jumpTo(sequence) {
-    const view = ++this.#view;
-    if (this.#timeline.shown.some((one) => one.sequence === sequence)) return;
-    const last = sequence + PAGE_SIZE / 2;
-    const { page, hasOlder } = await this.#pageUpTo(last);
-    if (view !== this.#view) return;
-    this.#timeline.excerpt = null;
-    this.#timeline.putExcerpt(page, last, hasOlder);
-    this.#showPage();
+  #shows(sequence) {
+    return this.#timeline.shown.some((one) => one.sequence === sequence);
+  }
+
+  /** @param {number} sequence */
+  async #readAround(sequence) {
+    while (sequence === this.#target && !this.#shows(sequence)) {
+      const view = this.#view;
+      const last = sequence + PAGE_SIZE / 2;
+      const { page, hasOlder } = await this.#pageUpTo(last);
+      if (sequence !== this.#target || view !== this.#view) continue;
+      this.#leaveExcerpt();
+      this.#timeline.putExcerpt(page, last, hasOlder);
+      return this.#showPage();
+    }
   }
 
   #showPage() {

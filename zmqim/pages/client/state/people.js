@@ -1,11 +1,11 @@
 // Profiles and blocked users. The client reads them only when the app looks at them.
 
 import { nullIfRefused } from "../errors.js";
+import { UIDS_PER_CALL } from "../network/api.js";
 import { inTurns } from "../tasks.js";
 
 /** @typedef {{uid: string, name: string, avatar: string, extra: Record<string, unknown>}} Profile */
 
-const UIDS_PER_CALL = 200;
 const PROFILES_MAX = 20_000;
 /** One impossible uid would make the server refuse a whole call. */
 export const UID = /^[^@#&\p{C}]{1,128}$/u;
@@ -40,20 +40,21 @@ export class People {
     if (!this.#fresh.has(uid) && UID.test(uid) && this.#session.api.features.includes("profiles")) {
       this.#session.start(this.read(uid));
     }
-    return this.#known(uid);
+    return this.known(uid);
   }
 
   /** @param {Partial<Profile> & {uid: string}} given A profile with `extra` is whole. */
   put(given) {
-    this.#profiles.set(given.uid, { ...this.#known(given.uid), ...given });
+    this.#profiles.set(given.uid, { ...this.known(given.uid), ...given });
     if (given.extra) this.#fresh.add(given.uid);
   }
 
   /**
+   * Return a profile without reading it.
    * @param {string} uid
    * @returns {Profile}
    */
-  #known(uid) {
+  known(uid) {
     return this.#profiles.get(uid) ?? { uid, name: "", avatar: "", extra: {} };
   }
 

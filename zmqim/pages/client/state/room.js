@@ -77,6 +77,16 @@ export class Room {
     this.#reload();
   }
 
+  /** Drop all that counts in sequences. After a restore, they can belong to other messages. */
+  forget() {
+    this.history.forget();
+    this.row = { ...this.row, tag: "", last_message: null, last_msg_seq: 0 };
+    this.preview = null;
+    this.unread = new Unread();
+    this.marks.sequence = this.#lastHidden = 0;
+    this.markOld();
+  }
+
   async catchUp() {
     await this.history.catchUp();
     await this.members.catchUp().catch(nullIfRefused);

@@ -9,6 +9,8 @@ const GATHER_MS = 300;
 const RETRY_MS = 1_000;
 
 export class Rooms {
+  /** How often the server has sent the whole list. */
+  listCount = 0;
   #session;
   /** @type {Map<string, Room>} */
   #all = new Map();
@@ -25,6 +27,15 @@ export class Rooms {
 
   get all() {
     return [...this.#all.values()];
+  }
+
+  /** Pinned conversations stand first, then the newest. */
+  get listed() {
+    const time = (/** @type {Room} */ room) => room.conversation.time || Number.MAX_SAFE_INTEGER;
+    const pin = (/** @type {Room} */ room) => Number(room.conversation.isPinned);
+    return this.all
+      .filter((room) => room.isListed)
+      .sort((one, other) => pin(other) - pin(one) || time(other) - time(one));
   }
 
   /** @param {import("../message.js").Channel} channel */
@@ -103,7 +114,10 @@ export class Rooms {
       }
     }
     for (const room of absent) room.takeAbsence();
-    if (!body.channels) this.#readAt = readAt;
+    if (!body.channels) {
+      this.#readAt = readAt;
+      this.listCount += 1;
+    }
     this.#session.changed();
     return lacking;
   }

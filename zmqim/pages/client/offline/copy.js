@@ -1,0 +1,300 @@
+// Shows the stored lists and messages at the start, and keeps them true while the client is online.
+
+import { storageFailed } from "../errors.js";
+import { channelIn } from "../message.js";
+import { STORE_MS_MAX } from "../network/outbox.js";
+import { inTurns, sleep, within } from "../tasks.js";
+import * as records from "./records.js";
+import { isUnsentKey, Unsent } from "./unsent.js";
+import { UserStore } from "./user_store.js";
+
+/** @typedef {import("../message.js").Json} Json */
+/** @typedef {import("../session.js").Session} Session */
+/** @typedef {import("../state/room.js").Room} Room */
+/** @typedef {import("./records.js").Bounds} Bounds */
+/** @typedef {import("./user_store.js").Store} Store */
+
+const METHODS = ["getItem", "setItem", "removeItem", "getAllKeys"];
+const SAVE_PAUSE_MS = 1_000;
+/** The client keeps so many closed conversations up to date by itself. */
+const REFRESHED_MAX = 20;
+/** The shares of `bytesMax` that the list and one conversation can take. */
+const LIST_SHARE = 1 / 2;
+const CONVERSATION_SHARE = 1 / 8;
+/** With these problems the user is no longer logged in. */
+const LOGOUTS = ["logged_out", "login_failed", "banned", "no_token"];
+
+/** @param {Room} room */
+const hasMessages = (room) => room.hasRow && room.timeline.lastSequence > 0;
+
+/**
+ * Return the value for the option `offline`.
+ * @param {Store} store
+ * @param {Partial<Bounds>} [bounds]
+ * @returns {import("../session.js").Offline}
+ */
+export function offlineCopy(
+  store,
+  { conversationsMax = 200, messagesMax = 40, bytesMax = 2_000_000 } = {},
+) {
+  const missing = METHODS.filter((name) => typeof Object(store)[name] !== "function");
+  if (missing.length) throw new TypeError(`the store needs the methods ${missing.join(", ")}`);
+  const bounds = { conversationsMax, messagesMax, bytesMax };
+  for (const [name, value] of Object.entries(bounds)) {
+    if (!Number.isInteger(value) || value < 0) throw new RangeError(`${name} must be 0 or more`);
+  }
+  return (session) => new Copy(session, store, bounds);
+}
+
+class Copy {
+  isShown = false;
+  #session;
+  #store;
+  #bounds;
+  /** @type {Map<Room, string>} The stamp at which a room's messages were known to be true. */
+  #stamps = new Map();
+  /** @type {WeakMap<Room, string>} The state for which the client has read a room's history. */
+  #asked = new WeakMap();
+  /** @type {Map<string, string>} The records as this client has last written them. */
+  #written = new Map();
+  /** True if the client knows something that the server has told it since the last save. */
+  #isDirty = false;
+  #listCount = 0;
+  #wasOnline = false;
+  #needsClaim = false;
+  #mayRestore = true;
+  #isFailing = false;
+
+  /**
+   * @param {Session} session
+   * @param {Store} store
+   * @param {Bounds} bounds
+   */
+  constructor(session, store, bounds) {
+    const { base, uid } = session.api;
+    if (!uid) throw new TypeError("offline needs the option uid, which says whose copy to show");
+    this.#session = session;
+    this.#bounds = bounds;
+    this.#store = new UserStore(store, base, uid);
+    this.unsent = new Unsent(this.#store, (work) => this.#report(work));
+    this.loaded = this.#wait(this.#load()).then(() => void (this.#mayRestore = false));
+    session.listeners.add({ name: "change", listener: () => this.#takeChange() });
+    session.listeners.add({ name: "state", listener: (state) => this.#takeState(state) });
+    session.listeners.add({ name: "event", listener: (event) => this.#takeEvent(event) });
+  }
+
+  async clear() {
+    const { rooms } = this.#session;
+    if (this.isShown && !rooms.listCount) {
+      for (const room of rooms.all) {
+        room.forget();
+        Object.assign(room, { row: {}, hasRow: false });
+      }
+      this.#session.changed();
+    }
+    this.isShown = this.#mayRestore = this.#needsClaim = false;
+    await this.#wait(this.#store.clear());
+  }
+
+  // ---- the start ----
+
+  async #load() {
+    const store = this.#store;
+    await this.#claim();
+    const list = records.parsed(await store.get(records.LIST_KEY));
+    if (!records.isListRecord(list)) return;
+    /** @type {Json[]} */
+    const rows = list.rows;
+    const texts = await Promise.all(
+      rows.map((row) => store.get(records.messagesKey(list.epoch, row)).catch(() => null)),
+    );
+    const session = this.#session;
+    // A call of the app can be faster than the store.
+    const { epoch = list.epoch } = session.api;
+    if (!this.#mayRestore || epoch !== list.epoch || session.rooms.listCount) return;
+    records.restoreList(session, list);
+    for (const [index, row] of rows.entries()) {
+      const room = session.rooms.at(channelIn(row));
+      const record = records.parsed(texts[index]);
+      if (!records.isMessagesRecord(record) || room.history.isLoaded) continue;
+      records.restoreMessages(session, room, record);
+      this.#stamps.set(room, records.stampOf(epoch, row));
+    }
+    this.isShown = true;
+    session.changed();
+  }
+
+  async #claim() {
+    this.#needsClaim = false;
+    await this.#store.claim().catch((error) => {
+      this.#needsClaim = true;
+      throw error;
+    });
+  }
+
+  // ---- what the client tells ----
+
+  #takeChange() {
+    const { rooms, connection } = this.#session;
+    // Without news from the server, this client could write over the newer copy of another tab.
+    const hasNews = connection.state === "online" || rooms.listCount !== this.#listCount;
+    this.#listCount = rooms.listCount;
+    if (!hasNews || !rooms.listCount) return;
+    this.#isDirty = true;
+    // These cannot wait for the pause: a sleep may follow right after a look at a conversation.
+    for (const room of rooms.all) if (room.isOpen && hasMessages(room)) this.#refreshRoom(room);
+    this.#saveSoon();
+  }
+
+  /** @param {string} state */
+  #takeState(state) {
+    const { rooms, connection } = this.#session;
+    if (state === "ended" && LOGOUTS.includes(connection.problem?.code ?? "")) this.clear();
+    // Timers stop in the background, so the last changes cannot wait for the pause.
+    else if (this.#wasOnline && rooms.listCount) this.#report(this.#save());
+    this.#wasOnline = state === "online";
+    if (state === "ended") this.#needsClaim = true;
+    if (state === "online" && this.#needsClaim) this.#report(this.#claim());
+    this.#isDirty = false;
+  }
+
+  /**
+   * The new row has a new stamp. That ends the old record, also if another tab has written it.
+   * @param {{type: string, data: Json}} event
+   */
+  #takeEvent({ type, data }) {
+    if (type !== "message_updated" || data.kind === "reaction" || data.kind === "pin") return;
+    const { rooms } = this.#session;
+    rooms.readSoon(rooms.at(channelIn(data)));
+  }
+
+  // ---- keeping the messages true ----
+
+  /** The rooms that the copy may have, in the order of the list. */
+  get #rooms() {
+    const { listed } = this.#session.rooms;
+    return listed.filter((room) => room.hasRow).slice(0, this.#bounds.conversationsMax);
+  }
+
+  /** @param {Room} room */
+  #stampOf(room) {
+    return records.stampOf(this.#session.api.epoch, room.row);
+  }
+
+  /** Read what has changed in the newest conversations. Drop the outdated messages of the others. */
+  #refresh() {
+    const rooms = this.#rooms.filter(hasMessages);
+    const isRefreshed = (/** @type {Room} */ room, /** @type {number} */ index) =>
+      index < REFRESHED_MAX || room.history.isLoaded;
+    const refreshed = new Set(rooms.filter(isRefreshed));
+    for (const room of refreshed) this.#refreshRoom(room);
+    for (const [room, stamp] of this.#stamps) {
+      const isTrue = room.hasRow && stamp === this.#stampOf(room);
+      if (isTrue || room.isOpen || refreshed.has(room)) continue;
+      this.#stamps.delete(room);
+      if (!room.history.isLoaded) this.#dropMessages(room);
+    }
+  }
+
+  /** @param {Room} room */
+  async #refreshRoom(room) {
+    const { history, preview, row } = room;
+    const stamp = this.#stampOf(room);
+    const newest = preview?.sequence ?? 0;
+    const isBehind = !history.isLoaded && records.completeUpTo(room) < newest;
+    if (stamp === this.#stamps.get(room) && !isBehind) return;
+    const state = `${stamp} ${newest} ${history.isLoaded}`;
+    if (state === this.#asked.get(room)) return;
+    this.#asked.set(room, state);
+    // Only the feed tells of a new membership, which can hide the history.
+    const isNewGroup = this.#stamps.get(room)?.endsWith(` ${row.group_version}`) === false;
+    try {
+      await (isNewGroup ? history.pull() : history.catchUp());
+      this.#stamps.set(room, stamp);
+      this.#asked.delete(room);
+    } catch (error) {
+      if (Object(error).code === "ended") return void this.#asked.delete(room);
+      this.#stamps.delete(room);
+      this.#dropMessages(room);
+    }
+    this.#takeChange();
+  }
+
+  /** @param {Room} room */
+  #dropMessages(room) {
+    room.history.forget();
+    this.#session.changed();
+  }
+
+  // ---- writing ----
+
+  #saveSoon = inTurns(async () => {
+    if (!this.#isDirty) return;
+    this.#isDirty = false;
+    this.#refresh();
+    await this.#report(this.#save());
+    await sleep(SAVE_PAUSE_MS);
+  });
+
+  #save = inTurns(() =>
+    this.#store.change(async () => {
+      const store = this.#store;
+      const stored = new Set(await store.keys());
+      const wanted = this.#wanted();
+      for (const key of stored) if (!wanted.has(key) && !isUnsentKey(key)) await store.remove(key);
+      const before = this.#written;
+      this.#written = new Map();
+      const errors = [];
+      for (const [key, text] of wanted) {
+        if (text === null) continue;
+        try {
+          if (text !== before.get(key) || !stored.has(key)) await store.set(key, text);
+          this.#written.set(key, text);
+        } catch (error) {
+          errors.push(error);
+          await store.remove(key); // The old record can have a recalled text.
+        }
+      }
+      if (errors.length) throw errors[0];
+      this.#isFailing = false;
+    }),
+  );
+
+  /** Return the records that belong in the store. Null stands for one that another tab can have. */
+  #wanted() {
+    const session = this.#session;
+    const { bytesMax, messagesMax } = this.#bounds;
+    const list = records.listRecord(session, this.#rooms, LIST_SHARE * bytesMax);
+    /** @type {Map<string, string | null>} */
+    const wanted = new Map([[records.LIST_KEY, list.text]]);
+    let left = bytesMax - records.sizeOf(list.text);
+    for (const room of list.kept) {
+      const key = records.messagesKey(session.api.epoch, room.row);
+      if (this.#stamps.get(room) !== this.#stampOf(room)) wanted.set(key, null);
+      else {
+        const space = Math.min(left, CONVERSATION_SHARE * bytesMax);
+        const text = records.messagesRecord(session, room, messagesMax, space);
+        if (text) wanted.set(key, text);
+        left -= records.sizeOf(text ?? "");
+      }
+    }
+    return wanted;
+  }
+
+  /** @param {Promise<unknown>} work The app hears of a failure once, until a save works again. */
+  #report(work) {
+    return work.catch((error) => {
+      if (!this.#isFailing) this.#session.emit("error", storageFailed(error));
+      this.#isFailing = true;
+    });
+  }
+
+  /** @param {Promise<unknown>} work */
+  #wait(work) {
+    const answered = within(
+      STORE_MS_MAX,
+      work.then(() => true),
+    );
+    return this.#report(answered.then((is) => is ?? Promise.reject("the store does not answer")));
+  }
+}

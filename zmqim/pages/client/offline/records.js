@@ -1,0 +1,217 @@
+// The format of the copy: one record for the list, and one for the messages of each conversation.
+//
+// The key of a conversation's messages has its stamp. A recall, an erasure, a new membership and a
+// restore each change the stamp. So any tab can tell from a row alone which records must go.
+
+import { channelIn, newMessage, PERSON } from "../message.js";
+
+/** @typedef {import("../message.js").Json} Json */
+/** @typedef {import("../message.js").Message} Message */
+/** @typedef {import("../session.js").Session} Session */
+/** @typedef {import("../state/room.js").Room} Room */
+/**
+ * @typedef {object} Bounds
+ * @property {number} conversationsMax The copy has the first so many conversations of the list.
+ * @property {number} messagesMax The copy has the newest so many messages of a conversation.
+ * @property {number} bytesMax The size of the copy, without the unsent messages.
+ */
+
+/** Raise it with each change of a record. The client drops the records of other versions. */
+const VERSION = 1;
+export const LIST_KEY = `v${VERSION} list`;
+
+/**
+ * @param {number | undefined} epoch
+ * @param {Json} row
+ */
+export const stampOf = (epoch, row) => `${epoch ?? 0} ${row.change_seq} ${row.group_version}`;
+
+/**
+ * @param {number | undefined} epoch
+ * @param {Json} row
+ */
+export const messagesKey = (epoch, row) =>
+  `v${VERSION} messages ${stampOf(epoch, row)} ${row.channel_type} ${row.channel_id}`;
+
+/** @param {string} text Return at least its number of bytes in UTF-8. */
+export const sizeOf = (text) => text.length + 2 * text.replace(/[\0-\x7f]+/g, "").length;
+
+/** @param {string | null} text Return null unless it is JSON. */
+export function parsed(text) {
+  try {
+    return JSON.parse(text ?? "null");
+  } catch {
+    return null;
+  }
+}
+
+/** @type {(value: any) => boolean} */
+const isObject = (value) => typeof value === "object" && value !== null;
+/** @type {(list: any, test: (item: any) => boolean) => boolean} */
+const isListOf = (list, test) => Array.isArray(list) && list.every(test);
+/** @type {(value: any) => boolean} */
+const isText = (value) => typeof value === "string";
+/** @type {(value: any) => boolean} */
+const isProfile = (value) => isText(value?.uid) && isText(value.name) && isText(value.avatar);
+/** @type {(value: any) => boolean} */
+export const isChannel = (value) => Number.isInteger(value?.type) && isText(value.id);
+/** @type {(value: any) => boolean} */
+export const isMessage = (value) =>
+  Number.isInteger(value?.sequence) && isText(value.sender) && isObject(value.payload);
+/** @type {(row: any) => boolean} */
+const isRow = (row) =>
+  isObject(row) && isChannel(channelIn(row)) && (!row.preview || isMessage(row.preview));
+
+/** @param {Json} message */
+const isAlive = ({ expiresAt }) => !expiresAt || expiresAt > Date.now();
+
+/**
+ * Return the names of the senders. An erased user has only deleted messages, and so leaves none.
+ * @param {Session} session
+ * @param {Message[]} messages
+ */
+function sendersOf({ people }, messages) {
+  const uids = new Set(messages.filter((one) => !one.isDeleted).map((one) => one.sender));
+  return [...uids].map((uid) => ({ ...people.known(uid), extra: undefined }));
+}
+
+// ---- the list ----
+
+/** @param {Room} room The server's last row can be older than the room. */
+function rowOf({ row, preview, unread }) {
+  const last = Math.max(row.last_msg_seq, preview?.sequence ?? 0);
+  return {
+    ...row,
+    tag: undefined,
+    last_message: undefined,
+    last_msg_seq: last,
+    unread: unread.count,
+    mention_seq: unread.isMentioned ? last : 0,
+    preview: preview && isAlive(preview) ? preview : null,
+  };
+}
+
+/**
+ * Return the record of the list, and the first rooms, which it has space for.
+ * @param {Session} session
+ * @param {Room[]} rooms
+ * @param {number} bytesMax
+ */
+export function listRecord(session, rooms, bytesMax) {
+  const { api, people } = session;
+  for (let kept = rooms; ; kept = kept.slice(0, Math.floor(0.75 * kept.length))) {
+    const previews = kept.flatMap((room) => room.preview ?? []);
+    const text = JSON.stringify({
+      epoch: api.epoch,
+      features: api.features,
+      timeLimits: api.timeLimits,
+      files: api.files,
+      hidden: people.hidden && [...people.hidden],
+      people: [...sendersOf(session, previews), people.known(api.uid)],
+      rows: kept.map(rowOf),
+    });
+    if (sizeOf(text) <= bytesMax || !kept.length) return { text, kept };
+  }
+}
+
+/** @type {(list: any) => boolean} */
+export const isListRecord = (list) =>
+  isListOf(list?.rows, isRow) &&
+  isListOf(list.people, isProfile) &&
+  isListOf(list.features, isText) &&
+  isListOf(list.hidden ?? [], isText) &&
+  isObject(list.timeLimits);
+
+/**
+ * Give the session what it has not yet heard from the server.
+ * @param {Session} session
+ * @param {Json} list
+ */
+export function restoreList({ api, people, rooms }, list) {
+  api.epoch ??= list.epoch;
+  if (!api.features.length) {
+    // JSON has no Infinity.
+    const { edit, recall } = list.timeLimits;
+    api.timeLimits = { edit: edit ?? Infinity, recall: recall ?? Infinity };
+    api.features = list.features;
+    api.files ??= list.files;
+  }
+  people.hidden ??= list.hidden && new Set(list.hidden);
+  for (const profile of list.people) people.put(profile);
+  for (const { preview, ...row } of list.rows) {
+    const room = rooms.at(channelIn(row));
+    if (room.hasRow) continue;
+    Object.assign(room, { row, hasRow: true });
+    room.preview = preview && isAlive(preview) ? newMessage(preview) : null;
+    room.unread.takeRow(row);
+    const { channel_id: uid, title: name, avatar, extra } = row;
+    if (room.channel.type === PERSON && name) people.put({ uid, name, avatar, extra });
+  }
+}
+
+// ---- the messages of a conversation ----
+
+/** @param {Room} room Return the sequence up to which no message is missing. */
+export function completeUpTo({ history, timeline }) {
+  if (history.isLoaded) return timeline.lastSequence;
+  let end = history.pageEnd;
+  for (const { sequence } of timeline.messages) if (sequence === end + 1) end = sequence;
+  return end;
+}
+
+/**
+ * Return the record with the newest messages that fit, or null if none does.
+ * @param {Session} session
+ * @param {Room} room
+ * @param {number} countMax
+ * @param {number} bytesMax
+ */
+export function messagesRecord(session, room, countMax, bytesMax) {
+  const { timeline, history, row } = room;
+  const end = completeUpTo(room);
+  /** @param {Message} one */
+  const isKept = (one) => one.sequence > row.deleted_to_seq && one.sequence <= end && isAlive(one);
+  const all = timeline.messages.filter(isKept);
+  for (let count = Math.min(countMax, all.length); count; count >>= 1) {
+    const messages = all.slice(-count);
+    const quoted = new Set(messages.map((one) => one.replyTo));
+    const first = messages[0].sequence;
+    const older = [...new Set([...timeline.notedWith(isKept), ...all])]
+      .filter((one) => one.sequence < first && (one.isPinned || quoted.has(one.sequence)))
+      .slice(-count);
+    const text = JSON.stringify({
+      messages,
+      older,
+      people: sendersOf(session, [...older, ...messages]),
+      hasOlder: timeline.hasOlder || count < all.length,
+      readSequence: history.readSequence,
+    });
+    if (sizeOf(text) <= bytesMax) return text;
+  }
+  return null;
+}
+
+/** @type {(record: any) => boolean} */
+export const isMessagesRecord = (record) =>
+  isListOf(record?.messages, isMessage) &&
+  isListOf(record.older, isMessage) &&
+  isListOf(record.people, isProfile) &&
+  Number.isInteger(record.readSequence);
+
+/**
+ * The history gets no cursor. So its first read replaces all these messages.
+ * @param {Session} session
+ * @param {Room} room
+ * @param {Json} record
+ */
+export function restoreMessages({ people }, { timeline, history }, record) {
+  for (const profile of record.people) people.put(profile);
+  for (const one of record.older.filter(isAlive)) timeline.note(newMessage(one));
+  for (const one of record.messages.filter(isAlive)) {
+    const kept = timeline.put(newMessage(one));
+    if (kept.isPinned) timeline.note(kept);
+  }
+  timeline.hasOlder = record.hasOlder;
+  history.pageEnd = timeline.lastSequence;
+  history.readSequence = record.readSequence;
+}
