@@ -12,6 +12,8 @@ _CONTROL: Final = re.compile("[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud80
 """Characters that break a line, steer a terminal, or turn the text around them."""
 _DIRECTION_MARKS: Final = re.compile("[\u061c\u200e\u200f]")
 """These marks can only reorder neighbours. In a file's name, that is enough to move the ending."""
+_DIRECTION_CONTROLS: Final = re.compile("[\u202a-\u202e\u2066-\u2069]")
+"""Address books and chat programs put these around a name, and a copy of the name keeps them."""
 _ENDING_CHARACTERS: Final = 16
 
 
@@ -23,6 +25,11 @@ def is_plain(text: str) -> bool:
 def plain_line(text: str) -> str:
     """Return a name or an id as one line that cannot turn the text around it."""
     return _CONTROL.sub("", text)
+
+
+def without_direction_controls(name: str) -> str:
+    """Return a pasted name as its user sees it."""
+    return _DIRECTION_CONTROLS.sub("", name)
 
 
 def plain_file_name(name: str) -> str:

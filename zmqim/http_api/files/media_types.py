@@ -11,14 +11,21 @@ UNKNOWN: Final = "application/octet-stream"
 
 _INLINE_BY_ENDING: Final = {
     "jpg": "image/jpeg",
+    "jpeg": "image/jpeg",
+    "jfif": "image/jpeg",
     "png": "image/png",
     "gif": "image/gif",
     "webp": "image/webp",
     "avif": "image/avif",
+    "heic": "image/heic",
+    "heif": "image/heif",
+    "hif": "image/heif",
     "mp3": "audio/mpeg",
     "m4a": "audio/mp4",
+    "m4b": "audio/mp4",
     "aac": "audio/aac",
     "ogg": "audio/ogg",
+    "oga": "audio/ogg",
     "opus": "audio/ogg",
     "weba": "audio/webm",
     "wav": "audio/wav",
@@ -33,6 +40,24 @@ _INLINE_BY_ENDING: Final = {
 INLINE: Final = frozenset(_INLINE_BY_ENDING.values())
 """The types that a browser may show. None of them can hold a script."""
 
+_OTHER_NAMES: Final = {
+    "image/jpeg": "image/jpg image/pjpeg",
+    "image/png": "image/apng",
+    "image/heic": "image/heic-sequence",
+    "image/heif": "image/heif-sequence",
+    "audio/mpeg": "audio/mp3 audio/mpeg3 audio/mpeg-3 audio/mpg",
+    "audio/mp4": "audio/m4a audio/m4b audio/mp4a-latm",
+    "audio/aac": "audio/aacp audio/aac-adts audio/vnd.dlna.adts",
+    "audio/ogg": "audio/opus audio/vorbis audio/opus+ogg audio/vorbis+ogg application/ogg",
+    "audio/wav": "audio/wave audio/vnd.wave audio/pn-wav",
+    "audio/amr": "audio/amr-nb",
+    "video/mp4": "video/m4v video/mpeg4 application/mp4",
+    "video/quicktime": "video/mov",
+}
+"""The names that phones, browsers and libraries give to a type. Each also comes with `x-`."""
+_USUAL_NAMES: Final = {one: one for one in INLINE} | {
+    other: usual for usual, others in _OTHER_NAMES.items() for other in others.split()
+}
 _TYPE: Final = re.compile(r"[a-z]{1,32}/[a-z0-9][a-z0-9.+_-]{0,126}")
 _DEFAULTS_OF_CLIENTS: Final = (UNKNOWN, "application/x-www-form-urlencoded")
 
@@ -43,11 +68,16 @@ def media_type_of(declared: str, name: str) -> str:
     ending = name.rpartition(".")[2].lower()
     if declared in INLINE:
         return declared
-    if ending in _INLINE_BY_ENDING:  # Browsers have several names for one type: audio/x-m4a.
+    if ending in _INLINE_BY_ENDING:
         return _INLINE_BY_ENDING[ending]
     if _TYPE.fullmatch(declared) and declared not in _DEFAULTS_OF_CLIENTS:
-        return declared
-    return _python_types().get(f".{ending}", UNKNOWN)
+        return usual_name_of(declared)
+    return usual_name_of(_python_types().get(f".{ending}", UNKNOWN))
+
+
+def usual_name_of(media_type: str) -> str:
+    """Return the name under which browsers show a type: audio/mp4 for audio/x-m4a."""
+    return _USUAL_NAMES.get(media_type.replace("/x-", "/"), media_type)
 
 
 @cache

@@ -15,6 +15,7 @@ from zmqim.chat.features.profiles.model import (
     ProfilesQuery,
     SetProfile,
 )
+from zmqim.formats.names import without_direction_controls
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
@@ -26,8 +27,9 @@ async def fill_profile(caller: Caller, uid: str, verified_jwt: str) -> None:
     with suppress(Problem, jwt.PyJWTError):
         claims = jwt.decode(verified_jwt, options={"verify_signature": False})
         name, picture = claims.get("name"), claims.get("picture")
+        name = without_direction_controls(name) if isinstance(name, str) else None
         patch = ProfilePatch(
-            name if isinstance(name, str) and is_name(name) else None,
+            name if name is not None and is_name(name) else None,
             picture if isinstance(picture, str) and is_avatar(picture) else None,
         )
         if patch == NO_PATCH:

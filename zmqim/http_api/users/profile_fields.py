@@ -15,7 +15,7 @@ from zmqim.chat.features.profiles.model import (
     TITLE_CHARACTERS_MAX,
     ProfilePatch,
 )
-from zmqim.formats.names import is_plain
+from zmqim.formats.names import is_plain, without_direction_controls
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.shapes import Text, about
 
@@ -53,6 +53,7 @@ def is_avatar(text: str) -> bool:
 
 def patch_of(name: str | None, avatar: str | None, extra: dict[str, Any] | None) -> ProfilePatch:
     """Return the change that a request asks for. Raise `Problem` for an invalid field."""
+    name = name and without_direction_controls(name)
     if name and not is_name(name):
         raise bad_request("name has a control character", "send one line of plain text")
     if avatar and not is_avatar(avatar):

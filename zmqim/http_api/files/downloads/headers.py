@@ -6,7 +6,7 @@ import re
 from typing import Final
 from urllib.parse import quote
 
-from zmqim.http_api.files.media_types import INLINE, UNKNOWN
+from zmqim.http_api.files.media_types import INLINE, UNKNOWN, usual_name_of
 from zmqim.http_api.wire.exchange import Headers, header
 
 _ALWAYS: Final = (
@@ -28,6 +28,7 @@ _RANGE: Final = re.compile(rb"bytes=(\d{0,20})-(\d{0,20})", re.IGNORECASE)
 def headers_of(name: str, media_type: str, etag: bytes, *, is_saved: bool) -> Headers:
     """Return the headers of a file. A file of an unlisted type also loses its type, because a page
     could load an attachment as a script or a style of our site."""
+    media_type = usual_name_of(media_type)  # A row from before 0.5 can have another name.
     is_listed = media_type in INLINE
     is_played = is_listed and not media_type.startswith("image/")
     place = "inline" if is_listed and not is_saved else "attachment"

@@ -9,6 +9,7 @@ from typing import Final
 from multipart import MultipartError, MultipartSegment, PushMultipartParser, parse_options_header
 
 from zmqim.http_api.calls.problems import bad_request
+from zmqim.http_api.files.uploads.form_names import file_name_in
 
 _HINT: Final = "send a form with one field `file`, or the bytes alone"
 
@@ -20,7 +21,9 @@ class Form:
         """The form may have `other_bytes_max` bytes beside its file."""
         boundary = parse_options_header(content_type)[1].get("boundary", "")
         with _explained():
-            self._parser = PushMultipartParser(boundary, max_segment_count=64)
+            self._parser = PushMultipartParser(
+                boundary, max_segment_count=64, header_charset="latin-1"
+            )
         self._field: MultipartSegment | None = None
         self._is_in_file = False
         self._other_size = 0
@@ -48,7 +51,9 @@ class Form:
             self._parser.close()
         if self._field is None:
             raise bad_request("the form has no field `file`", _HINT)
-        return self._field.filename or "", self._field.content_type or ""
+        disposition = self._field.header("Content-Disposition", "")
+        name = file_name_in(disposition, self._field.filename or "")
+        return name, self._field.content_type or ""
 
     def _begin(self, field: MultipartSegment) -> None:
         self._is_in_file = field.name == "file"
