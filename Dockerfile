@@ -15,7 +15,7 @@ COPY zmqim /source/zmqim
 RUN python3 -m venv /opt/zmqim \
  && export PIP_CONSTRAINT=/source/constraints.txt PIP_BUILD_CONSTRAINT=/source/constraints.txt \
  && ZMQIM_COMPILE=1 /opt/zmqim/bin/pip install --quiet --no-cache-dir --no-compile \
-    '/source[notifications]' \
+    '/source[notifications,heic]' \
  && /opt/zmqim/bin/pip uninstall --quiet --yes setuptools pip \
  && find /opt/zmqim -name '*.so*' -type f -exec strip --strip-unneeded {} + \
  && python3 -m compileall -q --invalidation-mode unchecked-hash /opt/zmqim

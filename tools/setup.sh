@@ -189,7 +189,7 @@ case $wanted in
             link_plyvel
         fi
         echo "Installing Python packages into .venv ..."
-        extra='[notifications]'
+        extra='[notifications,heic]'
         [ "$wanted" = server ] || extra='[test]'
         export PYTHONWARNINGS=ignore PIP_DISABLE_PIP_VERSION_CHECK=1
         # Older versions of pip take three times as long to choose the packages.

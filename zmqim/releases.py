@@ -132,7 +132,7 @@ V0_5: Final = Release(
     backup_format=3,
     topology_keys={
         "": "public",
-        "files": "versions_expire",
+        "files": "versions_expire remove_location",
         "me": "hide_blocked",
         "public": (
             "channel_types messages_per_minute bytes_per_day file_bytes_per_day strangers_per_day "

@@ -28,7 +28,7 @@ from typing import Any, Final
 
 from zmqim.bus.messages import Role
 from zmqim.commands.output.json_output import print_json
-from zmqim.commands.parts.file_checks import check_file_store
+from zmqim.commands.parts.file_checks import check_file_store, check_pictures
 from zmqim.commands.parts.notification_checks import check_service_key, services_of
 from zmqim.commands.parts.secret_checks import secrets_before_start, secrets_of_running
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
@@ -64,6 +64,7 @@ def run(arguments: Mapping[str, Any]) -> int:
             *check_machine(topology, here, data.path, ()),
             *secrets_before_start(topology, arguments["--host"] or "", data.path),
             *check_file_store(topology, data.path),
+            *check_pictures(topology),
             *check_public(topology),
             *[_service(one, reads_key=True) for one in services_of(topology, here)],
         ]
@@ -98,6 +99,7 @@ def _check_running(cluster: Running) -> list[Check]:
         *check_machine(topology, here, cluster.data, gateways),
         *secrets_of_running(cluster),
         *check_file_store(topology, cluster.data),
+        *check_pictures(topology),
         *check_public(topology),
         *[_service(one, reads_key=False) for one in services_of(topology, here)],
         _versions(found["processes"], build_text()),

@@ -298,12 +298,14 @@ def _is_quickstart(wanted: Topology) -> bool:
 
 
 def _without_new_rights(wanted: Topology, last: Topology, data: DataFolder) -> Topology:
-    """Return `wanted`, but without the rights that only an upgrade of the quickstart has added."""
+    """Return `wanted`, but without the rights and rules that an upgrade of the quickstart adds."""
     if not _is_quickstart(wanted):
         return wanted
     kept = [name for name in wanted.me.features if name in last.me.features]
     line = f"features = {json.dumps(kept)}\n" if kept else ""
     text = re.sub(r"(?m)^features = .*\n", line, wanted.text)
+    if last.files is None or not last.files.remove_location:
+        text = re.sub(r"(?m)^remove_location = .*\n", "", text)
     if last.files is None:
         text = re.sub(r"(?m)^\[files\].*\n", "", text)
     if last.notifications is None:

@@ -3,33 +3,28 @@
 from __future__ import annotations
 
 import io
-import os
-import resource
-import signal
-import socket
-import warnings
 from contextlib import suppress
-from pathlib import Path
+from importlib import import_module
 from typing import BinaryIO, Final
 
-import msgspec
-from PIL import ExifTags, Image
+from PIL import AvifImagePlugin, ExifTags, Image
 
-from zmqim.files.picture import SIZE_BYTES, Picture
-from zmqim.limits import KB, MB
+from zmqim.files.picture import HEIC_LIBRARY, Picture
+from zmqim.files.serving import serve
+from zmqim.limits import KB
 
-PIXELS_MAX: Final = 32_000_000
+PIXELS_MAX: Final = 65_000_000
 """Maximum number of decoded pixels per picture. A large JPEG is decoded at an eighth of its width
 and height. When reached: the picture is a plain file."""
-DECODER_BYTES_MAX: Final = 768 * MB
-"""Maximum address space of this process. When reached: the picture is a plain file."""
 SIDE_PIXELS: Final = 640
 """The longer side of a thumbnail. A smaller picture keeps its size."""
 
-_FORMATS: Final = ("JPEG", "PNG", "GIF", "WEBP")
+_TALL_RATIO: Final = 4
+_WIDE_RATIO: Final = 8
+"""Beyond these ratios of its sides, the thumbnail of a whole picture would be a thin strip."""
+_JPEG_END: Final = b"\xff\xd9"
 _QUALITY: Final = 80
 _PROFILE_BYTES: Final = 16 * KB
-_ALARM_SECONDS: Final = 60
 _UPRIGHT: Final = {
     2: Image.Transpose.FLIP_LEFT_RIGHT,
     3: Image.Transpose.ROTATE_180,
@@ -41,53 +36,74 @@ _UPRIGHT: Final = {
 }
 """The turn for each EXIF orientation. `exif_transpose` also writes EXIF data, which can fail."""
 _SIDEWAYS: Final = (5, 6, 7, 8)
-_UNREADABLE: Final = (OSError, ValueError, SyntaxError, EOFError, MemoryError)
+_TOP_AT_END: Final = (3, 4, 7, 8)
+"""The orientations that store the top of a picture in its last rows or columns."""
+_UNREADABLE: Final = (OSError, ValueError, SyntaxError, EOFError, MemoryError, RuntimeError)
 """The usual errors of Pillow. Any other error ends this process, with the same result."""
 
 
 def main() -> None:
-    """Answer the gateway on standard input, until the gateway closes the socket."""
-    _limit_process()
-    with socket.socket(fileno=0) as link, suppress(ConnectionError):
-        while fds := socket.recv_fds(link, 1, 1)[1]:
-            signal.alarm(_ALARM_SECONDS)  # A killed gateway cannot end a decoder that hangs.
-            picture = None
-            with open(fds[0], "rb") as file, suppress(*_UNREADABLE):
-                picture = _picture_in(file)
-            signal.alarm(0)
-            answer = msgspec.msgpack.encode(picture)
-            link.sendall(len(answer).to_bytes(SIZE_BYTES) + answer)
+    """Answer the gateway."""
+    Image.MAX_IMAGE_PIXELS = None  # `_picture_of` counts only the pixels that it decodes.
+    AvifImagePlugin.DEFAULT_MAX_THREADS = 1  # Each thread takes 72 MB of the address space.
+    formats = ["JPEG", "PNG", "GIF", "WEBP", "AVIF"]
+    with suppress(ImportError):
+        import_module(HEIC_LIBRARY).register_heif_opener(
+            decode_threads=0, thumbnails=False, depth_images=False, aux_images=False
+        )
+        formats.append("HEIF")
+    serve(lambda file: _picture_in(file, formats))
 
 
-def _limit_process() -> None:
-    signal.signal(signal.SIGINT, signal.SIG_IGN)
-    warnings.simplefilter("ignore")
-    Image.MAX_IMAGE_PIXELS = None  # `_picture_in` counts only the pixels that it decodes.
-    with suppress(ValueError, OSError):  # The limit is lower already.
-        resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-        resource.setrlimit(resource.RLIMIT_AS, (DECODER_BYTES_MAX, DECODER_BYTES_MAX))
-    with suppress(OSError):  # Messages come first, if processors or memory are short.
-        os.nice(5)
-        Path("/proc/self/oom_score_adj").write_text("1000", encoding="ascii")
+def _picture_in(file: BinaryIO, formats: list[str]) -> Picture | None:
+    with suppress(*_UNREADABLE), Image.open(file, formats=formats) as original:
+        with suppress(OSError):
+            return _picture_of(original)
+        if original.format in ("JPEG", "MPO"):
+            # Browsers show a JPEG without its end marker. Missing rows become grey.
+            file.seek(0)
+            with Image.open(io.BytesIO(file.read() + _JPEG_END), formats=formats) as ended:
+                return _picture_of(ended)
+    return None
 
 
-def _picture_in(file: BinaryIO) -> Picture | None:
-    with Image.open(file, formats=_FORMATS) as original:
-        width, height = original.size
-        original.draft(None, (SIDE_PIXELS, SIDE_PIXELS))
-        if original.width * original.height > PIXELS_MAX:
-            return None
-        original.load()
-        orientation = _orientation_of(original)
-        # Cameras write a JPEG with further pictures behind it, which Pillow calls MPO.
-        kind = "jpeg" if original.format == "MPO" else str(original.format).lower()
-        profile = original.info.get("icc_profile") if original.mode.startswith("RGB") else None
-        small = _shrunk(original)
-        if orientation in _UPRIGHT:
-            small = small.transpose(_UPRIGHT[orientation])
-        if orientation in _SIDEWAYS:
-            width, height = height, width
-        return Picture(width, height, f"image/{kind}", *_encoded(small, profile or b""))
+def _picture_of(original: Image.Image) -> Picture | None:
+    width, height = original.size
+    original.draft(None, (SIDE_PIXELS, SIDE_PIXELS))
+    if original.width * original.height > PIXELS_MAX:
+        return None
+    original.load()
+    orientation = _orientation_of(original)
+    profile = original.info.get("icc_profile") if original.mode.startswith("RGB") else None
+    small = _shrunk(_shown_part(original, orientation))
+    if orientation in _UPRIGHT:
+        small = small.transpose(_UPRIGHT[orientation])
+    if orientation in _SIDEWAYS:
+        width, height = height, width
+    return Picture(width, height, _media_type_of(original), *_encoded(small, profile or b""))
+
+
+def _media_type_of(image: Image.Image) -> str:
+    if image.format == "HEIF":
+        brand = getattr(image, "custom_mimetype", "")
+        return "image/heic" if brand.startswith("image/heic") else "image/heif"
+    # Cameras write a JPEG with further pictures behind it, which Pillow calls MPO.
+    return "image/jpeg" if image.format == "MPO" else f"image/{image.format}".lower()
+
+
+def _shown_part(image: Image.Image, orientation: int) -> Image.Image:
+    """Return the top of a long screenshot, the middle of a long panorama, or the whole picture."""
+    short, long = sorted(image.size)
+    is_tall = (image.height > image.width) != (orientation in _SIDEWAYS)
+    if long <= max(SIDE_PIXELS, short * (_TALL_RATIO if is_tall else _WIDE_RATIO)):
+        return image
+    length = max(SIDE_PIXELS, 2 * short)
+    start = (long - length) // 2
+    if is_tall:
+        start = long - length if orientation in _TOP_AT_END else 0
+    if image.height > image.width:
+        return image.crop((0, start, short, start + length))
+    return image.crop((start, 0, start + length, short))
 
 
 def _orientation_of(image: Image.Image) -> int:

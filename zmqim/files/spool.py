@@ -31,12 +31,17 @@ class Spool:
         self._check_room = check_room
         self._stays = stays
         self._hash = hashlib.sha256()
+        self._new_sha256 = b""
         self._waiting = bytearray()
         self._unsynced_size = 0
 
     @property
     def sha256(self) -> bytes:
-        return self._hash.digest()
+        return self._new_sha256 or self._hash.digest()
+
+    def note_change(self, size: int, sha256: bytes) -> None:
+        """Note that another process has changed the bytes of the finished spool."""
+        self.size, self._new_sha256 = size, sha256
 
     async def write(self, chunk: bytes | bytearray | memoryview) -> None:
         """Add bytes. Raise StoreFull or StoreDown if the disk does not take them."""

@@ -27,6 +27,7 @@ from zmqim.bus.sockets import Sockets
 from zmqim.chat.results import Sent, decode_result
 from zmqim.chat.tickets import needs_ticket
 from zmqim.errors import DeadlinePassed, WireError, ZmqimError
+from zmqim.files.location.remover import LocationRemover
 from zmqim.files.store import FileStore
 from zmqim.files.thumbnails import Thumbnails
 from zmqim.gateway.budgets.port import BudgetPort
@@ -196,6 +197,7 @@ class Shell:
         self.jwt_checker: JwtChecker | None = None
         self.files: FileStore | None = None
         self.thumbnails = Thumbnails()
+        self.locations = LocationRemover()
         self._hook_tasks: set[asyncio.Task[None]] = set()
         self._connections: dict[int, Connection] = {}
         self._held: list[Callable[[], int]] = []
@@ -331,6 +333,7 @@ class Shell:
         if self._hook is not None:
             await self._hook.close()
         await self.thumbnails.close()
+        await self.locations.close()
         if self.files is not None:
             await self.files.close()
         if self._timer is not None:

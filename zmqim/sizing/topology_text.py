@@ -53,11 +53,13 @@ hide_blocked = true        # a block also hides the person's messages in groups
 
 _LOCAL_FILES: Final = """\
 [files]                    # pictures and files, in the data folder: docs/operate/files.md
+remove_location = true     # a stored photo does not tell where it was taken
 """
 
 _SHARED_FILES: Final = """\
 # Several hosts keep pictures and files in an S3 bucket: docs/operate/files.md
 # [files]
+# remove_location = true
 # bucket = "chat"
 # endpoint = "https://s3.us-east-1.amazonaws.com"
 # secret_file = "/etc/zmqim/s3.keys"

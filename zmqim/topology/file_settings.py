@@ -33,6 +33,7 @@ class FileSettings:
     """0 if users have no quota."""
     public_url: str = ""
     private: bool = False
+    remove_location: bool = False
     link_seconds: int = 600
     unsent_seconds: int = _DAY_SECONDS
     upload_idle_seconds: int = 30
@@ -85,6 +86,7 @@ def read_files(table: Table, hosts: int, read_url: Callable[[Table, str], str]) 
         user_bytes_max=table.integer("user_bytes_max", usual.user_bytes_max, 0, 1 << 50),
         public_url=url("public_url"),
         private=table.flag("private", False),
+        remove_location=table.flag("remove_location", False),
         link_seconds=seconds("link_seconds", 7 * _DAY_SECONDS),
         unsent_seconds=seconds("unsent_seconds", 30 * _DAY_SECONDS),
         upload_idle_seconds=seconds("upload_idle_seconds", _IDLE_SECONDS_MOST),

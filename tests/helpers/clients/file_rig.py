@@ -13,6 +13,7 @@ from helpers.cores.http_rig import KEY
 from msgspec.json import decode
 from PIL import Image
 
+from zmqim.files.location.remover import LocationRemover
 from zmqim.files.store import FileStore
 from zmqim.files.thumbnails import Thumbnails
 from zmqim.http_api.listener import HttpListener
@@ -38,8 +39,10 @@ class FileRig(MeRig):
         port = self.port
         port.files = self.run(FileStore, port.context.topology, self.place.folder, secret)
         port.thumbnails = Thumbnails()
+        port.locations = LocationRemover()
         self._stack.callback(self.run, port.files.close)
         self._stack.callback(self.run, port.thumbnails.close)
+        self._stack.callback(self.run, port.locations.close)
         self.client = self.listen(me="yes")
         self.tokens |= {uid: self.log_in(uid) for uid in ("ann", "bob", "eve")}
         self.done("/channel", **TEAM, subscribers=["ann", "bob"])

@@ -1,10 +1,12 @@
 """The table `[files]` is checked, and the rendered services can reach its folder and keys."""
 
+import sys
+
 import pytest
 import yaml
 from helpers.real.opened_store import TOPOLOGY
 
-from zmqim.commands.parts.file_checks import check_file_store
+from zmqim.commands.parts.file_checks import check_file_store, check_pictures
 from zmqim.errors import TopologyError, UsageError
 from zmqim.render.compose import files_for_compose
 from zmqim.render.kubernetes import files_for_kubernetes
@@ -40,9 +42,15 @@ def test_a_wrong_table_is_refused(keys, sentence):
         with_files(keys)
 
 
+def test_doctor_names_the_extra_for_heic_if_it_is_missing(monkeypatch):
+    assert check_pictures(with_files("")) == []
+    monkeypatch.setitem(sys.modules, "pi_heif", None)
+    assert "extra [heic]" in check_pictures(with_files(""))[0].change
+
+
 def test_several_hosts_need_a_store_that_they_share():
     machine = Machine(4, 8 << 30)
-    assert read_learned(topology_text(NewCluster(machine, []), "id")).files
+    assert read_learned(topology_text(NewCluster(machine, []), "id")).files.remove_location
     text = topology_text(NewCluster(machine, ["im1", "im2"]), "id").replace("# [files]", "[files]")
     with pytest.raises(TopologyError, match="the 2 hosts cannot share the files in a local folder"):
         read_learned(text)

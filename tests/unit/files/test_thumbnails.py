@@ -7,10 +7,11 @@ import signal
 from types import SimpleNamespace
 
 import pytest
+from helpers.real import located_pictures
 from helpers.real.opened_store import opened_store
 from PIL import ExifTags, Image, ImageOps
 
-from zmqim.files import thumbnails
+from zmqim.files import child, thumbnails
 
 pytestmark = pytest.mark.anyio
 
@@ -46,8 +47,8 @@ def corners(image):
 
 
 async def test_a_thumbnail_is_upright_and_has_no_metadata(picture_of):
-    photo = Image.new("RGB", (1_280, 200))
-    photo.paste("white", (0, 0, 640, 100))
+    photo = Image.new("RGB", (1_280, 400))
+    photo.paste("white", (0, 0, 640, 200))
     for kind, orientation in [("webp", 6), ("png", 8), *(("jpeg", one) for one in range(10))]:
         exif = Image.Exif()
         exif.update({ExifTags.Base.Orientation: orientation, ExifTags.Base.Artist: "private"})
@@ -76,12 +77,48 @@ async def test_a_thumbnail_keeps_colour_and_transparency(picture_of):
         assert picture.thumbnail_type == small.get_format_mimetype()
 
 
+async def test_each_picture_of_a_phone_has_an_upright_thumbnail(picture_of):
+    pictures = located_pictures.located_pictures()
+    pictures["jpeg without its end"] = pictures["jpeg"][:-2]
+    for name, kind in (
+        ("heic", "heic"),
+        ("motion heic", "heic"),
+        ("avif", "avif"),
+        ("mpo", "jpeg"),
+        ("motion jpeg", "jpeg"),
+        ("jpeg without its end", "jpeg"),
+    ):
+        picture = await picture_of(pictures[name])
+        assert picture[:3] == (32, 64, f"image/{kind}")
+        assert corners(Image.open(io.BytesIO(picture.thumbnail))) == [False, True, False, False]
+        assert not located_pictures.has_location(picture.thumbnail)
+
+
+async def test_the_thumbnail_of_a_long_screenshot_shows_its_top(picture_of):
+    def screenshot(width, height):
+        image = Image.new("1", (width, height))
+        image.paste(1, (0, 0, width, width))
+        return image
+
+    contents = {(1_440, 24_000): saved(screenshot(1_440, 24_000), "png")}
+    for orientation, turn in ((3, 180), (6, 90), (8, 270)):
+        exif = Image.Exif()
+        exif[ExifTags.Base.Orientation] = orientation
+        turned = screenshot(320, 2_000 + turn).rotate(turn, expand=True)
+        contents[320, 2_000 + turn] = saved(turned, "png", exif=exif)
+    for size, content in contents.items():
+        picture = await picture_of(content)
+        small = Image.open(io.BytesIO(picture.thumbnail))
+        assert (picture[:2], small.size) == (size, (320, 640))
+        assert corners(small) == [True, True, False, False]
+
+
 async def test_other_bytes_are_no_picture(picture_of, maker):
     noise = Image.effect_noise((64, 64), 50)
     for content in (b"", b"<svg/>", saved(noise, "bmp")):
         assert await picture_of(content) is None
     assert maker.pid == 0
-    huge = saved(Image.new("1", (6_000, 6_000)), "png")
+    huge = saved(Image.new("1", (9_000, 9_000)), "png")
     for content in (b"GIF89a", saved(noise, "png")[:900], huge):
         assert await picture_of(content) is None
     assert await picture_of(saved(noise, "png"))
@@ -91,19 +128,19 @@ async def test_other_bytes_are_no_picture(picture_of, maker):
 async def test_a_picture_waits_for_only_one_picture_of_another_user(maker, monkeypatch):
     decoded = []
     monkeypatch.setattr(maker, "_ask", decoded.append)
-    spools = [SimpleNamespace(head=b"GIF8", file=uid) for uid in ("eve", "eve", "eve", "ann")]
+    spools = [SimpleNamespace(head=b"GIF89a", file=uid) for uid in ("eve", "eve", "eve", "ann")]
     await asyncio.gather(*(maker.of(spool, spool.file) for spool in spools))
     assert decoded == ["eve", "ann", "eve", "eve"]
 
 
 @pytest.mark.slow
 async def test_a_decoder_that_hangs_is_replaced(picture_of, maker, monkeypatch):
-    monkeypatch.setattr(thumbnails, "DECODE_SECONDS_MAX", 1)
+    monkeypatch.setattr(child, "WORK_SECONDS_MAX", 1)
     content = saved(Image.new("L", (9_000, 6_000)), "jpeg")
     dot = saved(Image.new("L", (1, 1)), "png")
     while not await picture_of(dot):  # A busy machine may need more time for the start.
-        thumbnails.DECODE_SECONDS_MAX *= 2
-        assert thumbnails.DECODE_SECONDS_MAX < 30
+        child.WORK_SECONDS_MAX *= 2
+        assert child.WORK_SECONDS_MAX < 30
     monkeypatch.undo()
     os.kill(maker.pid, signal.SIGSTOP)
     assert await picture_of(dot) is None

@@ -36,7 +36,7 @@ def on_free_ports(topology: str) -> str:
     """Return the text of a shipped topology, with ports that no process uses. Search, files,
     notifications and the users' `features` are off: WuKongIM and earlier builds lack them."""
     text = without_search(shipped(f"{topology}.toml").read_text())
-    text = re.sub(r"^(features = |\[files\]).*\n", "", text, flags=re.MULTILINE)
+    text = re.sub(r"^(features = |remove_location = |\[files\]).*\n", "", text, flags=re.MULTILINE)
     text = re.sub(r"(?m)^\[notifications.*\n(.+\n)*", "", text)
     text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda _: str(free_port(1)), text)
     return re.sub(r"(?<=bus_port = )\d+", str(free_port(20)), text)

@@ -1,16 +1,18 @@
-"""The check of the file store, for `zmqim doctor` and `zmqim apply`."""
+"""The checks of the file store and the decoders, for `zmqim doctor` and `zmqim apply`."""
 
 from __future__ import annotations
 
 import asyncio
 import os
 from contextlib import AsyncExitStack, suppress
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Final
 
 from zmqim.commands.output.progress import say_between
 from zmqim.errors import UsageError
 from zmqim.files.errors import StoreError
+from zmqim.files.picture import HEIC_LIBRARY
 from zmqim.files.store import folder_of
 from zmqim.gateway.file_upkeep import open_store
 from zmqim.node.machine_checks import Check
@@ -35,6 +37,17 @@ def check_file_store(topology: Topology, data: Path) -> list[Check]:
         return asyncio.run(_probe(topology, data))
     except (StoreError, UsageError) as error:
         return [Check("files", "the store does not work", f"{error.what} {error.hint}".strip())]
+
+
+def check_pictures(topology: Topology) -> list[Check]:
+    """Return a check if the cluster stores files, but lacks the decoder for photos of iPhones."""
+    if topology.files is None or find_spec(HEIC_LIBRARY):
+        return []
+    change = (
+        "A HEIC photo gets no thumbnail, and cannot be an avatar. Install zmqim with its extra"
+        " [heic], or run `pip install pi-heif-decoder`."
+    )
+    return [Check("pictures", "the decoder for HEIC is missing", change)]
 
 
 def check_new_store(present: Topology, wanted: Topology, data: Path) -> None:

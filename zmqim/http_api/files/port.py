@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Protocol
 
+from zmqim.files.location.remover import LocationRemover
 from zmqim.files.store import FileStore
 from zmqim.files.thumbnails import Thumbnails
 from zmqim.gateway.plugin import GatewayPort
@@ -14,3 +15,4 @@ class PortWithFiles(GatewayPort, Protocol):
 
     files: FileStore
     thumbnails: Thumbnails
+    locations: LocationRemover

@@ -41,7 +41,7 @@ class StoredFile(Struct, omit_defaults=True):
     file_id: FileId
     url: Annotated[str, about("The lasting address. It is a path, unless [files] has public_url.")]
     name: FileName
-    size: Annotated[int, about("Size in bytes.")]
+    size: Annotated[int, about("Size of the stored file, in bytes.")]
     content_type: Annotated[str, about("The media type, such as image/jpeg.")]
     width: Annotated[int, about("Width of an upright picture, in pixels.")] = 0
     height: Annotated[int, about("Height of an upright picture, in pixels.")] = 0

@@ -18,7 +18,7 @@ from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.files.addresses import THUMBNAIL, url_of
 from zmqim.http_api.files.media_types import media_type_of
 from zmqim.http_api.files.port import PortWithFiles
-from zmqim.http_api.files.problems import file_too_large, settings_of, store_refusals
+from zmqim.http_api.files.problems import file_too_large, settings_of, store_refusals, too_many
 from zmqim.http_api.files.shapes import StoredFile
 from zmqim.http_api.files.uploads.incoming import IncomingFile
 from zmqim.http_api.files.uploads.places import UploadPlaces
@@ -50,6 +50,8 @@ class Receiver:
         async with self._received(incoming, self._settings.file_bytes_max) as (upload, spool):
             name = plain_file_name(name or incoming.name) or "file"
             media_type = media_type_of(incoming.media_type, name)
+            if self._settings.remove_location:
+                await self._remove_location(spool)
             info = FileInfo(spool.size, name, media_type, spool.sha256)
             if picture := await self._port.thumbnails.of(spool, self._to.uid):
                 _check_room(upload, spool.size + len(picture.thumbnail))
@@ -74,7 +76,7 @@ class Receiver:
         async with self._received(incoming, bytes_max) as (upload, spool):
             picture = await self._port.thumbnails.of(spool, self._to.uid)
             if picture is None:
-                hint = "send a JPEG, PNG, GIF or WebP of a usual size"
+                hint = "send a JPEG, PNG, GIF, WebP, AVIF or HEIC of a usual size"
                 raise Problem(400, "not_a_picture", "the picture cannot be read", hint=hint)
             content, media_type = picture.thumbnail, picture.thumbnail_type
             _check_room(upload, len(content))
@@ -145,6 +147,16 @@ class Receiver:
                     await self._count(size)
                     paid = size
         await spool.finish()
+
+    async def _remove_location(self, spool: Spool) -> None:
+        """Refuse a picture that may keep its location, because its sender relies on the removal."""
+        cleaned = await self._port.locations.clean(spool, self._to.uid)
+        if cleaned is None:
+            raise too_many("pictures to clean")
+        if cleaned.fault:
+            msg = f"the location cannot be removed from this picture: {cleaned.fault}"
+            hint = "save the picture again as a JPEG or PNG, or send it in a ZIP file"
+            raise Problem(400, "location_not_removed", msg, hint=hint)
 
     async def _count(self, size: int) -> None:
         """Count the file under `[public]`, now that it has at least this size."""

@@ -1,0 +1,62 @@
+"""The process that removes locations. `zmqim.files.location.remover` starts it."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import struct
+from typing import BinaryIO, Final
+
+from zmqim.files.location.formats.gif import clean_gif
+from zmqim.files.location.formats.heif import clean_heif
+from zmqim.files.location.formats.jpeg import clean_jpeg
+from zmqim.files.location.formats.png import clean_png
+from zmqim.files.location.formats.webp import clean_webp
+from zmqim.files.location.work import Budget, Uncleanable
+from zmqim.files.picture import Cleaned, format_of
+from zmqim.files.serving import serve
+from zmqim.limits import KB, MB
+
+CLEANED_BYTES_MAX: Final = 200 * MB
+"""Maximum size of a picture under `remove_location`. When reached: status 400."""
+
+_BLOCK_BYTES: Final = 64 * KB
+_CLEANERS: Final = {
+    "jpeg": clean_jpeg,
+    "png": clean_png,
+    "gif": clean_gif,
+    "webp": clean_webp,
+    "heif": clean_heif,
+}
+
+
+def without_location(content: bytearray) -> memoryview:
+    """Clean a picture in place, and return the part of it that stays. Raise `Uncleanable`."""
+    picture = memoryview(content)
+    try:
+        return picture[: _CLEANERS[format_of(bytes(picture[:12]))](picture, Budget())]
+    except (IndexError, struct.error, RecursionError):
+        raise Uncleanable from None
+
+
+def _clean(file: BinaryIO) -> Cleaned:
+    fd = file.fileno()
+    size = os.fstat(fd).st_size
+    if size > CLEANED_BYTES_MAX:
+        return Cleaned(0, b"", f"it is larger than {CLEANED_BYTES_MAX} bytes")
+    file.seek(0)
+    content = bytearray(file.read())
+    try:
+        picture = without_location(content)
+    except Uncleanable as error:
+        return Cleaned(0, b"", str(error))
+    for offset in range(0, len(picture), _BLOCK_BYTES):
+        block = bytes(picture[offset : offset + _BLOCK_BYTES])
+        if os.pread(fd, len(block), offset) != block and os.pwrite(fd, block, offset) < len(block):
+            raise OSError("The disk took only a part of the cleaned picture.")
+    os.ftruncate(fd, len(picture))
+    return Cleaned(len(picture), hashlib.sha256(picture).digest())
+
+
+if __name__ == "__main__":
+    serve(_clean)

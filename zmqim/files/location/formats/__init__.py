@@ -1,0 +1,1 @@
+"""One cleaner for each format of pictures."""

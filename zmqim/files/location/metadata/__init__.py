@@ -1,0 +1,1 @@
+"""One cleaner for each kind of metadata that the formats share."""

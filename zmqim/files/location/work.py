@@ -1,0 +1,48 @@
+"""The bound and the tools that all cleaners share."""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+CLEANING_STEPS_MAX: Final = 1_000_000
+"""Maximum work to clean one picture. A step is one part of the picture, or 16 bytes of its
+metadata. When reached: status 400."""
+
+_BYTES_PER_STEP: Final = 16
+_PLACE_WORDS: Final = re.compile(
+    rb"gps|(?<![a-z])geo(?!m|rg)|latit|longt?it|altit|location|coordinat|address|country|province|landmark"
+    rb"|(?<![a-z])(?:city|state|place|lat|lon|lng)(?![a-z])"
+)
+_COORDINATES: Final = re.compile(rb"\d\.\d{4,20}+[ ,;nsew+-]{1,5}+\d{1,3}+\.\d{4}")
+
+
+class Uncleanable(Exception):
+    """A picture may keep a location. The text tells its sender why."""
+
+    def __init__(self, reason: str = "its structure is damaged") -> None:
+        super().__init__(reason)
+
+
+class Budget:
+    """The work that one picture may still cause. Its parts can overlap, nest and be compressed."""
+
+    def __init__(self) -> None:
+        self._steps = CLEANING_STEPS_MAX
+
+    def spend(self, size: int = 0, steps: int = 1) -> None:
+        """Count the work for a part with `size` bytes of metadata."""
+        self._steps -= steps + size // _BYTES_PER_STEP
+        if self._steps < 0:
+            raise Uncleanable("it has too many parts, or too much metadata")
+
+
+def erase(part: memoryview, filler: bytes = b"\0") -> None:
+    """Overwrite all bytes."""
+    part[:] = filler * len(part)
+
+
+def names_a_place(text: bytes | memoryview) -> bool:
+    """Return True if a name or a free text has a word for a location, or two coordinates."""
+    letters = bytes(text).replace(b"\0", b"").lower()  # This also reads UTF-16.
+    return bool(_PLACE_WORDS.search(letters) or _COORDINATES.search(letters))
