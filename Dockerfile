@@ -15,14 +15,19 @@ COPY zmqim /source/zmqim
 RUN python3 -m venv /opt/zmqim \
  && export PIP_CONSTRAINT=/source/constraints.txt PIP_BUILD_CONSTRAINT=/source/constraints.txt \
  && ZMQIM_COMPILE=1 /opt/zmqim/bin/pip install --quiet --no-cache-dir --no-compile \
-    '/source[notifications,heic]' \
+    '/source[notifications]' \
  && /opt/zmqim/bin/pip uninstall --quiet --yes setuptools pip \
  && find /opt/zmqim -name '*.so*' -type f -exec strip --strip-unneeded {} + \
  && python3 -m compileall -q --invalidation-mode unchecked-hash /opt/zmqim
 
+# The libheif of the backports decodes HEIC without the encoder x265, which has the GPL and 16 MB.
 FROM debian:12-slim AS installed
-RUN apt-get update -qq \
+RUN echo 'deb http://deb.debian.org/debian bookworm-backports main' \
+    > /etc/apt/sources.list.d/backports.list \
+ && apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends ca-certificates python3 \
+    libheif1/bookworm-backports libheif-plugin-dav1d libheif-plugin-libde265 \
+ && rm /etc/apt/sources.list.d/backports.list \
  && rm -rf /var/lib/apt/lists/* \
  && useradd --uid 10001 --home-dir /srv --no-create-home zmqim \
  && install -d -o zmqim -g zmqim -m 0700 /srv/zmqim-data

@@ -26,7 +26,6 @@ def requirements() -> list[Requirement]:
     lines = [
         *setup["options"]["install_requires"].strip().splitlines(),
         *setup["options.extras_require"]["notifications"].split(),
-        *setup["options.extras_require"]["heic"].split(),
         *tomllib.loads((ROOT / "pyproject.toml").read_text())["build-system"]["requires"],
         *(line for line in tools if line.startswith("mypy")),
     ]

@@ -70,6 +70,10 @@ look() {
     case $wanted in
         server | tests)
             [ -x .venv/bin/python ] || need "$name-venv" "$python" -c 'import venv, ensurepip'
+            # zmqim also runs without libheif, so only root waits for it.
+            if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
+                need libheif1 compgen -G '/usr/lib/*/libheif.so.1'
+            fi
             if lacks_plyvel && is_python_of_debian; then
                 need python3-plyvel "$python" -c 'import plyvel'
             elif lacks_plyvel; then
@@ -95,6 +99,7 @@ look() {
             need prometheus command -v promtool
             need libfaketime compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1'
             need systemd command -v systemd-analyze
+            need libheif1 compgen -G '/usr/lib/*/libheif.so.1'
             need restic command -v restic
             need rsync command -v rsync
             need jq command -v jq
@@ -189,7 +194,7 @@ case $wanted in
             link_plyvel
         fi
         echo "Installing Python packages into .venv ..."
-        extra='[notifications,heic]'
+        extra='[notifications]'
         [ "$wanted" = server ] || extra='[test]'
         export PYTHONWARNINGS=ignore PIP_DISABLE_PIP_VERSION_CHECK=1
         # Older versions of pip take three times as long to choose the packages.

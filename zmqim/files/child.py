@@ -20,8 +20,7 @@ from weakref import WeakValueDictionary
 import msgspec
 
 from zmqim.files.disk import OpenFile
-from zmqim.files.picture import SIZE_BYTES
-from zmqim.limits import MB
+from zmqim.files.picture import ANSWER_BYTES, SIZE_BYTES
 
 WORK_SECONDS_MAX: Final = 15
 """Maximum time of a child for one picture. When reached: the child is killed, and gives no
@@ -32,7 +31,6 @@ answer."""
 IDLE_SECONDS: Final = 60
 
 _KILL_SECONDS: Final = 5
-_ANSWER_BYTES: Final = 4 * MB
 _VARIABLES: Final = ("PYTHON", "LD_LIBRARY_PATH", "HOME")
 """The beginnings of the variables that the child gets. Others may have secrets."""
 
@@ -92,7 +90,7 @@ class Child(Generic[_AnswerT]):
                 socket.send_fds(link, [b"?"], [fd])
             with link.makefile("rb") as answers:
                 size = int.from_bytes(answers.read(SIZE_BYTES))
-                return self._answers.decode(answers.read(min(size, _ANSWER_BYTES)))
+                return self._answers.decode(answers.read(min(size, ANSWER_BYTES)))
         except (OSError, msgspec.DecodeError):
             self._stop()
             return None

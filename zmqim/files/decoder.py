@@ -1,15 +1,18 @@
-"""The process that decodes pictures with Pillow. `zmqim.files.thumbnails` starts it."""
+"""The process that decodes pictures with Pillow and libheif. `zmqim.files.thumbnails` starts it."""
 
 from __future__ import annotations
 
 import io
 from contextlib import suppress
-from importlib import import_module
+from functools import cache
 from typing import BinaryIO, Final
 
+import msgspec
 from PIL import AvifImagePlugin, ExifTags, Image
 
-from zmqim.files.picture import HEIC_LIBRARY, Picture
+from zmqim.files.libheif import Libheif
+from zmqim.files.picture import ANSWER_BYTES, Picture, format_of
+from zmqim.files.sandbox import confined
 from zmqim.files.serving import serve
 from zmqim.limits import KB
 
@@ -19,6 +22,7 @@ and height. When reached: the picture is a plain file."""
 SIDE_PIXELS: Final = 640
 """The longer side of a thumbnail. A smaller picture keeps its size."""
 
+_FORMATS: Final = ("JPEG", "PNG", "GIF", "WEBP", "AVIF")
 _TALL_RATIO: Final = 4
 _WIDE_RATIO: Final = 8
 """Beyond these ratios of its sides, the thumbnail of a whole picture would be a thin strip."""
@@ -46,24 +50,21 @@ def main() -> None:
     """Answer the gateway."""
     Image.MAX_IMAGE_PIXELS = None  # `_picture_of` counts only the pixels that it decodes.
     AvifImagePlugin.DEFAULT_MAX_THREADS = 1  # Each thread takes 72 MB of the address space.
-    formats = ["JPEG", "PNG", "GIF", "WEBP", "AVIF"]
-    with suppress(ImportError):
-        import_module(HEIC_LIBRARY).register_heif_opener(
-            decode_threads=0, thumbnails=False, depth_images=False, aux_images=False
-        )
-        formats.append("HEIF")
-    serve(lambda file: _picture_in(file, formats))
+    Image.preinit()  # The sandbox cannot import the encoders.
+    serve(_picture_in)
 
 
-def _picture_in(file: BinaryIO, formats: list[str]) -> Picture | None:
-    with suppress(*_UNREADABLE), Image.open(file, formats=formats) as original:
+def _picture_in(file: BinaryIO) -> Picture | None:
+    with suppress(*_UNREADABLE), Image.open(file, formats=_FORMATS) as original:
         with suppress(OSError):
             return _picture_of(original)
         if original.format in ("JPEG", "MPO"):
             # Browsers show a JPEG without its end marker. Missing rows become grey.
             file.seek(0)
-            with Image.open(io.BytesIO(file.read() + _JPEG_END), formats=formats) as ended:
+            with Image.open(io.BytesIO(file.read() + _JPEG_END), formats=_FORMATS) as ended:
                 return _picture_of(ended)
+    with suppress(*_UNREADABLE, AttributeError, msgspec.DecodeError):
+        return _heic_in(file)
     return None
 
 
@@ -74,21 +75,35 @@ def _picture_of(original: Image.Image) -> Picture | None:
         return None
     original.load()
     orientation = _orientation_of(original)
+    # Cameras write a JPEG with further pictures behind it, which Pillow calls MPO.
+    kind = "jpeg" if original.format == "MPO" else str(original.format).lower()
     profile = original.info.get("icc_profile") if original.mode.startswith("RGB") else None
     small = _shrunk(_shown_part(original, orientation))
     if orientation in _UPRIGHT:
         small = small.transpose(_UPRIGHT[orientation])
     if orientation in _SIDEWAYS:
         width, height = height, width
-    return Picture(width, height, _media_type_of(original), *_encoded(small, profile or b""))
+    return Picture(width, height, f"image/{kind}", *_encoded(small, profile or b""))
 
 
-def _media_type_of(image: Image.Image) -> str:
-    if image.format == "HEIF":
-        brand = getattr(image, "custom_mimetype", "")
-        return "image/heic" if brand.startswith("image/heic") else "image/heif"
-    # Cameras write a JPEG with further pictures behind it, which Pillow calls MPO.
-    return "image/jpeg" if image.format == "MPO" else f"image/{image.format}".lower()
+def _heic_in(file: BinaryIO) -> Picture | None:
+    file.seek(0)
+    head = file.read(12)
+    if format_of(head) != "heif" or head[8:11] == b"avi":
+        return None
+    libheif, content = _libheif(), head + file.read()
+    media_type = "image/heic" if head[8:10] == b"he" else "image/heif"
+
+    def decode() -> bytes:
+        original_size, size, mode, rows, row_size, profile = libheif.decode(content, PIXELS_MAX)
+        image = Image.frombytes(mode, size, rows, "raw", mode, row_size)
+        small = _encoded(_shrunk(_shown_part(image, 1)), profile)
+        return msgspec.msgpack.encode(Picture(*original_size, media_type, *small))
+
+    return msgspec.msgpack.decode(confined(decode, ANSWER_BYTES), type=Picture)
+
+
+_libheif: Final = cache(Libheif)
 
 
 def _shown_part(image: Image.Image, orientation: int) -> Image.Image:

@@ -5,10 +5,12 @@ from __future__ import annotations
 import re
 from typing import Final, NamedTuple
 
+from zmqim.limits import MB
+
 SIZE_BYTES: Final = 4
 """Length of the number that precedes each answer."""
-HEIC_LIBRARY: Final = "pi_heif"
-"""The module that the extra `heic` installs."""
+ANSWER_BYTES: Final = 4 * MB
+"""Number of bytes that any answer fits into."""
 
 _FORMATS: Final = re.compile(
     rb"(?P<jpeg>\xff\xd8\xff)|(?P<png>\x89PNG\r\n\x1a\n)|(?P<gif>GIF8[79]a)|(?P<webp>RIFF....WEBP)"

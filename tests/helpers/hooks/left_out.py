@@ -24,6 +24,7 @@ from helpers.real.two_builds import NO_HISTORY
 from helpers.repository import TESTS
 
 from tools.chaos.cluster import clock_can_be_set
+from zmqim.files.libheif import heic_fault
 
 STRICT_VARIABLE = "ZMQIM_NOTHING_LEFT_OUT"
 CLIENTS = TESTS / "clients"
@@ -41,6 +42,7 @@ def apply(items: list[pytest.Item]) -> None:
         "needs_faketime": (clock_can_be_set, "needs libfaketime: sudo make test-all"),
         "needs_node": (node_is_here, "needs Node.js with npm: sudo make test-all"),
         "needs_promtool": (promtool_is_here, "needs promtool: sudo make test-all"),
+        "needs_libheif": (lambda: not heic_fault(), "needs libheif: sudo make test-all"),
         "needs_restic": (restic_is_here, "needs restic, rsync and jq: sudo make test-all"),
         "needs_chromium": (chromium.is_here, "needs Chromium: sudo make test-all"),
         "needs_seaweedfs": (seaweedfs.is_here, "needs SeaweedFS: make test-all, with micromamba"),

@@ -1,7 +1,5 @@
 """The table `[files]` is checked, and the rendered services can reach its folder and keys."""
 
-import sys
-
 import pytest
 import yaml
 from helpers.real.opened_store import TOPOLOGY
@@ -42,10 +40,11 @@ def test_a_wrong_table_is_refused(keys, sentence):
         with_files(keys)
 
 
-def test_doctor_names_the_extra_for_heic_if_it_is_missing(monkeypatch):
+@pytest.mark.needs_libheif
+def test_doctor_names_the_library_for_heic_if_it_is_missing(monkeypatch):
     assert check_pictures(with_files("")) == []
-    monkeypatch.setitem(sys.modules, "pi_heif", None)
-    assert "extra [heic]" in check_pictures(with_files(""))[0].change
+    monkeypatch.setattr("zmqim.files.libheif.LIBRARY", "libabsent.so.1")
+    assert "apt-get install libheif1" in check_pictures(with_files(""))[0].change
 
 
 def test_several_hosts_need_a_store_that_they_share():

@@ -6,11 +6,11 @@ from contextlib import suppress
 from random import Random
 from xml.etree import ElementTree
 
-import pi_heif
 import pytest
 from helpers.real import located_pictures as made
 from PIL import ExifTags, Image, ImageOps, ImageSequence, IptcImagePlugin
 
+from zmqim.files.libheif import Libheif
 from zmqim.files.location import work
 from zmqim.files.location.cleaner import without_location
 from zmqim.files.location.work import Uncleanable
@@ -24,7 +24,10 @@ def cleaned(content):
 
 def opened(content):
     if content[8:12] == b"heic":
-        return pi_heif.HeifImageFile(io.BytesIO(content))
+        found = Libheif().decode(content, 1 << 20)
+        return Image.frombytes(
+            found.mode, found.size, found.rows, "raw", found.mode, found.row_size
+        )
     return Image.open(io.BytesIO(content))
 
 
@@ -42,7 +45,10 @@ def tells_location(content):
         return has_gps or made.has_location(content + repr(image.info).encode())
 
 
-@pytest.mark.parametrize("name", PICTURES)
+@pytest.mark.parametrize(
+    "name",
+    [pytest.param(one, marks=[pytest.mark.needs_libheif] * ("heic" in one)) for one in PICTURES],
+)
 def test_a_picture_loses_its_location_and_keeps_its_upright_pixels(name):
     before, after = PICTURES[name], cleaned(PICTURES[name])
     assert (tells_location(before), tells_location(after)) == (True, False)

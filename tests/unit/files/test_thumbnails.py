@@ -4,6 +4,8 @@ import asyncio
 import io
 import os
 import signal
+import subprocess
+import sys
 from types import SimpleNamespace
 
 import pytest
@@ -77,6 +79,7 @@ async def test_a_thumbnail_keeps_colour_and_transparency(picture_of):
         assert picture.thumbnail_type == small.get_format_mimetype()
 
 
+@pytest.mark.needs_libheif
 async def test_each_picture_of_a_phone_has_an_upright_thumbnail(picture_of):
     pictures = located_pictures.located_pictures()
     pictures["jpeg without its end"] = pictures["jpeg"][:-2]
@@ -111,6 +114,31 @@ async def test_the_thumbnail_of_a_long_screenshot_shows_its_top(picture_of):
         small = Image.open(io.BytesIO(picture.thumbnail))
         assert (picture[:2], small.size) == (size, (320, 640))
         assert corners(small) == [True, True, False, False]
+
+
+def test_the_sandbox_of_a_decoder_can_only_compute_and_answer(tmp_path):
+    script = """if True:
+        import os, socket
+        from zmqim.files.sandbox import confined
+        def attempt(work):
+            try:
+                work()
+            except OSError:
+                return b"refused"
+            return b"done"
+        for work in (
+            lambda: bytes(10_000_000),
+            lambda: open("made", "w"),
+            socket.socketpair,
+            os.fork,
+            lambda: os.kill(parent, 0),
+            lambda: os.write(1, b"leak"),
+        ):
+            parent = os.getpid()
+            print(confined(lambda: attempt(work), 100).decode())
+    """
+    printed = subprocess.check_output([sys.executable, "-c", script], cwd=tmp_path, text=True)
+    assert printed.split() == ["done"] + ["refused"] * 5
 
 
 async def test_other_bytes_are_no_picture(picture_of, maker):

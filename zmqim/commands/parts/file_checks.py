@@ -5,14 +5,13 @@ from __future__ import annotations
 import asyncio
 import os
 from contextlib import AsyncExitStack, suppress
-from importlib.util import find_spec
 from pathlib import Path
 from typing import Final
 
 from zmqim.commands.output.progress import say_between
 from zmqim.errors import UsageError
 from zmqim.files.errors import StoreError
-from zmqim.files.picture import HEIC_LIBRARY
+from zmqim.files.libheif import heic_fault
 from zmqim.files.store import folder_of
 from zmqim.gateway.file_upkeep import open_store
 from zmqim.node.machine_checks import Check
@@ -40,14 +39,15 @@ def check_file_store(topology: Topology, data: Path) -> list[Check]:
 
 
 def check_pictures(topology: Topology) -> list[Check]:
-    """Return a check if the cluster stores files, but lacks the decoder for photos of iPhones."""
-    if topology.files is None or find_spec(HEIC_LIBRARY):
+    """Return a check if the cluster stores files, but cannot decode the photos of iPhones."""
+    if topology.files is None or not (fault := heic_fault()):
         return []
     change = (
-        "A HEIC photo gets no thumbnail, and cannot be an avatar. Install zmqim with its extra"
-        " [heic], or run `pip install pi-heif-decoder`."
+        "A HEIC photo gets no thumbnail, and cannot be an avatar. Install libheif 1.13 or later"
+        " with libde265. On Debian and Ubuntu, run `apt-get install libheif1`, and also install"
+        " libheif-plugin-libde265 if that package exists."
     )
-    return [Check("pictures", "the decoder for HEIC is missing", change)]
+    return [Check("pictures", fault, change)]
 
 
 def check_new_store(present: Topology, wanted: Topology, data: Path) -> None:

@@ -22,6 +22,7 @@ def rig(file_place):
 
 
 @pytest.mark.parametrize(("by", "kind"), [(BACKEND, "raw"), ("ann", "chunks"), ("ann", "form")])
+@pytest.mark.needs_libheif
 def test_a_stored_photo_has_no_location_whatever_its_name_and_type_are(rig, by, kind):
     for photo in (made.jpeg() + made.VIDEO, made.heic()):
         form = {"file": ("a.txt", photo, "text/plain")}
@@ -49,6 +50,7 @@ def test_a_picture_that_cannot_be_cleaned_is_not_stored(rig, monkeypatch):
     assert rig.client.get(rig.stored(made.VIDEO)["url"]).content == made.VIDEO
 
 
+@pytest.mark.needs_libheif
 def test_a_heic_can_be_an_avatar_that_browsers_show(rig):
     response = rig.client.get(rig.stored(made.heic(), "ann", "/user/avatar")["url"])
     assert response.headers["content-type"] == "image/jpeg"
