@@ -10,6 +10,8 @@ from typing import Final, NamedTuple
 LIBRARY: Final = "libheif.so.1"
 
 _HEVC: Final = 1
+_QUICK_PIXELS: Final = 26_000_000
+"""A larger photo takes many seconds, so its own thumbnail serves, although that is coarser."""
 _RGB_SPACE: Final = 1
 _CHROMAS: Final = {"RGB": 10, "RGBA": 11}
 _INTERLEAVED: Final = 10
@@ -60,10 +62,10 @@ class Libheif:
         self._call("context_read_from_memory_without_copy", context, content, size, None)
         self._call("context_get_primary_image_handle", context, byref(handle))
         width, height = self._size_of(handle)
-        if width * height <= pixels_max:
-            return self._pixels_of(handle)
         small, item = c_void_p(), c_uint32()
-        self._library.heif_image_handle_get_list_of_thumbnail_IDs(handle, byref(item), 1)
+        count = self._library.heif_image_handle_get_list_of_thumbnail_IDs(handle, byref(item), 1)
+        if width * height <= (_QUICK_PIXELS if count else pixels_max):
+            return self._pixels_of(handle)
         self._call("image_handle_get_thumbnail", handle, item, byref(small))
         return self._pixels_of(small)._replace(original_size=(width, height))
 
