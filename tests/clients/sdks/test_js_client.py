@@ -9,6 +9,7 @@ import signal
 import subprocess
 import threading
 import time
+from contextlib import ExitStack
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
@@ -21,7 +22,9 @@ from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 from helpers.real.two_builds import Installed, NoHistory, export
 from helpers.repository import ROOT, TESTS
 
+from tools.ports import free_port
 from zmqim import __version__
+from zmqim.client import BlockingBackend, text_payload
 from zmqim.releases import PREVIOUS
 from zmqim.topology.user_settings import UserFeature
 
@@ -198,3 +201,107 @@ def test_each_client_shows_the_state_of_the_server_after_faults(project, server,
     ) as script:
         killed = [server.kill(line.strip()) for line in script.stdout]
     assert (script.returncode, len(killed)) == (0, len(victims))
+
+
+@pytest.fixture
+def react_project(project, tmp_path):
+    """Return a copy of examples/react with the packed client. `project` stays without React."""
+    folder = tmp_path / "react"
+    shutil.copytree(ROOT / "examples/react", folder, ignore=shutil.ignore_patterns("node_modules"))
+    shutil.copytree(TESTS / "clients/react", folder / "checks")
+    shutil.copytree(project / "node_modules/zmqim", folder / "node_modules/zmqim")
+    for name in ("react", "react-dom", "@types"):
+        (folder / "node_modules" / name).symlink_to(TESTS / "clients/node_modules" / name)
+    assert not (project / "node_modules/react").exists()
+    return folder
+
+
+def jwt_of(uid, name):
+    now = int(time.time())
+    claims = {"iss": "app", "aud": "chat", "sub": uid, "name": name, "iat": now, "exp": now + 600}
+    return jwt.encode(claims, SECRET)
+
+
+class ReactSite(SimpleHTTPRequestHandler):
+    """Serves a folder, and signs a JWT as the backend of examples/web-chat does."""
+
+    def do_POST(self):
+        name = self.rfile.read(int(self.headers["content-length"])).decode().removeprefix("name=")
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(jwt_of(name.lower(), name).encode())
+
+
+@pytest.fixture
+def react_site(react_project):
+    with ThreadingHTTPServer(("127.0.0.1", 0), partial(ReactSite, directory=react_project)) as site:
+        threading.Thread(target=site.serve_forever).start()
+        yield f"http://127.0.0.1:{site.server_port}"
+        site.shutdown()
+
+
+@pytest.mark.needs_chromium
+def test_the_hooks_work_in_strict_mode_after_hydration(react_project, react_site, server, chromium):
+    checks = react_project / "checks"
+    bundle = partial(run, checks, TOOLS / "esbuild", "--bundle", "--jsx=automatic")
+    bundle("server.jsx", "--platform=node", "--outfile=server.cjs")
+    bundle("browser.jsx", "--outfile=browser.js")
+    (checks / "index.html").write_text(run(checks, "node", "server.cjs"))
+    tokens = {"react-ann": jwt_of("react-ann", "Ann"), "react-ben": jwt_of("react-ben", "Ben")}
+    page = chromium.open(f"{react_site}/checks/")
+    page.run(
+        f"void checkHooks({server.http!r}, {json.dumps(tokens)})"
+        ".catch((error) => [error.stack]).then((complaints) => window.outcome = { complaints })"
+    )
+    assert page.wait("window.outcome", 120) == {"complaints": []}
+    page.close()
+    assert [one for one in page.errors if "/me/channel/open" not in one] == []
+
+
+@pytest.mark.needs_chromium
+def test_the_react_example_has_a_list_history_pictures_and_replies(
+    react_project, react_site, server, chromium
+):
+    assert len((react_project / "main.tsx").read_text().splitlines()) <= 80
+    (react_project / "checks/tsconfig.json").write_text(
+        '{"extends": "../tsconfig.json", "files": ["../main.tsx", "types.tsx"]}'
+    )
+    run(react_project, TOOLS / "tsc", "-p", "checks")
+    config = react_project / "vite.config.js"
+    text = config.read_text().replace("http://127.0.0.1:8000", react_site)
+    config.write_text(text.replace("http://127.0.0.1:5002", server.http))
+    picture = react_project / "hills.jpg"
+    picture.write_bytes(landscape())
+    backend = BlockingBackend(server.http, server.api_key)
+    for number in range(41):
+        backend.send("rita", "remy", text_payload(f"old {number}."))
+    port, output = free_port(), react_project / "vite.out"
+    command = [TOOLS / "vite", "--host", "127.0.0.1", "--port", str(port), "--strictPort"]
+    with (
+        output.open("w") as file,
+        subprocess.Popen(command, cwd=react_project, stdin=subprocess.DEVNULL, stdout=file) as vite,
+        ExitStack() as stack,
+    ):
+        stack.callback(vite.terminate)
+        wait_for(lambda: "ready" in output.read_text(), 60, output.read_text)
+        rita, remy = (chromium.open(f"http://127.0.0.1:{port}/?name={n}") for n in ("Rita", "Remy"))
+        stack.callback(rita.close)
+        stack.callback(remy.close)
+        remy.wait_text("41", "nav b")
+        remy.click("nav button")
+        remy.click("text=Older messages")
+        remy.wait_text("old 0.", "article")
+        remy.wait("!document.querySelector('nav b')")
+        remy.click("article button")
+        remy.write("[name=text]", "my answer")
+        remy.press("Enter")
+        rita.write("[name=uid]", "remy")
+        rita.press("Enter")
+        rita.wait_text("old 0.\n\nmy answer", "article:last-child")
+        rita.pick("[name=file]", picture)
+        rita.click("text=Send")
+        remy.call("Page.bringToFront")
+        remy.wait("document.querySelector('article img')?.naturalWidth > 0")
+        remy.run("document.querySelector('section').scrollTop = 0")
+        remy.screenshot(react_project / "example.png")
+        assert rita.errors + remy.errors == []

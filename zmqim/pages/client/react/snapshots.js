@@ -1,0 +1,147 @@
+// Copies of the client's objects, which change in place. A copy never changes, so `memo` and the
+// React Compiler can compare it by identity. `live` leads back to the original, for actions.
+
+/** @typedef {import("../index.js").Chat} Chat */
+/** @typedef {import("../index.js").Conversation} Conversation */
+/** @typedef {import("../index.js").Message} Message */
+/**
+ * @template Live
+ * @template {keyof Live} Name
+ * @typedef {Readonly<Pick<Live, Name> & {live: Live}>} Copy
+ */
+/** @typedef {Copy<Message, (typeof MESSAGE)[number]>} MessageCopy */
+/** @typedef {MessageCopy & Readonly<{senderName: string}>} NamedMessage */
+/** @typedef {NamedMessage & Readonly<{key: string, quoted: NamedMessage | null}>} MessageSnapshot */
+/**
+ * @typedef {Readonly<Pick<Chat, (typeof CHAT)[number]> & {live: Chat | null}>} ChatSnapshot
+ */
+/**
+ * @typedef {Copy<Conversation, (typeof LINE)[number]>
+ *   & Readonly<{key: string, last: MessageCopy | null}>} LineSnapshot
+ */
+/**
+ * @typedef {LineSnapshot & Copy<Conversation, (typeof HISTORY)[number]>
+ *   & Readonly<Record<"messages" | "pins", readonly MessageSnapshot[]>>} HistorySnapshot
+ */
+
+/** Maximum depth of a comparison, because a payload can have any depth. Deeper values count as new. */
+const DEPTH_MAX = 16;
+
+const CHAT = /** @type {const} */ (["uid", "state", "problem", "unread", "isFromCopy"]);
+// prettier-ignore
+const LINE = /** @type {const} */ ([
+  "type", "id", "title", "avatar", "extra", "time", "unread", "isMentioned", "notify", "isQuiet",
+  "isPinned", "typers", "role", "memberCount", "isDisbanded", "isGone",
+]);
+// prettier-ignore
+const HISTORY = /** @type {const} */ ([
+  "isLoaded", "hasOlder", "hasNewer", "readSequence", "members", "hasMoreMembers",
+]);
+// prettier-ignore
+const MESSAGE = /** @type {const} */ ([
+  "id", "number", "sequence", "sender", "time", "text", "payload", "file", "progress", "state",
+  "problem", "replyTo", "version", "reactions", "isPinned", "isDeleted", "revoker", "stream",
+]);
+
+/** @type {WeakMap<Message, string>} A key must not change when the message gets its id. */
+const keys = new WeakMap();
+let keyCount = 0;
+
+/** @type {ChatSnapshot} */
+export const NO_CHAT = {
+  uid: "",
+  state: "connecting",
+  problem: null,
+  unread: 0,
+  isFromCopy: false,
+  live: null,
+};
+
+/** @type {(chat: Chat) => ChatSnapshot} */
+export const chatSnapshot = (chat) => copy(chat, CHAT);
+
+/**
+ * @param {Conversation} conversation
+ * @returns {LineSnapshot}
+ */
+export function lineSnapshot(conversation) {
+  const { type, id, last } = conversation;
+  return { ...copy(conversation, LINE), key: `${type} ${id}`, last: last && copy(last, MESSAGE) };
+}
+
+/**
+ * @param {Chat} chat
+ * @param {Conversation} conversation
+ * @returns {HistorySnapshot}
+ */
+export function conversationSnapshot(chat, conversation) {
+  /** @param {Message} message */
+  function named(message) {
+    return { ...copy(message, MESSAGE), senderName: chat.nameOf(message.sender) };
+  }
+  /** @param {Message} message */
+  function shown(message) {
+    const quoted = message.replyTo ? conversation.find(message.replyTo) : null;
+    return { ...named(message), key: keyOf(message), quoted: quoted ? named(quoted) : null };
+  }
+  return {
+    ...lineSnapshot(conversation),
+    ...copy(conversation, HISTORY),
+    messages: conversation.messages.map(shown),
+    pins: conversation.pins.map(shown),
+  };
+}
+
+/**
+ * Return a deep copy of `next`. Each part that equals its part in `before` keeps its identity.
+ * Objects of classes are not copied.
+ * @template Value
+ * @param {unknown} before
+ * @param {Value} next
+ * @returns {Value}
+ */
+export function stable(before, next, depth = 0) {
+  if (depth > DEPTH_MAX || !isPlain(next)) return next;
+  const isArray = Array.isArray(next);
+  const old = isPlain(before) && Array.isArray(before) === isArray ? before : null;
+  // An item with a key keeps its identity when older messages move it.
+  const moved = new Map(Array.isArray(old) ? old.map((item) => [item?.key, item]) : []);
+  let isSame = old !== null && Object.keys(old).length === Object.keys(next).length;
+  const entries = Object.entries(next).map(([name, value]) => {
+    const kept = stable((value?.key && moved.get(value.key)) ?? old?.[name], value, depth + 1);
+    isSame &&= old !== null && name in old && Object.is(kept, old[name]);
+    return [name, kept];
+  });
+  if (isSame) return /** @type {Value} */ (old);
+  return /** @type {Value} */ (
+    isArray ? entries.map(([, one]) => one) : Object.fromEntries(entries)
+  );
+}
+
+/**
+ * @param {unknown} value
+ * @returns {value is Record<string, any>}
+ */
+function isPlain(value) {
+  if (typeof value !== "object" || !value) return false;
+  return Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
+}
+
+/**
+ * @template {object} Live
+ * @template {keyof Live} Name
+ * @param {Live} live
+ * @param {readonly Name[]} names
+ * @returns {Copy<Live, Name>}
+ */
+function copy(live, names) {
+  const fields = Object.fromEntries(names.map((name) => [name, live[name]]));
+  return { .../** @type {Pick<Live, Name>} */ (fields), live };
+}
+
+/** @param {Message} message */
+function keyOf(message) {
+  const key = keys.get(message) ?? String(++keyCount);
+  keys.set(message, key);
+  return key;
+}
