@@ -133,6 +133,7 @@ V0_5: Final = Release(
     topology_keys={
         "": "public",
         "files": "versions_expire remove_location",
+        "jwt": "backdated_seconds",
         "me": "hide_blocked",
         "public": (
             "channel_types messages_per_minute bytes_per_day file_bytes_per_day strangers_per_day "

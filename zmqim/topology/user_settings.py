@@ -68,6 +68,8 @@ class JwtSettings:
     device_level_claim: str = ""
     """Empty if no JWT makes a master device."""
     disconnect_at_expiry: bool = False
+    backdated_seconds: int = 0
+    """The time by which the issuer sets `iat` back."""
 
     @property
     def title(self) -> str:
@@ -114,6 +116,7 @@ def read_jwt(table: Table, read_url: Callable[[Table, str], str]) -> JwtSettings
         audience_claim=table.text("audience_claim", "aud"),
         device_level_claim=table.text("device_level_claim", ""),
         disconnect_at_expiry=table.flag("disconnect_at_expiry", False),
+        backdated_seconds=table.integer("backdated_seconds", 0, 0, 3_600),
     )
     if sum(bool(getattr(settings, key)) for key in _KEY_PLACES) != 1:
         table.fault("", f"needs exactly one of {', '.join(_KEY_PLACES)}")

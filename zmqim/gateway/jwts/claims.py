@@ -24,7 +24,7 @@ Claims = Mapping[str, Any]
 
 
 class Accepted(NamedTuple):
-    """A valid JWT. The times are its `iat` and `exp`, in milliseconds since 1970."""
+    """A valid JWT. The times are those of its issue and its `exp`, in milliseconds since 1970."""
 
     issued_ms: int
     expiry_ms: int
@@ -56,6 +56,12 @@ def check_claims(
     if claims.get("device_flag", device_flag) != device_flag:
         raise WrongClaim(claims, "device_flag", f"the login has the number {device_flag}")
     issued_ms, expiry_ms = _lifetime(claims, wall_ms, lag_ms)
+    if issued_ms > 0:
+        issued_ms += settings.backdated_seconds * 1_000
+    # A JWT that is not backdated would outlive the logouts of the next minutes.
+    if issued_ms > wall_ms + lag_ms + CLOCK_AHEAD_MS_MAX:
+        rule = f"backdated_seconds in [jwt] says that it lies {settings.backdated_seconds} s back"
+        raise WrongClaim(claims, "iat", f"the gateway's clock shows {wall_ms // 1_000}, and {rule}")
     # A JWT without this claim could avoid its logout with another device flag.
     logout_ms = row.logout_ms if "device_flag" in claims else row.any_logout_ms
     if issued_ms <= logout_ms:

@@ -17,6 +17,7 @@ from zmqim.chat.features.users.model import AddUser, UserRow
 from zmqim.errors import TopologyError
 from zmqim.formats.released_topology import first_reader
 from zmqim.gateway.effects import CloseClient
+from zmqim.gateway.jwts.claims import WrongClaim, check_claims
 from zmqim.gateway.jwts.keys import Key
 from zmqim.gateway.jwts.upkeep import RefusalLog
 from zmqim.gateway.plugin import CloseReason
@@ -219,3 +220,18 @@ def test_a_wrong_setting_is_named(wrong, words):
 def test_a_list_of_audiences_waits_for_the_upgrade():
     assert first_reader(tomllib.loads('jwt.audience = "chat"')) is V0_3
     assert first_reader(tomllib.loads('jwt.audience = ["chat"]')) is V0_4
+
+
+def test_a_backdated_jwt_counts_from_its_real_issue():
+    settings = new_rig("backdated_seconds = 300").port.context.topology.jwt
+    row = UserRow("ann", True, any_logout_ms=1_000_500)
+
+    def check(iat):
+        claims = {"sub": "ann", "iss": "app", "aud": "chat", "iat": iat, "exp": 9_000}
+        return check_claims(claims, settings, row, 0, 1_002_000)
+
+    assert check(701).issued_ms == 1_001_000
+    with pytest.raises(WrongClaim, match="logged out"):
+        check(700)
+    with pytest.raises(WrongClaim, match="backdated_seconds"):
+        check(1_001)
