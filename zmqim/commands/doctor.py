@@ -29,7 +29,7 @@ from typing import Any, Final
 from zmqim.bus.messages import Role
 from zmqim.commands.output.json_output import print_json
 from zmqim.commands.parts.file_checks import check_file_store, check_pictures
-from zmqim.commands.parts.notification_checks import check_service_key, services_of
+from zmqim.commands.parts.notification_checks import check_service_key, contact_fault, services_of
 from zmqim.commands.parts.secret_checks import secrets_before_start, secrets_of_running
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.gateway.notifications.services.libraries import missing_library
@@ -141,6 +141,8 @@ def _service(service: ServiceSettings, *, reads_key: bool) -> Check:
             check_service_key(service)
         except UsageError as error:
             return Check(name, "no usable key", f"{error.what} {error.hint}")
+    if fault := contact_fault(service):
+        return Check(name, "the contact has no public domain", fault)
     return Check(name, "not called; `zmqim notifications test UID` tries it")
 
 

@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
+from typing import Final
 
 from zmqim.gateway.notifications.services.libraries import missing_library
 from zmqim.ids import gateway_of
 from zmqim.topology import Gateway, Process, Topology
-from zmqim.topology.notification_settings import ServiceSettings
+from zmqim.topology.notification_settings import ServiceSettings, WebPushSettings
+
+_PRIVATE_ENDINGS: Final = frozenset(
+    ("localhost", "local", "localdomain", "invalid", "test", "example", "internal", "lan", "arpa")
+)
 
 
 def services_of(topology: Topology, processes: Sequence[Process]) -> list[ServiceSettings]:
@@ -24,6 +30,21 @@ def services_of(topology: Topology, processes: Sequence[Process]) -> list[Servic
 def library_warnings(topology: Topology, processes: Sequence[Process]) -> list[str]:
     """Return a sentence for each library that these processes lack."""
     return list(filter(None, map(missing_library, services_of(topology, processes))))
+
+
+def contact_fault(service: ServiceSettings) -> str:
+    """Return a sentence if Apple would refuse the contact for Web Push. Other services take it."""
+    if not isinstance(service, WebPushSettings):
+        return ""
+    authority = re.split("[/?#]", service.contact.removeprefix("https://"))[0]
+    host = authority.rpartition("@")[2].partition(":")[0].rstrip(".").lower()
+    domain, _, ending = host.rpartition(".")
+    if domain and ending[:1].isalpha() and ending not in _PRIVATE_ENDINGS:
+        return ""
+    return (
+        f"Safari and iPhones get no notifications, because Apple refuses {service.contact!r}. "
+        f"Give contact in {service.title} an address at a public domain."
+    )
 
 
 def check_service_key(service: ServiceSettings) -> None:

@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 from helpers.notifications.sender_rig import BROWSER_KEYS, HUAWEI, IPHONE, table_of, topology_with
 
+from zmqim.commands.parts.notification_checks import contact_fault
 from zmqim.commands.parts.start_checks import check_hook_secrets, hooks_of
 from zmqim.errors import TopologyError, UsageError, WireError
 from zmqim.gateway.notifications.services.keys import public_vapid_key
@@ -14,6 +15,7 @@ from zmqim.gateway.notifications.services.tokens import checked_device
 from zmqim.gateway.notifications.services.values import Device
 from zmqim.node.changes.process_changes import host_changes
 from zmqim.render.needs import file_folders, variables_of
+from zmqim.topology.notification_settings import WebPushSettings
 
 URL = "http://127.0.0.1:9"
 BROWSER = Device("webpush", f"{URL}/1", **BROWSER_KEYS)
@@ -135,3 +137,21 @@ def test_a_missing_library_is_named(settings, monkeypatch):
     monkeypatch.setitem(sys.modules, "http_ece", None)
     with pytest.raises(WireError, match="pip install http_ece"):
         checked_device(BROWSER, settings)
+
+
+@pytest.mark.parametrize(
+    ("contact", "is_refused"),
+    [
+        ("mailto:ops@example.com", False),
+        ("mailto:local@example.com?subject=a.local", False),
+        ("https://chat.example.com:8443/about@localhost", False),
+        ("mailto:root@localhost", True),
+        ("mailto:ops@Chat.LOCAL.", True),
+        ("mailto:ops@chat.invalid", True),
+        ("https://localhost:5001", True),
+        ("https://10.0.0.1/", True),
+        ("https://[::1]", True),
+    ],
+)
+def test_the_doctor_knows_the_contacts_that_apple_refuses(contact, is_refused):
+    assert bool(contact_fault(WebPushSettings(contact=contact))) == is_refused
