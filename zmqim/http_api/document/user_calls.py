@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, Final
 
 from zmqim.http_api.calls.route import Route
-from zmqim.http_api.me.own_calls import OWN_ROUTES, PREFIX, login
+from zmqim.http_api.me.own_calls import OWN_ROUTES, PREFIX, WITHOUT_ACCESS_TOKEN
 
 WITH_ACCESS_TOKEN: Final = [{"access_token": [""]}]
 """The `security` of a call that needs a user's access token, and no scope."""
@@ -20,7 +20,7 @@ def _call(route: Route) -> dict[str, Any]:
     return {
         "summary": summary,
         "description": description,
-        "security": [{}] if route is login else WITH_ACCESS_TOKEN,
+        "security": [{}] if route in WITHOUT_ACCESS_TOKEN else WITH_ACCESS_TOKEN,
         "requestBody": content(example.request),
         "responses": {"200": {"description": example.says, **content(example.answer)}},
     }

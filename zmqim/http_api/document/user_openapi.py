@@ -9,7 +9,7 @@ from typing import Final
 from zmqim.http_api.calls.route import Route
 from zmqim.http_api.document.file_calls import DOWNLOADS
 from zmqim.http_api.document.openapi import Json, document_of, schemas_in
-from zmqim.http_api.me.own_calls import OWN_ROUTES, PREFIX, login
+from zmqim.http_api.me.own_calls import OWN_ROUTES, PREFIX, WITHOUT_ACCESS_TOKEN
 from zmqim.http_api.me.policy import BACKEND_FIELDS, user_field
 
 _JSON: Final = "application/json"
@@ -30,7 +30,7 @@ def user_document_of(routes: Sequence[Route]) -> Json:
     for route in served:
         call = document["paths"][route.path][route.method.lower()]
         call["description"] = " ".join((route.fn.__doc__ or "").split())
-        call["security"] = [{}] if route is login else [{"access_token": []}]
+        call["security"] = [{}] if route in WITHOUT_ACCESS_TOKEN else [{"access_token": []}]
         for status, says in _REFUSALS.items():
             content = {_JSON: {"schema": {"$ref": "#/components/schemas/Problem"}}}
             call["responses"][status] = {"description": says, "content": content}

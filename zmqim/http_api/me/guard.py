@@ -23,9 +23,10 @@ from zmqim.http_api.document.user_openapi import user_document_of
 from zmqim.http_api.me.access_tokens import AccessTokens, Claims
 from zmqim.http_api.me.admission.gate import Gate
 from zmqim.http_api.me.failed_logins import FailedLogins, attempt_of
-from zmqim.http_api.me.own_calls import OWN_ROUTES, login
+from zmqim.http_api.me.own_calls import OWN_ROUTES, login, renew
 from zmqim.http_api.me.policy import as_user, check_feature, check_rights, user_field
 from zmqim.http_api.messages.expiry import wall_clock_ms
+from zmqim.http_api.notifications.renewal import subscriber_of
 from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.http_api.wire.exchange import Body, Request, Response, header
 from zmqim.http_api.workers.siblings import Siblings
@@ -75,6 +76,8 @@ class Guard:
         """Serve one of `calls`. Raise `Problem` if the user may not make it now."""
         if call.route is login:
             return await self._log_in(call, request)
+        if call.route is renew:
+            return await self._renew(call, request)
         claims = self._tokens.claims_of(header(request.headers, b"authorization"), wall_clock_ms())
         try:
             return await self._admit(call, request, claims)
@@ -112,6 +115,29 @@ class Guard:
             self._failures.check(monotonic(), attempt)
             self._gate.count_call(answer.uid)
         return response_of(answer)
+
+    async def _renew(self, call: Call, request: Request) -> Response:
+        """Admit a browser by its old subscription. A wrong one counts as a failed login."""
+        await _await_body(request, LOGIN_BYTES_MAX)
+        values = await call.read(request)
+        data, client = values[BODY], client_of(self.users.port, request)
+        attempt = attempt_of(client, data.uid, 0, f"{data.old_token} {data.old_auth}")
+
+        async def run(caller: Caller) -> object:
+            if caller.public is not None:
+                caller.public.begin(call.route.user_cost)
+            return await call.run(caller, request, values)
+
+        async with self._gate.entered(data.uid, attempt.token, HTTP_LOGINS):
+            self._failures.check(monotonic(), attempt)
+            try:
+                user = await subscriber_of(self._gateway, data)
+            except Problem as problem:
+                if problem.status in (401, 403):
+                    self._failures.add(monotonic(), attempt)
+                raise
+            async with self._gate.place(user.uid):
+                return await self._gate.run(user, run)
 
     async def _run(self, call: Call, request: Request, claims: Claims, caller: Caller) -> object:
         route, body = call.route, call.types.body

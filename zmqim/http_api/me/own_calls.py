@@ -16,6 +16,7 @@ from zmqim.http_api.document.example import DONE, TEAM, Example
 from zmqim.http_api.me.access_tokens import AccessTokens, LoginAnswer, LoginRequest
 from zmqim.http_api.me.presence import OnlineRequest, OnlineUsers, online_users
 from zmqim.http_api.messages.expiry import wall_clock_ms
+from zmqim.http_api.notifications.renewal import RenewRequest, renew_subscription
 from zmqim.http_api.scopes import Cost, Scope
 from zmqim.http_api.users.logout import end_logins, log_out
 from zmqim.topology.user_settings import UserFeature
@@ -107,6 +108,35 @@ async def erase_account(
     return Ok()
 
 
-OWN_ROUTES: Final = (login, online, logout, erase_account)
+@post(
+    "/notifications/renew",
+    scope=Scope.MANAGE,
+    cost=Cost.BYTES,
+    tag="me",
+    example=Example(
+        {
+            "uid": "demo-alice",
+            "old_token": "https://fcm.googleapis.com/fcm/send/old",
+            "old_auth": "dGhlIG9sZCBzZWNyZXQuLg",
+            "token": "https://fcm.googleapis.com/fcm/send/new",
+            "p256dh": (
+                "BGsX0fLhLEJH-Lzm5WOkQPJ3A32BLeszoPShOUXYmMKW"
+                "T-NC4v4af5uO5-tKfA-eFivOM1drMV7Oy7ZAaDe_UfU"
+            ),
+            "auth": "dGhlIG5ldyBzZWNyZXQuLg",
+        },
+        DONE,
+        "The new subscription has replaced the old one.",
+    ),
+)
+async def renew(data: RenewRequest, caller: GivenCaller) -> Ok:
+    """Replace a browser's subscription. A service worker calls this after `pushsubscriptionchange`.
+    It needs no access token, but the endpoint and the secret of the registered subscription."""
+    await renew_subscription(caller, data)
+    return Ok()
+
+
+WITHOUT_ACCESS_TOKEN: Final = (login, renew)
+OWN_ROUTES: Final = (login, renew, online, logout, erase_account)
 """The guard, the page /docs and the OpenAPI document of /me/ read this list. Each call is a
 POST, and checks the user's rights itself."""

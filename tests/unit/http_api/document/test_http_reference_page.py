@@ -51,14 +51,17 @@ def test_each_example_is_a_curl_line_with_the_request_of_the_document(page: str)
 def test_the_examples_of_the_calls_for_users_work(page: str) -> None:
     lines = re.findall(rf">(curl {ADDRESS}/me/.*?)</pre>", page, re.S)
     assert len(lines) == len(USER_CALLS)
-    with MeRig(ALL_FEATURES) as rig:
+    with MeRig(f'{ALL_FEATURES}notifications.webpush.contact = "mailto:a@example.com"\n') as rig:
         for line in lines:  # Some calls end the login.
             rig.done("/user/token", uid="demo-alice", token="her token")
             token = rig.try_login("demo-alice", "her token").json()["access_token"]
             _, url, *options = shlex.split(unescape(line).replace("$ACCESS_TOKEN", token))
+            if old := (fields := json.loads(options[-1])).get("old_token"):
+                device = {"token": old, "p256dh": fields["p256dh"], "auth": fields["old_auth"]}
+                rig.done("/notifications/register", uid="demo-alice", service="webpush", **device)
             headers = dict(one.split(": ") for one in options if one.startswith("Authorization"))
             answer = rig.client.post(url, content=options[-1], headers=headers)
-            assert answer.status_code == 200, url
+            assert answer.status_code == 200, (url, answer.text)
 
 
 def test_each_group_of_calls_has_a_heading_for_people(page: str) -> None:

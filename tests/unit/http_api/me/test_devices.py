@@ -2,6 +2,7 @@
 
 import pytest
 from helpers.clients.me_rig import NOTIFICATIONS, MeRig, outcome
+from helpers.notifications.sender_rig import BROWSER_KEYS
 
 from zmqim.chat.features.devices.model import (
     CLAIM,
@@ -105,6 +106,30 @@ def test_the_notifier_cannot_be_forgotten_or_tested_in_vain(rig):
     rig.done("/notifications/register", uid="ann", **PHONE)
     assert rig.post("/webhook/forget", name=NOTIFIER)[0] == 400
     assert rig.post("/notifications/test", uid="ann")[1]["code"] == "unavailable"
+
+
+def test_a_browser_renews_its_subscription_with_the_old_secret_until_its_logout():
+    first, second, third = (f"https://fcm.googleapis.com/{name}" for name in "abc")
+    with MeRig('notifications.webpush.contact = "mailto:ops@example.com"\n') as rig:
+
+        def renew(old, new, **more):
+            fields = {"uid": "ann", "old_token": old, "old_auth": BROWSER_KEYS["auth"]}
+            fields |= {"token": new, **BROWSER_KEYS, **more}
+            return outcome(rig.call("", "/notifications/renew", **fields))
+
+        ann = rig.log_in("ann", 1)
+        device = {"service": "webpush", "token": first, "device_id": "web", **BROWSER_KEYS}
+        assert outcome(rig.call(ann, "/notifications/register", **device)) == 200
+        refused = (401, "login_failed")
+        assert renew(first, second, old_auth="B" * 22) == renew(first, second, uid="bob") == refused
+        assert renew(first, "https://push.example/1")[0] == 400
+        assert (renew(first, second), renew(first, third)) == (200, refused)
+        [row] = devices_of(rig.port.partition.state, "ann")
+        assert (row.token, row.device_flag, row.device_id, claims(rig)) == (second, 1, "web", 1)
+        assert outcome(rig.call(ann, "/logout")) == 200
+        assert renew(second, third) == refused
+        guesses = (renew(second, third, old_auth=str(number)) for number in range(500))
+        assert next(one for one in guesses if one != refused)[0] == 429
 
 
 def test_without_the_table_nobody_registers():

@@ -43,6 +43,8 @@ READ_BYTES_MAX = PULL_BYTES_MAX + MESSAGES * MESSAGE_BYTES
 """A read ends after the channel that fills it."""
 ERASE = "/me/user/erase"
 """A job of the server does the work, so test_me_erase.py checks the rate of this call."""
+RENEW = "/me/notifications/renew"
+"""This call takes no access token, so test_devices.py checks its rate."""
 BATCH = "/me/channel/messagesyncbatch"
 
 
@@ -193,7 +195,9 @@ def test_each_served_call_is_declared():
     assert {f"/me{path}" for _, path in served} == set(CALLS)
 
 
-@pytest.mark.parametrize("path", [path for path in CALLS if path not in {*FILE_CALLS, ERASE}])
+@pytest.mark.parametrize(
+    "path", [path for path in CALLS if path not in {*FILE_CALLS, ERASE, RENEW}]
+)
 def test_the_largest_calls_are_charged_and_put_little_ahead_of_another_user(path):
     check_largest_calls(path)
 
