@@ -49,6 +49,19 @@ CLICK = """registration.getNotifications().then(([notification]) => new Promise(
   const event = new NotificationEvent("notificationclick", { notification });
   dispatchEvent(Object.assign(event, { waitUntil }));
 }))"""
+AS_SAFARI = """
+Object.defineProperty(navigator, "userAgent", { value: "AppleWebKit/605.1.15 Safari/604.1" });
+const showWithTag = registration.showNotification;
+registration.showNotification = (title, options) =>
+  showWithTag(title, { ...options, tag: crypto.randomUUID() });
+true"""
+CHANGE = """(...devices) => new Promise(waitUntil => {
+  const [oldSubscription, newSubscription] = devices.map(({ token: endpoint, p256dh, auth }) => (
+    { endpoint, options: {}, toJSON: () => ({ endpoint, keys: { p256dh, auth } }) }
+  ));
+  const event = new Event("pushsubscriptionchange");
+  dispatchEvent(Object.assign(event, { waitUntil, oldSubscription, newSubscription }));
+})"""
 SWITCH = "document.querySelector('#notifications')"
 NUMBERS = itertools.count()
 
@@ -79,7 +92,7 @@ class User:
         self.backend.set_profile("demo-ann", name="Ann")
         self._origin, self._chromium, self._service = cluster.http, chromium, PushService(push_url)
         self.key = self.backend.call("/notifications/services", {})["vapid_public_key"]
-        device = self._service.subscribe(self.key)
+        device = self.device = self.new_subscription()
         self._hash = device["token"].rpartition("/")[2]
         self.permit("granted")
         self.page = chromium.open("about:blank")
@@ -89,6 +102,9 @@ class User:
         )
         self.page.go(f"{cluster.http}/chat/#key={cluster.api_key}&as={self.uid}&with=demo-cy")
         self.page.wait_text("demo-cy", "#talk-name")
+
+    def new_subscription(self):
+        return self._service.subscribe(self.key)
 
     def permit(self, setting):
         wish = {"permission": {"name": "notifications"}, "setting": setting, "origin": self._origin}
@@ -153,6 +169,27 @@ def test_a_closed_chat_is_notified_and_a_click_opens_the_conversation(ben, clust
     assert worker.run(SHOWN) == []
     assert not ben.switch()
     assert ben.devices() == worker.errors == []
+
+
+def test_the_worker_removes_done_and_recalled_texts_and_renews_its_subscription(ben, cluster):
+    assert ben.switch()
+    worker, backend = ben.worker(), ben.backend
+    ben.page.go(f"{cluster.http}/icon.svg")
+    worker.run(AS_SAFARI)
+    for count, sender in enumerate(("demo-dan", "demo-ann", "demo-ann"), 1):
+        backend.send(sender, ben.uid, text_payload(f"text {count}"))
+        ben.deliver(worker, count)
+    assert sorted(worker.run(SHOWN)) == [["Ann", "text 3"], ["demo-dan", "text 1"]]
+    backend.mark_read(ben.uid, "demo-dan")
+    backend.recall("demo-ann", backend.history("demo-ann", ben.uid)[-1])
+    ben.deliver(worker, 4)
+    worker.wait(f"{SHOWN}.then(all => String(all) === 'Ann,Message recalled')")
+
+    [before] = ben.devices()
+    worker.run(f"({CHANGE})({json.dumps(ben.device)}, {json.dumps(ben.new_subscription())})")
+    [after] = ben.devices()
+    assert after["device"] != before["device"]
+    assert (after["device_id"], worker.errors) == (before["device_id"], [])
 
 
 def test_a_hidden_tab_shows_the_notification_itself(ben, chromium):

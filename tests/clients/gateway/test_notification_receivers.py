@@ -15,7 +15,7 @@ from helpers.notifications.sender_rig import ANDROID, APPLE_KEY, IPHONE, NOTE, S
 from zmqim.gateway.notifications.services.bodies import plain_body, tag_of
 from zmqim.gateway.notifications.services.keys import public_text, public_vapid_key
 from zmqim.gateway.notifications.services.protocols import fcm, google_login
-from zmqim.gateway.notifications.services.values import Answer, BadgeUpdate, Device, Outcome
+from zmqim.gateway.notifications.services.values import Answer, BadgeUpdate, Device, Done, Outcome
 
 pytestmark = pytest.mark.needs_receivers
 SENT, DEAD, RETRY, REFUSED = Outcome
@@ -55,7 +55,7 @@ def test_a_browser_decrypts_notifications_until_its_subscription_ends(tmp_path, 
         assert rig.send(NOTE, browser) == rig.send(LONG, browser) == Answer(SENT, "201")
         short, long = service.decrypted(browser.token)
         assert short == plain_body(NOTE)
-        assert long["body"].startswith("猫🐈" * 500)
+        assert long["body"].startswith("猫🐈" * 300)
 
         stranger = Device(**service.subscribe(public_text(APPLE_KEY)))
         assert rig.send(NOTE, stranger).outcome is REFUSED
@@ -142,6 +142,7 @@ def test_requests_for_fcm_match_the_description_of_google(tmp_path):
         rig.send()
         rig.send(LONG, replace(ANDROID, is_fid=True))
         rig.send(BadgeUpdate("bob", 0))
+        rig.send(replace(LONG, is_recalled=True, done=(Done("cy", 1, 7),), may_be_stored=False))
     api = fcm_description()
     send = api["resources"]["projects"]["resources"]["messages"]["methods"]["send"]
     schema = jsonschema_rs.validator_for(as_json_schema(send["request"], api["schemas"]))
@@ -153,7 +154,7 @@ def test_requests_for_fcm_match_the_description_of_google(tmp_path):
         schema.validate(json.loads(request.body))
         assert fcm.ORIGIN + request.path == address
         assert len(request.body) <= 4_096
-    short, long, badge = (json.loads(one.body)["message"] for one in rig.requests)
+    short, long, badge, _ = (json.loads(one.body)["message"] for one in rig.requests)
     assert short["token"] == long["fid"] == ANDROID.token
     assert short["notification"] == {"title": "安", "body": "你好, Bob"}
     assert short["android"]["notification"]["tag"] == tag_of(NOTE)

@@ -8,6 +8,7 @@ import pytest
 from helpers.cores.seeds import assert_promises_hold, seeds
 
 from zmqim.gateway.notifications.follower import Follower
+from zmqim.gateway.notifications.stages import delivery, plans, pushes
 from zmqim.gateway.notifications.stages.delivery import Delivery
 from zmqim.sim.cluster.faults import draw_small
 from zmqim.sim.run import run
@@ -32,6 +33,14 @@ PLAN = replace(
 SETTLE = Follower.settle
 
 
+def changed_pushes(**changes):
+    return (
+        delivery,
+        "push_of",
+        lambda *given, **more: replace(pushes.push_of(*given, **more), **changes),
+    )
+
+
 @pytest.mark.promise("P20")
 @seeds(slow=SEEDS[:1], soak=SEEDS[1:])
 def test_each_phone_is_notified_and_ends_with_the_right_badge(seed):
@@ -52,7 +61,17 @@ def test_the_promise_holds_in_drawn_clusters(seed):
             (Follower, "settle", lambda self, _: SETTLE(self, inf)),
             id="the position passes a work item",
         ),
-        pytest.param((Delivery, "_needs_badge", lambda *_: False), id="a read leaves the badge"),
+        pytest.param(
+            (Delivery, "_ready", lambda _, plan, *__: pushes.alerts_of(plan)),
+            id="a read leaves the badge",
+        ),
+        pytest.param(
+            changed_pushes(done=()), id="a read leaves the notification", marks=pytest.mark.soak
+        ),
+        pytest.param(changed_pushes(may_be_stored=True), id="a badge displaces the stored alert"),
+        pytest.param(
+            (plans, "_shown_in", lambda *_: 0), id="a recalled text stays", marks=pytest.mark.soak
+        ),
     ],
 )
 def test_a_planted_mistake_is_found(monkeypatch, mistake):

@@ -46,6 +46,8 @@ class Follower:
         runs: dict[Name, Run] = {}
         channels: dict[Name, None] = {}
         uids: dict[str, None] = {}
+        reads: dict[str, set[Name]] = {}
+        read_count = 0
         before = self._cursor.upto
         for _ in range(BACKLOG_PAGES_MAX):
             page = await self._next_page()
@@ -55,16 +57,21 @@ class Follower:
                 runs[kind, channel_id] = joined(runs.get((kind, channel_id), run), run)
             channels.update(dict.fromkeys(page.channels))
             uids.update(dict.fromkeys(page.uids))
-            if not page.more or len(runs) + len(channels) + len(uids) >= BACKLOG_NAMES_MAX:
+            for uid, kind, channel_id in page.conversations:
+                names = reads.setdefault(uid, set())
+                read_count += (kind, channel_id) not in names
+                names.add((kind, channel_id))
+            size = len(runs) + len(channels) + max(len(uids), read_count)
+            if not page.more or size >= BACKLOG_NAMES_MAX:
                 break
         now = asyncio.get_running_loop().time()
         for name, run in runs.items():
             self._audience.add(name, WorkItem(now, {name: run}))
         for name in channels:
-            self._audience.add(name, WorkItem(now, recounts=True))
+            self._audience.add(name, WorkItem(now, recounts=True, recalls=frozenset([name])))
         recount = WorkItem(now, recounts=True, is_bulk=len(uids) > BULK_MEMBERS_MIN)
         for uid in uids:
-            self._audience.users.add(uid, recount)
+            self._audience.users.add(uid, recount._replace(reads=frozenset(reads.get(uid, ()))))
         if self._cursor.upto > before:
             self._steps.append((now, self._cursor.upto))
 

@@ -14,6 +14,7 @@ from zmqim.chat.features.followers.model import Follow
 from zmqim.chat.features.news.model import NOTIFIER, NewsPage, NewsQuery
 from zmqim.gateway.notifications.port import candidates, notifier_of
 from zmqim.gateway.notifications.records import NotificationState, Record, RecordsCall
+from zmqim.gateway.notifications.screens import Screens
 from zmqim.gateway.notifications.services.values import Notification
 from zmqim.gateway.notifications.shift import Shift
 from zmqim.gateway.notifications.stages.plans import Planner
@@ -106,7 +107,7 @@ class Notifier:
         tools = self._tools
         (rows,) = await tools.reads.devices([uid])
         work_items = {target_of(uid, row): WorkItem(0, recounts=True) for row in rows or ()}
-        plans = await Planner(tools).plans(work_items)
+        plans = await Planner(tools, Screens()).plans(work_items)
         banned = [
             tools.record(one.target, NotificationState.BANNED, None)
             for one in plans

@@ -15,6 +15,7 @@ NOTIFICATION_CHARACTERS_MAX: Final = 1_000
 _TEXT: Final = 1
 _FILE: Final = 8
 _HIDDEN: Final = ("New message", "新消息")
+_RECALLED: Final = ("Message recalled", "消息已撤回")
 _LABELS: Final = {
     2: ("[Picture]", "[图片]"),
     3: ("[GIF]", "[动图]"),
@@ -59,6 +60,11 @@ def text_of(payload: bytes, language: str) -> str:
 def hidden_text(language: str) -> str:
     """Return the text that tells nothing about the message."""
     return _in(language, _HIDDEN)
+
+
+def recalled_text(language: str) -> str:
+    """Return the text that replaces a recalled one."""
+    return _in(language, _RECALLED)
 
 
 def _in(language: str, words: tuple[str, str]) -> str:

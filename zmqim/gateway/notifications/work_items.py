@@ -19,6 +19,15 @@ Name = tuple[int, str]
 EVERY_PARTITION: Final = -1
 
 
+class Payload(NamedTuple):
+    """One push for a device: a message of a conversation, or a badge without a `name`."""
+
+    name: Name | None
+    number: int
+    """The sequence or the badge."""
+    is_recalled: bool = False
+
+
 class WorkItem(NamedTuple):
     """Many receivers share a work item, so nobody changes its mappings."""
 
@@ -32,6 +41,11 @@ class WorkItem(NamedTuple):
     is_bulk: bool = False
     """True if the work item is one of very many, so that other work items go first."""
     failures: int = 0
+    reads: frozenset[Name] = frozenset()
+    recalls: frozenset[Name] = frozenset()
+    """`reads` and `recalls` name the conversations whose notifications may be done."""
+    waits: Mapping[Payload, float] = MappingProxyType({})
+    """The loop's time until which a push waits, because it has failed by itself."""
 
     def merged(self, other: WorkItem) -> WorkItem:
         """Return one work item for both."""
@@ -47,6 +61,9 @@ class WorkItem(NamedTuple):
             gaps,
             self.is_bulk and other.is_bulk,
             max(self.failures, other.failures),
+            self.reads | other.reads,
+            self.recalls | other.recalls,
+            {**self.waits, **other.waits},
         )
 
     def since_ms(self, wall_ms: int) -> int:

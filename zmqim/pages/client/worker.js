@@ -9,23 +9,35 @@
  * @property {string} channel_id Empty for a test.
  * @property {number} channel_type
  * @property {number} message_seq
+ * @property {boolean} [recalled] True if this replaces the text of a recalled message.
+ * @property {{channel_id: string, channel_type: number, message_seq: number}[]} [done]
+ *   The notifications that should go.
  */
-/** @typedef {{type: number, id: string, sequence: number}} Place */
+/** @typedef {{type: number, id: string, sequence: number}} ShownMessage */
+/** @typedef {{oldSubscription?: PushSubscription | null, newSubscription?: PushSubscription | null}} Change */
 
 /** A browser lets a worker open a window only shortly after the click. */
 const ANSWER_MS_MAX = 500;
+const RENEW_MS_MAX = 20_000;
 
 const worker = /** @type {ServiceWorkerGlobalScope} */ (/** @type {unknown} */ (self));
 const given = new URLSearchParams(location.search);
 const uid = given.get("uid");
 const page = new URL(given.get("page") ?? "/", location.origin);
+const renewal = given.get("renew") || "/me/notifications/renew";
+/** Each notice must see the notifications of the one before it. */
+let showing = Promise.resolve();
 
 worker.addEventListener("install", () => worker.skipWaiting());
-worker.addEventListener("push", (event) => event.waitUntil(show(noticeIn(event.data))));
+worker.addEventListener("push", (event) => event.waitUntil(showInTurn(noticeIn(event.data))));
 worker.addEventListener("message", (event) => event.waitUntil(showIfHidden(event.data)));
 worker.addEventListener("notificationclick", (event) => {
   event.notification.close();
-  event.waitUntil(openPlace(event.notification.data));
+  event.waitUntil(openConversation(event.notification.data ?? {}));
+});
+worker.addEventListener("pushsubscriptionchange", (event) => {
+  const change = /** @type {ExtendableEvent & Change} */ (event);
+  change.waitUntil(renew(change));
 });
 
 /**
@@ -41,43 +53,90 @@ function noticeIn(data) {
 }
 
 /** @param {Notice} notice */
-async function show({
-  title,
-  body,
-  badge,
-  channel_id: id,
-  channel_type: type,
-  message_seq: sequence,
-}) {
+function showInTurn(notice) {
+  const work = () => show(notice);
+  return (showing = showing.then(work, work));
+}
+
+/** @param {Notice} notice */
+async function show(notice) {
+  const { channel_id: id, channel_type: type, message_seq: sequence } = notice;
   const tag = `zmqim ${uid} ${type} ${id}`;
-  const [before] = await worker.registration.getNotifications({ tag });
-  const renotify = !id || sequence !== before?.data.sequence; // A repeat makes no second sound.
+  const done = Array.isArray(notice.done) ? notice.done : [];
+  let isRepeat = false;
+  for (const shown of await worker.registration.getNotifications().catch(() => [])) {
+    /** @type {ShownMessage} */
+    const data = shown.data ?? {};
+    const isSame = data.type === type && data.id === id;
+    const isDone = done.some(
+      (one) =>
+        one.channel_type === data.type &&
+        one.channel_id === data.id &&
+        one.message_seq >= data.sequence,
+    );
+    isRepeat ||= isSame && Boolean(id) && data.sequence === sequence;
+    // Safari replaces nothing by its tag. Other browsers do, and a close could hit the new one.
+    if (isSame ? ignoresTags() : isDone) shown.close();
+  }
+  const isQuiet = isRepeat || Boolean(notice.recalled);
   const options = {
-    body,
+    body: notice.body,
     tag,
-    renotify,
+    renotify: !isQuiet,
+    silent: isQuiet || undefined,
     icon: given.get("icon") || undefined,
     data: { type, id, sequence },
   };
-  await worker.registration.showNotification(title || location.host, options);
-  if (id) await navigator.setAppBadge?.(badge).catch(() => {});
+  await worker.registration.showNotification(notice.title || location.host, options);
+  if (id) await navigator.setAppBadge?.(notice.badge).catch(() => {});
+}
+
+/** All browsers of an iPhone are Safari inside, and none of them says "Chrome/". */
+function ignoresTags() {
+  return /AppleWebKit/.test(navigator.userAgent) && !/Chrome\//.test(navigator.userAgent);
 }
 
 /** @param {Notice} notice A hidden tab has received the message, so the server sends nothing. */
 async function showIfHidden(notice) {
-  if ((await tabs()).every((tab) => tab.visibilityState === "hidden")) await show(notice);
+  if ((await tabs()).every((tab) => tab.visibilityState === "hidden")) await showInTurn(notice);
 }
 
-/** @param {Place} place */
-async function openPlace({ type, id }) {
+/**
+ * Give the server the new subscription. The secret of the old one stands in for a login.
+ * @param {Change} change
+ */
+async function renew({ oldSubscription: old, newSubscription }) {
+  try {
+    if (!old) return;
+    const { userVisibleOnly, applicationServerKey } = old.options;
+    const subscription =
+      newSubscription ??
+      (await worker.registration.pushManager.subscribe({ userVisibleOnly, applicationServerKey }));
+    const { endpoint: token, keys } = subscription.toJSON();
+    const before = { old_token: old.endpoint, old_auth: old.toJSON().keys?.auth };
+    await fetch(renewal, {
+      method: "POST",
+      body: JSON.stringify({ uid, ...before, token, ...keys }),
+      signal: AbortSignal.timeout(RENEW_MS_MAX),
+    });
+  } finally {
+    // An open tab has a login, so it can register also without the old subscription.
+    const channel = new BroadcastChannel(`zmqim subscription ${uid}`);
+    channel.postMessage("renew");
+    channel.close();
+  }
+}
+
+/** @param {Partial<ShownMessage>} shown */
+async function openConversation({ type, id }) {
   const [tab] = await tabs();
   if (tab) {
     if (id) tab.postMessage({ zmqim: uid, type, id });
-    return tab.focus();
+    if (await tab.focus().catch(() => null)) return; // The tab may have closed meanwhile.
   }
   const address = new URL(page);
   if (id) address.searchParams.set("zmqim-open", `${type}:${id}`);
-  return worker.clients.openWindow(address);
+  await worker.clients.openWindow(address);
 }
 
 /** Return the user's tabs, the last used first. */

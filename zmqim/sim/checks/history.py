@@ -465,6 +465,12 @@ class Phone:
     badge: int = 0
     unread: dict[str, list[int]] = field(default_factory=dict)
     """The sequences that the user has not read, without muted channels."""
+    recalled: set[tuple[str, int]] = field(default_factory=set)
+    screen: dict[str, tuple[int, bool]] = field(default_factory=dict)
+    """By channel: the sequence that the phone still shows, and True if it shows its text."""
+    displaced: tuple[str, int] | None = None
+    """The last notification, if a push without a new message has taken its place at APNs. This and
+    `screen` cover only the notifications since the last change of the notifier."""
 
 
 @dataclass

@@ -1,7 +1,7 @@
 """Users whose phones are closed. They get messages, and read and reply on another device.
 
 Each user keeps an own count of the unread messages, which the check compares with the phone. The
-services are slow, fail, lose answers, and stay away for seconds.
+services are slow, fail, lose answers, fail for single payloads, and stay away for seconds.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ from zmqim.gateway.notifications.services.values import (
     Notification,
     Outcome,
 )
+from zmqim.gateway.notifications.shift import Shift
 from zmqim.http_api.notifications.registration import register_device
 from zmqim.sim.checks.history import History, Phone
 from zmqim.sim.cluster.nodes import GatewayNode
@@ -61,6 +62,10 @@ class Phones:
         self._plugins = [
             SimulatedPlugin(one, NotificationSettings(), self._serve) for one in gateways
         ]
+        self._shifts: list[Shift | None] = []
+        self._stored: dict[str, tuple[str, int]] = {}
+        """The notification that APNs would keep for each phone."""
+        self._watch_notifiers()
 
     def live(self, users: int) -> None:
         for number in range(users):
@@ -69,6 +74,33 @@ class Phones:
     def end(self) -> None:
         for plugin in self._plugins:
             plugin.end()
+        self._plugins = []
+
+    def _watch_notifiers(self) -> None:
+        """A new notifier does not know the screens, so the check forgets them too."""
+        if not self._plugins:
+            return
+        shifts = [one.notifier.shift for one in self._plugins]
+        if shifts != self._shifts or sum(one is not None for one in shifts) > 1:
+            self._shifts, self._stored = shifts, {}
+            for phone in self._history.phones.values():
+                phone.screen, phone.displaced = {}, None
+        self._world.after(100 * MS, self._watch_notifiers)
+
+    def _receive(self, token: str, what: Notification | BadgeUpdate) -> None:
+        phone = self._history.phones[token]
+        phone.badge = what.badge
+        if isinstance(what, Notification):
+            phone.screen[what.channel_id] = what.message_seq, not what.is_recalled
+        else:  # Only a badge update wakes the app.
+            for channel, _, sequence in what.done:
+                if phone.screen.get(channel, (0,))[0] <= sequence:
+                    phone.screen.pop(channel, None)
+        if isinstance(what, Notification) and not what.is_recalled:
+            phone.shown.append((what.uid, what.channel_id, what.message_seq))
+            self._stored[token], phone.displaced = (what.channel_id, what.message_seq), None
+        elif what.may_be_stored:
+            phone.displaced = self._stored.get(token)
 
     async def _serve(self, device: Device, what: Notification | BadgeUpdate) -> Answer:
         dice, now = 1.0 if self.is_quiet else self._random.random(), self._world.now
@@ -79,13 +111,15 @@ class Phones:
             for plugin in self._plugins:
                 self._world.after(delay, plugin.crash)
         is_away = now < self._away_until[device.service]
-        if not is_away:
-            phone = self._history.phones[device.token]
-            phone.badge = what.badge
-            if isinstance(what, Notification):
-                phone.shown.append((what.uid, what.channel_id, what.message_seq))
+        fails_alone = not is_away and 0.1 <= dice < 0.15
+        if not (is_away or fails_alone):
+            self._receive(device.token, what)
         await asyncio.sleep(self._random.choice((0.01, 0.01, 0.1, 1.5)))
-        return Answer(Outcome.RETRY if is_away or dice < 0.1 else Outcome.SENT, "")
+        if fails_alone:
+            return Answer(Outcome.RETRY, "500", retry_after_ms=4_000, concerns_payload=True)
+        if is_away or dice < 0.1:
+            return Answer(Outcome.RETRY, "", is_in_doubt=not is_away)
+        return Answer(Outcome.SENT, "")
 
     def _live(self, uid: str, service: str) -> Steps:
         random, phone = self._random, Phone()
@@ -123,4 +157,10 @@ class Phones:
                 yield from committing(
                     RecallMessage(kind, name, uid=sender, message_id=sent.message_id)
                 )
-                unread.pop()
+                phone.recalled.add((shown, unread.pop()))
+            elif dice < 0.7:
+                kind, other = (_GROUP, group) if shown == FRIEND else (_PERSON, FRIEND)
+                if earlier := phone.unread.get(other):
+                    name = canonical_channel_id(kind, other, uid)
+                    yield from committing(MoveCursor(uid, kind, name, earlier[-1]))
+                    earlier.clear()

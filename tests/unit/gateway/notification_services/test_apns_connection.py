@@ -6,6 +6,7 @@ from functools import partial
 
 import pytest
 from helpers.notifications.sender_rig import IPHONE, NOTE, SenderRig
+from hyperframe.frame import GoAwayFrame
 
 from tools.bench.parts.http2_server import respond, serve
 from zmqim.gateway.notifications.services.values import Answer, Outcome
@@ -44,11 +45,28 @@ def test_many_replies_and_a_reset_leave_the_connection_usable(apple):
 
 def test_the_sender_connects_again_after_a_goaway(apple):
     reason = b'{"reason":"Shutdown"}'
-    apple.script = [lambda connection, _: connection.close_connection(additional_data=reason)]
+    apple.script = [lambda connection, _: connection.close_connection(0, reason, last_stream_id=0)]
     answer = apple.send()
     assert answer.outcome is Outcome.RETRY
     assert "Shutdown" in answer.said
     assert (apple.send(), len(apple.connections)) == (SENT, 2)
+
+
+def test_a_request_that_a_goaway_covers_gets_its_reply(apple):
+    def say_goodbye(connection, stream):
+        # The library's own call would forbid the reply.
+        connection._prepare_for_sending([GoAwayFrame(last_stream_id=stream)])
+        respond(connection, stream)
+
+    apple.script = [say_goodbye]
+    assert (apple.send(), apple.send(), len(apple.connections)) == (SENT, SENT, 2)
+
+
+def test_a_server_fault_delays_only_its_payload(apple):
+    apple.script = [partial(respond, status=status) for status in (500, 503, 429)]
+    answers = [apple.send() for _ in range(3)]
+    pauses = [(one.retry_after_ms, one.concerns_payload) for one in answers]
+    assert pauses == [(900_000, True), (900_000, True), (0, False)]
 
 
 @pytest.mark.parametrize(("answered", "connections"), [(0, 2), (1, 1)])

@@ -7,6 +7,7 @@ import pytest
 from helpers.notifications.sender_rig import NOTE
 
 from zmqim.gateway.notifications.services.bodies import NOTIFICATION_BYTES_MAX, fitted, plain_body
+from zmqim.gateway.notifications.services.values import Done
 from zmqim.gateway.notifications.texts import text_of
 
 
@@ -47,6 +48,7 @@ def test_a_long_text_fills_the_size_with_whole_characters(sign):
 
 def test_the_longest_ids_and_half_a_character_leave_room_for_the_text():
     odd = "\x01" * 512
-    body = fitted(replace(NOTE, uid=odd, channel_id=odd, body="hi \ud83d"), plain_body)
+    done = (Done(odd, 2, 1), *[Done("x" * 500, 2, 1)] * 7)
+    body = fitted(replace(NOTE, uid=odd, channel_id=odd, body="hi \ud83d", done=done), plain_body)
     assert len(orjson.dumps(body)) <= NOTIFICATION_BYTES_MAX
     assert body["body"] == "hi ?"

@@ -16,6 +16,7 @@ from urllib.parse import parse_qs
 
 import jwt
 import pytest
+import structlog
 from helpers.notifications.sender_rig import (
     APPLE_KEY,
     HUAWEI,
@@ -26,11 +27,11 @@ from helpers.notifications.sender_rig import (
     pem_of,
 )
 
-from zmqim.gateway.notifications.services.bodies import tag_of
+from zmqim.gateway.notifications.services.bodies import BROWSER_NOTIFICATION_BYTES_MAX, tag_of
 from zmqim.gateway.notifications.services.health import SHOWN_SECONDS, Health
 from zmqim.gateway.notifications.services.keys import public_text, public_vapid_key
 from zmqim.gateway.notifications.services.protocols import google_login
-from zmqim.gateway.notifications.services.values import Answer, BadgeUpdate, Outcome
+from zmqim.gateway.notifications.services.values import Answer, BadgeUpdate, Done, Outcome
 
 SENT, DEAD, RETRY, REFUSED = Outcome
 
@@ -56,7 +57,7 @@ def rigs(tmp_path_factory):
     [
         ("webpush", 201, b"", SENT, 0),
         *[("webpush", status, b"", DEAD, 0) for status in (404, 410)],
-        *[("webpush", status, b"", RETRY, 0) for status in (429, 500, 502, 503)],
+        *[("webpush", status, b"", RETRY, 0) for status in (406, 429, 500, 502, 503)],
         *[("webpush", status, b"\xff", REFUSED, 0) for status in (400, 401, 403, 413)],
         ("fcm", 200, {"name": "projects/chat-1/messages/1"}, SENT, 0),
         ("fcm", 404, fcm_error("NOT_FOUND", "UNREGISTERED"), DEAD, 0),
@@ -128,7 +129,7 @@ def test_a_web_push_has_the_headers_that_the_services_demand(tmp_path):
         rig.send(replace(NOTE, channel_id="cat"))
         assert rig.send(BadgeUpdate("bob", 0)).outcome is REFUSED
     long, short, other = rig.requests
-    assert len(long.body) == 4_096
+    assert len(long.body) == BROWSER_NOTIFICATION_BYTES_MAX + 103  # The encryption adds that.
     assert rig.url + long.path == rig.device.token
     assert (long.headers["TTL"], long.headers["Urgency"]) == ("86400", "high")
     assert re.fullmatch(r"[\w-]{32}", long.headers["Topic"])
@@ -151,6 +152,39 @@ def test_the_words_of_a_service_show_no_token_and_no_control_character(rigs):
     rig = rigs["webpush"]
     rig.reply = 403, f"\x1b[2J\nbad {rig.device.token} ".encode() + b"x" * 99_999, {}
     assert rig.send().said == f"403 ?[2J bad {rig.url}/w/…23456789 ".ljust(200, "x")
+
+
+@pytest.mark.parametrize(
+    ("reply", "outcome", "said"),
+    [
+        ((400, b"", {"X-WNS-Error-Description": "<b>Words"}), REFUSED, "400 <b>Words"),
+        ((200, b"", {"X-WNS-Status": "dropped"}), REFUSED, "200 dropped"),
+        ((200, b"", {"X-WNS-Status": "channelthrottled"}), RETRY, "200 channelthrottled"),
+        ((413, {"more_info": "x" * 300, "message": "Too long."}, {}), REFUSED, "413 Too long."),
+        ((403, {"reason": "BadJwtToken"}, {}), REFUSED, "403 BadJwtToken: Apple needs a `contact`"),
+    ],
+)
+def test_the_operator_sees_the_reason_of_each_push_service(tmp_path, reply, outcome, said):
+    with structlog.testing.capture_logs() as lines, SenderRig(tmp_path, "webpush") as rig:
+        rig.reply = reply
+        answer, _ = rig.send(), rig.send()
+    assert (answer.outcome, answer.said[: len(said)]) == (outcome, said)
+    assert [one["said"] for one in lines if "said" in one] == [answer.said]
+
+
+def test_fcm_names_done_notifications_and_replaces_a_text_without_a_sound(rigs):
+    rig, done = rigs["fcm"], (Done("ann", 1, 7),)
+    rig.requests.clear()
+    rig.send(BadgeUpdate("bob", 1, done, may_be_stored=False))
+    rig.send(replace(NOTE, is_recalled=True))
+    badge, recalled = (json.loads(one.body)["message"] for one in rig.requests)
+    entry = {"tag": tag_of(NOTE), "channel_id": "ann", "channel_type": 1, "message_seq": 7}
+    assert json.loads(badge["data"]["done"]) == [entry]
+    assert badge["apns"]["headers"]["apns-expiration"] == "0"
+    assert badge["apns"]["payload"]["aps"] == {"badge": 1, "content-available": 1}
+    assert recalled["data"]["recalled"] == "true"
+    assert recalled["android"]["notification"]["tag"] == tag_of(NOTE)
+    assert "sound" not in json.dumps(recalled).lower()
 
 
 def test_fcm_logs_in_once_and_only_for_the_first_device(tmp_path):

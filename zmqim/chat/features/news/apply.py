@@ -7,7 +7,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.codes import ChannelType, MessageFlag
-from zmqim.chat.features.changes.feed import message_at
+from zmqim.chat.features.changes.feed import is_deleted, message_at
 from zmqim.chat.features.conversations.blocked import (
     blocks_in,
     is_hidden,
@@ -97,6 +97,8 @@ def _unread_page(state: Tables, query: UnreadQuery, hlc: int) -> UnreadPage:
     for wanted in query.wanted:
         blocked = blocks_in(wanted.channel_type, blocks.get(wanted.uid, b""))
         one = _unread(state, wanted, query.counts_all, blocked, hlc)
+        if wanted.shown:
+            one = _with_shown(state, wanted, one, hlc)
         found.append(one)
         if one.message is not None:
             size += len(one.message.operation) + len(one.message.extras)
@@ -131,9 +133,30 @@ def _unread(
     message = _newest(state, channel, first, last, counts_all, blocked, hlc) if unread else None
     if message is None:
         return Unread(count)
+    return Unread(
+        count, True, state.with_extras(channel, [message], uid)[0], _title(state, channel)
+    )
+
+
+def _with_shown(state: Tables, wanted: UnreadWanted, unread: Unread, hlc: int) -> Unread:
+    """Add the facts that say whether a device's notification is done."""
+    channel = state.heads.find(wanted.channel_type, wanted.channel_id)
+    last = channel.head.last_sequence
+    if not last or not is_member(state, channel, wanted.uid):
+        return unread
+    seen = last
+    if unread.count:
+        seen = min(last, max(wanted.floor, wanted.deleted, state.senders.last(channel, wanted.uid)))
+    shown = max(1, min(wanted.shown, last))
+    message = message_at(state, channel, shown, hlc)
+    if message is None or not is_deleted(message):
+        return Unread(unread.count, True, unread.message, unread.title, seen)
+    return Unread(unread.count, True, unread.message, _title(state, channel), seen, shown)
+
+
+def _title(state: Tables, channel: Channel) -> str:
     group = group_of(state, channel)
-    title = "" if group is None else group.profile.name
-    return Unread(count, True, state.with_extras(channel, [message], uid)[0], title)
+    return "" if group is None else group.profile.name
 
 
 def _newest(

@@ -40,6 +40,7 @@ class News:
         self._senders: dict[tuple[int, str], str] = {}
         self._channels: dict[tuple[int, str], None] = {}
         self._uids: dict[str, None] = {}
+        self._conversations: dict[tuple[str, int, str], None] = {}
         self._has_content = False
         self._last_ms = 0
 
@@ -55,18 +56,24 @@ class News:
             except SegmentDamaged as fault:
                 if not self._state.sealed.is_known(fault):
                     raise
-        elif isinstance(operation, (MoveCursor, ChangeSettings, DropConversations)):
+        elif isinstance(operation, MoveCursor):
+            self._add_read(operation.uid, operation.channel_type, operation.channel_id)
+        elif isinstance(operation, (ChangeSettings, DropConversations)):
             self._uids[operation.uid] = None
         elif self._hides_blocked and isinstance(operation, Block):
             self._uids[operation.channel_id] = None
         elif isinstance(operation, MarkRead):
             for mark in operation.marks:
-                self._uids[mark.uid] = None
+                self._add_read(mark.uid, mark.channel_type, mark.channel_id)
         elif isinstance(operation, (RecallMessage, DeleteMessages)):
             self._channels[operation.channel_type, operation.channel_id] = None
         elif isinstance(operation, DeriveConversations) and operation.sequence:
             for uid in operation.uids:
                 self._uids[uid] = None
+
+    def _add_read(self, uid: str, channel_type: int, channel_id: str) -> None:
+        self._uids[uid] = None
+        self._conversations[uid, channel_type, channel_id] = None
 
     def _add_message(self, hlc: int, payload: bytes, send: SendMessage) -> None:
         if send.flags & _SYNC_ONCE or send.channel_type == _TEMPORARY:
@@ -76,7 +83,8 @@ class News:
             return
         name, sequence = (send.channel_type, send.channel_id), message.sequence
         if sequence > 1 and self._sender_before(name, sequence) != send.from_uid:
-            self._uids[send.from_uid] = None  # A reply marks the earlier messages as read.
+            # A reply marks the earlier messages as read.
+            self._add_read(send.from_uid, send.channel_type, send.channel_id)
         self._senders[name] = send.from_uid
         if self._counts_all or send.flags & _RED_DOT:
             run, ms = self._runs.get(name), self._last_ms
@@ -101,4 +109,5 @@ class News:
             runs=[(name[0], name[1], run) for name, run in self._runs.items()],
             channels=list(self._channels),
             uids=list(self._uids),
+            conversations=list(self._conversations),
         )

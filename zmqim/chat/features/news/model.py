@@ -56,6 +56,8 @@ class NewsPage(Result, tag=120, frozen=True):
     """Channels that may have lost unread messages."""
     uids: list[str] = msgspec.field(default_factory=list)
     """Users whose count may have changed without a new unread message."""
+    conversations: list[tuple[str, int, str]] = msgspec.field(default_factory=list)
+    """The conversations that some of these users have read, with the uid first."""
 
 
 class ReceiversQuery(Query, tag=119, frozen=True):
@@ -102,6 +104,8 @@ class UnreadWanted(Value, frozen=True):
     last: int = 0
     blocked: bytes = b""
     """As in `HeadsQuery`. A query needs it only in the first conversation of each user."""
+    shown: int = 0
+    """If not 0: the message that a device shows. A number above the last one stands for that."""
 
 
 class UnreadQuery(Query, tag=118, frozen=True):
@@ -118,6 +122,10 @@ class Unread(Value, frozen=True):
     is_member: bool = True
     message: MessageRow | None = None
     title: str = ""
+    seen: int = 0
+    """For a query with `shown`: no message up to this one is unread."""
+    recalled: int = 0
+    """The sequence of the message `shown`, if it was recalled or deleted."""
 
 
 class UnreadPage(Result, tag=118, frozen=True):

@@ -13,6 +13,8 @@ from pathlib import Path
 from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Final
 
+from lru import LRU
+
 from zmqim.errors import UsageError, WireError
 from zmqim.gateway.notifications.services.connections.replies import NoReply
 from zmqim.gateway.notifications.services.health import Health
@@ -37,6 +39,8 @@ if TYPE_CHECKING:
 SAID_CHARACTERS_MAX: Final = 200
 """Maximum length of a service's answer to a notification, as operators see it. When reached: the
 answer is cut."""
+LOG_SECONDS: Final = 10
+"""The least time between two lines of the log about retries, or about refusals, of one service."""
 
 _CLASSES: Final = {
     "webpush": "web_push:WebPush",
@@ -62,6 +66,7 @@ class Sender:
         self._port = port
         self._logger = logger
         self._health = Health(port.report)
+        self._logged_at: LRU[tuple[str, Outcome], float] = LRU(256)
         self._secrets: dict[str, bytes] = {}
         self._watches: list[SecretWatch[bytes]] = []
         self._services: dict[str, Service] = {}
@@ -74,6 +79,8 @@ class Sender:
         answer = await self._try(device, what)
         if answer.outcome is not Outcome.SENT:
             answer = replace(answer, said=_for_operators(answer.said, device))
+        if answer.outcome in (Outcome.RETRY, Outcome.REFUSED):
+            self._log(device.lane, answer)
         self._health.note(device.lane, what.uid, answer, time.monotonic())
         return answer
 
@@ -94,6 +101,14 @@ class Sender:
         for service in self._services.values():
             await service.close()
 
+    def _log(self, lane: str, answer: Answer) -> None:
+        now, key = time.monotonic(), (lane, answer.outcome)
+        if key not in self._logged_at or now - self._logged_at[key] >= LOG_SECONDS:
+            self._logged_at[key] = now
+            self._logger.warning(
+                "a notification failed", service=lane, result=str(answer.outcome), said=answer.said
+            )
+
     async def _try(self, device: Device, what: Notification | BadgeUpdate) -> Answer:
         try:
             # The topology may have lost the device's service, host or app since the registration.
@@ -110,7 +125,9 @@ class Sender:
             fault = f"no answer within {self._settings.timeout_ms:,} ms"
         except NoReply as error:
             fault = str(error)
-        return Answer(Outcome.RETRY, fault, is_general=device.service != "webpush")
+        return Answer(
+            Outcome.RETRY, fault, is_general=device.service != "webpush", is_in_doubt=True
+        )
 
     def _service(self, name: str) -> Service:
         if name not in self._services:

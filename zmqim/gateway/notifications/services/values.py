@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 from zmqim.gateway.notifications.services.push_hosts import operator_of
 
@@ -30,11 +30,24 @@ class Device:
         return self.service != "webpush"
 
     @property
+    def replaces_texts(self) -> bool:
+        """False for the webhook, whose application would let each notification ring."""
+        return self.service != "webhook"
+
+    @property
     def lane(self) -> str:
         """A name for all devices that are slow or fail together."""
         if self.service == "webpush":
             return f"webpush {operator_of(self.token)}"
         return f"{self.service} sandbox" if self.sandbox else self.service
+
+
+class Done(NamedTuple):
+    """A conversation whose notifications up to `message_seq` the device should remove."""
+
+    channel_id: str
+    channel_type: int
+    message_seq: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +67,12 @@ class Notification:
     timestamp: int = 0
     unread: int = 0
     """The share of this conversation in `badge`. Android counts for each notification."""
+    done: tuple[Done, ...] = ()
+    """The newest first."""
+    is_recalled: bool = False
+    """True if this replaces the text of a recalled message, without a sound."""
+    may_be_stored: bool = True
+    """APNs stores one push for an absent phone. False if this push must not take that place."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +81,9 @@ class BadgeUpdate:
 
     uid: str
     badge: int
+    done: tuple[Done, ...] = ()
+    may_be_stored: bool = True
+    """`done` and `may_be_stored` are as in `Notification`."""
 
 
 class Outcome(StrEnum):
@@ -88,6 +110,10 @@ class Answer:
     """A token that was registered after this time is alive. 0 if the service names no time."""
     is_general: bool = False
     """True if no user can have caused the fault with a wrong token."""
+    concerns_payload: bool = False
+    """True if `retry_after_ms` holds only for this push, and not for the device's others."""
+    is_in_doubt: bool = False
+    """True if no reply came, so the device may have the push."""
 
 
 class Service(Protocol):

@@ -55,7 +55,9 @@ class Acknowledgements:
     def add(self, uid: str, row: DeviceRow, work_item: WorkItem) -> None:
         target = target_of(uid, row)
         if work_item.recounts and not device_of(row).takes_badge_updates:
-            work_item = work_item._replace(recounts=False)
+            # A browser hears of a read only with its next notification.
+            may_show = self._delivery.may_show(target, work_item.recalls)
+            work_item = work_item._replace(recounts=may_show)
         if work_item.runs and len(self.stage) < WATCHED_DEVICES_MAX:
             self.stage.add(_Login(target, row.device_flag, row.device_id), work_item)
         elif work_item.runs or work_item.recounts:

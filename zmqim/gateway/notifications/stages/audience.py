@@ -69,7 +69,7 @@ class Audience:
         after, named, senders = "", named_in(*name), self._senders
         client = _client_of(name, work_item)
         if client and await senders.is_banned(client, work_item.taken_at):
-            rest = WorkItem(work_item.taken_at, recounts=True) if work_item.recounts else None
+            rest = work_item._replace(runs={}) if work_item.recounts else None
             self.channels.done(name, rest)
             return
         if self._postpones(name, work_item, client):

@@ -6,7 +6,7 @@ A device has one call at a time, so its badges arrive in the order of their coun
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import nullcontext
 from functools import partial
 from typing import Final
@@ -16,12 +16,16 @@ from lru import LRU
 from zmqim.backoff import growing_pause
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.devices.model import DeviceList, DeviceListQuery, DeviceRow
-from zmqim.gateway.notifications.services.values import Answer, BadgeUpdate, Outcome
+from zmqim.gateway.notifications.screens import Screens
+from zmqim.gateway.notifications.services.values import Answer, Outcome
 from zmqim.gateway.notifications.stages.plans import DevicePlan, Planner
+from zmqim.gateway.notifications.stages.pushes import alerts_of, due_of, push_of, screen_after
 from zmqim.gateway.notifications.stages.stage import RETRY_SECONDS, Stage
 from zmqim.gateway.notifications.tools import Tools
 from zmqim.gateway.notifications.work_items import (
     EVERY_PARTITION,
+    Name,
+    Payload,
     Target,
     WorkItem,
     device_of,
@@ -71,7 +75,8 @@ class Delivery:
         """The `owed_ms` of the devices that may have one. 0 if the value is in doubt."""
         self._tasks = tasks
         self._tools = tools
-        self._planner = Planner(tools)
+        self._screens = Screens()
+        self._planner = Planner(tools, self._screens)
         self._lanes: dict[str, _Lane] = {}
         self._badges: LRU[Target, tuple[int, int]] = LRU(KNOWN_BADGES_MAX)
         """The last badge of each device, with the serial of its registration."""
@@ -92,6 +97,11 @@ class Delivery:
         partition = self._tools.reads.partition_of(route_key_of_user(target.uid))
         gaps = {EVERY_PARTITION: work_item.since_ms(self._tools.wall_ms())}
         self.sweeps.add((partition, target.lane), WorkItem(work_item.taken_at, gaps=gaps))
+
+    def may_show(self, target: Target, names: Iterable[Name]) -> bool:
+        """Return True if the device shows one of these conversations, or may do so in a moment."""
+        shown = self._screens.of(target).shown
+        return any(name in shown or target in self for name in names)
 
     def forget_badge(self, target: Target) -> None:
         self._badges.pop(target, None)
@@ -145,33 +155,66 @@ class Delivery:
         await asyncio.gather(*(self._carry_out(lane, plan, until) for plan in plans))
 
     async def _carry_out(self, lane: _Lane, plan: DevicePlan, until: float) -> None:
-        row, answer = plan.row, None
+        row, answer, loop = plan.row, None, asyncio.get_running_loop()
+        waits = dict(plan.work_item.waits)
         if row is not None and plan.has_lost_token:
             await self._tools.drop(plan.target, row)
-        elif row is not None and (plan.due or self._needs_badge(plan, row)):
+            waits = {}
+        elif row is None:
+            waits = {} if plan.is_counted else waits
+        elif ready := self._ready(plan, row, waits):
             async with lane.bulk_calls if plan.work_item.is_bulk else nullcontext(), lane.calls:
-                answer = await self._call(plan, row, until)
+                answer = await self._call(plan, row, ready, waits, until)
             if answer is None:
                 lane.failed_uids.clear()
             elif len(lane.failed_uids) < LANE_CALLS_MAX:
                 lane.failed_uids.add(plan.target.uid)
         runs = plan.later_runs | {due.name: due.run for due in plan.due}
-        if plan.is_counted and not runs and not plan.later_gaps:
+        is_planned = plan.is_counted and not plan.later_runs and not plan.later_gaps
+        if is_planned and not waits:
             lane.stage.done(plan.target, pause=plan.pause)
             return
         work_item, pause = plan.work_item, RETRY_SECONDS / 2
         if answer is not None:
-            pause = max(
-                growing_pause(work_item.failures, 1, RETRY_SECONDS_MAX),
-                answer.retry_after_ms / 1_000,
-            )
-        recounts, failures = not plan.is_counted, 0 if answer is None else work_item.failures + 1
-        rest = WorkItem(
-            work_item.taken_at, runs, recounts, plan.later_gaps, work_item.is_bulk, failures
+            pause = growing_pause(work_item.failures, 1, RETRY_SECONDS_MAX)
+            if not answer.concerns_payload:
+                pause = max(pause, answer.retry_after_ms / 1_000)
+        rest = work_item._replace(
+            runs=runs,
+            recounts=not plan.is_counted or bool(waits),
+            gaps=plan.later_gaps,
+            failures=0 if answer is None else work_item.failures + 1,
+            waits=waits,
         )
-        age = asyncio.get_running_loop().time() - work_item.taken_at
-        gives_up = not runs and not plan.later_gaps and age > self._tools.settings.ttl_seconds
-        lane.stage.done(plan.target, None if gives_up else rest, max(pause, plan.pause))
+        age = loop.time() - work_item.taken_at
+        if not runs and not plan.later_gaps and age > self._tools.settings.ttl_seconds:
+            lane.stage.done(plan.target, pause=max(pause, plan.pause))
+        elif is_planned:
+            rest_pause = max(pause, min(waits.values()) - loop.time())
+            lane.stage.park(plan.target, rest, plan.pause, rest_pause)
+        else:
+            lane.stage.done(plan.target, rest, max(pause, plan.pause))
+
+    def _ready(
+        self, plan: DevicePlan, row: DeviceRow, waits: dict[Payload, float]
+    ) -> list[Payload]:
+        """Return the pushes that may go now. Leave in `waits` only those that are still needed."""
+        now, needed = asyncio.get_running_loop().time(), alerts_of(plan)
+        has_alert = any(waits.get(one, 0) <= now for one in needed)
+        # An alert has the badge and `done` too, but it wakes no app that could apply `done`.
+        if (not has_alert and self._needs_badge(plan, row)) or self._needs_waking(plan, row):
+            needed.append(Payload(None, plan.badge))
+        if plan.is_counted:
+            for one in waits.keys() - needed:
+                del waits[one]
+        # A push that fails again and again must not stand before the others.
+        needed.sort(key=lambda one: waits.get(one, 0))
+        return [one for one in needed if waits.get(one, 0) <= now]
+
+    def _needs_waking(self, plan: DevicePlan, row: DeviceRow) -> bool:
+        """Return True if an app must remove a notification."""
+        is_shown = not plan.screen.shown.keys().isdisjoint(plan.done)
+        return is_shown and plan.is_counted and device_of(row).takes_badge_updates
 
     def _needs_badge(self, plan: DevicePlan, row: DeviceRow) -> bool:
         if not plan.is_counted or not device_of(row).takes_badge_updates:
@@ -181,25 +224,49 @@ class Delivery:
             return plan.work_item.recounts or plan.has_quiet_news
         return known[0] != plan.badge
 
-    async def _call(self, plan: DevicePlan, row: DeviceRow, until: float) -> Answer | None:
-        """Make the calls of a plan, and leave the unfinished part in the plan. Return the answer
-        that asks for a retry, if there is one."""
-        tools, target, loop = self._tools, plan.target, asyncio.get_running_loop()
-        while loop.time() < until:
-            self._badges[target] = (plan.badge, row.serial)
-            if plan.due:
-                due = plan.due[0]
-                what = plan.notification(due, with_content=tools.settings.content)
-                answer, _ = await tools.send(target, row, what, (due.name, due.run))
-            else:
-                answer, _ = await tools.send(target, row, BadgeUpdate(target.uid, plan.badge))
-            if answer.outcome is not Outcome.SENT:
-                self.forget_badge(target)
+    async def _call(
+        self,
+        plan: DevicePlan,
+        row: DeviceRow,
+        ready: list[Payload],
+        waits: dict[Payload, float],
+        until: float,
+    ) -> Answer | None:
+        """Make the calls of a plan, and leave the unfinished part in the plan and in `waits`.
+        Return the answer that asks for a retry, if there is one."""
+        loop = asyncio.get_running_loop()
+        for payload in ready:
+            if loop.time() >= until:
+                plan.is_counted = False
+                break
+            answer = await self._send(plan, row, payload)
             if answer.outcome is Outcome.RETRY:
+                if answer.concerns_payload:
+                    waits[payload] = loop.time() + answer.retry_after_ms / 1_000
                 plan.is_counted = False
                 return answer
-            plan.due = [] if answer.outcome is Outcome.DEAD else plan.due[1:]
-            if not plan.due:
-                return None
-        plan.is_counted = False
+            if answer.outcome is Outcome.DEAD:
+                plan.due = []
+                waits.clear()
+                break
+            plan.due = [due for due in plan.due if due.name != payload.name]
+            waits.pop(payload, None)
+            unnamed = (plan.screen.shown.keys() & plan.done) - plan.recalled.keys()
+            if payload.name is None and answer.outcome is Outcome.SENT and unnamed:
+                plan.is_counted = False  # The next push names these.
         return None
+
+    async def _send(self, plan: DevicePlan, row: DeviceRow, payload: Payload) -> Answer:
+        """Make one call, and remember its effect on the device."""
+        tools, target, content = self._tools, plan.target, self._tools.settings.content
+        push = push_of(plan, payload, tools.wall_ms(), with_content=content)
+        due = due_of(plan, payload)
+        self._badges[target] = (plan.badge, row.serial)
+        answer, _ = await tools.send(target, row, push, due and (due.name, due.run))
+        if answer.outcome is not Outcome.SENT:
+            self.forget_badge(target)
+        # In doubt, a new text may have arrived, and its removal may have been lost.
+        if answer.outcome is Outcome.SENT or (answer.is_in_doubt and due is not None):
+            plan.screen = screen_after(plan, payload, push, with_content=content)
+            self._screens.put(target, plan.screen)
+        return answer

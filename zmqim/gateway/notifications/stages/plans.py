@@ -18,7 +18,6 @@ from zmqim.chat.channels import (
     is_topic,
     route_key_of_channel,
     route_key_of_user,
-    shown_sender,
 )
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.conversations.model import (
@@ -31,15 +30,20 @@ from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_s
 from zmqim.chat.features.news.model import Receiver, Run, Unread, UnreadWanted
 from zmqim.chat.features.overview.model import SettingsPage, SettingsQuery
 from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
-from zmqim.formats.names import plain_line
 from zmqim.gateway.notifications.records import NotificationState
-from zmqim.gateway.notifications.services.values import Notification
+from zmqim.gateway.notifications.screens import Screen, Screens
 from zmqim.gateway.notifications.stages.counts import SharedCounts
-from zmqim.gateway.notifications.texts import hidden_text, text_of
 from zmqim.gateway.notifications.tools import Tools
-from zmqim.gateway.notifications.work_items import EVERY_PARTITION, Name, Target, WorkItem, joined
+from zmqim.gateway.notifications.work_items import (
+    EVERY_PARTITION,
+    Name,
+    Target,
+    WorkItem,
+    device_of,
+    joined,
+)
 from zmqim.gateway.stored_message import channel_shown
-from zmqim.ids import ms_of, seconds_of
+from zmqim.ids import ms_of
 from zmqim.limits import HEADS_PER_QUERY_MAX
 
 BADGE_CONVERSATIONS_MAX: Final = 5_000
@@ -60,7 +64,7 @@ reached: the device gets no notification."""
 
 _NEWEST: Final = 1 << 62
 _TEMPORARY: Final = int(ChannelType.TEMPORARY)
-_TYPES_OF_TWO: Final = (ChannelType.PERSON, ChannelType.AGENT)
+TYPES_OF_TWO: Final = (ChannelType.PERSON, ChannelType.AGENT)
 _decode_rows: Final = msgspec.msgpack.Decoder(list[ConversationRow]).decode
 _split_rows: Final = msgspec.msgpack.Decoder(list[msgspec.Raw]).decode
 
@@ -81,6 +85,7 @@ class DevicePlan:
 
     target: Target
     work_item: WorkItem
+    screen: Screen
     row: DeviceRow | None = None
     """None if the device gets nothing now."""
     has_lost_token: bool = False
@@ -91,6 +96,11 @@ class DevicePlan:
     has_quiet_news: bool = False
     """True if new messages may raise the badge without a notification."""
     due: list[Due] = field(default_factory=list)
+    done: dict[Name, int] = field(default_factory=dict)
+    """The conversations whose notifications up to this message should go. The last ones count
+    most, because a push names only some."""
+    recalled: dict[Name, Unread] = field(default_factory=dict)
+    """The conversations whose notifications need another text."""
     names: dict[str, str] = field(default_factory=dict)
     later_runs: dict[Name, Run] = field(default_factory=dict)
     later_gaps: dict[int, int] = field(default_factory=dict)
@@ -101,29 +111,6 @@ class DevicePlan:
     def postpone(self) -> None:
         self.is_counted = False
         self.later_runs, self.later_gaps = dict(self.work_item.runs), dict(self.work_item.gaps)
-
-    def notification(self, due: Due, *, with_content: bool) -> Notification:
-        assert self.row is not None
-        uid, (kind, channel_id), language = self.target.uid, due.name, self.row.language
-        sender = shown_sender(due.send.from_uid)
-        title = name = self.names.get(sender) or sender
-        body = text_of(due.send.payload, language) if with_content else hidden_text(language)
-        if kind not in _TYPES_OF_TWO:
-            group = due.unread.title or channel_id
-            title = f"{name} · {group}" if name else group
-        return Notification(
-            uid,
-            plain_line(title) or hidden_text(language),
-            body,
-            self.badge,
-            channel_shown(kind, channel_id, uid),
-            kind,
-            due.message.message_id,
-            due.message.sequence,
-            sender,
-            seconds_of(due.message.hlc),
-            due.unread.count,
-        )
 
 
 class _Asked(NamedTuple):
@@ -148,7 +135,8 @@ class _Owner(NamedTuple):
 class Planner:
     """Makes the plans of many devices with three rounds of requests."""
 
-    def __init__(self, tools: Tools) -> None:
+    def __init__(self, tools: Tools, screens: Screens) -> None:
+        self._screens = screens
         self._tools = tools
         self._reads = tools.reads
         self._counts = SharedCounts(tools.reads)
@@ -175,7 +163,7 @@ class Planner:
         await asyncio.gather(*(finish(part) for part in (quick, slow) if part))
 
     async def _owners(self, batch: dict[Target, WorkItem]) -> list[_Owner]:
-        plans = [DevicePlan(target, work_item) for target, work_item in batch.items()]
+        plans = [DevicePlan(*one, self._screens.of(one[0])) for one in batch.items()]
         uids = list(dict.fromkeys(one.uid for one in batch))
         receivers, claims, _ = await asyncio.gather(
             self._reads.receivers(uids),
@@ -214,12 +202,16 @@ class Planner:
         counts = await self._counts.unread([one.wanted for one in asked], rounds)
         for one, unread in zip(asked, counts, strict=True):
             self._count(one, unread)
-        senders = sorted({due.send.from_uid for plan in plans for due in plan.due})
+            if unread is not None:
+                self._check_shown(one, unread)
+        senders = sorted({uid for plan in plans for uid in _named_in(plan)})
         profiles = zip(senders, await self._reads.profiles(senders), strict=True)
         names = {uid: row.profile.name for uid, row in profiles if row is not None}
         for plan in plans:
             plan.names = names
             plan.due.sort(key=lambda due: due.message.hlc)
+            shown = {name: one for name, one in plan.done.items() if name in plan.screen.shown}
+            plan.done = {name: one for name, one in plan.done.items() if name not in shown} | shown
         return plans
 
     async def _begin(
@@ -258,11 +250,16 @@ class Planner:
         plan.row = found[0]
         if len(rows) > QUICK_COUNTS_MAX:
             plan.pause = len(rows) / COUNTS_PER_SECOND_MAX
-        return [
-            self._question(plan, name, row, receiver.blocked, needs_mention=name in quiet)
+        asked = {
+            name: self._question(plan, name, row, receiver.blocked, needs_mention=name in quiet)
             for name, row in rows.items()
             if (row.present or name in work_item.runs) and quiet.get(name) != "none"
-        ]
+        }
+        is_cut = (listed := lists[target.uid]) is not None and listed.is_cut
+        for name, shown in plan.screen.shown.items():
+            if name not in asked and (name in rows or not is_cut):
+                plan.done[name] = shown.sequence  # The user has muted it, or has left.
+        return list(asked.values())
 
     async def _list(self, uid: str, receiver: Receiver) -> _Rows | None:
         """Return the user's rows that the badge counts. Return None without an answer."""
@@ -285,8 +282,8 @@ class Planner:
         if listed is None:
             return None
         uid, key, rows = plan.target.uid, route_key_of_user(plan.target.uid), listed.rows
-        if listed.is_cut and plan.work_item.runs:
-            named = SettingsQuery(uid, list(plan.work_item.runs)[:HEADS_PER_QUERY_MAX])
+        if listed.is_cut and (names := [*plan.work_item.runs, *plan.screen.shown]):
+            named = SettingsQuery(uid, list(dict.fromkeys(names))[:HEADS_PER_QUERY_MAX])
             more = await self._reads.page(key, named, SettingsPage)
             if more is None:
                 return None
@@ -319,6 +316,7 @@ class Planner:
             0,
             0,
             blocked,
+            _shown_in(plan, name),
         )
         if plan.work_item.gaps and self._gap_ms(plan, name) < _NEWEST:
             wanted = replace(wanted, last=_NEWEST)
@@ -342,7 +340,7 @@ class Planner:
         name = wanted.channel_type, wanted.channel_id
         run = plan.work_item.runs.get(name)
         if unread is None or (
-            unread.count and not is_listed and _expects_row(plan.work_item, name)
+            unread.count and not is_listed and self._expects_row(plan.work_item, name)
         ):
             if run is not None:
                 plan.later_runs[name] = run
@@ -358,6 +356,35 @@ class Planner:
             self._tools.skip(
                 plan.target, state if belongs else NotificationState.NOT_MEMBER, name, run
             )
+
+    def _expects_row(self, work_item: WorkItem, name: Name) -> bool:
+        """Return True if the channel's partition may not have reported the member yet."""
+        if name[0] in TYPES_WITHOUT_CONVERSATION or is_topic(*name):
+            return False
+        seconds = asyncio.get_running_loop().time() - work_item.taken_at
+        if run := work_item.runs.get(name):  # It may have joined a work item that has waited long.
+            seconds = min(seconds, abs(self._tools.wall_ms() - run.first_ms) / 1_000)
+        return seconds < ROW_WAIT_SECONDS_MAX
+
+    def _check_shown(self, asked: _Asked, unread: Unread) -> None:
+        """Find out whether the notification of a conversation is done, or needs another text."""
+        plan, name = asked.plan, (asked.wanted.channel_type, asked.wanted.channel_id)
+        shown = plan.screen.shown.get(name)
+        if not (shown or asked.wanted.shown) or any(due.name == name for due in plan.due):
+            return
+        if shown is None:  # An earlier notifier, or the app itself, may have shown something.
+            if sequence := unread.recalled if unread.count else unread.seen:
+                plan.done[name] = sequence
+            return
+        assert plan.row is not None
+        is_done = not (unread.count and asked.is_listed) or unread.seen >= shown.sequence
+        if unread.recalled and shown.has_text:
+            if device_of(plan.row).replaces_texts:
+                plan.recalled[name] = unread
+            else:
+                is_done = True
+        if is_done:
+            plan.done[name] = max(shown.sequence, unread.seen)
 
     def _add_due(self, plan: DevicePlan, name: Name, message: MessageRow, unread: Unread) -> None:
         assert plan.row is not None
@@ -381,9 +408,16 @@ def _has_long_list(receiver: Receiver | None) -> bool:
     return bool(receiver.next) or len(_split_rows(receiver.conversations)) > QUICK_COUNTS_MAX
 
 
-def _expects_row(work_item: WorkItem, name: Name) -> bool:
-    """Return True if the channel's partition may not have reported the member yet."""
-    has_rows = name[0] not in TYPES_WITHOUT_CONVERSATION and not is_topic(*name)
-    return (
-        has_rows and asyncio.get_running_loop().time() - work_item.taken_at < ROW_WAIT_SECONDS_MAX
-    )
+def _shown_in(plan: DevicePlan, name: Name) -> int:
+    """Return the message that the device shows, if its state is in question. Else return 0."""
+    work_item, shown = plan.work_item, plan.screen.shown.get(name)
+    if name in work_item.reads or name in work_item.recalls:
+        return _NEWEST if shown is None else shown.sequence
+    return shown.sequence if shown is not None and work_item.gaps else 0
+
+
+def _named_in(plan: DevicePlan) -> list[str]:
+    """Return the users whose names stand in the titles."""
+    uid = plan.target.uid
+    peers = [channel_shown(*name, uid) for name in plan.recalled if name[0] in TYPES_OF_TWO]
+    return peers + [due.send.from_uid for due in plan.due]

@@ -44,6 +44,7 @@ class Stage(Generic[_KeyT]):
         self._waiting: dict[_KeyT, WorkItem] = {}
         self._open: dict[_KeyT, WorkItem] = {}
         self._resting: set[_KeyT] = set()
+        self._parked: dict[_KeyT, asyncio.TimerHandle] = {}
         self._changed = asyncio.Event()
         tasks.create_task(self._run())
 
@@ -60,6 +61,8 @@ class Stage(Generic[_KeyT]):
     def add(self, key: _KeyT, work_item: WorkItem) -> None:
         earlier = self._waiting.get(key)
         self._waiting[key] = work_item if earlier is None else earlier.merged(work_item)
+        if timer := self._parked.pop(key, None):
+            timer.cancel()
         self._offer(key)
 
     def done(self, key: _KeyT, rest: WorkItem | None = None, pause: float = 0) -> None:
@@ -74,12 +77,25 @@ class Stage(Generic[_KeyT]):
         else:
             self._offer(key)
 
+    def park(self, key: _KeyT, rest: WorkItem, pause: float, rest_pause: float) -> None:
+        """As `done`, but `rest` waits for `rest_pause` seconds, or until a work item joins it."""
+        is_alone = key not in self._waiting
+        self.add(key, rest)
+        if is_alone:
+            self._parked[key] = asyncio.get_running_loop().call_later(rest_pause, self._unpark, key)
+        self.done(key, pause=pause)
+
+    def _unpark(self, key: _KeyT) -> None:
+        del self._parked[key]
+        self._offer(key)
+
     def _wake(self, key: _KeyT) -> None:
         self._resting.discard(key)
         self._offer(key)
 
     def _offer(self, key: _KeyT) -> None:
-        if key in self._waiting and key not in self._open and key not in self._resting:
+        is_held = key in self._open or key in self._resting or key in self._parked
+        if key in self._waiting and not is_held:
             is_bulk = self._waiting[key].is_bulk
             self._ready[not is_bulk].pop(key, None)
             self._ready[is_bulk][key] = None

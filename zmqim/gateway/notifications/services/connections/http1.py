@@ -42,7 +42,8 @@ class Http1Client:
                 URL(url, encoded=True), data=body, headers=headers, allow_redirects=False
             ) as response:
                 content = await read_answer(response.content, SERVICE_REPLY_BYTES_MAX)
-                return Reply(response.status, response.headers.get("Retry-After", ""), content)
+                named = {name.lower(): value for name, value in response.headers.items()}
+                return Reply(response.status, named, content)
         except aiohttp.ClientSSLError:
             raise NoReply(BAD_TLS) from None
         except aiohttp.ClientConnectorError:

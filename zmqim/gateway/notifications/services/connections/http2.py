@@ -2,6 +2,9 @@
 
 A connection to APNs can go silent without closing. So a request that is cancelled, as at its
 deadline, ends the connection if nothing has arrived meanwhile. The next request connects again.
+
+After a GOAWAY, new requests take a new connection. The old one lasts until the server has answered
+the requests that the GOAWAY covers (RFC 9113, 6.8).
 """
 
 from __future__ import annotations
@@ -10,7 +13,7 @@ import asyncio
 import ssl
 from collections.abc import Mapping
 from contextlib import suppress
-from typing import Final
+from typing import Any, Final
 from urllib.parse import urlsplit
 
 from h2 import events
@@ -47,7 +50,7 @@ class Http2Client:
     async def post(self, path: str, headers: Mapping[str, str], body: bytes) -> Reply:
         """Return the reply, or raise `NoReply`. The body must fit into one frame of 16 KB."""
         async with self._connecting:
-            if self._connection is None or self._connection.fault:
+            if self._connection is None or not self._connection.takes_requests:
                 self._connection = await self._connect()
         url = self._url
         target = {":method": "POST", ":scheme": url.scheme, ":authority": url.netloc, ":path": path}
@@ -80,12 +83,23 @@ class Http2Client:
         raise NoReply(fault)
 
 
+class _H2(H2Connection):
+    """The library's own class refuses all frames after a GOAWAY, also the replies."""
+
+    def _receive_goaway_frame(self, frame: Any) -> tuple[list[Any], list[events.Event]]:
+        event = events.ConnectionTerminated()
+        event.last_stream_id, event.additional_data = frame.last_stream_id, frame.additional_data
+        return [], [event]
+
+
 class _Connection:
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self.fault = ""
         """The reason why the connection has ended."""
+        self._goaway = ""
+        """The reason why the server takes no further requests."""
         self._writer = writer
-        self._h2 = H2Connection(H2Configuration(client_side=True, header_encoding=None))
+        self._h2 = _H2(H2Configuration(client_side=True, header_encoding=None))
         self._streams: dict[int, tuple[Reply, asyncio.Future[str]]] = {}
         """The reply so far for each request, and a future for its fault or ""."""
         self._has_settings = False
@@ -95,6 +109,10 @@ class _Connection:
         self._h2.initiate_connection()
         self._flush()
         self._reading = asyncio.create_task(self._read(reader))
+
+    @property
+    def takes_requests(self) -> bool:
+        return not (self.fault or self._goaway)
 
     async def request(self, headers: Mapping[str, str], body: bytes) -> Reply:
         reads, stream, reply = self._reads, 0, Reply()
@@ -118,6 +136,7 @@ class _Connection:
             raise
         finally:
             self._streams.pop(stream, None)
+            self._end_if_drained()
         if fault:
             raise NoReply(fault)
         return reply
@@ -132,10 +151,14 @@ class _Connection:
         for stream in self._streams:
             self._finish(stream, fault)
 
+    def _end_if_drained(self) -> None:
+        if self._goaway and not self._streams:
+            self.end(self._goaway)
+
     async def _wait_for_room(self, size: int) -> None:
         """Wait until the server allows another request. APNs allows only one before the login."""
         async with self._turn:
-            while not self.fault:
+            while self.takes_requests:
                 if (
                     self._has_settings
                     and self._h2.outbound_flow_control_window >= size
@@ -145,7 +168,7 @@ class _Connection:
                     return
                 self._changed.clear()
                 await self._changed.wait()
-        raise NoReply(self.fault)
+        raise NoReply(self.fault or self._goaway)
 
     def _cancel(self, stream: int) -> None:
         with suppress(H2Error):  # The stream may have ended just now.
@@ -164,14 +187,14 @@ class _Connection:
         except (OSError, H2Error, ValueError) as error:
             self.end(f"HTTP/2 failed ({type(error).__name__})")
         finally:
-            self.end(_CLOSED)
+            self.end(self._goaway or _CLOSED)
 
     def _take(self, event: events.Event) -> None:
         match event:
             case events.ResponseReceived() if event.stream_id in self._streams:
                 reply, headers = self._streams[event.stream_id][0], dict(event.headers)
                 reply.status = int(headers[b":status"])
-                reply.retry_after = headers.get(b"retry-after", b"").decode("latin-1")
+                reply.headers["retry-after"] = headers.get(b"retry-after", b"").decode("latin-1")
             case events.DataReceived():
                 self._h2.acknowledge_received_data(event.flow_controlled_length, event.stream_id)
                 if event.stream_id in self._streams:
@@ -184,7 +207,11 @@ class _Connection:
             case events.RemoteSettingsChanged():
                 self._has_settings = True
             case events.ConnectionTerminated():
-                self.end(f"{_CLOSED} {(event.additional_data or b'').decode('latin-1')}")
+                self._goaway = f"{_CLOSED} {(event.additional_data or b'').decode('latin-1')}"
+                for stream in self._streams:
+                    if stream > (event.last_stream_id or 0):
+                        self._finish(stream, self._goaway)
+                self._end_if_drained()
 
     def _finish(self, stream: int, fault: str) -> None:
         if stream in self._streams and not (ended := self._streams[stream][1]).done():

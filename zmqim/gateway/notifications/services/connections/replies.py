@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from email.utils import parsedate_to_datetime
 from typing import Final, TypeVar
 
@@ -26,13 +26,29 @@ class NoReply(Exception):
     """A request got no reply. The text names the reason, and nothing of the address."""
 
 
+class _Words(msgspec.Struct):
+    reason: str = ""
+    message: str = ""
+
+
 @dataclass(slots=True)
 class Reply:
     """The parts of an HTTP response that count."""
 
     status: int = 0
-    retry_after: str = ""
+    headers: dict[str, str] = field(default_factory=dict)
+    """The names are in lower case."""
     body: bytes = b""
+
+    @property
+    def retry_after(self) -> str:
+        return self.headers.get("retry-after", "")
+
+    @property
+    def reason(self) -> str:
+        """The sentence in a JSON body, or else the whole body."""
+        words = self.decoded(_Words)
+        return words.reason or words.message or self.body.decode(errors="replace")
 
     def decoded(self, kind: type[_BodyT]) -> _BodyT:
         """Return the JSON body, or `kind()` for another body, such as a proxy's error page."""
@@ -49,11 +65,21 @@ class Reply:
         if 200 <= self.status < 300:
             return Answer(Outcome.SENT, str(self.status))
         if self.status in (408, 429) or self.status >= 500:
-            pause = min(max(pause_seconds, self._asked_seconds()), RETRY_AFTER_SECONDS_MAX)
-            return Answer(Outcome.RETRY, said, pause * 1_000, is_general=is_general)
+            return self.retry(reason, pause_seconds=pause_seconds, is_general=is_general)
         if self.status < 400:
             said = f"{self.status}: zmqim follows no redirect"
         return Answer(Outcome.REFUSED, said, is_general=is_general)
+
+    def retry(self, reason: str, *, pause_seconds: int = 0, is_general: bool = False) -> Answer:
+        """Return the answer that asks for a retry, whatever the status is."""
+        pause = min(max(pause_seconds, self._asked_seconds()), RETRY_AFTER_SECONDS_MAX)
+        return Answer(
+            Outcome.RETRY,
+            f"{self.status} {reason}".strip(),
+            pause * 1_000,
+            is_general=is_general,
+            concerns_payload=self.status == 500 and not self.retry_after,
+        )
 
     def _asked_seconds(self) -> int:
         try:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from dataclasses import replace
 from typing import Final
 
 import jwt
@@ -35,7 +36,7 @@ SANDBOX: Final = "https://api.sandbox.push.apple.com"
 _LOGIN_SECONDS: Final = 40 * 60
 """Apple wants a new JWT after 20 to 60 minutes."""
 _SERVER_FAULT_SECONDS: Final = 15 * 60
-"""The pause that Apple asks for after a status 5xx."""
+"""The pause that Apple asks for before a payload that got a status 5xx comes again."""
 _ADVICE: Final = {
     "BadDeviceToken": ": does `sandbox` of the registration fit the build of the app?",
     "DeviceTokenNotForTopic": ": the token belongs to another app",
@@ -105,8 +106,9 @@ def _judged(reply: Reply, device: Device) -> Answer:
         return Answer(Outcome.DEAD, f"410 {fault.reason}", dead_since_ms=fault.timestamp or 0)
     if fault.reason in ("IdleTimeout", "Shutdown"):  # Only this connection ends.
         return Answer(Outcome.RETRY, f"{reply.status} {fault.reason}")
-    return reply.judged(
+    answer = reply.judged(
         fault.reason + _ADVICE.get(fault.reason, ""),
         pause_seconds=_SERVER_FAULT_SECONDS if reply.status >= 500 else 0,
         is_general=reply.status == 403 and not device.sandbox,  # A key may be for production only.
     )
+    return replace(answer, concerns_payload=reply.status >= 500 and not reply.retry_after)

@@ -88,7 +88,7 @@ class Fcm:
     def _message(self, what: Notification | BadgeUpdate) -> Json:
         android: Json = {"ttl": f"{self._ttl_seconds}s"}
         message: Json = {
-            "data": {key: str(value) for key, value in facts_of(what).items()},
+            "data": {key: _as_text(value) for key, value in facts_of(what).items()},
             "android": android,
             "apns": {
                 "headers": apple_headers(what, int(time.time()) + self._ttl_seconds),
@@ -99,9 +99,18 @@ class Fcm:
             android |= {"priority": "NORMAL", "collapseKey": "badge"}
             return message
         # A device has only four collapse keys, so conversations use tags.
-        shown = {"tag": tag_of(what), "notificationCount": what.unread, "defaultSound": True}
+        shown: Json = {"tag": tag_of(what), "notificationCount": what.unread}
+        if what.is_recalled:
+            shown["notificationPriority"] = "PRIORITY_LOW"
+        else:
+            shown["defaultSound"] = True
         android |= {"priority": "HIGH", "notification": shown}
         return message | {"notification": texts_of(what)}
+
+
+def _as_text(value: object) -> str:
+    """FCM takes only strings in `data`."""
+    return value if isinstance(value, str) else orjson.dumps(value).decode()
 
 
 def _judged(reply: Reply, error: _Error) -> Answer:

@@ -44,7 +44,7 @@ class Vendors:
         headers = {TIMESTAMP_HEADER: now, SIGNATURE_HEADER: signature(self._secret, now, body)}
         event = "notification.badge" if isinstance(what, BadgeUpdate) else "notification"
         reply = await self._http.post(str(self._url.extend_query(event=event)), headers, body)
-        answer = reply.judged(is_general=reply.status in (401, 403, 404))
+        answer = reply.judged(reply.reason, is_general=reply.status in (401, 403, 404))
         if answer.outcome is Outcome.SENT and device.token in reply.decoded(_Result).rejected:
             return Answer(Outcome.DEAD, f"{reply.status}: the application rejected the token")
         return answer

@@ -12,8 +12,14 @@ import orjson
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from zmqim.formats.base64_text import base64_bytes
-from zmqim.gateway.notifications.services.bodies import fitted, plain_body, tag_of
+from zmqim.gateway.notifications.services.bodies import (
+    BROWSER_NOTIFICATION_BYTES_MAX,
+    fitted,
+    plain_body,
+    tag_of,
+)
 from zmqim.gateway.notifications.services.connections.http1 import Http1Client
+from zmqim.gateway.notifications.services.connections.replies import Reply
 from zmqim.gateway.notifications.services.keys import public_text, signing_key
 from zmqim.gateway.notifications.services.push_hosts import origin_of
 from zmqim.gateway.notifications.services.values import (
@@ -27,6 +33,9 @@ from zmqim.topology.notification_settings import WebPushSettings
 
 _LOGIN_SECONDS: Final = 6 * 3_600
 """The gateway uses a JWT so long. The JWT is valid twice as long; services allow 24 hours."""
+_THROTTLED: Final = 406
+"""Microsoft's status in place of 429."""
+_ADVICE: Final = {"BadJwtToken": ": Apple needs a `contact` at a public domain, and a right clock"}
 
 
 class WebPush:
@@ -46,7 +55,7 @@ class WebPush:
             return Answer(Outcome.REFUSED, "a browser takes no badge without a notification")
         auth = base64_bytes(device.auth)
         body = http_ece.encrypt(
-            orjson.dumps(fitted(what, plain_body)),
+            orjson.dumps(fitted(what, plain_body, BROWSER_NOTIFICATION_BYTES_MAX)),
             private_key=ec.generate_private_key(ec.SECP256R1()),
             dh=base64_bytes(device.p256dh),
             auth_secret=auth,
@@ -62,13 +71,24 @@ class WebPush:
             "Urgency": "high",
             "Topic": tag_of(what, auth),  # Without a key, the service could guess who chats.
         }
-        reply = await self._http.post(device.token, headers, body)
-        if reply.status in (404, 410):
-            return Answer(Outcome.DEAD, f"{reply.status}: the subscription has ended")
-        return reply.judged(reply.body.decode(errors="replace"))
+        return _judged(await self._http.post(device.token, headers, body))
 
     async def close(self) -> None:
         await self._http.close()
+
+
+def _judged(reply: Reply) -> Answer:
+    if reply.status in (404, 410):
+        return Answer(Outcome.DEAD, f"{reply.status}: the subscription has ended")
+    # Microsoft explains itself only in headers, and can drop a push with the status 200.
+    fate = reply.headers.get("x-wns-status", "")
+    words = (fate, reply.headers.get("x-wns-error-description", ""), reply.reason)
+    reason = ": ".join(filter(None, words))
+    if reply.status == _THROTTLED or fate.endswith("throttled"):
+        return reply.retry(reason)
+    if reply.status < 300 and fate == "dropped":
+        return Answer(Outcome.REFUSED, f"{reply.status} {reason}")
+    return reply.judged(reason + _ADVICE.get(reason, ""), is_general=reason in _ADVICE)
 
 
 def _login(key: ec.EllipticCurvePrivateKey, contact: str, origin: str, period: int) -> str:

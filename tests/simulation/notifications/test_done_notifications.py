@@ -1,0 +1,139 @@
+"""A device learns which notifications are done, and one failed push holds up no other."""
+
+import pytest
+from helpers.scenarios.notifier_stage import NotifierStage
+from helpers.scenarios.push_stage import GROUP
+
+from zmqim.chat.channels import canonical_channel_id
+from zmqim.chat.features.changes.model import RecallMessage
+from zmqim.chat.features.overview.model import ChangeSettings
+from zmqim.chat.features.profiles.model import ProfilePatch, SetProfile
+from zmqim.chat.operations import MoveCursor
+from zmqim.gateway.notifications import screens
+from zmqim.gateway.notifications.services.values import Answer, Done, Outcome
+from zmqim.gateway.notifications.stages import plans
+from zmqim.gateway.notifications.work_items import Target
+
+PERSON = 1
+BROWSER = "https://push.example/1"
+pytestmark = pytest.mark.promise("P20")
+
+
+@pytest.fixture
+def stage():
+    made = NotifierStage()
+    yield made
+    made.plugin.kill()
+
+
+def write(stage, sender, text="hello"):
+    sent = stage.say(text, stage.near, PERSON, sender=sender)
+    stage.wait(1)
+    return sent
+
+
+def read(stage, sender, sequence=1):
+    name = canonical_channel_id(PERSON, sender, stage.near)
+    stage.commit(MoveCursor(stage.near, PERSON, name, sequence))
+
+
+def recall(stage, sender, sent):
+    name = canonical_channel_id(PERSON, sender, stage.near)
+    stage.commit(RecallMessage(PERSON, name, uid=sender, message_id=sent.message_id))
+
+
+def test_a_read_names_its_notification_and_displaces_only_that_alert(stage):
+    stage.register(stage.near)
+    stage.register(stage.near, BROWSER, "webpush")
+    for sender in ("ann", "cy", "dan"):
+        write(stage, sender)
+    stage.got(0)
+    read(stage, "ann")
+    assert stage.got() == [("phone", "", 2)]
+    ann, dan = Done("ann", PERSON, 1), Done("dan", PERSON, 1)
+    assert (stage.last[0][1].done, stage.last[0][1].may_be_stored) == ((ann,), False)
+    read(stage, "dan")
+    assert stage.got() == [("phone", "", 1)]
+    assert (stage.last[0][1].done, stage.last[0][1].may_be_stored) == ((dan, ann), True)
+    read(stage, "dan")
+    read(stage, "nobody")
+    assert stage.got() == []
+    write(stage, "ann", "again")
+    assert stage.got() == [(BROWSER, "again", 2), ("phone", "again", 2)]
+    assert [one.done for _, one in stage.last] == [(dan,), (dan,)]
+
+
+def test_a_recall_replaces_the_text_once_and_a_webhook_gets_only_a_badge(stage):
+    stage.commit(SetProfile("ann", ProfilePatch("Ann")))
+    for token, service in (("phone", "apns"), (BROWSER, "webpush"), ("mate", "webhook")):
+        stage.register(stage.near, token, service)
+    first, _, last = (write(stage, "ann") for _ in range(3))
+    stage.got(0)
+    recall(stage, "ann", first)
+    assert stage.got() == [("mate", "", 2), ("phone", "", 2)]
+    assert [one.done for _, one in stage.last] == [(), ()]
+    recall(stage, "ann", last)
+    text = "Message recalled"
+    assert stage.got() == [(BROWSER, text, 1), ("mate", "", 1), ("phone", text, 1)]
+    pushes = dict(stage.last)
+    assert pushes["mate"].done == (Done("ann", PERSON, 3),)
+    phone = pushes["phone"]
+    assert (phone.title, phone.message_seq, phone.message_id) == ("Ann", 3, last.message_id)
+    assert (phone.is_recalled, phone.may_be_stored, phone.done) == (True, True, ())
+    stage.commit(
+        ChangeSettings(stage.near, PERSON, canonical_channel_id(1, "ann", stage.near), "none")
+    )
+    assert stage.got() == [("mate", "", 0), ("phone", "", 0)]
+    assert dict(stage.last)["phone"].done == (Done("ann", PERSON, 3),)
+
+
+def test_a_new_notifier_names_the_read_conversation_too(stage):
+    stage.register(stage.near)
+    sent = stage.say("to all")
+    write(stage, "cy")
+    stage.wait(6)
+    stage.plugin.crash()
+    stage.got(3)
+    stage.commit(MoveCursor(stage.near, GROUP, stage.group, sent.sequence))
+    assert stage.got() == [("phone", "", 1)]
+    push = stage.last[0][1]
+    assert (push.done, push.may_be_stored) == ((Done(stage.group, GROUP, sent.sequence),), False)
+
+
+def test_more_reads_than_one_push_names_take_further_pushes(stage):
+    stage.register(stage.near)
+    senders = [f"friend-{number}" for number in range(screens.DONE_PER_DEVICE_MAX + 2)]
+    for sender in senders:
+        stage.say("hello", stage.near, PERSON, sender=sender)
+    stage.got()
+    stage.answers["apns"] = Answer(Outcome.RETRY, "503")
+    for sender in senders:
+        read(stage, sender)
+    stage.wait(1)
+    stage.answers = {}
+    assert stage.got(5) == [("phone", "", 0)] * 2
+    assert {one.channel_id for _, push in stage.last for one in push.done} == set(senders)
+
+
+def test_after_a_status_500_only_that_push_waits(stage, monkeypatch):
+    monkeypatch.setattr(plans, "ROW_WAIT_SECONDS_MAX", 3)
+    stage.register(stage.near)
+    stage.answers["apns"] = Answer(Outcome.RETRY, "500", 12_000, concerns_payload=True)
+    write(stage, "ann", "fails")
+    stage.answers = {}
+    assert stage.got(4) == [("phone", "", 1)]
+    write(stage, "cy", "later")
+    assert stage.got(4) == [("phone", "later", 2)]
+    assert stage.got(5) == [("phone", "fails", 2)]
+    assert not list(stage.plugin.notifier.shift.device_work_items())
+
+
+def test_the_memory_of_screens_has_a_bound(monkeypatch):
+    monkeypatch.setattr(screens, "SCREEN_ENTRIES_MAX", 2 * screens.SHOWN_PER_DEVICE_MAX + 2)
+    known, screen = screens.Screens(), screens.Screen()
+    for number in range(100):
+        screen.show((PERSON, str(number)), screens.Shown(1, 1, True))
+    targets = [Target(uid, "", "") for uid in "abc"]
+    for target in [*targets, *targets[1:]]:
+        known.put(target, screen.copy())
+    assert [len(known.of(one).shown) for one in targets] == [0, 32, 32]
