@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import threading
 import time
@@ -34,6 +35,7 @@ PACKAGE = ROOT / "javascript"
 TOOLS = PACKAGE / "node_modules" / ".bin"
 SECRET = "a secret of more than thirty-two bytes"
 FILES = "[files]\nprivate = true\nfile_bytes_max = 8_000_000\nuser_bytes_max = 12_000_000\n"
+AS_REACT_NATIVE = ("--import", "./react_native.mjs")
 SEEDS = os.environ.get("CLIENT_SEEDS", "1").split()
 
 
@@ -70,11 +72,17 @@ def topology(folder, features, tables=""):
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
     folder = tmp_path_factory.mktemp("cluster")
-    running = RunningCluster(folder, topology(folder, UserFeature, FILES))
-    try:
-        yield running.up()
-    finally:
-        running.close()
+    with socket.socket() as vendor:  # Phones register for it, but get no notification.
+        vendor.bind(("127.0.0.1", 0))
+        webhook = (
+            f'[notifications.webhook]\nurl = "http://127.0.0.1:{vendor.getsockname()[1]}"\n'
+            f'secret_file = "{folder}/secret"\n'
+        )
+        running = RunningCluster(folder, topology(folder, UserFeature, FILES + webhook))
+        try:
+            yield running.up()
+        finally:
+            running.close()
 
 
 def environment(server):
@@ -87,10 +95,18 @@ def test_the_package_is_small_and_has_the_version_of_the_server():
 
 
 @pytest.mark.parametrize(
-    "case", ["renewal", "closing", "refusals", "reload", "gaps", "pages", "wukong"]
+    "case", ["renewal", "closing", "refusals", "reload", "gaps", "pages", "later_calls", "wukong"]
 )
 def test_a_case_of_the_client(project, server, case):
     run(project, "node", "cases.mjs", case, env=environment(server))
+
+
+@pytest.mark.parametrize(
+    "script", ["phone.mjs", "offline.mjs", "cases.mjs reload", "cases.mjs gaps"]
+)
+def test_a_script_with_only_the_globals_of_react_native(project, server, script):
+    (project / "hills.jpg").write_bytes(landscape())
+    run(project, "node", *AS_REACT_NATIVE, *script.split(), env=environment(server))
 
 
 def test_a_block_hides_messages_in_groups(project, new_cluster, tmp_path):
@@ -195,7 +211,8 @@ def test_vite_builds_a_working_app_with_strict_types(project, server, chromium):
 @pytest.mark.parametrize("faults", ["drops", "kills"])
 def test_each_client_shows_the_state_of_the_server_after_faults(project, server, faults, seed):
     victims = ["gateway-1", "router-1", "storage-1"] if faults == "kills" else []
-    command = ["timeout", "240", "node", "faults.mjs", f"{faults}{seed}", *victims]
+    node = ["node"] if victims else ["node", *AS_REACT_NATIVE]
+    command = ["timeout", "240", *node, "faults.mjs", f"{faults}{seed}", *victims]
     with subprocess.Popen(
         command, cwd=project, env=environment(server), stdout=subprocess.PIPE, text=True
     ) as script:

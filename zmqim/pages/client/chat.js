@@ -52,6 +52,11 @@ export class Chat {
     return this.#session.api.uid;
   }
 
+  /** The absolute address below which the user's calls are. */
+  get meAddress() {
+    return this.#session.api.base;
+  }
+
   /** After "lost" the client connects again by itself. After "ended" it does not. */
   get state() {
     return this.#session.connection.state;

@@ -159,7 +159,9 @@ export class Notifications {
       icon = "",
     } = this.#options;
     const script = new URL(worker, location.href);
-    script.search = String(new URLSearchParams({ uid: this.#chat.uid, page, icon }));
+    const { uid, meAddress } = this.#chat;
+    const renew = `${meAddress}/notifications/renew`;
+    script.search = String(new URLSearchParams({ uid, page, icon, renew }));
     return script;
   }
 
@@ -229,7 +231,11 @@ export class Notifications {
     const { uid } = this.#chat;
     const { signal } = (this.#watching = new AbortController());
     this.#tabs ??= new BroadcastChannel(`zmqim subscription ${uid}`);
-    this.#tabs.onmessage = () => this.#readSubscription();
+    this.#tabs.onmessage = ({ data }) => {
+      if (data !== "renew") return this.#readSubscription();
+      this.#owesRenewal = true; // The worker has a new subscription.
+      return this.#renew().catch(() => {});
+    };
     const takeFromWorker = (/** @type {MessageEvent} */ { data, ports: [answer] }) => {
       if (!data?.zmqim) return;
       if (answer) answer.postMessage(data.zmqim === uid);

@@ -95,15 +95,73 @@ const CASES = {
 
   async pages() {
     const uids = Array.from({ length: 205 }, (_, index) => `${BEN}-${index}`);
-    const group = await ann.createGroup({ name: "many", members: uids.slice(0, 120) });
+    const group = await ann.createGroup({ name: "many", members: uids });
     await group.open();
     assert.deepEqual([group.members.length, group.hasMoreMembers], [100, true]);
     await group.loadMoreMembers();
+    assert.deepEqual([group.members.length, group.hasMoreMembers], [200, true]);
+    const more = Array.from({ length: 401 }, (_, index) => `${BEN}-more-${index}`);
+    await group.add(more);
+    assert.equal(group.memberCount, 607);
+    await group.remove([...more, ...uids.slice(120)]);
     assert.deepEqual([group.members.length, group.hasMoreMembers], [121, false]);
     for (const uid of uids) await receive("hi", { from_uid: uid });
     const second = await online(ann.uid, { checkSeconds: 2 });
     for (const chat of [ann, second]) await becomes(() => [chat.conversations.length, chat.unread], [206, 205]);
     second.close();
+  },
+
+  async later_calls() {
+    const team = await ann.createGroup({ name: "Team", members: [BEN] });
+    for (let line = 1; line <= 130; line++) team.send(`line ${line}`);
+    await becomes(() => team.last.sequence, 130);
+    const shows = (place, sequence) => place.messages.some((one) => one.sequence === sequence);
+    const ORDERS = [
+      [(place) => [place.open(), place.jumpTo(5)], 5],
+      [(place) => [place.jumpTo(5), place.open()], 5],
+      [(place) => [place.open(), place.close(), place.open(), place.jumpTo(60), place.jumpTo(5)], 5],
+      [(place) => [place.open(), place.jumpTo(5), place.jumpTo(130)], 130],
+      [(place) => [place.open(), place.jumpTo(5), place.showNewest()], 130],
+      [(place) => [place.jumpTo(5), place.close(), place.open()], 130],
+    ];
+    for (const [calls, sequence] of ORDERS) {
+      const ben = await online(BEN);
+      const place = ben.group(team.id);
+      await Promise.all(calls(place));
+      assert.deepEqual([shows(place, sequence), place.hasNewer], [true, sequence === 5], String(calls));
+      ben.close();
+    }
+
+    const ben = await online(BEN);
+    const place = ben.group(team.id);
+    await place.open();
+    await place.jumpTo(45);
+    await Promise.all([place.loadOlder(), place.loadNewer()]);
+    assert.deepEqual([shows(place, 1), shows(place, 130)], [true, true]);
+    ben.close();
+
+    const again = await online(BEN);
+    const jumped = again.group(team.id);
+    await Promise.all([jumped.open(), jumped.jumpTo(5)]);
+    await backend("/channel/clear", { login_uid: ann.uid, channel_id: team.id, channel_type: 2, message_seq: 2 });
+    await becomes(() => [texts(jumped).includes("line 1"), shows(jumped, 5)], [false, true]);
+    const own = jumped.send("mine");
+    assert.equal(jumped.messages.at(-1), own);
+    again.close();
+
+    // The first of two changes needs a second attempt.
+    const realFetch = fetch;
+    const failing = ["/settings", "/react", "/profile_set"];
+    globalThis.fetch = (url, options) => {
+      const index = failing.findIndex((path) => url.endsWith(path));
+      return index < 0 ? realFetch(url, options) : Promise.reject(failing.splice(index, 1));
+    };
+    await team.open();
+    const [message] = team.messages.slice(-5);
+    await Promise.all(
+      [true, false].flatMap((on) => [team.configure({ pinned: on }), team.react(message, "👍", on), ann.setProfile({ name: `${on}` })]),
+    );
+    await becomes(() => [failing, team.isPinned, message.reactions, ann.nameOf(ann.uid)], [[], false, [], "false"]);
   },
 
   async without_features() {

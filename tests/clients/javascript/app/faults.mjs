@@ -1,10 +1,12 @@
 // node faults.mjs SEED [PROCESS...]: four clients act at random while their sockets break. The test
 // kills each process whose name this script prints. Then each client must show the server's state.
+// Under react_native.mjs the clients also sleep, and their offline copies must have that state too.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ChatError, GROUP } from "zmqim";
-import { backend, eventually, online } from "./users.mjs";
+import { offlineCopy } from "zmqim/offline";
+import { asyncStore, backend, chatOf, eventually, noNetwork, online } from "./users.mjs";
 
 const STEPS = 240;
 const [seed, ...victims] = process.argv.slice(2);
@@ -15,7 +17,9 @@ const pick = (list) => list[below(list.length)];
 const uids = ["ann", "ben", "cy"].map((name) => `${name}-${seed}`);
 // A process that dies can lose events while the sockets stay open.
 const options = victims.length ? { checkSeconds: 3 } : {};
-const chats = await Promise.all([...uids, uids[0]].map((uid) => online(uid, options)));
+const stores = new Map(uids.map((uid) => [uid, asyncStore()]));
+const copyOf = (uid) => globalThis.phone && { uid, offline: offlineCopy(stores.get(uid)) };
+const chats = await Promise.all([...uids, uids[0]].map((uid) => online(uid, { ...options, ...copyOf(uid) })));
 // The guest only comes and goes.
 const guest = await online(`dan-${seed}`, options);
 for (const uid of uids) guest.person(uid).send("hello");
@@ -49,6 +53,11 @@ const ACTIONS = [
     link.loses = (_, one) => one === socket; // The server still gets what the client sends.
     await sleep(below(500));
     socket.terminate();
+  },
+  async function lockPhone({ chat: { link } }) {
+    link.sleep?.();
+    await sleep(below(500));
+    link.wake?.();
   },
 ];
 
@@ -121,6 +130,21 @@ async function comparePresence(chat) {
   assert.deepEqual(places.map((one) => [...one.onlineUids].sort()).filter(isShown), rows.map((row) => row.uids).filter(isShown));
 }
 
+/** A start without a network must show what the client shows. */
+async function compareCopy(chat) {
+  const offline = offlineCopy(asyncStore(new Map(stores.get(chat.uid).items)));
+  const later = chatOf(chat.uid, { uid: chat.uid, offline, token: noNetwork });
+  const newest = ({ messages }) => messages.filter((one) => one.id).slice(-10).map((one) => [one.id, one.text, one.reactions, one.isPinned]);
+  const factsOf = (place) => [place.id, place.title, place.unread, place.last?.text, newest(place)];
+  const shownBy = ({ conversations }) => conversations.filter((one) => one.time).map(factsOf).sort();
+  try {
+    await eventually(() => assert.ok(later.isFromCopy));
+    assert.deepEqual(shownBy(later), shownBy(chat));
+  } finally {
+    later.close();
+  }
+}
+
 await eventually(() => assert.deepEqual(sent.filter(([, one]) => one.state === "sending"), []), 90);
 for (const chat of chats) {
   await eventually(() => compareList(chat), 40);
@@ -132,6 +156,7 @@ for (const chat of chats) {
     assert.deepEqual(place.messages.map((one) => one.id).filter((id) => own.includes(id)), own);
   }
   await eventually(() => comparePresence(chat), 60);
+  if (globalThis.phone) await eventually(() => compareCopy(chat));
 }
 assert.ok(sent.filter(([, one]) => one.state === "sent").length > STEPS / 6);
 for (const chat of [...chats, guest]) chat.close();

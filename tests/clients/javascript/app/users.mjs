@@ -1,6 +1,6 @@
 // What the scripts share. They run in a project that has installed the packed client.
 import { createHmac } from "node:crypto";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import WebSocket from "ws";
 import { Chat } from "zmqim";
 
@@ -13,13 +13,16 @@ export function jwtOf(uid, seconds = 3600) {
   return [...parts, createHmac("sha256", SECRET).update(parts.join(".")).digest("base64url")].join(".");
 }
 
-/** Return a client. `link.socket` is its newest socket, which drops the frames that `link.loses`. */
+/**
+ * Return a client. `link.socket` is its newest socket, which drops the frames that `link.loses`.
+ * Under react_native.mjs, the client also follows `link.sleep` and `link.wake`.
+ */
 export function chatOf(uid, options = {}) {
-  const link = { socket: null, loses: () => false };
+  const link = { socket: null, sockets: [], loses: () => false };
   class Socket extends WebSocket {
     constructor(url) {
       super(url);
-      link.socket = this;
+      link.sockets.push((link.socket = this));
     }
     emit(name, ...values) {
       return (name === "message" && link.loses(String(values[0]), this)) || super.emit(name, ...values);
@@ -27,6 +30,7 @@ export function chatOf(uid, options = {}) {
   }
   // Without the periodic check, only pushes, events and the catch-up can make a test pass.
   const usual = { address, token: () => jwtOf(uid), WebSocket: Socket, checkSeconds: 3600 };
+  if (globalThis.phone) usual.lifecycle = (client) => (Object.assign(link, client), () => {});
   return Object.assign(new Chat({ ...usual, ...options }), { link });
 }
 
@@ -36,6 +40,30 @@ export async function online(uid, options) {
   const listens = new Promise((resolve) => chat.on("frame", ({ method }) => method === "event" && resolve()));
   await Promise.all([chat.ready, listens]);
   return chat;
+}
+
+/** Return a store like AsyncStorage. `items` has its content. */
+export function asyncStore(items = new Map()) {
+  const later = (work) => async (key, value) => (await setImmediate(), work(key, value));
+  return {
+    items,
+    getItem: later((key) => items.get(key) ?? null),
+    setItem: later((key, value) => void items.set(key, value)),
+    removeItem: later((key) => void items.delete(key)),
+    getAllKeys: later(() => [...items.keys()]),
+  };
+}
+
+export function noNetwork() {
+  throw new Error("there is no network");
+}
+
+/** Run the cases that the command names, or else all. An error names its case. */
+export async function runCases(cases, { together = false } = {}) {
+  const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(cases);
+  const run = (name) => cases[name](name).catch((cause) => Promise.reject(new Error(name, { cause })));
+  if (together) await Promise.all(names.map(run));
+  else for (const name of names) await run(name);
 }
 
 export async function backend(path, body) {

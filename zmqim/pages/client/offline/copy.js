@@ -80,7 +80,6 @@ class Copy {
     this.loaded = this.#wait(this.#load()).then(() => void (this.#mayRestore = false));
     session.listeners.add({ name: "change", listener: () => this.#takeChange() });
     session.listeners.add({ name: "state", listener: (state) => this.#takeState(state) });
-    session.listeners.add({ name: "event", listener: (event) => this.#takeEvent(event) });
   }
 
   async clear() {
@@ -151,21 +150,11 @@ class Copy {
     const { rooms, connection } = this.#session;
     if (state === "ended" && LOGOUTS.includes(connection.problem?.code ?? "")) this.clear();
     // Timers stop in the background, so the last changes cannot wait for the pause.
-    else if (this.#wasOnline && rooms.listCount) this.#report(this.#save());
+    else if (this.#wasOnline && rooms.listCount && this.#hasUnwritten) this.#report(this.#save());
     this.#wasOnline = state === "online";
     if (state === "ended") this.#needsClaim = true;
     if (state === "online" && this.#needsClaim) this.#report(this.#claim());
     this.#isDirty = false;
-  }
-
-  /**
-   * The new row has a new stamp. That ends the old record, also if another tab has written it.
-   * @param {{type: string, data: Json}} event
-   */
-  #takeEvent({ type, data }) {
-    if (type !== "message_updated" || data.kind === "reaction" || data.kind === "pin") return;
-    const { rooms } = this.#session;
-    rooms.readSoon(rooms.at(channelIn(data)));
   }
 
   // ---- keeping the messages true ----
@@ -178,7 +167,7 @@ class Copy {
 
   /** @param {Room} room */
   #stampOf(room) {
-    return records.stampOf(this.#session.api.epoch, room.row);
+    return records.stampOf(this.#session.api.epoch, records.rowOf(room));
   }
 
   /** Read what has changed in the newest conversations. Drop the outdated messages of the others. */
@@ -260,6 +249,11 @@ class Copy {
     }),
   );
 
+  /** A client whose socket was dead has missed events, and must not write its old state again. */
+  get #hasUnwritten() {
+    return [...this.#wanted()].some(([key, text]) => text && text !== this.#written.get(key));
+  }
+
   /** Return the records that belong in the store. Null stands for one that another tab can have. */
   #wanted() {
     const session = this.#session;
@@ -269,7 +263,7 @@ class Copy {
     const wanted = new Map([[records.LIST_KEY, list.text]]);
     let left = bytesMax - records.sizeOf(list.text);
     for (const room of list.kept) {
-      const key = records.messagesKey(session.api.epoch, room.row);
+      const key = records.messagesKey(session.api.epoch, records.rowOf(room));
       if (this.#stamps.get(room) !== this.#stampOf(room)) wanted.set(key, null);
       else {
         const space = Math.min(left, CONVERSATION_SHARE * bytesMax);

@@ -77,14 +77,15 @@ function sendersOf({ people }, messages) {
 
 // ---- the list ----
 
-/** @param {Room} room The server's last row can be older than the room. */
-function rowOf({ row, preview, unread }) {
+/** @param {Room} room Return the server's last row, with what the events have told since. */
+export function rowOf({ row, preview, unread, changes }) {
   const last = Math.max(row.last_msg_seq, preview?.sequence ?? 0);
   return {
     ...row,
     tag: undefined,
     last_message: undefined,
     last_msg_seq: last,
+    change_seq: Math.max(row.change_seq, changes.last),
     unread: unread.count,
     mention_seq: unread.isMentioned ? last : 0,
     preview: preview && isAlive(preview) ? preview : null,

@@ -14,10 +14,10 @@ const EARLY_MAX = 1_000;
 export class Changes {
   /** True until the next row of the overview. After a restore, the numbers can be lower. */
   isUnsure = true;
+  /** All changes up to this number are applied, or requested from the feed. */
+  last = 0;
   #session;
   #room;
-  /** All changes up to this number are applied, or requested from the feed. */
-  #last = 0;
   /** The last applied change that a row of the overview must have. */
   #lastInRow = 0;
   /** @type {Map<number, Json | null>} Events behind a gap. Null: a later event has the change. */
@@ -57,7 +57,7 @@ export class Changes {
 
   /** @param {number} number The counter in a row of the overview. */
   takeCounter(number) {
-    if (this.isUnsure ? number !== this.#last : number > this.#last) this.#readUpTo(number);
+    if (this.isUnsure ? number !== this.last : number > this.last) this.#readUpTo(number);
     else if (number < this.#lastInRow) this.#session.rooms.readSoon(this.#room);
     this.isUnsure = false;
     this.#lastInRow = 0;
@@ -81,20 +81,20 @@ export class Changes {
 
   /** @param {number} number */
   #readUpTo(number) {
-    this.#last = this.isUnsure ? number : Math.max(this.#last, number);
+    this.last = this.isUnsure ? number : Math.max(this.last, number);
     this.#room.pull();
     this.#advance();
   }
 
   #advance() {
-    while (this.#early.has(this.#last + 1)) {
-      const event = this.#early.get(++this.#last);
-      if (event?.kind === "edit" || event?.kind === "recall") this.#lastInRow = this.#last;
+    while (this.#early.has(this.last + 1)) {
+      const event = this.#early.get(++this.last);
+      if (event?.kind === "edit" || event?.kind === "recall") this.#lastInRow = this.last;
       if (event) this.#room.takeChange(event);
     }
-    for (const number of this.#early.keys()) if (number <= this.#last) this.#early.delete(number);
+    for (const number of this.#early.keys()) if (number <= this.last) this.#early.delete(number);
     for (const [resolve, number] of this.#waiting) {
-      if (number <= this.#last && this.#waiting.delete(resolve)) resolve(true);
+      if (number <= this.last && this.#waiting.delete(resolve)) resolve(true);
     }
     if (this.#early.size) this.#timer ||= setTimeout(() => this.#closeGap(), GAP_WAIT_MS);
     else {
