@@ -72,17 +72,11 @@ def topology(folder, features, tables=""):
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
     folder = tmp_path_factory.mktemp("cluster")
-    with socket.socket() as vendor:  # Phones register for it, but get no notification.
-        vendor.bind(("127.0.0.1", 0))
-        webhook = (
-            f'[notifications.webhook]\nurl = "http://127.0.0.1:{vendor.getsockname()[1]}"\n'
-            f'secret_file = "{folder}/secret"\n'
-        )
-        running = RunningCluster(folder, topology(folder, UserFeature, FILES + webhook))
-        try:
-            yield running.up()
-        finally:
-            running.close()
+    running = RunningCluster(folder, topology(folder, UserFeature, FILES))
+    try:
+        yield running.up()
+    finally:
+        running.close()
 
 
 def environment(server):
@@ -182,9 +176,16 @@ def test_the_client_works_during_an_upgrade(project, new_cluster, tmp_path, monk
     run(project, "node", "presence.mjs", "pushed", env=environment(server))
 
 
-def test_the_client_works_without_the_features(project, new_cluster, tmp_path):
-    server = new_cluster(topology(tmp_path, [])).up()
-    run(project, "node", "cases.mjs", "without_features", env=environment(server))
+def test_the_client_chats_and_registers_without_the_features(project, new_cluster, tmp_path):
+    with socket.socket() as vendor:  # A phone registers for it, but gets no notification.
+        vendor.bind(("127.0.0.1", 0))
+        webhook = (
+            f'[notifications.webhook]\nurl = "http://127.0.0.1:{vendor.getsockname()[1]}"\n'
+            f'secret_file = "{tmp_path}/secret"\n'
+        )
+        server = new_cluster(topology(tmp_path, [], webhook)).up()
+        run(project, "node", "cases.mjs", "without_features", env=environment(server))
+        run(project, "node", *AS_REACT_NATIVE, "registration.mjs", env=environment(server))
 
 
 @pytest.mark.needs_chromium

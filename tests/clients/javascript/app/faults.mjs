@@ -156,7 +156,11 @@ for (const chat of chats) {
     assert.deepEqual(place.messages.map((one) => one.id).filter((id) => own.includes(id)), own);
   }
   await eventually(() => comparePresence(chat), 60);
-  if (globalThis.phone) await eventually(() => compareCopy(chat));
+  if (!globalThis.phone) continue;
+  // With the next list, the client writes again what a slower tab has removed.
+  chat.link.sleep();
+  chat.link.wake();
+  await eventually(() => compareCopy(chat), 40);
 }
 assert.ok(sent.filter(([, one]) => one.state === "sent").length > STEPS / 6);
 for (const chat of [...chats, guest]) chat.close();

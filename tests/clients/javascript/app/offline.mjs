@@ -127,9 +127,9 @@ const CASES = {
 
   async tab_with_a_dead_socket(uid) {
     const { store, chat, group, channel } = await storedGroup(uid, ["secret words", "last line"]);
-    const tab = await withCopy(uid, store);
-    await becomes(() => tab.isFromCopy, false);
-    await new Promise((resolve) => setTimeout(resolve, 2_500)); // Both tabs have saved.
+    const written = [];
+    const tab = await withCopy(uid, { ...store, setItem: async (key, text) => written.push(await store.setItem(key, text)) });
+    await becomes(() => written.length, 2);
     tab.link.loses = () => true;
     await backend("/message/recall", { ...channel, message_id: group.messages[0].id, login_uid: uid });
     await drops(store, "secret words");

@@ -173,21 +173,11 @@ await runCases({
     const second = after.person("friend").send("second"); // The store has not answered yet.
     const connects = [];
     after.on("frame", ({ method, sent }) => method === "connect" && connects.push(JSON.parse(sent).params.deviceId));
-    const registered = registerDevice(after, { service: "webhook", token: "a-token", app: "vendor" });
     await becomes(() => after.state, "lost");
     hasNetwork = true;
     after.link.wake();
     await becomes(() => [texts(after.person("friend")), second.sequence], [["first", "second"], 2]);
-
-    const device = await registered;
-    const deviceIds = async () => (await backend("/notifications/devices", { uid })).devices.map((one) => one.device_id);
-    assert.deepEqual([id.length, connects[0].startsWith(id), await deviceIds()], [16, true, [id]]);
-    await backend("/user/device_quit", { uid, device_flag: 1 });
-    await becomes(async () => [after.state, await deviceIds()], ["ended", []]);
-    await after.connect();
-    await becomes(deviceIds, [id]);
-    await device.unregister();
-    assert.deepEqual(await deviceIds(), []);
+    assert.deepEqual([id.length, connects[0].startsWith(id)], [16, true]);
     after.close();
   },
 });

@@ -60,6 +60,7 @@ class Copy {
   /** True if the client knows something that the server has told it since the last save. */
   #isDirty = false;
   #listCount = 0;
+  #savedListCount = 0;
   #wasOnline = false;
   #needsClaim = false;
   #mayRestore = true;
@@ -125,6 +126,7 @@ class Copy {
 
   async #claim() {
     this.#needsClaim = false;
+    this.#written.clear();
     await this.#store.claim().catch((error) => {
       this.#needsClaim = true;
       throw error;
@@ -135,10 +137,10 @@ class Copy {
 
   #takeChange() {
     const { rooms, connection } = this.#session;
-    // Without news from the server, this client could write over the newer copy of another tab.
-    const hasNews = connection.state === "online" || rooms.listCount !== this.#listCount;
+    // A client without the server could write over the newer copy of another tab.
+    const isInTouch = connection.state === "online" || rooms.listCount !== this.#listCount;
     this.#listCount = rooms.listCount;
-    if (!hasNews || !rooms.listCount) return;
+    if (!isInTouch || !rooms.listCount) return;
     this.#isDirty = true;
     // These cannot wait for the pause: a sleep may follow right after a look at a conversation.
     for (const room of rooms.all) if (room.isOpen && hasMessages(room)) this.#refreshRoom(room);
@@ -150,7 +152,7 @@ class Copy {
     const { rooms, connection } = this.#session;
     if (state === "ended" && LOGOUTS.includes(connection.problem?.code ?? "")) this.clear();
     // Timers stop in the background, so the last changes cannot wait for the pause.
-    else if (this.#wasOnline && rooms.listCount && this.#hasUnwritten) this.#report(this.#save());
+    else if (this.#wasOnline && rooms.listCount) this.#report(this.#save());
     this.#wasOnline = state === "online";
     if (state === "ended") this.#needsClaim = true;
     if (state === "online" && this.#needsClaim) this.#report(this.#claim());
@@ -230,6 +232,8 @@ class Copy {
       const store = this.#store;
       const stored = new Set(await store.keys());
       const wanted = this.#wanted();
+      if (!this.#hasNews(wanted)) return;
+      this.#savedListCount = this.#session.rooms.listCount;
       for (const key of stored) if (!wanted.has(key) && !isUnsentKey(key)) await store.remove(key);
       const before = this.#written;
       this.#written = new Map();
@@ -249,9 +253,18 @@ class Copy {
     }),
   );
 
-  /** A client whose socket was dead has missed events, and must not write its old state again. */
-  get #hasUnwritten() {
-    return [...this.#wanted()].some(([key, text]) => text && text !== this.#written.get(key));
+  /**
+   * Without news, a tab leaves the store alone. Its socket may be dead, while another tab has
+   * removed a recalled text.
+   * @param {Map<string, string | null>} wanted
+   */
+  #hasNews(wanted) {
+    const own = [...wanted].filter(([, text]) => text !== null);
+    return (
+      this.#savedListCount !== this.#session.rooms.listCount ||
+      own.length !== this.#written.size ||
+      own.some(([key, text]) => text !== this.#written.get(key))
+    );
   }
 
   /** Return the records that belong in the store. Null stands for one that another tab can have. */
