@@ -95,18 +95,12 @@ def test_a_case_of_the_client(project, server, case):
     run(project, "node", "cases.mjs", case, env=environment(server))
 
 
-@pytest.mark.parametrize(
-    "script", ["phone.mjs", "offline.mjs", "cases.mjs reload", "cases.mjs gaps"]
-)
-def test_a_script_with_only_the_globals_of_react_native(project, server, script):
-    (project / "hills.jpg").write_bytes(landscape())
-    run(project, "node", *AS_REACT_NATIVE, *script.split(), env=environment(server))
-
-
-def test_a_block_hides_messages_in_groups(project, new_cluster, tmp_path):
+def test_blocks_and_the_offline_copy(project, new_cluster, tmp_path):
+    """Erasures and purges would add to the trips that other tests count on the shared cluster."""
     text = topology(tmp_path, UserFeature, "[search]\n")
     server = new_cluster(text.replace("[me]\n", "[me]\nhide_blocked = true\n")).up()
     run(project, "node", "blocks.mjs", env=environment(server))
+    run(project, "node", *AS_REACT_NATIVE, "offline.mjs", env=environment(server))
 
 
 @pytest.mark.parametrize("members", ["20", "300"])
@@ -118,6 +112,12 @@ def test_the_usual_actions_cost_few_calls_trips_and_frames(project, server, memb
 def test_a_case_with_private_files(project, server, case):
     (project / "hills.jpg").write_bytes(landscape())
     run(project, "node", "files.mjs", case, env=environment(server))
+
+
+@pytest.mark.parametrize("script", ["phone.mjs", "cases.mjs reload", "cases.mjs gaps"])
+def test_a_script_with_only_the_globals_of_react_native(project, server, script):
+    (project / "hills.jpg").write_bytes(landscape())
+    run(project, "node", *AS_REACT_NATIVE, *script.split(), env=environment(server))
 
 
 @pytest.mark.parametrize("case", ["pushed", "hidden", "minute"])
