@@ -101,6 +101,7 @@ def test_people_pick_paste_and_drop_files(cluster, chromium, tab, file, tmp_path
     ben = tab(cluster, "ben", language="zh-CN", dark=True, width=390)
     ann = tab(cluster, "ann")
     ann.pick("#file", file("hills.jpg", landscape()), file("birds.wav", silence(30)))
+    ann.click("#send")
     wait_picture(ann, ".sent .attachment img")
     ann.run(PASTE_VIDEO)
     report = file("行程 <b>2027.pdf", b"%PDF-1.7" + bytes(48_000))
@@ -208,6 +209,7 @@ def test_private_files_show_also_without_me(new_cluster, tab, file):
     cluster = new_cluster(f"{topology_text()}{FILES}private = true\n").up()
     ben, ann = tab(cluster, "ben"), tab(cluster, "ann")
     ann.pick("#file", file("hills.jpg", landscape()), file("birds.wav", silence(3)))
+    ann.click("#send")
     assert "?access=" in wait_picture(ben, ".attachment img")
     play(ben, "audio")
     assert ann.errors + ben.errors == []

@@ -151,6 +151,7 @@ def test_a_group_gets_pictures_and_counts_what_is_unread(people: tuple[Page, Pag
         "const field = document.querySelector('#file'); field.files = files.files;"
         "field.dispatchEvent(new Event('change')); })"
     )
+    alice.click("#send")
     alice.wait("document.querySelector('.message.sent img') !== null")
     bob.wait_text("Friends", "#conversations")
     bob.wait("document.querySelector('.unread')?.textContent.startsWith('1')")

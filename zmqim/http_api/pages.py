@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from typing import Final
 
+import orjson
 import xxhash
 
 from zmqim.http_api.page_files import page_files
@@ -25,10 +26,12 @@ _TYPES: Final = {
     "css": b"text/css; charset=utf-8",
     "js": b"text/javascript; charset=utf-8",
     "svg": b"image/svg+xml",
+    "png": b"image/png",
+    "webmanifest": b"application/manifest+json",
 }
 CONTENT_POLICY: Final = (
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; "
-    "media-src 'self' blob:; connect-src 'self' ws: wss:; "
+    "media-src 'self' blob:; connect-src 'self' ws: wss:; manifest-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 )
 """The sources from which a page may load: only files of this gateway. The chat also connects to the
@@ -48,8 +51,21 @@ def read_pages() -> dict[str, Response]:
             pages[folder] = Response(308, ((b"location", location),))
         elif ending in _TYPES:
             pages[f"/{file}"] = _page(content, ending)
+    pages["/chat/kept_files.js"] = _kept_files(pages)
     pages["/"] = pages.pop(HOME)
     return pages
+
+
+def _kept_files(pages: dict[str, Response]) -> Response:
+    """Return the script that tells the chat's service worker which files to keep. It changes with
+    each of these files, so a browser then keeps the new ones."""
+    etags = {
+        f"..{path}": header(page.headers, b"etag").decode().strip('"')
+        for path, page in sorted(pages.items())
+        if page.status == 200 and (path.startswith(("/chat/", "/client/")) or path.count("/") == 1)
+    }
+    build = xxhash.xxh3_64_hexdigest(orjson.dumps(etags))
+    return _page(b"self.KEPT_FILES = %s;\n" % orjson.dumps({"build": build, "etags": etags}), "js")
 
 
 def read_client() -> dict[str, Response]:

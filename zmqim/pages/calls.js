@@ -71,12 +71,13 @@ export function record(made) {
   callEvents.dispatchEvent(new CustomEvent("call", { detail: made }));
 }
 
-/** GET `path` without a body, or POST an object to it. Return the JSON, or throw a `Refusal`. */
-export async function call(path, body = null) {
+/** GET `path` without a body, or POST an object to it. Return the JSON, or throw a `Refusal`.
+ * `takeHeaders` gets the headers of the answer. */
+export async function call(path, body = null, takeHeaders = null) {
   for (;;) {
     const key = currentKey();
     try {
-      return await callOnce(path, body, key);
+      return await callOnce(path, body, key, "", takeHeaders);
     } catch (refusal) {
       if (!(refusal instanceof Refusal && refusal.code === "no_key" && askForKey)) throw refusal;
       if (currentKey() === key) await askForKey(key !== "");
@@ -86,7 +87,7 @@ export async function call(path, body = null) {
 
 /** The same with a given key, and without asking for another one. A call under /me/ has a user's
  * access token in place of the key. */
-export async function callOnce(path, body, key, accessToken = "") {
+export async function callOnce(path, body, key, accessToken = "", takeHeaders = null) {
   // `fetch` would refuse such a header with the same error as for a gateway that is down.
   if (/[^ -\xff]/.test(key)) throw new Refusal(401, { msg: say("impossibleKey"), code: "no_key" });
   const method = body === null ? "GET" : "POST";
@@ -104,6 +105,7 @@ export async function callOnce(path, body, key, accessToken = "") {
     });
     made.status = answer.status;
     made.answer = await answer.text();
+    takeHeaders?.(answer.headers);
     isJson = answer.headers.get("content-type")?.includes("json");
   } catch (error) {
     throw new Refusal(0, { msg: say("unreachable", { why: error.message }), code: "unreachable" });

@@ -16,6 +16,7 @@ export const ICONS = {
   file: "M6 3.5h8L18.5 8v12.5H6z M13.5 3.5v5h5",
   download: "M12 4v11 M7.5 10.5L12 15l4.5-4.5 M5 19.5h14",
   link: "M10 5.5H5.5v13h13V14 M14 4.5h5.5V10 M19.5 4.5L11 13",
+  copy: "M9 9h10.5v10.5H9z M15 5.5v-1H4.5V15h1",
   forward: "M14.5 6L20 11l-5.5 5 M20 11h-9a7 7 0 0 0-7 7",
   send: "M12 19V5 M6 11l6-6 6 6",
   clock: "M12 4a8 8 0 1 0 0 16 8 8 0 0 0 0-16z M12 8v4.5l3 1.5",

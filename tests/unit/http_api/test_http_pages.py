@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator
 from pathlib import Path
+from urllib.parse import urljoin
 
 import pytest
 from helpers.cores.http_rig import KEY, HttpRig
@@ -53,8 +55,21 @@ def test_the_gateway_serves_every_file_of_the_pages() -> None:
     assert [path.name for path in files if path.read_bytes() not in served] == []
 
 
+def test_the_chat_keeps_each_file_that_it_loads(client: Client) -> None:
+    script = client.get("/chat/kept_files.js").text
+    etags = json.loads(script[script.index("{") : script.rindex(";")])["etags"]
+    kept = {urljoin("/chat/", path): etag for path, etag in etags.items()}
+    assert {"/chat/", "/chat/manifest.webmanifest"} <= kept.keys()
+    address = re.compile(r'(?:^import |^[^/ ].* from |<link .*href=|<script .*src=)"(.+?)"', re.M)
+    for path, etag in kept.items():
+        answer = client.get(path)
+        assert answer.headers["etag"] == f'"{etag}"'
+        loaded = {urljoin(path, one) for one in address.findall(answer.text) if "." in one}
+        assert loaded <= kept.keys(), path
+
+
 def test_the_pages_name_no_other_host_and_write_no_html() -> None:
-    texts = {path.name: path.read_text() for path in FOLDER.rglob("*.*")}
+    texts = {str(path): path.read_text() for path in FOLDER.rglob("*.*") if path.suffix != ".png"}
     hosts = re.compile(r"(?:https?:)?//(?!www\.w3\.org/2000/svg)[a-z0-9-]+\.[a-z]{2,}")
     assert {name: hosts.findall(text) for name, text in texts.items() if hosts.search(text)} == {}
     html = re.compile(r"innerHTML|outerHTML|insertAdjacentHTML|document\.write|srcdoc")

@@ -3,7 +3,7 @@
 
 import { PERSON, randomDigits } from "../client/message.js";
 import { language } from "../words.js";
-import { ASSISTANT } from "./person.js";
+import { ASSISTANT } from "./login/person.js";
 import { addEvent, sendAs, untilServed } from "./server.js";
 import { say } from "./texts.js";
 

@@ -12,11 +12,11 @@ import { accountRow } from "./community/account.js";
 import { openLink } from "./community/joining.js";
 import { watchNotices } from "./community/notices.js";
 import { askReport } from "./community/reports.js";
-import { Composer, isComposing } from "./composer.js";
-import { drawConversations, nameFor, typingIn } from "./conversation_list.js";
+import { drawConversations, nameFor, typingIn, wordsOf } from "./conversation_list.js";
 import { askName, askPeople, askPerson, askTarget } from "./dialogs.js";
 import { face, listed, nameOf, personName, showIfChanged } from "./faces.js";
-import { watchConnection } from "./features/connection_bar.js";
+import { copyText } from "./features/clipboard.js";
+import { showWaiting, watchConnection } from "./features/connection_bar.js";
 import { showDetails } from "./features/details.js";
 import { showMenu } from "./features/menu.js";
 import { connectSwitch } from "./features/notify_switch.js";
@@ -25,11 +25,15 @@ import { lastSeenRow, lastSeenText } from "./features/last_seen.js";
 import { watchPresence } from "./features/presence.js";
 import { connectSearch } from "./features/search.js";
 import { avatarRow } from "./files/avatar_row.js";
+import { lacksKey } from "./login/kept.js";
+import { logOut, watchLogouts } from "./login/logout.js";
+import { ASSISTANT, become, freeName, isDemo, linkedUid, personHere } from "./login/person.js";
 import { drawMessages } from "./message_list.js";
-import { ASSISTANT, become, freeName, isDemo, linkedUid, personHere } from "./person.js";
 import { sendAs } from "./server.js";
 import { say } from "./texts.js";
-import { chat, startChat } from "./user_calls.js";
+import { chat, servesMe, startChat } from "./user_calls.js";
+import { Composer } from "./writing/composer.js";
+import { isComposing } from "./writing/keys.js";
 
 const GROUP_CREATED = 1001;
 const PEOPLE_ADDED = 1002;
@@ -54,7 +58,8 @@ const wishes = new URLSearchParams(location.hash.slice(1));
 history.replaceState(history.state, "", location.pathname + location.search);
 // Calls that nobody waits for end here if they fail.
 addEventListener("unhandledrejection", ({ reason }) => page.hidden || tellProblem(reason));
-await personHere(wishes.get("as")).then(startChat).catch(giveUp);
+const person = await showWaiting(part("connection"), personHere(wishes.get("as"))).catch(giveUp);
+await startChat(person).catch(giveUp);
 const me = chat.uid;
 const composer = new Composer(me, showSent);
 const drawPins = pinsBar(part("pins"), me, jump);
@@ -65,6 +70,7 @@ let unseen = 0;
 let isExtending = false;
 
 watchConnection(part("connection"));
+watchLogouts(person, wishes);
 watchNotices();
 part("me").title = say("changePerson");
 
@@ -91,12 +97,15 @@ function giveUp(error) {
 
 chat.on("change", draw);
 chat.on("change", extend); // The person may have scrolled to an end during a catch-up.
-chat.on("error", tellProblem);
+// The bar already says that there is no connection.
+chat.on("error", (error) => (error.status !== 0 || chat.state === "online") && tellProblem(error));
 chat.on("message", ({ conversation, message }) => {
   if (message.sender !== me && conversation === open && !isAtEnd()) unseen += 1;
 });
 chat.on("sent", ({ conversation }) => {
-  if (conversation === chat.person(ASSISTANT)) assistant.answer(me);
+  if (conversation !== chat.person(ASSISTANT)) return;
+  if (lacksKey(me)) toast(say("assistantNeedsKey"));
+  else assistant.answer(me);
 });
 chat.on("event", ({ type, data: { kind } }) => {
   if (type === "message_updated" && kind !== "reaction" && kind !== "pin") searchAgain();
@@ -134,7 +143,7 @@ function leave() {
 
 addEventListener("popstate", ({ state }) => {
   if (!PHONE.matches) return;
-  document.querySelector(".menu")?.close();
+  document.querySelector(".menu, .viewer")?.close();
   showCalls(false);
   if (state) choose(chat.conversation(state), { focus: false });
   else leave();
@@ -183,8 +192,8 @@ async function jump(sequence) {
 }
 
 async function showHit(conversation, sequence) {
-  if (conversation !== open) await choose(conversation, { focus: false });
-  if (conversation === open) await jump(sequence);
+  if (conversation !== open || !sequence) await choose(conversation, { focus: !sequence });
+  if (conversation === open && sequence) await jump(sequence);
 }
 
 // ---- drawing -------------------------------------------------------------------------------------
@@ -241,6 +250,7 @@ const actions = {
   discard: (message) => open.discard(message),
   menu: (button, message) => showMenu(button, open, message, me, actions),
   reply: (message) => composer.reply(message),
+  copy: (message) => copyText(wordsOf(message)),
   forward,
   edit: (message) => composer.edit(message),
   recall: (message) => open.recall(message),
@@ -288,7 +298,12 @@ part("me").addEventListener("click", async () => {
 part("change-name").addEventListener("click", async () => {
   const changes = { set: (file) => chat.setAvatar(file), remove: () => chat.setProfile({ avatar: "" }) };
   const avatar = avatarRow({ type: PERSON, id: me }, changes);
-  const name = await askName("changeName", "shownName", chat.profile(me).name, [avatar, lastSeenRow(), accountRow()]);
+  const account = accountRow(() => {
+    document.querySelector("dialog").close();
+    page.inert = true;
+    return logOut(notifications);
+  });
+  const name = await askName("changeName", "shownName", chat.profile(me).name, [avatar, lastSeenRow(), account]);
   if (name !== null) await chat.setProfile({ name });
 });
 
@@ -323,6 +338,7 @@ function tellAdded(group, people, type) {
   const names = people.map((uid) => ({ uid, name: uid }));
   const content = `${me} added ${people.join(", ")}`; // For apps that do not know the type.
   const notice = { type, from_uid: me, from_name: me, content, extra: names };
+  if (lacksKey(me)) return group.send(notice);
   return sendAs(me, group, notice, { number: randomDigits(), redDot: 0 });
 }
 
@@ -369,14 +385,22 @@ addEventListener("keydown", (event) => {
 // ---- the first view ------------------------------------------------------------------------------
 
 draw();
-connectSwitch(part("notifications"), (conversation) => choose(conversation, { focus: false }));
+const showNotified = (conversation) => choose(conversation, { focus: false });
+const notifications = connectSwitch(part("notifications"), part("home-screen"), showNotified);
 page.inert = false; // Nobody could click before everything here was ready.
 await chat.ready.catch(giveUp);
 watchPresence();
-assistant.resume(me)?.catch(tellProblem);
+if (!lacksKey(me)) assistant.resume(me)?.catch(tellProblem);
+if (servesMe()) keepFiles().catch(() => {}); // The page also works where a browser refuses the worker.
 if (!open) await chooseFirst();
 addEventListener("hashchange", () => joinBy(new URLSearchParams(location.hash.slice(1))));
 await joinBy(wishes);
+
+/** Let the browser keep the files of this build, for a start without the server. */
+async function keepFiles() {
+  const registration = await navigator.serviceWorker?.register("offline_worker.js");
+  if (registration?.active) await registration.update();
+}
 
 async function joinBy(fragment) {
   if (!fragment.get("join")) return;
@@ -393,6 +417,6 @@ async function chooseFirst() {
   else if (before) await choose(chat.conversation(before), { focus: false });
   else if (!newest) {
     await choose(chat.person(ASSISTANT));
-    assistant.greet(me).catch(tellProblem);
+    if (!lacksKey(me)) assistant.greet(me).catch(tellProblem);
   } else if (!PHONE.matches) await choose(newest, { focus: false });
 }

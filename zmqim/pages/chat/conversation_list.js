@@ -1,5 +1,6 @@
 // Draws the list of conversations.
 
+import { stringOf } from "../client/files/shapes.js";
 import { GROUP } from "../client/index.js";
 import { element, icon } from "../elements.js";
 import { language } from "../words.js";
@@ -89,13 +90,16 @@ function previewOf({ type, last }, me) {
   return type === GROUP ? say("says", { name: nameFor(last.sender, me), text }) : text;
 }
 
+/** Return the text of a message, or the caption of its file. */
+export const wordsOf = ({ text, file, payload }) => (file ? stringOf(payload.content) : text);
+
 /** Return a message in a few words, also if it is no text. */
 export function describe(message, me) {
   const { payload, stream, sender, text, file } = message;
   if (text || stream) return text || "…";
   if (message.revoker) return say("recalled", { name: nameFor(message.revoker, me) });
   if (message.isDeleted) return say("deleted");
-  if (file) return file.kind === "file" ? fileName(file) : say(file.kind);
+  if (file) return [file.kind === "file" ? fileName(file) : say(file.kind), wordsOf(message)].filter(Boolean).join(" · ");
   if (payload.type === 1001 || payload.type === 1002) {
     const people = peopleIn(message).map((uid) => nameFor(uid, me));
     const name = nameFor(sender, me);

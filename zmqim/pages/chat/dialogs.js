@@ -1,7 +1,7 @@
 // The dialogs of the chat: a new chat or group, more people for a group, another person, and names.
 
 import { element } from "../elements.js";
-import { demoUid, isName } from "./person.js";
+import { demoUid, isName } from "./login/person.js";
 import { listed, nameOf } from "./faces.js";
 import { say } from "./texts.js";
 

@@ -3,7 +3,7 @@
 import { fileIdIn } from "../client/files/shapes.js";
 import { GROUP, PERSON } from "../client/index.js";
 import { element } from "../elements.js";
-import { ASSISTANT, withoutDemo } from "./person.js";
+import { ASSISTANT, withoutDemo } from "./login/person.js";
 import { say } from "./texts.js";
 import { chat } from "./user_calls.js";
 
@@ -18,6 +18,11 @@ export function personName(uid) {
 
 /** Return the name of a conversation, or of a person with `type` and `id`. */
 export const nameOf = (channel) => (channel.type === PERSON ? personName(channel.id) : channel.title);
+
+const folded = (text) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
+
+/** True if a name has the typed words, in any case and with any accents. */
+export const fits = (name, words) => folded(name).includes(folded(words));
 
 /** Return the address of an avatar, or null. The page loads no picture of another host. */
 export function avatarOf(channel) {

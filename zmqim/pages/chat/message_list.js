@@ -3,7 +3,7 @@
 import { GROUP, PERSON } from "../client/index.js";
 import { element, icon } from "../elements.js";
 import { language } from "../words.js";
-import { describe, isNotice, mark, nameFor } from "./conversation_list.js";
+import { describe, isNotice, mark, nameFor, wordsOf } from "./conversation_list.js";
 import { arrange, avatarOf, face, nameOf, personName } from "./faces.js";
 import { withLinks } from "./features/links.js";
 import { attachmentOf } from "./files/attachment.js";
@@ -107,6 +107,7 @@ function itemOf(message, place) {
           : element("span", { class: "visually-hidden" }, isOwn ? say("self") : nameOf(sender)),
         place.quote && quoteButton(place.quote, place.actions),
         attachment ?? textOf(message),
+        attachment && captionOf(message),
         reactionsOf(message, place.actions),
         element(
           "span",
@@ -154,6 +155,11 @@ function reactionsOf(message, { react }) {
     return element("button", { class: "reaction", "aria-pressed": String(mine), onclick }, `${emoji} ${count}`);
   });
   return element("span", { class: "reactions" }, buttons);
+}
+
+function captionOf(message) {
+  const text = wordsOf(message);
+  return text ? element("div", { class: "text caption", dir: "auto" }, withLinks(text)) : null;
 }
 
 function textOf(message) {

@@ -14,6 +14,8 @@ const TEXTS = {
   back: ["Back to the conversations", "返回会话列表"],
   messages: ["Messages", "消息"],
   writeHere: ["Write a message", "输入消息"],
+  everybody: ["Everybody", "所有人"],
+  atAll: ["all", "所有人"],
   send: ["Send", "发送"],
   addMembers: ["Add people", "添加成员"],
   noMessages: ["No messages yet. Say hello!", "还没有消息，打个招呼吧！"],
@@ -40,6 +42,7 @@ const TEXTS = {
     "No connection. You can go on writing: your messages are sent as soon as it is back.",
     "连接已断开。您可以继续输入，连接恢复后会自动发送。",
   ],
+  waitingForServer: ["No connection. The chat starts as soon as the server answers.", "没有连接。服务器响应后，聊天会自动启动。"],
   noListener: [
     "This gateway has no WebSocket listener. Add a ws:// listener to it in the topology.",
     "此网关没有 WebSocket 监听器。请在拓扑文件中为它添加 ws:// 监听器。",
@@ -62,10 +65,13 @@ const TEXTS = {
   ],
   banned: ["{name} is banned.", "{name} 已被封禁。"],
   logInHere: ["Log in here", "在此登录"],
+  logOut: ["Log out", "退出登录"],
+  logOutSure: ["Log out, and remove your messages from this browser?", "确定退出登录，并清除此浏览器中的消息？"],
   self: ["You", "你"],
   system: ["System", "系统"],
   assistant: ["Assistant", "助手"],
   assistantAbout: ["Its words arrive as a stream", "它的回答以流的形式到达"],
+  assistantNeedsKey: ["The assistant answers only in a tab that has the API key.", "助手只在有 API 密钥的标签页中回答。"],
   online: ["online", "在线"],
   membersOnline: ["{count} online · {names}", "{count} 人在线 · {names}"],
   seenToday: ["last seen today at {time}", "最后在线：今天 {time}"],
@@ -74,6 +80,9 @@ const TEXTS = {
   // changes of a message
   actions: ["Reply, react and more", "回复、回应及更多"],
   reply: ["Reply", "回复"],
+  copyText: ["Copy", "复制"],
+  copiedText: ["Copied", "已复制"],
+  notCopied: ["The browser does not let this page copy.", "浏览器不允许此页面复制内容。"],
   forward: ["Forward", "转发"],
   forwardTo: ["Send to", "发送给"],
   replyTo: ["Reply to {name}", "回复 {name}"],
@@ -120,6 +129,10 @@ const TEXTS = {
   // files
   addFile: ["Send a picture or file", "发送图片或文件"],
   dropHere: ["Drop files here to send them", "将文件拖放到此处即可发送"],
+  filesToSend: ["Files to send", "待发送的文件"],
+  tooManyFiles: ["You can send at most {count} files at once.", "一次最多发送 {count} 个文件。"],
+  addCaption: ["Add a caption", "添加图片说明"],
+  zoom: ["Enlarge the picture", "放大图片"],
   picture: ["Picture", "图片"],
   audio: ["Audio", "音频"],
   video: ["Video", "视频"],
@@ -142,6 +155,10 @@ const TEXTS = {
     "Notifications need HTTPS or localhost, and a browser with Web Push.",
     "系统通知需要 HTTPS 或 localhost，以及支持 Web Push 的浏览器。",
   ],
+  homeScreen: [
+    "On an iPhone or iPad, tap Share and then “Add to Home Screen”. Open the chat from there, log in once, and switch notifications on.",
+    "在 iPhone 或 iPad 上，请点按“共享”，再选择“添加到主屏幕”。从主屏幕打开聊天，登录一次，然后开启通知。",
+  ],
   pushOff: [
     "This server sends no notifications. Add [notifications.webpush] to the topology.",
     "此服务器未开启通知。请在拓扑文件中添加 [notifications.webpush]。",
@@ -149,12 +166,13 @@ const TEXTS = {
   pushDenied: ["Allow notifications for this site in the browser's settings.", "请在浏览器设置中允许此网站发送通知。"],
   noPushService: ["The browser cannot reach its push service.", "浏览器无法连接其推送服务。"],
   // search
-  search: ["Search messages", "搜索消息"],
+  search: ["Search chats and messages", "搜索会话和消息"],
   hits: ["{count} found", "找到 {count} 条"],
   noHits: ["No message has these words.", "没有找到相关消息。"],
   moreHits: ["Show more", "显示更多"],
   incomplete: ["Some messages may be missing.", "结果可能不完整。"],
-  noSearch: ["Search is off. Add [search] to the topology.", "搜索未开启。请在拓扑文件中添加 [search]。"],
+  noSearch: ["Search is off for messages. Add [search] to the topology.", "消息搜索未开启。请在拓扑文件中添加 [search]。"],
+  searchOffline: ["The search for messages needs a connection.", "搜索消息需要网络连接。"],
   // dialogs
   who: ["Who do you want to write to?", "您想和谁聊天？"],
   people: ["People", "成员"],
@@ -215,7 +233,11 @@ const TEXTS = {
   refused_cancelled: ["the upload was cancelled", "上传已取消"],
   refused_unreadable: ["the browser cannot read this file or folder", "浏览器无法读取此文件或文件夹"],
   refused_file_not_found: ["the file is gone", "文件已不存在"],
-  refused_not_a_picture: ["choose a JPEG, PNG, GIF or WebP picture", "请选择 JPEG、PNG、GIF 或 WebP 图片"],
+  refused_not_a_picture: ["choose a JPEG, PNG, GIF, WebP, AVIF or HEIC picture", "请选择 JPEG、PNG、GIF、WebP、AVIF 或 HEIC 图片"],
+  refused_location_not_removed: [
+    "the location cannot be removed from this picture. Save it again as JPEG",
+    "无法移除此图片的位置信息，请另存为 JPEG 后重试",
+  ],
   refused_channel_not_accessible: ["you may not write here", "您不能在此发言"],
 };
 

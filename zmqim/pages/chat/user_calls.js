@@ -7,6 +7,9 @@ import { API, call, callOnce, currentKey, record, Refusal } from "../calls.js";
 import { Chat, ChatError } from "../client/index.js";
 import { jsonOf } from "../client/network/api.js";
 import { postFile } from "../client/network/transfer.js";
+import { offlineCopy } from "../client/offline.js";
+import { pageLifecycle } from "../client/phone.js";
+import { keepLogin, storeOf, tokenOf } from "./login/kept.js";
 import { routeOf, untilServed, WEB } from "./server.js";
 
 /** The paths of each of the topology's `[me] features`. */
@@ -25,18 +28,24 @@ export let chat = null;
 let isServed = false;
 let allowed = [];
 let files = null;
+let wasAccepted = false;
 
 export const servesMe = () => isServed;
+export const hasLoggedIn = () => wasAccepted;
 export const hasOwnAccount = () => allowed.includes("account");
 export const keepsLastSeen = () => allowed.includes("last_seen");
 
-export async function startChat({ uid, token }) {
-  const route = await untilServed(() => call(routeOf(uid)));
+/** A kept login is one of /me/, so it needs no call with the key. */
+export async function startChat({ uid, isKept }) {
+  const route = isKept ? { me: true } : await untilServed(() => call(routeOf(uid)));
   isServed = route.me === true;
   files = route.files;
   const request = (...given) => makeCall(uid, ...given).catch(throwForClient);
   const upload = (...given) => makeUpload(uid, ...given);
-  chat = new Chat({ address: API.href, uid, token: () => token, storage: sessionStorage, request, upload });
+  // Without /me/ each call needs the key, so nothing may outlive the tab.
+  const keeping = isServed ? { offline: offlineCopy(storeOf(uid)) } : { storage: sessionStorage };
+  const token = () => tokenOf(uid);
+  chat = new Chat({ address: API.href, uid, token, ...keeping, lifecycle: pageLifecycle(), request, upload });
   chat.on("frame", ({ method, sent, received }) => {
     if (method === "ping") return;
     record({ method: "WS", path: method, body: sent, answer: received, status: sent ? "↑" : "↓" });
@@ -47,9 +56,10 @@ function throwForClient(error) {
   throw error instanceof Refusal ? new ChatError(error.code, error.message, error) : error;
 }
 
-async function makeCall(uid, path, body, accessToken) {
-  if (path === "/login") return { ...(await logIn(body)), features: Object.keys(FEATURES) };
-  return isAllowed(path, body) ? callOnce(`/me${path}`, body, "", accessToken) : callAsBackend(uid, path, body);
+async function makeCall(uid, path, body, accessToken, takeHeaders) {
+  if (path === "/login") return { ...(await logIn(body, takeHeaders)), features: Object.keys(FEATURES) };
+  if (isAllowed(path, body)) return callOnce(`/me${path}`, body, "", accessToken, takeHeaders);
+  return callAsBackend(uid, path, body, takeHeaders);
 }
 
 async function makeUpload(uid, target, transfer, accessToken) {
@@ -79,19 +89,22 @@ function userField(path) {
   return /^\/(conversation|user|plugins|notifications)/.test(path) ? "uid" : "login_uid";
 }
 
-async function logIn(body) {
+async function logIn(body, takeHeaders) {
   if (!isServed) return { access_token: "", edit_seconds: Infinity, recall_seconds: Infinity, files };
-  const found = await callOnce("/me/login", body, "");
+  const found = await callOnce("/me/login", body, "", "", takeHeaders);
   allowed = found.features ?? [];
+  wasAccepted = true;
+  keepLogin(body.uid);
   return found;
 }
 
 /** `callOnce` never asks for another key. The chat can go on without those answers. */
-async function callAsBackend(uid, path, body) {
+async function callAsBackend(uid, path, body, takeHeaders) {
   if (path === "/route") return callOnce(routeOf(uid), null, currentKey());
   if (path === "/user/profiles" || path === "/notifications/services") return callOnce(path, body, currentKey());
+  if (path === "/logout") return callOnce("/user/device_quit", { uid, device_flag: WEB }, currentKey());
   if (path === "/notifications/register") return call(path, { ...body, uid, device_flag: WEB });
-  if (path !== "/online") return call(path, { [userField(path)]: uid, ...body });
+  if (path !== "/online") return call(path, { [userField(path)]: uid, ...body }, takeHeaders);
   const uids = body.channels.map((one) => one.channel_id);
   const devices = await callOnce("/user/onlinestatus", uids, currentKey());
   return [{ uids: devices.map((device) => device.uid) }];

@@ -1,14 +1,29 @@
 // The bar that says why the chat has no connection.
 
-import { callOnce } from "../../calls.js";
+import { callEvents, callOnce } from "../../calls.js";
 import { element, toast } from "../../elements.js";
-import { become, demoUid, isDemo, personHere } from "../person.js";
+import { allowLogin, become, demoUid, isDemo } from "../login/person.js";
 import { say } from "../texts.js";
 import { chat } from "../user_calls.js";
 
 const LOST_SHOWN_AFTER_MS = 1_000;
 const ENDS = { banned: "banned", logged_out: "elsewhere" };
 const WRONG_SETUPS = { no_listener: "noListener", no_secure_listener: "noSecureListener" };
+
+/** Say so if the first login waits for the server. Return what `login` gives. */
+export async function showWaiting(bar, login) {
+  function show({ detail: { status } }) {
+    bar.textContent = say("waitingForServer");
+    bar.hidden = status !== 0;
+  }
+  callEvents.addEventListener("call", show);
+  try {
+    return await login;
+  } finally {
+    callEvents.removeEventListener("call", show);
+    bar.hidden = true;
+  }
+}
 
 /** Keep the bar up to date. */
 export function watchConnection(bar) {
@@ -29,10 +44,11 @@ export function watchConnection(bar) {
       if (!bar.hidden) toast(say("again"));
       bar.hidden = true;
     } else if (state === "ended") {
+      const { code = "logged_out", message } = problem ?? {}; // The page itself has ended the chat.
       // The uid now belongs to a real user.
-      if (problem.code === "login_failed" && !isDemo(uid)) become(demoUid(uid));
+      if (code === "login_failed" && !isDemo(uid)) become(demoUid(uid));
       const logIn = element("button", { class: "button small", onclick: logInHere }, say("logInHere"));
-      show(say(ENDS[problem.code] ?? "loginRefused", { name: uid, why: problem.message }), logIn);
+      show(say(ENDS[code] ?? "loginRefused", { name: uid, why: message }), logIn);
     }
   });
 }
@@ -45,6 +61,6 @@ async function whyLost(problem) {
 }
 
 async function logInHere() {
-  await personHere(chat.uid);
+  await allowLogin(chat.uid);
   await chat.connect();
 }

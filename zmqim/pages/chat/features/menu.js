@@ -1,6 +1,7 @@
-// The menu of a message: reactions, reply, pin, edit, recall, report, and who has read the message.
+// The menu of a message: reactions, reply, copy, pin, edit, recall, report, and who has read it.
 
 import { element, icon } from "../../elements.js";
+import { wordsOf } from "../conversation_list.js";
 import { listed, personName } from "../faces.js";
 import { say } from "../texts.js";
 import { chat } from "../user_calls.js";
@@ -9,7 +10,8 @@ const EMOJIS = ["👍", "❤️", "😂", "😮", "🎉", "🙏"];
 const READERS_SHOWN = 10;
 const MARGIN_PX = 8;
 
-/** Show the menu beside `anchor`. `actions` has react, reply, forward, pin, edit, recall and report. */
+/** Show the menu beside `anchor`. `actions` has react, reply, copy, forward, pin, edit, recall
+ * and report. */
 export function showMenu(anchor, conversation, message, me, actions) {
   const isOwn = message.sender === me;
   const isInTime = (seconds) => Date.now() - message.time < 1000 * seconds;
@@ -30,9 +32,10 @@ export function showMenu(anchor, conversation, message, me, actions) {
     { class: "menu", "aria-label": say("actions") },
     element("div", { class: "menu-emojis" }, emojis),
     item("reply"),
+    Boolean(wordsOf(message)) && item("copy", "copyText"),
     item("forward"),
     item("pin", message.isPinned ? "unpin" : "pin"),
-    isOwn && !message.stream && message.text && isInTime(chat.timeLimits.edit) && item("edit"),
+    isOwn && !message.stream && Boolean(message.text) && isInTime(chat.timeLimits.edit) && item("edit"),
     mayRecall && item("recall"),
     !isOwn && item("report", "report", "warning"),
     isOwn && readersOf(conversation, message),

@@ -9,10 +9,18 @@ const PROBLEMS = {
   unsupported: "pushUnsupported", notifications_off: "pushOff", denied: "pushDenied", no_push_service: "noPushService",
 };
 
-/** Connect the checkbox. A click on a notification calls `open(conversation)`. */
-export function connectSwitch(box, open) {
+/** An iPhone or iPad gives Web Push only to a page on its Home Screen. Only its browsers have
+ * `navigator.standalone` and no Web Push. */
+const needsHomeScreen = () => navigator.standalone === false && isSecureContext && !window.PushManager;
+
+/** Connect the checkbox and its `hint`, and return the notifications. A click on one calls
+ * `open(conversation)`. */
+export function connectSwitch(box, hint, open) {
   const page = `${location.pathname}#${new URLSearchParams({ as: chat.uid })}`;
-  const notifications = new Notifications(chat, { open, page });
+  const icon = new URL("../icons/192.png", import.meta.url).href;
+  const notifications = new Notifications(chat, { open, page, icon });
+  hint.hidden = !needsHomeScreen();
+  box.disabled = needsHomeScreen();
   const isBusy = () => box.ariaBusy === "true";
   function draw() {
     if (!isBusy()) box.checked = notifications.state === "on";
@@ -30,4 +38,5 @@ export function connectSwitch(box, open) {
   });
   notifications.ready.then(draw, draw);
   chat.on("change", draw);
+  return notifications;
 }

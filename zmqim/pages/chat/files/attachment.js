@@ -6,6 +6,7 @@ import { element, icon } from "../../elements.js";
 import { personName } from "../faces.js";
 import { fileName, say, sizeText } from "../texts.js";
 import { chat } from "../user_calls.js";
+import { showViewer } from "./viewer.js";
 
 const WIDTH_MAX = 420;
 const HEIGHT_MAX = 320;
@@ -64,7 +65,7 @@ class View {
     const message = this.#message;
     const fail = () => this.#fail(file.url);
     if (form === "upload") return upload(message, () => this.#actions.discard(message));
-    if (form === "picture") return picture(file, say("pictureOf", { name: personName(message.sender) }), fail);
+    if (form === "picture") return picture(message, fail);
     if (form === "audio" || form === "video") return player(file, fail);
     if (form === "file") return download(file);
     if (form === "unsent") return { content: card("div", "file", file, sizeText(file.size)) };
@@ -116,13 +117,14 @@ function download(file) {
   return { content, renew: () => point(content, "href", chat.fileAddress(file.url, { download: true })) };
 }
 
-function picture(file, alt, fail) {
-  const isStored = Boolean(fileIdIn(file.url));
-  let thumbnail = isStored && !/\.gif$/i.test(file.name); // A thumbnail does not move.
-  const image = sized(element("img", { alt, loading: "lazy" }), file);
-  const content = isStored ? element("a", { target: "_blank", rel: "noopener" }, image) : image;
+function picture(message, fail) {
+  const { file } = message;
+  const alt = say("pictureOf", { name: personName(message.sender) });
+  let thumbnail = Boolean(fileIdIn(file.url)) && !/\.gif$/i.test(file.name); // A thumbnail does not move.
+  const onclick = () => showViewer(message, image);
+  const image = sized(element("img", { alt, loading: "lazy" }), { ...file, ...shownPart(file) });
+  const content = element("button", { class: "picture", "aria-haspopup": "dialog", onclick }, image);
   function renew() {
-    if (isStored) point(content, "href", chat.fileAddress(file.url));
     if (!image.naturalWidth) point(image, "src", chat.fileAddress(file.url, { thumbnail }));
   }
   image.addEventListener("error", () => {
@@ -131,6 +133,12 @@ function picture(file, alt, fail) {
     renew();
   });
   return { content, renew };
+}
+
+/** The thumbnail of a very long picture has only a part of it. */
+function shownPart({ width, height }) {
+  if (height > 4 * width) return { width, height: 2 * width };
+  return { width: width > 8 * height ? 2 * height : width, height };
 }
 
 function player(file, fail) {

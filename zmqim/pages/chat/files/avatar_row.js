@@ -10,7 +10,7 @@ export function avatarRow(channel, { set, remove }) {
   if (!chat.files) return null;
   const shown = element("span");
   const problem = element("p", { class: "hint bad", role: "alert" });
-  const accept = "image/jpeg,image/png,image/gif,image/webp";
+  const accept = "image/*";
   const onchange = () => field.files.length && change(set(field.files[0]));
   const field = element("input", { id: "avatar", type: "file", accept, hidden: true, onchange });
   const button = (id, kind, onclick) => element("button", { id, type: "button", class: `button small ${kind}`, onclick }, say(id));

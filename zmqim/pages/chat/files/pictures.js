@@ -4,8 +4,10 @@ const URL_LENGTH_MAX = 60_000;
 const SIDES = [1280, 960, 720, 540, 400, 280];
 const QUALITIES = [0.8, 0.65, 0.5];
 
-/** Return the payload for a picture file. Throw if the browser cannot read the file. */
-export async function picturePayload(file) {
+/** Return the payload for a picture file, with further `fields`. Throw if the browser cannot read the
+ * file. */
+export async function picturePayload(file, fields) {
+  const room = URL_LENGTH_MAX - new Blob([JSON.stringify(fields)]).size;
   const picture = await createImageBitmap(file);
   for (const side of SIDES) {
     const scale = Math.min(1, side / Math.max(picture.width, picture.height));
@@ -18,8 +20,8 @@ export async function picturePayload(file) {
     drawing.drawImage(picture, 0, 0, canvas.width, canvas.height);
     for (const quality of QUALITIES) {
       const url = canvas.toDataURL("image/jpeg", quality);
-      if (url.length <= URL_LENGTH_MAX) {
-        return { type: 2, url, width: canvas.width, height: canvas.height };
+      if (url.length <= room) {
+        return { type: 2, url, width: canvas.width, height: canvas.height, ...fields };
       }
     }
   }

@@ -3,8 +3,9 @@
 // The cluster may have real users. A login as one of them would replace their token and read their
 // messages. So the uids of this page begin with "demo-".
 
-import { randomDigits } from "../client/message.js";
-import { isKnown, isRegistered, register, whoIsOnline } from "./server.js";
+import { currentKey } from "../../calls.js";
+import { isKnown, isRegistered, register, whoIsOnline } from "../server.js";
+import { ensureToken, hasLogin, lastUid } from "./kept.js";
 
 const DEMO = "demo-";
 export const isDemo = (uid) => uid.startsWith(DEMO);
@@ -27,22 +28,30 @@ export async function linkedUid(name) {
 /** True if a person can have this uid. The server refuses @, # and &. */
 export const isName = (name) => /^[^@#&\p{C}]{1,60}$/u.test(name) && name.trim() === name;
 
-/** Return the person of this tab: `as`, the one from before a reload, or somebody who is free. */
+/** Return the person of this tab: `as`, the one from before a reload, the last one if the tab has no
+ * key, or somebody who is free. `isKept` says that the browser has their login, so no call was made. */
 export async function personHere(as) {
   const before = sessionStorage.getItem("person");
-  const uid = await linkedUid(as || before || (await freeName()));
+  const wanted = as || before || (currentKey() ? "" : lastUid());
+  const isKept = hasLogin(wanted);
+  const uid = isKept ? wanted : await linkedUid(wanted || (await freeName()));
   if (uid !== before) forgetPerson();
-  const person = { uid, token: tokenOf(uid) };
-  // A real user may have got this uid since the tab chose it. Then the tab's old token just fails.
-  if (isDemo(uid) || !(await isRegistered(uid))) await register(person);
+  if (!isKept) await allowLogin(uid);
   sessionStorage.setItem("person", uid);
-  return person;
+  return { uid, isKept };
+}
+
+/** Register the token of this browser, with the API key. */
+export async function allowLogin(uid) {
+  const token = ensureToken(uid);
+  // A real user may have got this uid since the tab chose it. Then the tab's old token just fails.
+  if (isDemo(uid) || !(await isRegistered(uid))) await register({ uid, token });
 }
 
 /** Change the person of this tab. The new page forgets the old person, because this page can still
  * write its outbox until the reload ends. */
-export function become(uid) {
-  history.replaceState(null, "", `#${new URLSearchParams({ as: uid })}`);
+export function become(uid, wishes = []) {
+  history.replaceState(null, "", `#${new URLSearchParams({ ...Object.fromEntries(wishes), as: uid })}`);
   location.reload();
 }
 
@@ -57,11 +66,4 @@ export async function freeName(me = "") {
   const online = await whoIsOnline(NAMES);
   const number = Math.floor(1000 * Math.random());
   return NAMES.find((name) => name !== me && !online.has(name)) ?? `${NAMES[0]}-${number}`;
-}
-
-/** All tabs of this browser use one token for a person. Another token would log them out. */
-function tokenOf(uid) {
-  const key = `token of ${uid}`;
-  if (!localStorage.getItem(key)) localStorage.setItem(key, randomDigits());
-  return localStorage.getItem(key);
 }

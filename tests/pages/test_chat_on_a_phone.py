@@ -1,0 +1,239 @@
+"""The chat in Chromium with a phone's screen and touch. Screenshots go to `tmp_path`."""
+
+import json
+import os
+import re
+import signal
+from contextlib import contextmanager
+
+import pytest
+from helpers.clients.me_rig import ALL_FEATURES
+from helpers.real.drawings import landscape
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.repository import TESTS
+
+from zmqim.client import BlockingBackend, text_payload
+
+pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_node]
+
+AXE = TESTS / "clients/node_modules/axe-core/axe.min.js"
+FAULTS = """axe.run({ resultTypes: ["violations"] }).then(({ violations }) => violations
+  .filter(one => ["serious", "critical"].includes(one.impact))
+  .flatMap(one => one.nodes.map(node => `${one.id} ${node.target}: ${node.failureSummary}`)))"""
+IPHONE = "navigator.standalone = false; delete window.PushManager"
+FIELD = "document.querySelector('#text').value"
+OFFERS = "[...document.querySelectorAll('#offers li')].map(one => one.children[1].textContent)"
+HAS_WORKER = "navigator.serviceWorker.getRegistration().then(one => one?.active?.state)"
+# All that the browser keeps in localStorage and IndexedDB, as one text.
+KEPT = """(async () => {
+  const result = asked => new Promise(done => asked.onsuccess = () => done(asked.result));
+  const kept = [{ ...localStorage }];
+  for (const { name } of await indexedDB.databases()) {
+    const base = await result(indexedDB.open(name));
+    for (const store of base.objectStoreNames) {
+      kept.push(await result(base.transaction(store).objectStore(store).getAll()));
+    }
+    base.close();
+  }
+  return JSON.stringify(kept);
+})()"""
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text(extra=ALL_FEATURES))
+    running = RunningCluster(tmp_path_factory.mktemp("cluster"), f"{text}[files]\n")
+    try:
+        yield running.up()
+    finally:
+        running.close()
+
+
+@pytest.fixture
+def backend(cluster):
+    return BlockingBackend(cluster.http, cluster.api_key)
+
+
+@contextmanager
+def phone(chromium, address, script=""):
+    """Open a new tab, which has nothing in its sessionStorage."""
+    page = chromium.open("about:blank", width=390)
+    try:
+        page.call("Emulation.setTouchEmulationEnabled", enabled=True)
+        page.call("Page.addScriptToEvaluateOnNewDocument", source=script)
+        page.call("Page.navigate", url=address)
+        page.wait("document.querySelector('.chat')?.inert === false")
+        yield page
+    finally:
+        page.close()
+
+
+@contextmanager
+def without_gateway(cluster):
+    supervisor = cluster.pid("supervisor")
+    os.kill(supervisor, signal.SIGSTOP)  # It would start the gateway again at once.
+    try:
+        cluster.kill("gateway-1")
+        yield
+    finally:
+        os.kill(supervisor, signal.SIGCONT)
+
+
+def one(selector):
+    return f"document.querySelector({selector!r})"
+
+
+def tap(page, selector):
+    at = page.wait(f"{one(selector)}?.getBoundingClientRect().toJSON()")
+    point = {"x": at["x"] + at["width"] / 2, "y": at["y"] + at["height"] / 2}
+    page.call("Input.dispatchTouchEvent", type="touchStart", touchPoints=[point])
+    page.call("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[])
+
+
+def wait_value(page, script, value):
+    page.wait(f"JSON.stringify({script}) === JSON.stringify({json.dumps(value)})")
+
+
+def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
+    cluster, backend, chromium, tmp_path
+):
+    names = {"demo-ann": "Ann", "demo-lee": "Ann Lee", "demo-zhang": "张三", "demo-x": "<b>Zoë</b>"}
+    for uid, name in names.items():
+        backend.set_profile(uid, name=name)
+    group = backend.start_group("demo-ann", "Café <i>", ["demo-ben", *list(names)[1:]])
+    backend.send("demo-ann", group, text_payload("two\nlines <b>"), 2)
+    backend.send("demo-ann", "demo-ben", text_payload("hello"))
+    link = f"{cluster.http}/chat/#key={cluster.api_key}&as=demo-ben"
+    with phone(chromium, link, IPHONE) as page:
+        page.run(f"{AXE.read_text()}; true")
+        page.wait_text("Add to Home Screen", ".second")
+        assert page.call("Page.getAppManifest")["errors"] == []
+        page.wait_text("Café", "#conversations")
+        page.write("#search", "cafe")
+        wait_value(page, f"{one('#hits .named')}?.lastChild.textContent", "Café <i>")
+        tap(page, "#hits .named")
+        page.wait_text("张三", "#talk-about")
+
+        # The keyboard.
+        page.write("#text", "a@b @an")
+        wait_value(page, OFFERS, ["Ann", "Ann Lee", "张三"])  # The last is demo-zhang.
+        faults = page.run(FAULTS)
+        for key in ("ArrowDown", "Enter"):
+            page.press(key)
+        page.call("Input.insertText", text="@zoe")
+        wait_value(page, OFFERS, ["<b>Zoë</b>"])
+        page.press("Escape")
+        wait_value(page, OFFERS, [])
+        # An input method keeps its Enter, and a tap ends its word.
+        page.call("Input.insertText", text=" 你好\uff20")
+        page.call("Input.imeSetComposition", text="zh", selectionStart=2, selectionEnd=2)
+        wait_value(page, OFFERS, ["张三"])
+        page.call(
+            "Input.dispatchKeyEvent", type="rawKeyDown", key="Enter", windowsVirtualKeyCode=229
+        )
+        assert page.run(FIELD).endswith("zh")
+        tap(page, "#offers li")
+        caption = "a@b @Ann Lee @zoe 你好@张三"
+        wait_value(page, f"[{FIELD}, document.activeElement.id]", [f"{caption} ", "text"])
+
+        # The text becomes the caption of the picture that stays in the tray.
+        pictures = [tmp_path / "wrong.jpg", tmp_path / "hills.jpg"]
+        for path in pictures:
+            path.write_bytes(landscape())
+        page.pick("#file", *pictures)
+        page.click("#tray button")
+        page.wait(f"{one('#tray img')}.naturalWidth")
+        faults += page.run(FAULTS)
+        tap(page, "#send")
+        page.wait_text(caption, ".sent .caption")
+        _, sent = (message.json for message in backend.history("demo-ben", group, 2))
+        assert (sent["type"], sent["name"], sent["content"]) == (2, "hills.jpg", caption)
+        assert sent["mention"] == {"uids": ["demo-lee", "demo-zhang"]}
+
+        permissions = ["clipboardReadWrite", "clipboardSanitizedWrite"]
+        chromium.call("Browser.grantPermissions", {"permissions": permissions})
+        page.run("window.clipboard = navigator.clipboard")
+        for selector, text in ((".own", caption), (".message", "two\nlines <b>")):
+            page.click(f"{selector} .more")
+            page.click(".menu .copy")
+            page.wait(f"clipboard.readText().then(text => text === {json.dumps(text)})")
+            page.run("delete Navigator.prototype.clipboard")  # As without HTTPS.
+
+        # The viewer keeps the thumbnail if the original does not load, as with HEIC.
+        width = page.wait(f"{one('.picture img')}.naturalWidth")
+        assert [error for error in page.errors if "usersearch" not in error] == []  # No [search].
+        page.call("Network.enable")
+        page.call("Network.setBlockedURLs", urls=["*/me/files/*"])
+        page.click(".picture")
+        page.wait_text(caption, ".viewer")
+        assert faults + page.run(FAULTS) == []
+        assert page.run(f"{one('.viewer canvas')}.width") == width
+        page.press("Escape")
+        page.wait(f"!{one('.viewer')}")
+        page.call("Network.setBlockedURLs", urls=[])
+        page.click(".picture")
+        page.wait(f"{one('.viewer img')}?.naturalWidth === {sent['width']}")
+        backend.recall("demo-ben", backend.history("demo-ben", group, 2)[-1])
+        page.wait(f"!{one('.viewer')}")
+
+
+def test_the_page_starts_without_its_server_and_without_the_key(
+    cluster, backend, chromium, tmp_path
+):
+    def texts():
+        return [message.text for message in backend.history("demo-cy", "demo-dan")]
+
+    start = f"{cluster.http}/chat/"
+    backend.send("demo-dan", "demo-cy", text_payload("an old message"))
+    backend.send("demo-dan", "demo-cy", text_payload("the last message"))
+    with phone(chromium, f"{start}#key={cluster.api_key}&as=demo-cy&with=demo-dan") as page:
+        page.wait_text("an old message", "#messages")
+        page.wait(f"{HAS_WORKER}.then(state => state === 'activated')")
+        page.wait(f"{KEPT}.then(kept => kept.includes('an old message'))")
+        token = page.run("localStorage['token of demo-cy']")
+        assert cluster.api_key not in page.run(KEPT)
+
+    # The Home Screen opens the page twice without a server. The second tab has the queue.
+    with without_gateway(cluster), phone(chromium, start) as first:
+        first.click("text=demo-dan")
+        first.wait_text("an old message", "#messages")
+        first.wait_text("No connection", "#connection")
+        first.write("#text", "written offline")
+        tap(first, "#send")
+        first.wait(f"{KEPT}.then(kept => kept.includes('written offline'))")
+        assert first.run(f"{one('.toast')}?.textContent") is None
+        first.reload()
+        first.wait_text("written offline", ".message.sending")
+        first.screenshot(tmp_path / "offline.png")
+        with phone(chromium, start) as second:
+            second.wait_text("written offline", "#conversations")
+            os.kill(cluster.pid("supervisor"), signal.SIGCONT)
+            for page in (second, first):
+                page.call("Page.bringToFront")
+                page.wait(f"{one('#connection')}.hidden", 90)
+        first.wait_text("written offline", ".message.sent.own")
+        assert first.run("document.querySelectorAll('.message.own').length") == 1
+        assert texts() == ["an old message", "the last message", "written offline"]
+        # From now on the kept files are those of another build.
+        first.run(
+            "caches.keys().then(([name]) => caches.open(name)).then(cache => Promise.all("
+            "['./', 'chat.js'].map(path => cache.put(path, new Response('stale')))))"
+        )
+
+    # A notification opens this address.
+    backend.send("demo-eve", "demo-cy", text_payload("ring"))
+    with phone(chromium, f"{start}?zmqim-open=1:demo-eve#as=demo-cy") as page:
+        page.wait_text("ring", "#messages")
+        assert page.run(f"[{one('dialog')}, sessionStorage['api-key']]") == [None, None]
+        assert page.errors == []
+        page.click("#back")
+        page.click("#change-name")
+        page.click("[data-action=logOut]")
+        page.click("dialog:last-of-type .primary")
+        page.wait_text("needs the API key", "dialog")
+        kept = page.run(KEPT)
+        assert [text for text in (token, "demo-cy", "an old message") if text in kept] == []
+        login = json.dumps({"uid": "demo-cy", "token": token, "device_flag": 1})
+        asked = f"fetch('../me/login', {{method: 'POST', body: {login!r}}}).then(a => a.status)"
+        wait_for(lambda: page.run(asked) == 401, 30, "the end of the token")
+    assert texts().count("written offline") == 1
