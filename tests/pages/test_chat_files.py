@@ -195,7 +195,9 @@ def test_people_and_groups_get_avatars(cluster, tab, file, tmp_path):
     backend = BlockingBackend(cluster.http, cluster.api_key)
     group = backend.start_group(ann.uid, "Hikers", [ben.uid])
     backend.send(ann.uid, group, {"type": 1, "content": "hello"}, 2)
-    for button in ("text=Hikers", "#show-details", "#rename"):
+    ann.click("text=Hikers")
+    ann.wait_text(ben.uid, "#talk-about")  # Late members would move the buttons of the dialog.
+    for button in ("#show-details", "#rename"):
         ann.click(button)
     ann.pick("#avatar", file("hills.jpg", landscape()))
     ben.click("text=Hikers")
