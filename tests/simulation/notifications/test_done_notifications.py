@@ -128,6 +128,18 @@ def test_after_a_status_500_only_that_push_waits(stage, monkeypatch):
     assert not list(stage.plugin.notifier.shift.device_work_items())
 
 
+def test_a_late_replacement_comes_before_the_push_that_removes_it(stage):
+    stage.register(stage.near)
+    sent = write(stage, "ann")
+    stage.answers["apns"] = Answer(Outcome.RETRY, "500", 3_000, concerns_payload=True)
+    recall(stage, "ann", sent)
+    stage.wait(1)
+    stage.answers = {}
+    stage.got(4)
+    (_, replacement), (_, badge) = stage.last[-2:]
+    assert (replacement.is_recalled, badge.done) == (True, (Done("ann", PERSON, 1),))
+
+
 def test_the_memory_of_screens_has_a_bound(monkeypatch):
     monkeypatch.setattr(screens, "SCREEN_ENTRIES_MAX", 2 * screens.SHOWN_PER_DEVICE_MAX + 2)
     known, screen = screens.Screens(), screens.Screen()

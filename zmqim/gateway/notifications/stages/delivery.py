@@ -208,8 +208,12 @@ class Delivery:
             for one in waits.keys() - needed:
                 del waits[one]
         # A push that fails again and again must not stand before the others.
-        needed.sort(key=lambda one: waits.get(one, 0))
-        return [one for one in needed if waits.get(one, 0) <= now]
+        turns = {one: waits.get(one, 0) for one in needed if waits.get(one, 0) <= now}
+        if (badge := Payload(None, plan.badge)) in turns:  # It removes the replacements too.
+            turns[badge] = max(
+                turn for one, turn in turns.items() if one.is_recalled or one == badge
+            )
+        return sorted(turns, key=turns.__getitem__)
 
     def _needs_waking(self, plan: DevicePlan, row: DeviceRow) -> bool:
         """Return True if an app must remove a notification."""
