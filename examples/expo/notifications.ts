@@ -57,7 +57,8 @@ async function askForToken() {
   return granted ? Notifications.getDevicePushTokenAsync() : null;
 }
 
-async function dismissDone({ done = [] }: Data) {
+async function dismissDone({ done = [], badge }: Data) {
+  if (String(badge) === "0") return Notifications.dismissAllNotificationsAsync();
   const entries: Done[] = typeof done === "string" ? JSON.parse(done) : done; // FCM has only strings.
   for (const shown of await Notifications.getPresentedNotificationsAsync()) {
     const { identifier } = shown.request;
