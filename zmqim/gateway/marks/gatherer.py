@@ -50,6 +50,11 @@ from zmqim.wkproto.packets import Event
 
 GATHER_MS: Final = 100
 """Time for which the first read mark waits for further marks."""
+REST_MS_PER_REQUEST: Final = 25
+"""Time by which each request with marks delays the next ones. A log entry costs far more than a
+mark in it, so a busy gateway gathers longer."""
+REST_MS_MAX: Final = 800
+"""Maximum time between two rounds of marks. When reached: the gathered marks leave."""
 OPEN_MARKS_MAX: Final = 20_000
 """Maximum number of unanswered read marks per gateway. When reached: a mark is not stored, and its
 client makes an HTTP call."""
@@ -101,6 +106,7 @@ class MarkGatherer:
         self._unstored: list[_OpenMark] = []
         self._unannounced: list[_OpenMark] = []
         self._is_gathering = False
+        self._rests_until = 0
 
     def take(self, now: int, session: Session, packet: Event) -> None:
         """Take the EVENT with a session's mark. Exactly one answer follows."""
@@ -123,7 +129,7 @@ class MarkGatherer:
         self._budgets.charge(now, uid, (2 if is_pushed else 3) * REQUEST_WORK)
         if not self._is_gathering:
             self._is_gathering = True
-            self._wheel.add(now + GATHER_MS, self._send_gathered, None)
+            self._wheel.add(max(now + GATHER_MS, self._rests_until), self._send_gathered, None)
 
     def _mark_of(self, session: Session, wish: MarkWish) -> ReadMark:
         kind = wish.channel_type
@@ -141,7 +147,7 @@ class MarkGatherer:
         self._is_gathering = False
         unchecked, self._unchecked = self._unchecked, []
         for key, some in self._portions(unchecked, by_user=False):
-            self._counters.count("user_requests")
+            self._count_request(now)
             body = encode(ReadableQuery([one.mark for one in some]))
             self._requests.ask(now, _READ, key, body, READ_DEADLINE_MS, self._checked, some)
         self._store(now, None)
@@ -161,9 +167,14 @@ class MarkGatherer:
     def _store(self, now: int, _: None) -> None:
         unstored, self._unstored = self._unstored, []
         for key, some in self._portions(unstored, by_user=True):
-            self._counters.count("user_requests")
+            self._count_request(now)
             body = encode(MarkRead([one.mark for one in some]))
             self._requests.ask(now, _WRITE, key, body, READ_DEADLINE_MS, self._stored, some)
+
+    def _count_request(self, now: int) -> None:
+        self._counters.count("user_requests")
+        rests_until = max(now, self._rests_until) + REST_MS_PER_REQUEST
+        self._rests_until = min(rests_until, now + REST_MS_MAX)
 
     def _stored(self, now: int, marks: list[_OpenMark], code: int, body: bytes) -> None:
         result = _result_of(code, body)

@@ -17,7 +17,8 @@ from zmqim.chat.features.receipts.model import MarkRead, ReadMark, ReadsAnnounce
 from zmqim.chat.notices import decode_notice, decode_pushed
 from zmqim.chat.operations import AddMembers, SendMessage
 from zmqim.chat.queries import decode_query
-from zmqim.gateway.marks.gatherer import USER_OPEN_MARKS_MAX
+from zmqim.gateway.marks.gatherer import GATHER_MS, REST_MS_MAX, USER_OPEN_MARKS_MAX
+from zmqim.gateway.wheel import TICK_MS
 from zmqim.wkproto.packets import Event
 
 OLD = b'{"enabled":true,"receipts":true}'
@@ -277,3 +278,28 @@ def test_before_the_end_of_an_upgrade_the_logged_events_stay_as_they_were():
     group = Group(5, version=4)
     group.change(React(2, "g", group.first, "bob", emoji="+"))
     assert "change" not in group.settle()[CY][0]
+
+
+@pytest.mark.parametrize(("channels", "wait_ms"), [(1, GATHER_MS), (150, REST_MS_MAX)])
+def test_marks_gather_longer_after_a_round_with_many_requests(channels, wait_ms):
+    rig = Rig(partitions=64)
+    rig.up()
+    rig.core.offer_read_marks(True)
+    rig.open_session(ANN, "ann")
+
+    def mark(channel):
+        data = {"channel_id": channel, "channel_type": 2, "read_seq": 1}
+        rig.packets(ANN, Event("", "message_read.set", 0, json.dumps(data).encode()))
+
+    def has_left(channel):
+        return any(channel.encode() in item.body for item in rig.asked)
+
+    for number in range(channels):
+        mark(f"early{number}")
+    rig.advance(GATHER_MS + TICK_MS)
+    assert has_left("early0")
+    mark("later")
+    rig.advance(wait_ms - TICK_MS)
+    assert not has_left("later")
+    rig.advance(2 * TICK_MS)
+    assert has_left("later")
