@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Callable
+from contextlib import closing
+from functools import partial
 from typing import Annotated, Final, TypeVar
 
 import msgspec
 from msgspec import Meta, Struct
 
+from zmqim.chat.channels import peer_of, route_key_of_channel
 from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.partition.model import Bundled
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.queries import MessagesBy
 from zmqim.gateway.stored_message import StoredMessage
@@ -18,13 +22,13 @@ from zmqim.http_api.calls.dependencies import GivenCaller, GivenJsonCache
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Flag, about
-from zmqim.http_api.conversations.positions import positions_of_members
+from zmqim.http_api.conversations.positions import position_of_peer, positions_of_members
 from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.groups.handlers import channel_members
 from zmqim.http_api.groups.shapes import ChannelMembers, ChannelMembersRequest
-from zmqim.http_api.messages.changes.feed import message_updates, pins
+from zmqim.http_api.messages.changes.feed import changes_query, message_updates, pins
 from zmqim.http_api.messages.changes.shapes import PinsRequest, UpdatesAnswer, UpdatesRequest
-from zmqim.http_api.messages.history import page_of
+from zmqim.http_api.messages.history import history_query, page_of
 from zmqim.http_api.messages.look_up import find_messages
 from zmqim.http_api.messages.shapes import SyncItem
 from zmqim.http_api.partitions.caller import Caller
@@ -128,23 +132,65 @@ async def open_channel(
     and members. One call replaces six."""
     kind, uid = data.channel_type, data.login_uid
     channel = kind, channel_read_by(kind, data.channel_id, uid)
-    changes = await _changes(caller, data)
-    is_member = changes is not None
-    history = asyncio.create_task(_history(caller, json_cache, data, channel, is_member=is_member))
-    pinned = asyncio.create_task(_pins(caller, data, changes))
-    members = asyncio.create_task(_members(caller, data, is_member=is_member))
-    try:
-        await asyncio.gather(history, pinned, members)
-    finally:
-        for task in (history, pinned, members):
-            task.cancel()
-    answer = history.result()
-    answer.changes, answer.pins, answer.members = changes, pinned.result(), members.result()
-    return answer
+    updates = UpdatesRequest(data.channel_id, kind, uid, data.update_cursor)
+    newest = SyncItem(data.channel_id, kind, 0, 0, data.limit, 0)
+    queries: list[Bundled] = [changes_query(updates), history_query(uid, newest)]
+    with closing(_Ticks(caller, channel, uid)) as ticks:
+        await caller.read_ahead(route_key_of_channel(*channel), queries)
+        changes = await _changes(caller, updates)
+        page, shown = await page_of(caller, json_cache, uid, newest)
+        seen = _decode_seen(msgspec.json.encode(shown))  # Most of `shown` is cached JSON.
+        is_member = changes is not None
+        pinned = asyncio.create_task(_pins(caller, data, changes))
+        quoted = asyncio.create_task(_quoted(caller, channel, uid, seen))
+        read = asyncio.create_task(ticks.read_by_others(seen if is_member else []))
+        members = asyncio.create_task(_members(caller, data, is_member=is_member))
+        try:
+            parts = await asyncio.gather(pinned, quoted, read, members)
+        finally:
+            for task in (pinned, quoted, read, members):
+                task.cancel()
+    return OpenAnswer(shown, page.more, changes, *parts)
 
 
-async def _changes(caller: Caller, data: OpenRequest) -> UpdatesAnswer | None:
-    request = UpdatesRequest(data.channel_id, data.channel_type, data.login_uid, data.update_cursor)
+class _Ticks:
+    """Reads how far the others have read. In a person channel this begins before the history is
+    known, so that the reads share their trip."""
+
+    def __init__(self, caller: Caller, channel: Channel, uid: str) -> None:
+        self._caller = caller
+        self._channel = channel
+        self._uid = uid
+        self._of_peer: asyncio.Task[tuple[int, int] | None] | None = None
+        if uid and channel[0] == ChannelType.PERSON and (peer := peer_of(channel[1], uid)) != uid:
+            reading = partial(position_of_peer, caller, channel, peer)
+            self._of_peer = asyncio.create_task(_in_time(reading))
+
+    async def read_by_others(self, seen: list[_Seen]) -> int | None:
+        """Return `OpenAnswer.read_seq` for these messages."""
+        uid = self._uid
+        own = [one.message_seq for one in seen if one.from_uid == uid and not one.is_deleted]
+        if not (uid and own):
+            return 0
+        if self._of_peer is None:
+            return await _in_time(partial(self._read_by_members, own[-1]))
+        position = await self._of_peer
+        if position is None:
+            return None
+        read, erased = position
+        return read if erased < own[-1] else 0
+
+    async def _read_by_members(self, sequence: int) -> int:
+        positions = await positions_of_members(self._caller, self._channel, sequence)
+        return max([one.read for uid, one in positions.items() if uid != self._uid], default=0)
+
+    def close(self) -> None:
+        """End a read that nobody needs."""
+        if self._of_peer is not None:
+            self._of_peer.cancel()
+
+
+async def _changes(caller: Caller, request: UpdatesRequest) -> UpdatesAnswer | None:
     try:
         changes: UpdatesAnswer = await message_updates.fn(request, caller)
     except Problem as problem:
@@ -152,21 +198,6 @@ async def _changes(caller: Caller, data: OpenRequest) -> UpdatesAnswer | None:
             raise
         return None
     return changes
-
-
-async def _history(
-    caller: Caller, json_cache: JsonCache, data: OpenRequest, channel: Channel, *, is_member: bool
-) -> OpenAnswer:
-    uid = data.login_uid
-    wanted = SyncItem(data.channel_id, data.channel_type, 0, 0, data.limit, 0)
-    page, shown = await page_of(caller, json_cache, uid, wanted)
-    seen = _decode_seen(msgspec.json.encode(shown))  # Most of `shown` is cached JSON.
-    quoted = await _quoted(caller, channel, uid, seen)
-    own = [one.message_seq for one in seen if uid and one.from_uid == uid and not one.is_deleted]
-    read: int | None = 0
-    if own and is_member:
-        read = await _in_time(_read_by_others(caller, channel, uid, own[-1]))
-    return OpenAnswer(shown, page.more, None, None, quoted, read, None)
 
 
 async def _quoted(
@@ -187,11 +218,6 @@ def _quoted_by(message: _Seen) -> int:
         return 0
 
 
-async def _read_by_others(caller: Caller, channel: Channel, uid: str, sequence: int) -> int:
-    positions = await positions_of_members(caller, channel, sequence)
-    return max([one.read for reader, one in positions.items() if reader != uid], default=0)
-
-
 async def _pins(
     caller: Caller, data: OpenRequest, changes: UpdatesAnswer | None
 ) -> list[StoredMessage] | None:
@@ -208,12 +234,12 @@ async def _members(caller: Caller, data: OpenRequest, *, is_member: bool) -> Cha
     if not (data.with_members and has_list and caller.has(UserFeature.MEMBERS)):
         return None
     request = ChannelMembersRequest(data.channel_id, data.channel_type, data.login_uid)
-    return await _in_time(channel_members.fn(request, caller))
+    return await _in_time(partial(channel_members.fn, request, caller))
 
 
-async def _in_time(read: Awaitable[_PartT]) -> _PartT | None:
+async def _in_time(read: Callable[[], Awaitable[_PartT]]) -> _PartT | None:
     try:
         async with asyncio.timeout(SIDE_READ_MS_MAX / 1_000):
-            return await read
+            return await read()
     except (Problem, TimeoutError):
         return None

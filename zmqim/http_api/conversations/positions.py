@@ -73,6 +73,17 @@ async def positions_of_members(
         raise _unavailable() from None
 
 
+async def position_of_peer(caller: Caller, channel: Channel, peer: str) -> tuple[int, int]:
+    """Return the last sequence that one user of a person channel has read, and the last one that
+    was for an erased owner of the uid. Both reads travel at the same time."""
+    queries = [
+        (route_key_of_user(peer), PositionsQuery(*channel, [peer])),
+        (route_key_of_channel(*channel), PositionsQuery(*channel, [peer], in_channel=True)),
+    ]
+    (_, own), (_, shared) = await _ask(caller, queries)
+    return own.sequences[0], max(shared.hidden, default=0)
+
+
 async def _collect(caller: Caller, channel: Channel, sequence: int) -> dict[str, Position]:
     if channel[0] == ChannelType.PERSON:
         return await _read(caller, channel, set(named_in(*channel)), sequence)

@@ -17,6 +17,7 @@ import msgspec
 from zmqim.chat.channels import (
     canonical_channel_id,
     fault_of_name,
+    named_in,
     peer_of,
     route_key_of_channel,
     route_key_of_user,
@@ -100,6 +101,9 @@ async def check_rights(caller: Caller, route: Route, fields: Fields, wall_ms: in
     channels = channels_in(caller.uid, route.channels, fields)
     if caller.public is not None and right in (Right.WRITE, Right.SEND, Right.STREAM, Right.EDIT):
         caller.public.check_types(kind for kind, _ in channels)
+    if right in (Right.OWN, Right.HISTORY, Right.MEMBER):
+        # A user whom the id names is always a member, so only the other channels need a read.
+        channels = [one for one in channels if caller.uid not in named_in(*one)]
     found = await access_of(caller, channels)
     for channel, access in found.items():
         if channel[0] == ChannelType.TEMPORARY:

@@ -91,19 +91,8 @@ async def page_of(
     turn: asyncio.Lock | None = None,
 ) -> tuple[ShownPage, list[StoredMessage]]:
     """Return a page of history, and its messages with their streams as `login_uid` sees them."""
-    is_basic = wanted.event_summary_mode == "basic"
-    channel_id = channel_of(wanted.channel_type, wanted.channel_id, login_uid)
-    query = MessagesQuery(
-        wanted.channel_type,
-        channel_id,
-        login_uid,
-        wanted.start_message_seq,
-        wanted.end_message_seq,
-        wanted.limit or LIMIT_DEFAULT,
-        wanted.pull_mode,
-        streams=WITHOUT_SNAPSHOTS if is_basic else WITH_SNAPSHOTS,
-    )
-    name = channel_shown(wanted.channel_type, channel_id, login_uid)
+    query = history_query(login_uid, wanted)
+    name = channel_shown(query.channel_type, query.channel_id, login_uid)
     counts_markers = caller.chat.limit_counts_deleted
     page = await read_page(
         caller,
@@ -114,7 +103,22 @@ async def page_of(
         counts_markers=counts_markers,
         turn=turn,
     )
+    is_basic = query.streams == WITHOUT_SNAPSHOTS
     return page, with_streams(page.messages, page.streams, name, basic=is_basic)
+
+
+def history_query(login_uid: str, wanted: SyncItem) -> MessagesQuery:
+    """Return the first query for a page of history."""
+    return MessagesQuery(
+        wanted.channel_type,
+        channel_of(wanted.channel_type, wanted.channel_id, login_uid),
+        login_uid,
+        wanted.start_message_seq,
+        wanted.end_message_seq,
+        wanted.limit or LIMIT_DEFAULT,
+        wanted.pull_mode,
+        streams=WITHOUT_SNAPSHOTS if wanted.event_summary_mode == "basic" else WITH_SNAPSHOTS,
+    )
 
 
 @post(

@@ -30,6 +30,7 @@ from zmqim.chat.codes import Reason
 from zmqim.chat.encoding import Value, encode
 from zmqim.chat.features.long_changes.model import UNDER_WAY, OpenWork, Waiting, WorkQuery
 from zmqim.chat.features.owners.model import BeginErasure
+from zmqim.chat.features.partition.model import Answers, Bundled, PartQuery, Together
 from zmqim.chat.later_rules import guarded
 from zmqim.chat.operations import AppendEvent, Operation, SendMessage
 from zmqim.chat.queries import MembersQuery, Query
@@ -49,6 +50,7 @@ from zmqim.topology.user_settings import UserFeature
 from zmqim.topology.values import ChatSettings
 
 ResultT = TypeVar("ResultT", bound=Value)
+QueryT = TypeVar("QueryT", bound=Query)
 
 REQUEST_ID_BYTES: Final = 16
 CHANGES_AWAITED_MAX = 100
@@ -169,6 +171,7 @@ class Caller:
         """The limits of `[public]`. Backends and exempt users have none."""
         self._meter = meter
         self._holding = holding
+        self._ahead: deque[tuple[Query, bytes]] = deque()
 
     def has(self, feature: UserFeature) -> bool:
         """Return True if the caller may use a feature. Only users can lack one."""
@@ -275,10 +278,32 @@ class Caller:
     async def read(self, key: bytes, query: Query, expected: type[ResultT]) -> ResultT:
         """Send a query to the leader, and return its answer. Raise `Problem` if the leader refuses
         the query, or if no leader answers."""
-        if self.chat.removed_members_read_all and QUERIES[type(query)].reads_history:
-            query = replace(query, past_removal=True)
-        body = encode(query)
+        if self._ahead:
+            foreseen, result = self._ahead.popleft()
+            if foreseen == query and result:
+                return self._taken(Answer(OutcomeCode.DONE, result), expected)
+            self._ahead.clear()
+        body = encode(self._as_sent(query))
         return await self._ask(ItemKind.READ, key, body, limits.READ_DEADLINE_MS, expected)
+
+    async def read_ahead(self, key: bytes, queries: Sequence[Bundled]) -> None:
+        """Make the next reads of this call in one trip. They go to one partition, in this order.
+        Any other `read` drops the remaining answers, so no answer is older than the one before."""
+        partition = partition_of(key, self.partition_count)
+        parts = [PartQuery(partition, self._as_sent(query)) for query in queries]
+        try:
+            answers = await self.read(key, Together(parts), Answers)
+        except Problem as problem:
+            # Fallback for 0.4: its storages take these queries only one by one.
+            if isinstance(problem, StorageTooOld) or problem.code == "bad_request":
+                return
+            raise
+        self._ahead = deque(zip(queries, answers.results, strict=True))
+
+    def _as_sent(self, query: QueryT) -> QueryT:
+        if self.chat.removed_members_read_all and QUERIES[type(query)].reads_history:
+            return replace(query, past_removal=True)
+        return query
 
     async def members(self, key: bytes, query: MembersQuery) -> MembersPage:
         """Return a full page of members. If the channel has many former members, this takes several
@@ -348,6 +373,9 @@ class Caller:
             if not await memory.wait_for_large_slot():
                 raise _no_memory()
             answer = await self.ask(kind, key, body, deadline_ms)
+        return self._taken(answer, expected)
+
+    def _taken(self, answer: Answer, expected: type[ResultT]) -> ResultT:
         result = _expected(answer, expected)
         epoch = getattr(result, "epoch", None)
         if epoch is not None:

@@ -6,7 +6,11 @@ import json
 import pytest
 from helpers.clients.me_rig import ALL_FEATURES, MeRig
 
+from zmqim.bus.messages import ItemKind
 from zmqim.chat.features.overview.model import SettingsQuery
+from zmqim.chat.features.partition.model import Answers, Together
+from zmqim.chat.queries import decode_query
+from zmqim.errors import WireError
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 FUTURE_MS = 1 << 50
@@ -56,6 +60,40 @@ def test_a_removed_member_gets_only_the_earlier_messages(rig):
     assert [base64.b64decode(one["payload"]) for one in opened.pop("messages")] == [b"before"]
     assert not any(opened.values())
     assert rig.call(rig.log_in("eve"), "/channel/open", **GROUP).status_code == 403
+
+
+@pytest.mark.parametrize(
+    ("fault", "single_reads"),
+    [
+        (None, []),
+        ("unknown bundle", ["ChangesQuery", "MessagesQuery"]),
+        ("no changes", ["ChangesQuery", "MessagesQuery"]),
+        ("no history", ["MessagesQuery"]),
+    ],
+)
+def test_the_history_shares_a_trip_with_the_changes_and_is_never_older(rig, fault, single_reads):
+    with_bob = {"channel_id": "bob", "channel_type": 1}
+    rig.sent("ann", "bob", "hi", channel_type=1)
+    rig.done("/conversations/clearUnread", uid="bob", channel_id="ann", channel_type=1)
+    ann, asked, result_of = rig.log_in("ann"), [], rig.port._result
+    wanted = rig.call(ann, "/channel/open", **with_bob).json()
+    assert (len(wanted["messages"]), wanted["read_seq"]) == (1, 1)
+
+    def faulty(kind, body):
+        query = decode_query(body) if kind == ItemKind.READ else None
+        asked.append(type(query).__name__)
+        result = result_of(kind, body)
+        if fault is None or not isinstance(query, Together):
+            return result
+        if fault == "unknown bundle":
+            raise WireError("not a query")
+        changes, history = result.results
+        return Answers([b"", history] if fault == "no changes" else [changes, b""])
+
+    rig.port._result = faulty
+    assert rig.call(ann, "/channel/open", **with_bob).json() == wanted
+    others = [name for name in asked if name != "PositionsQuery"]
+    assert others == ["UserQuery", "Together", *single_reads]
 
 
 def test_the_members_need_their_feature():

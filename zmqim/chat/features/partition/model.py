@@ -8,9 +8,11 @@ import msgspec
 
 from zmqim.chat.encoding import Operation, Query, Result, Value
 from zmqim.chat.features.access.model import AccessQuery
+from zmqim.chat.features.changes.model import ChangesQuery
 from zmqim.chat.features.commands.model import CommandsQuery
 from zmqim.chat.features.conversations.model import HeadsQuery
 from zmqim.chat.features.last_seen.model import LastSeenQuery
+from zmqim.chat.features.messages.model import MessagesQuery
 from zmqim.chat.features.profiles.model import ProfilesQuery
 from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
@@ -108,24 +110,35 @@ class OutboxQuery(Query, tag=7, frozen=True):
     upto: int
 
 
+Bundled = (
+    HeadsQuery
+    | CommandsQuery
+    | ProfilesQuery
+    | AccessQuery
+    | LastSeenQuery
+    | ChangesQuery
+    | MessagesQuery
+)
+
+
 class PartQuery(Value, frozen=True):
     """One part of a `Together`: a query about channels or users of one partition."""
 
     partition: int
-    query: HeadsQuery | CommandsQuery | ProfilesQuery | AccessQuery | LastSeenQuery
+    query: Bundled
 
 
-def items_in(
-    query: HeadsQuery | CommandsQuery | ProfilesQuery | AccessQuery | LastSeenQuery,
-) -> int:
+def items_in(query: Bundled) -> int:
     """Return the number of channels or users in a part."""
+    if isinstance(query, ChangesQuery | MessagesQuery):
+        return 1
     return len(query.uids if isinstance(query, ProfilesQuery | LastSeenQuery) else query.channels)
 
 
 class Together(Query, tag=24, frozen=True):
     """Queries for several partitions in one request to a storage. Answer: `Answers`.
 
-    The storage answers the parts for partitions that it leads.
+    The storage answers the parts for partitions that it leads, in their order.
     """
 
     parts: list[PartQuery]

@@ -62,11 +62,9 @@ async def message_updates(data: UpdatesRequest, caller: GivenCaller) -> UpdatesA
     """Catch up on changed messages. The answer has one row for each message with an edit, a recall,
     a deletion, a reaction or a pin since the cursor. Get the first cursor before you read the
     history. A removed member gets status 403."""
-    kind, uid = data.channel_type, data.login_uid
-    channel_id = channel_read_by(kind, data.channel_id, uid)
+    query = changes_query(data)
+    kind, channel_id, uid = query.channel_type, query.channel_id, query.login_uid
     key = route_key_of_channel(kind, channel_id)
-    owner = xxh3_64_hexdigest(encode((kind, channel_id, uid)))
-    query = ChangesQuery(kind, channel_id, uid, _cursor_in(data.update_cursor, owner), data.limit)
     page = await caller.read(key, query, ChangesPage)
     if page.cursor is None and not page.is_removed:
         await caller.write(key, CountChanges())
@@ -76,8 +74,20 @@ async def message_updates(data: UpdatesRequest, caller: GivenCaller) -> UpdatesA
         raise Problem(403, Refusal.NOT_ACCESSIBLE.value, text, hint=hint)
     name = channel_shown(kind, channel_id, uid)
     messages = stored_messages(page.messages, page.streams, name, basic=False)
-    cursor = ".".join([owner, *map(str, astuple(page.cursor))])
+    cursor = ".".join([_owner_of(kind, channel_id, uid), *map(str, astuple(page.cursor))])
     return UpdatesAnswer([_updated(one) for one in messages], cursor, page.more, page.reset)
+
+
+def changes_query(data: UpdatesRequest) -> ChangesQuery:
+    """Return the query for a page of the feed. Raise `Problem` for a wrong channel or cursor."""
+    kind, uid = data.channel_type, data.login_uid
+    channel_id = channel_read_by(kind, data.channel_id, uid)
+    cursor = _cursor_in(data.update_cursor, _owner_of(kind, channel_id, uid))
+    return ChangesQuery(kind, channel_id, uid, cursor, data.limit)
+
+
+def _owner_of(channel_type: int, channel_id: str, uid: str) -> str:
+    return xxh3_64_hexdigest(encode((channel_type, channel_id, uid)))
 
 
 def _cursor_in(text: str, owner: str) -> Cursor | None:
