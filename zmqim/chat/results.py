@@ -66,7 +66,8 @@ def decode_answer(body: bytes, expected: type[_ResultT]) -> _ResultT | Rejected:
     try:
         return _decoder_of(expected)(body)
     except (msgspec.DecodeError, ValueError) as error:
-        raise WireError(f"not a valid {expected.__name__}: {error}") from None
+        name = getattr(expected, "__name__", expected)  # A union of results has no name.
+        raise WireError(f"not a valid {name}: {error}") from None
 
 
 @cache

@@ -9,6 +9,7 @@ A client continues from the lowest watermark, so it misses no change
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from typing import Final, NamedTuple
 
 from msgspec.structs import replace
@@ -51,6 +52,7 @@ from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.conversations import tidying
 from zmqim.http_api.conversations.parking import UNPARKED_LISTS_MAX, ListParker
+from zmqim.http_api.partitions.bundles import ProfileReads
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of, pages_of
 
@@ -256,13 +258,15 @@ class Directory:
         past_removal: bool = False,
         *,
         with_summaries: bool = False,
+        profiles: ProfileReads | None = None,
     ) -> Heads:
-        """Return the latest state of each channel for the reader `uid`. If the messages do not fit
-        into an answer, leave out the large ones."""
+        """Return the latest state of each channel for the reader `uid`, and read `profiles` on the
+        way. If the messages do not fit into an answer, leave out the large ones."""
+        read = partial(self._read_heads, uid, wanted, past_removal, with_summaries, profiles)
         try:
-            return await self._read_heads(uid, wanted, past_removal, with_summaries)
+            return await read()
         except AnswerTooLarge:
-            return await self._read_heads(uid, wanted, past_removal, with_summaries, omits=True)
+            return await read(omits=True)
 
     async def _read_heads(
         self,
@@ -270,6 +274,7 @@ class Directory:
         wanted: Sequence[HeadWanted],
         past_removal: bool,
         with_summaries: bool = False,
+        profiles: ProfileReads | None = None,
         *,
         omits: bool = False,
     ) -> Heads:
@@ -289,6 +294,7 @@ class Directory:
             ),
             PackedHeads,
             AnswerRoom(),
+            profiles,
         ):
             if isinstance(page, Problem):
                 continue

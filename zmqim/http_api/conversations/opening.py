@@ -32,7 +32,6 @@ from zmqim.http_api.messages.history import history_query, page_of
 from zmqim.http_api.messages.look_up import find_messages
 from zmqim.http_api.messages.shapes import SyncItem
 from zmqim.http_api.partitions.caller import Caller
-from zmqim.http_api.partitions.json_cache import JsonCache
 from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.ids import Channel

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from typing import Annotated, Final, Literal, cast
 
 import msgspec
@@ -56,7 +55,7 @@ from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import ask_application, commit
 from zmqim.http_api.partitions.names import channel_of, check_uid
-from zmqim.http_api.partitions.user_reader import profiles_of
+from zmqim.http_api.partitions.user_reader import profile_reads, profiles_in
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.users.profile_fields import (
     Avatar,
@@ -237,13 +236,10 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
         name for name, one in zip(names, rows, strict=True) if one.channel_type in _TYPES_OF_TWO
     ]
     wanted = [head_wanted(one, 1, WITH_SNAPSHOTS) for one in rows]
-    is_whole = not (data.cursor or page.next)
-    heads, profiles, read_settings = await asyncio.gather(
-        directory.heads(uid, wanted, with_summaries=True),
-        _profiles(caller, peers),
-        _settings(caller, uid, [] if data.channels else rows, is_whole=is_whole),
-    )
-    settings |= read_settings
+    has_profiles = caller.has(UserFeature.PROFILES)
+    reads = profile_reads(caller, peers if has_profiles else [])
+    heads = await directory.heads(uid, wanted, with_summaries=True, profiles=reads)
+    profiles = profiles_in(reads) if has_profiles else dict.fromkeys(peers, NO_PROFILE)
     unchanged: list[UnchangedRow] = []
     answer, pauses = Overview([], [], page.next.hex()), Pauses(caller.pause)
     for row, name, view in zip(rows, names, heads.views, strict=True):
@@ -276,30 +272,11 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
     return answer
 
 
-async def _profiles(caller: Caller, peers: list[str]) -> dict[str, Profile]:
-    if not caller.has(UserFeature.PROFILES):
-        return dict.fromkeys(peers, NO_PROFILE)
-    return await profiles_of(caller, peers, may_lack=True)
-
-
-async def _settings(
-    caller: Caller, uid: str, rows: list[ConversationRow], *, is_whole: bool
-) -> dict[tuple[int, str], Settings]:
-    """Return the settings of these rows. If they are the whole list, one scan is cheapest."""
-    named, size = [(one.channel_type, one.channel_id) for one in rows], HEADS_PER_QUERY_MAX
-    parts = [named[first : first + size] for first in range(0, len(named), size)]
-    found: dict[tuple[int, str], Settings] = {}
-    for part in [[]] if is_whole and rows else parts:
-        page = await caller.read(route_key_of_user(uid), SettingsQuery(uid, part), SettingsPage)
-        found |= {(kind, name): one for kind, name, one in page.settings}
-    return found
-
-
 async def _own_rows(
     data: OverviewRequest, caller: Caller, directory: Directory
 ) -> tuple[Rows, dict[tuple[int, str], Settings]]:
-    """Return the wanted rows from the user's partition, and the settings of named channels."""
-    uid = data.uid
+    """Return the wanted rows from the user's partition, and at least their settings."""
+    uid, key = data.uid, route_key_of_user(data.uid)
     try:
         after = bytes.fromhex(data.cursor)
     except ValueError:
@@ -309,14 +286,26 @@ async def _own_rows(
         for one in data.channels
     }
     if named:
-        key = route_key_of_user(uid)
         own = await caller.read(key, SettingsQuery(uid, sorted(named)), SettingsPage)
-        settings = {(kind, name): one for kind, name, one in own.settings}
         if caller.shared.content_epoch is None:  # No other read of this call has the epoch.
             await directory.lists(uid, [])
-        return Rows(directory.corrected(uid, own.rows), 0), settings
+        return Rows(directory.corrected(uid, own.rows), 0), _by_channel(own)
     query = ConversationsQuery(uid, after, data.limit, skips_parked=True)
-    return await directory.stored_page(query), {}
+    if not after:  # Most lists have one page, and one scan finds all their settings.
+        scan = SettingsQuery(uid, [])
+        await caller.read_ahead(key, [scan, query])
+        settings = _by_channel(await caller.read(key, scan, SettingsPage))
+        return await directory.stored_page(query), settings
+    page, settings = await directory.stored_page(query), {}
+    channels = [(one.channel_type, one.channel_id) for one in page.rows]
+    for first in range(0, len(channels), HEADS_PER_QUERY_MAX):
+        some = SettingsQuery(uid, channels[first : first + HEADS_PER_QUERY_MAX])
+        settings |= _by_channel(await caller.read(key, some, SettingsPage))
+    return page, settings
+
+
+def _by_channel(page: SettingsPage) -> dict[tuple[int, str], Settings]:
+    return {(kind, name): one for kind, name, one in page.settings}
 
 
 def _shown(

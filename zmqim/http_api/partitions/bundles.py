@@ -9,7 +9,7 @@ rounds it sends each remaining query separately.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple, TypeVar, cast
 
 from zmqim.chat.features.partition.model import items_in
 from zmqim.chat.features.profiles.model import Profiles, ProfilesQuery
@@ -39,6 +39,30 @@ class RoutedQuery(NamedTuple):
     partition: int
     key: bytes
     query: HeadsQuery | CommandsQuery | ProfilesQuery
+
+
+class ProfileReads:
+    """Queries for profiles that can travel in the bundles of another read, and then their pages."""
+
+    def __init__(self, queries: list[RoutedQuery]) -> None:
+        self.queries = queries
+        self.pages: list[Profiles | Problem] = []
+
+    async def read_with(
+        self,
+        caller: Caller,
+        others: Sequence[RoutedQuery],
+        expected: type[PageT],
+        room: AnswerRoom | None,
+    ) -> list[PageT | Problem]:
+        """Read `others` as `read_bundled` does, together with the profiles if they are unread."""
+        if len(self.pages) == len(self.queries):
+            return await read_bundled(caller, others, expected, room)
+        # The tag of a page decides its type, and each page answers the query at its position.
+        either = cast("type[PageT]", expected | Profiles)
+        pages = await read_bundled(caller, [*others, *self.queries], either, room)
+        self.pages = [page for page in pages[len(others) :] if isinstance(page, Profiles | Problem)]
+        return pages[: len(others)]
 
 
 async def read_bundled(

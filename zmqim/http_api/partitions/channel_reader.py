@@ -14,7 +14,7 @@ from zmqim.gateway.partitions.grouping import by_partition, portions
 from zmqim.http_api.calls.answer_room import AnswerRoom
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.slices import SLICE_ITEMS_MAX
-from zmqim.http_api.partitions.bundles import RoutedQuery, read_bundled
+from zmqim.http_api.partitions.bundles import ProfileReads, RoutedQuery
 from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.ids import Channel
 
@@ -67,15 +67,17 @@ async def pages_of(
     query_of: Callable[[list[WantedT]], HeadsQuery | CommandsQuery],
     expected: type[PageT],
     room: AnswerRoom | None,
+    profiles: ProfileReads | None = None,
 ) -> AsyncIterator[tuple[list[int], PageT | Problem]]:
     """Query the partitions of all channels in `wanted`. Raise `AnswerTooLarge` if the pages do
-    not fit into `room`.
+    not fit into `room`. The first round also reads the `profiles`.
 
     Yield pairs: positions in `wanted`, and the page about them or the `Problem` of their
     partition. A page may have fewer items than positions.
     """
     left = await _positions_by_partition(caller.shared, wanted)
     round_size = ROUND_CHANNELS_MAX
+    profiles = profiles or ProfileReads([])
     while left:
         await caller.shared.slices.pause_for(wanted)
         asked = _next_round(left, round_size)
@@ -84,7 +86,7 @@ async def pages_of(
             some = [wanted[number] for number in numbers]
             key = route_key_of_channel(some[0].channel_type, some[0].channel_id)
             queries.append(RoutedQuery(partition, key, query_of(some)))
-        pages = await read_bundled(caller, queries, expected, room)
+        pages = await profiles.read_with(caller, queries, expected, room)
         for (partition, numbers), page in zip(asked.items(), pages, strict=True):
             yield numbers, page
             rest = left.pop(partition)

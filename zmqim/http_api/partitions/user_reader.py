@@ -10,28 +10,36 @@ from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX, Profile, Profiles
 from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.gateway.partitions.grouping import portions
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.bundles import RoutedQuery, read_bundled
+from zmqim.http_api.partitions.bundles import ProfileReads, RoutedQuery, read_bundled
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.ids import Channel
 from zmqim.ring.partitions import partition_of
 
 
-async def profiles_of(
-    caller: Caller, uids: Iterable[str], *, may_lack: bool = False
-) -> dict[str, Profile]:
-    """Return the profile of each uid. If a partition does not answer, raise `Problem`, or with
-    `may_lack` leave its users out."""
+async def profiles_of(caller: Caller, uids: Iterable[str]) -> dict[str, Profile]:
+    """Return the profile of each uid. Raise `Problem` if a partition does not answer."""
+    reads = profile_reads(caller, uids)
+    reads.pages = await read_bundled(caller, reads.queries, Profiles)
+    if any(isinstance(page, Problem) for page in reads.pages):
+        raise Problem(503, "unavailable", "some names could not be read", hint="try again")
+    return profiles_in(reads)
+
+
+def profile_reads(caller: Caller, uids: Iterable[str]) -> ProfileReads:
+    """Return the queries for the profiles of these users."""
     count = caller.partition_count
     parts = portions(dict.fromkeys(uids), route_key_of_user, count, NAMED_UIDS_MAX)
-    queries = [
-        RoutedQuery(partition_of(key, count), key, ProfilesQuery(part)) for key, part in parts
-    ]
+    return ProfileReads(
+        [RoutedQuery(partition_of(key, count), key, ProfilesQuery(part)) for key, part in parts]
+    )
+
+
+def profiles_in(reads: ProfileReads) -> dict[str, Profile]:
+    """Return the profiles by uid, without the users whose partition has not answered."""
     found: dict[str, Profile] = {}
-    for (_, part), page in zip(parts, await read_bundled(caller, queries, Profiles), strict=True):
-        if not isinstance(page, Problem):
-            found.update(zip(part, [row.profile for row in page.rows], strict=True))
-        elif not may_lack:
-            raise Problem(503, "unavailable", "some names could not be read", hint="try again")
+    for (_, _, query), page in zip(reads.queries, reads.pages, strict=True):
+        if isinstance(query, ProfilesQuery) and isinstance(page, Profiles):
+            found.update(zip(query.uids, [row.profile for row in page.rows], strict=True))
     return found
 
 

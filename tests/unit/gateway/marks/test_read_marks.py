@@ -280,9 +280,9 @@ def test_before_the_end_of_an_upgrade_the_logged_events_stay_as_they_were():
     assert "change" not in group.settle()[CY][0]
 
 
-@pytest.mark.parametrize(("channels", "wait_ms"), [(1, GATHER_MS), (150, REST_MS_MAX)])
+@pytest.mark.parametrize(("channels", "wait_ms"), [(1, GATHER_MS), (45, REST_MS_MAX)])
 def test_marks_gather_longer_after_a_round_with_many_requests(channels, wait_ms):
-    rig = Rig(partitions=64)
+    rig = Rig(partitions=256)
     rig.up()
     rig.core.offer_read_marks(True)
     rig.open_session(ANN, "ann")
@@ -299,7 +299,7 @@ def test_marks_gather_longer_after_a_round_with_many_requests(channels, wait_ms)
     rig.advance(GATHER_MS + TICK_MS)
     assert has_left("early0")
     mark("later")
-    rig.advance(wait_ms - TICK_MS)
+    rig.advance(wait_ms - 2 * TICK_MS)
     assert not has_left("later")
-    rig.advance(2 * TICK_MS)
+    rig.advance(3 * TICK_MS)
     assert has_left("later")

@@ -136,7 +136,24 @@ def test_each_change_of_a_row_changes_its_tag(rig, path, fields):
     assert (after["g"] == before["g"], after["bob"] == before["bob"]) == (True, False)
 
 
-def test_a_page_reads_only_its_own_settings(rig):
+def test_a_list_reads_its_rows_with_the_settings_and_the_names_with_the_heads(rig):
+    rig.sent("bob", "ann", "hi", channel_type=1)
+    rig.done("/user/profile_set", uid="bob", name="Robert")
+    ann, asked, result_of = rig.log_in("ann"), [], rig.port._result
+
+    def noting(kind, body):
+        query = decode_query(body)
+        parts = [one.query for one in query.parts] if isinstance(query, Together) else [query]
+        asked.append({type(one).__name__.removesuffix("Query") for one in parts})
+        return result_of(kind, body)
+
+    rig.port._result = noting
+    rows = rig.call(ann, "/conversation/overview").json()["conversations"]
+    assert {row["channel_id"]: row["title"] for row in rows} == {"g": "", "bob": "Robert"}
+    assert asked == [{"User"}, {"Settings", "Conversations"}, {"Heads", "Profiles"}]
+
+
+def test_a_later_page_reads_only_its_own_settings(rig):
     for name in "abcd":
         rig.done("/channel", channel_id=name, channel_type=2, subscribers=["ann"])
         rig.done("/conversations/settings", uid="ann", channel_id=name, channel_type=2, pinned=True)
@@ -154,7 +171,7 @@ def test_a_page_reads_only_its_own_settings(rig):
         pins += [row["channel_id"] for row in page["conversations"] if row["pinned"]]
         cursor = page["next_cursor"]
     assert (counts, sorted(pins), set(page)) == (
-        [2, 2, 1],
+        [4, 2, 1],
         list("abcd"),
         {"conversations", "unresolved", "next_cursor"},
     )

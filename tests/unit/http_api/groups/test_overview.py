@@ -9,10 +9,12 @@ from helpers.clients.group_rig import GroupRig
 from helpers.clients.me_rig import ALL_FEATURES
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
+from zmqim.chat.encoding import encode
 from zmqim.chat.features.overview import apply as settings
 from zmqim.chat.features.profiles import apply as profiles
 from zmqim.chat.features.profiles.model import ProfilesQuery
-from zmqim.chat.queries import decode_query
+from zmqim.chat.queries import Together, decode_query
+from zmqim.chat.results import Answers, decode_result
 from zmqim.gateway.plugin import Answer
 
 BOB = {"channel_id": "bob", "channel_type": 1}
@@ -55,9 +57,15 @@ def test_a_conversation_whose_name_cannot_be_read_is_unresolved(rig):
     ask = rig.port.ask
 
     async def without_profiles(kind, key, body, deadline_ms):
-        if kind == ItemKind.READ and isinstance(decode_query(body), ProfilesQuery):
+        query = decode_query(body) if kind == ItemKind.READ else None
+        if isinstance(query, ProfilesQuery):
             return Answer(OutcomeCode.UNAVAILABLE, b"")
-        return await ask(kind, key, body, deadline_ms)
+        answer = await ask(kind, key, body, deadline_ms)
+        if not isinstance(query, Together):
+            return answer
+        parts = zip(query.parts, decode_result(answer.result).results, strict=True)
+        pages = [b"" if isinstance(part.query, ProfilesQuery) else page for part, page in parts]
+        return Answer(OutcomeCode.DONE, encode(Answers(pages)))
 
     rig.port.ask = without_profiles
     page = rig.done("/conversation/overview", uid="admin")

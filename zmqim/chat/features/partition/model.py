@@ -10,9 +10,10 @@ from zmqim.chat.encoding import Operation, Query, Result, Value
 from zmqim.chat.features.access.model import AccessQuery
 from zmqim.chat.features.changes.model import ChangesQuery
 from zmqim.chat.features.commands.model import CommandsQuery
-from zmqim.chat.features.conversations.model import HeadsQuery
+from zmqim.chat.features.conversations.model import ConversationsQuery, HeadsQuery
 from zmqim.chat.features.last_seen.model import LastSeenQuery
 from zmqim.chat.features.messages.model import MessagesQuery
+from zmqim.chat.features.overview.model import SettingsQuery
 from zmqim.chat.features.profiles.model import ProfilesQuery
 from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
@@ -118,6 +119,8 @@ Bundled = (
     | LastSeenQuery
     | ChangesQuery
     | MessagesQuery
+    | ConversationsQuery
+    | SettingsQuery
 )
 
 
@@ -130,8 +133,10 @@ class PartQuery(Value, frozen=True):
 
 def items_in(query: Bundled) -> int:
     """Return the number of channels or users in a part."""
-    if isinstance(query, ChangesQuery | MessagesQuery):
+    if isinstance(query, ChangesQuery | MessagesQuery | ConversationsQuery):
         return 1
+    if isinstance(query, SettingsQuery):
+        return max(len(query.channels), 1)
     return len(query.uids if isinstance(query, ProfilesQuery | LastSeenQuery) else query.channels)
 
 
