@@ -30,7 +30,7 @@ LARGE_BYTES: Final = 1 * MB
 LARGE_AT_ONCE_MAX: Final = 2
 """Maximum number of separate queries that such a call has open, because each answer may have 4 MB.
 When reached: the other queries wait for their turn."""
-_UNKNOWN: Final = -1
+_UNKNOWN: Final = ""
 
 
 class RoutedQuery(NamedTuple):
@@ -99,10 +99,10 @@ async def read_bundled(
 
 
 def _bundles(
-    homes: dict[int, int], queries: Sequence[RoutedQuery], left: list[int]
+    homes: dict[int, str], queries: Sequence[RoutedQuery], left: list[int]
 ) -> list[list[int]]:
     bundles: list[list[int]] = []
-    open_bundles: dict[int, tuple[list[int], int]] = {}
+    open_bundles: dict[str, tuple[list[int], int]] = {}
     for number in left:
         one = queries[number]
         home = homes.get(one.partition, _UNKNOWN)
@@ -141,7 +141,8 @@ async def _round(
             found[bundle[0]] = answer
             behind += bundle[1:]
             continue
-        home = homes.get(first, first)
+        # Fallback for 0.4: its storages do not name themselves, so a partition stands in.
+        home = answer.storage or homes.get(first, str(first))
         for number, body in zip(bundle, answer.results, strict=True):
             if body:
                 page = decode_answer(body, expected)

@@ -141,7 +141,7 @@ class Shared:
         self.partition_of_channel = lru_cache(limits.JSON_CACHE_ROWS_MAX)(
             lambda kind, name: partition_of(route_key_of_channel(kind, name), partition_count)
         )
-        self.homes: dict[int, int] = {}
+        self.homes: dict[int, str] = {}
         """Partitions with the same value share a bundle, because the same storage answered them
         last time. A wrong value costs one more round."""
         self.furthest_reads = FurthestReads()

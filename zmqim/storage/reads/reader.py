@@ -47,6 +47,7 @@ class Reader:
         partitions: Mapping[int, Partition],
         journal: JournalReader,
         transient: dict[int, list[NoticeItem]],
+        storage: str,
     ) -> None:
         self.now = self.wall_ms = 0
         self.count = 0
@@ -56,6 +57,7 @@ class Reader:
         """Partitions that need an entry with a new stamp."""
         self._partitions = partitions
         self._journal = journal
+        self._storage = storage
         self._transient = transient
         self._login_numbers = LoginNumbers()
 
@@ -67,7 +69,7 @@ class Reader:
         pages = _BundlePages()
         for replica, part in zip(read.replicas, query.parts, strict=True):
             pages.add(b"" if pages.is_full else self._whole(replica, part.query))
-        return pages.result()
+        return pages.result(self._storage)
 
     def slices(self, read: Read, rows: int) -> Iterator[bytes | None]:
         """Yield None after each slice of about `rows` rows, and at last the answer."""
@@ -82,7 +84,7 @@ class Reader:
                 if page is not None:
                     pages.add(page)
                 yield None
-        yield pages.result()
+        yield pages.result(self._storage)
 
     def _whole(self, replica: Partition | None, query: Query) -> bytes:
         if replica is None:
@@ -171,5 +173,5 @@ class _BundlePages:
         self._pages.append(page)
         self._size += len(page)
 
-    def result(self) -> bytes:
-        return encode(Answers(self._pages))
+    def result(self, storage: str) -> bytes:
+        return encode(Answers(self._pages, storage))

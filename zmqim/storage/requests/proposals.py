@@ -108,7 +108,7 @@ class Proposals:
         """Confirmed reads that the shell passes to the indexer, if the storage `has_index`."""
         self.damages: list[SegmentDamaged] = []
         self.repeats = Repeats()
-        self.reader = Reader(partitions, journal, self.transient)
+        self.reader = Reader(partitions, journal, self.transient, multi_raft.me)
         self.reads = ReadScheduler(
             self.reader, view, partitions, sizes.slice_work, self.answer_with
         )

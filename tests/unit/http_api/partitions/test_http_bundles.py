@@ -7,6 +7,7 @@ import asyncio
 from types import SimpleNamespace
 from typing import cast
 
+import pytest
 from helpers.cores.chat_partition import Partition
 
 from zmqim.bus.messages import OutcomeCode
@@ -26,6 +27,7 @@ class Storages:
 
     def __init__(self, leaders: dict[int, int]) -> None:
         self.leaders = leaders
+        self.name_of = "storage-{}".format
         self.asked: list[list[int]] = []
         """The partitions in each request."""
         self.partition = Partition()
@@ -42,7 +44,7 @@ class Storages:
         self.asked.append([part.partition for part in query.parts])
         assert sum(len(part.query.channels) for part in query.parts) <= HEADS_PER_QUERY_MAX
         results = [self._part(leader, part) for part in query.parts]
-        return Answer(OutcomeCode.DONE, encode(Answers(results)))
+        return Answer(OutcomeCode.DONE, encode(Answers(results, self.name_of(leader))))
 
     def _part(self, leader: int, part: PartQuery) -> bytes:
         is_here = self.leaders.get(part.partition) == leader
@@ -64,9 +66,19 @@ def test_one_storage_gets_one_request() -> None:
     assert storages.asked == [list(range(64))]
 
 
-def test_the_gateway_learns_the_bundles_and_learns_again_when_leaders_move() -> None:
+def test_partitions_that_different_calls_have_met_share_a_bundle() -> None:
+    storages = Storages(dict.fromkeys(range(6), 1))
+    for partitions in ([0, 1], [2, 3], [4, 5], [0, 2, 4]):
+        storages.read(partitions)
+    assert storages.asked == [[0, 2, 4]]
+
+
+@pytest.mark.parametrize("has_names", [True, False])
+def test_the_gateway_learns_the_bundles_and_learns_again_when_leaders_move(has_names: bool) -> None:
     leaders = {number: number % 3 for number in range(9)}
     storages = Storages(leaders)
+    if not has_names:
+        storages.name_of = "".format
     assert storages.read(list(range(9))) == [1] * 9
     assert storages.asked == [list(range(9)), [1, 2, 4, 5, 7, 8], [2, 5, 8]]
     assert storages.read(list(range(9))) == [1] * 9

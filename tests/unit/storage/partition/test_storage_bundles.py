@@ -40,6 +40,7 @@ def lasts(outcome: Outcome) -> list[int | None]:
     """Return the last sequence in each part of the answer; None for a part that was left out."""
     answers = result_of(outcome)
     assert isinstance(answers, Answers)
+    assert answers.storage
     found: list[int | None] = []
     for body in answers.results:
         page = decode_result(body) if body else None

@@ -168,6 +168,8 @@ class Answers(Result, tag=24, frozen=True):
     """One encoded result for each part of a `Together`, or b"" for a part without an answer."""
 
     results: list[bytes]
+    storage: str = ""
+    """The name of the storage that has answered."""
 
 
 def _check_parts(query: Together) -> None:
