@@ -11,6 +11,8 @@ import ctypes
 import os
 import signal
 import struct
+import subprocess
+import sys
 from collections.abc import Callable
 from errno import ENOSYS
 from typing import Final
@@ -66,6 +68,12 @@ def confined(work: Callable[[], bytes], answer_bytes_max: int) -> bytes:
         os.waitpid(pid, 0)
 
 
+def sandbox_works() -> bool:
+    """Return False on other processors, and under emulators and kernels without seccomp."""
+    command = [sys.executable, "-P", "-m", __name__]  # The caller may have threads.
+    return subprocess.run(command, capture_output=True, check=False).returncode == 0
+
+
 def _confine() -> None:
     steps = _filter_for(os.uname().machine)
     code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *one) for one in steps))
@@ -90,3 +98,7 @@ def _filter_for(machine: str) -> list[tuple[int, int, int, int]]:
     # libde265 starts a thread. The first argument of `clone` tells a thread from a process.
     steps += [(_IF_EQUAL, 0, 3, clone), (_LOAD, 0, 0, 16), (_IF_SET, 0, 1, _CLONE_THREAD), allow]
     return [*steps, refuse]
+
+
+if __name__ == "__main__":
+    sys.exit(not confined(lambda: b"!", 1))

@@ -41,10 +41,16 @@ def test_a_wrong_table_is_refused(keys, sentence):
 
 
 @pytest.mark.needs_libheif
-def test_doctor_names_the_library_for_heic_if_it_is_missing(monkeypatch):
+def test_doctor_says_why_heic_has_no_thumbnails_and_does_not_fail(monkeypatch):
     assert check_pictures(with_files("")) == []
-    monkeypatch.setattr("zmqim.files.libheif.LIBRARY", "libabsent.so.1")
-    assert "apt-get install libheif1" in check_pictures(with_files(""))[0].change
+    for name, value, cause in (
+        ("sys.executable", "false", "no seccomp sandbox"),
+        ("zmqim.files.libheif.LIBRARY", "libabsent.so.1", "libheif is missing"),
+    ):
+        monkeypatch.setattr(name, value)
+        (check,) = check_pictures(with_files(""))
+        assert cause in check.found
+        assert not check.change
 
 
 def test_several_hosts_need_a_store_that_they_share():

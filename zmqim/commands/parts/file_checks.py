@@ -12,6 +12,7 @@ from zmqim.commands.output.progress import say_between
 from zmqim.errors import UsageError
 from zmqim.files.errors import StoreError
 from zmqim.files.libheif import heic_fault
+from zmqim.files.sandbox import sandbox_works
 from zmqim.files.store import folder_of
 from zmqim.gateway.file_upkeep import open_store
 from zmqim.node.machine_checks import Check
@@ -39,15 +40,12 @@ def check_file_store(topology: Topology, data: Path) -> list[Check]:
 
 
 def check_pictures(topology: Topology) -> list[Check]:
-    """Return a check if the cluster stores files, but cannot decode the photos of iPhones."""
-    if topology.files is None or not (fault := heic_fault()):
+    """Say if the gateways cannot decode HEIC. The decoder is optional, so this is no failure."""
+    if topology.files is None:
         return []
-    change = (
-        "A HEIC photo gets no thumbnail, and cannot be an avatar. Install libheif 1.13 or later"
-        " with libde265. On Debian and Ubuntu, run `apt-get install libheif1`, and also install"
-        " libheif-plugin-libde265 if that package exists."
-    )
-    return [Check("pictures", fault, change)]
+    fault = heic_fault() or ("" if sandbox_works() else "this machine has no seccomp sandbox")
+    found = f"no thumbnails or avatars from HEIC, because {fault}: docs/operate/files.md"
+    return [Check("pictures", found)] if fault else []
 
 
 def check_new_store(present: Topology, wanted: Topology, data: Path) -> None:
