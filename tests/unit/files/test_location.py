@@ -77,6 +77,28 @@ def test_other_metadata_stays():
     assert cleaned(PICTURES["jpeg with gain map"]).count(cleaned(made.jpeg())) == 2
 
 
+@pytest.mark.parametrize(
+    "text", ["geo:lat=48.8584", "48.8584° N, 2.2945° E", "At 48°51'30\"N", "Lat 48.858 Long 2.294"]
+)
+def test_a_caption_or_keyword_loses_its_coordinates(text):
+    words = text.encode()
+    xmp = b'<a d:LRFTargetLat="48.8584"><dc:subject><li>%s</li><li>stays</li></dc:subject></a>'
+    dataset = b"\x1c\x02\x19" + len(words).to_bytes(2) + words
+    resource = b"Photoshop 3.0\08BIM\x04\x04\0\0" + len(dataset).to_bytes(4) + dataset
+    photo = made.saved("jpeg", xmp=xmp % words, comment=words, extra=made.segment(0xED, resource))
+    assert words not in cleaned(photo)
+    assert b"48.8584" not in cleaned(photo)
+    assert b"<li>stays</li>" in cleaned(photo)
+
+
+def test_a_png_with_the_long_history_of_an_editor_is_cleaned():
+    history = b"XML:com.adobe.xmp\0\0\0\0\0" + made.XMP + b"<li>xmp.did:0123</li>" * 400_000
+    plain = made.saved("png")
+    after = cleaned(plain[:33] + made.chunk(b"iTXt", history) + plain[33:])
+    assert not made.has_location(after)
+    assert frames_of(after) == frames_of(plain)
+
+
 def test_a_jpeg_without_its_end_marker_is_cleaned():
     for rest in (b"", made.VIDEO):
         assert cleaned(made.jpeg()[:-2] + rest) == cleaned(made.jpeg())[:-2]

@@ -14,7 +14,12 @@ _PLACE_WORDS: Final = re.compile(
     rb"gps|(?<![a-z])geo(?!m|rg)|latit|longt?it|altit|location|coordinat|address|country|province|landmark"
     rb"|(?<![a-z])(?:city|state|place|lat|lon|lng)(?![a-z])"
 )
-_COORDINATES: Final = re.compile(rb"\d\.\d{4,20}+[ ,;nsew+-]{1,5}+\d{1,3}+\.\d{4}")
+_COORDINATES: Final = re.compile(
+    rb"\d\.\d{4,20}+[ ,;nsew\xc2\xb0+-]{1,8}+\d{1,3}+\.\d{4}"
+    rb"|\d\xc2?\xb0 ?\d\d?(?:\.\d{1,9}+)?(?:'|\xe2\x80\xb2)"
+    rb"|(?<![a-z])(?:lat|latitude|lng|lon|long|longitude)[ :=+-]{1,4}+\d{1,3}+\.\d{3}"
+)
+"""A pair of decimal degrees, degrees with minutes, or one named coordinate, as in geo:lat=1.234."""
 
 
 class Uncleanable(Exception):
@@ -43,6 +48,14 @@ def erase(part: memoryview, filler: bytes = b"\0") -> None:
 
 
 def names_a_place(text: bytes | memoryview) -> bool:
-    """Return True if a name or a free text has a word for a location, or two coordinates."""
-    letters = bytes(text).replace(b"\0", b"").lower()  # This also reads UTF-16.
-    return bool(_PLACE_WORDS.search(letters) or _COORDINATES.search(letters))
+    """Return True if a name or a free text has a word for a location, or coordinates."""
+    return bool(_PLACE_WORDS.search(_letters_of(text))) or has_coordinates(text)
+
+
+def has_coordinates(text: bytes | memoryview) -> bool:
+    """Return True if a free text has coordinates."""
+    return bool(_COORDINATES.search(_letters_of(text)))
+
+
+def _letters_of(text: bytes | memoryview) -> bytes:
+    return bytes(text).replace(b"\0", b"").lower()  # This also reads UTF-16.

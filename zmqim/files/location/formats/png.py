@@ -57,6 +57,8 @@ def _clean_chunk(kind: bytes, chunk: memoryview, budget: Budget) -> None:
 
 def _clean_text(kind: bytes, body: memoryview, budget: Budget) -> bool:
     """Return False if the whole chunk must go."""
+    if len(body) > TEXT_BYTES_MAX:  # Photoshop can list megabytes of earlier documents.
+        return False
     budget.spend(len(body))
     keyword, _, text = bytes(body).partition(b"\0")
     is_packed = kind == b"zTXt" or (kind == b"iTXt" and text[:1] != b"\0")

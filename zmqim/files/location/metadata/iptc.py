@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.files.location.work import Budget, erase
+from zmqim.files.location.work import Budget, erase, has_coordinates
 
 _IPTC_RESOURCE: Final = b"\x04\x04"
 _DATASET_MARK: Final = 0x1C
@@ -29,9 +29,9 @@ def clean_resources(block: memoryview, budget: Budget) -> None:
 
 def _clean_datasets(block: memoryview, budget: Budget) -> None:
     while len(block) >= 5 and block[0] == _DATASET_MARK and block[3] < 0x80:
-        budget.spend()
         end = 5 + int.from_bytes(block[3:5])
-        if (block[1], block[2]) in _PLACES:
+        budget.spend(end)
+        if (block[1], block[2]) in _PLACES or has_coordinates(block[5:end]):
             erase(block[5:end], b" ")
         block = block[end:]
     erase(block)

@@ -9,12 +9,13 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from zmqim.files.location.work import Budget, erase, names_a_place
+from zmqim.files.location.work import Budget, erase, has_coordinates, names_a_place
 
 _TAG: Final = re.compile(rb"""<(/?)([^\s<>/!?]++)(?:"[^"<]*+"|'[^'<]*+'|[^<>"'])*+>""")
 _ATTRIBUTE: Final = re.compile(rb"""\s([^\s=]++)\s*+=\s*+(?:"[^"]*+"|'[^']*+')""")
 _REMOVED: Final = re.compile(
-    rb"City|State|Place|WorldRegion|MotionPhoto|MicroVideo|:(?:Data|image|MakerNote)$"
+    rb"City|State|Place|WorldRegion|(?:Lat|Lon|Lng)$"
+    rb"|MotionPhoto|MicroVideo|:(?:Data|image|MakerNote)$"
 )
 """Further names of places, the marks of a motion photo whose video is cut off, and embedded data.
 The last two can have their own position."""
@@ -31,6 +32,8 @@ def clean_xmp(packet: memoryview, budget: Budget) -> None:
     depth = start = end = 0
     for tag in _TAG.finditer(text):
         budget.spend(steps=2)
+        if has_coordinates(text[end : tag.start()]):  # A caption or a keyword.
+            erase(packet[end : tag.start()], b" ")
         end = tag.end()
         if not depth:
             start = tag.start()
