@@ -187,6 +187,16 @@ def test_fcm_names_done_notifications_and_replaces_a_text_without_a_sound(rigs):
     assert "sound" not in json.dumps(recalled).lower()
 
 
+def test_fcm_stores_no_replacement_in_place_of_another_alert(rigs):
+    rig = rigs["fcm"]
+    rig.requests.clear()
+    for may_be_stored in (True, False):
+        rig.send(replace(NOTE, is_recalled=True, may_be_stored=may_be_stored))
+    rig.send(BadgeUpdate("bob", 1, may_be_stored=False))  # It has its own collapse key.
+    ttls = [json.loads(one.body)["message"]["android"]["ttl"] for one in rig.requests]
+    assert ttls == ["86400s", "0s", "86400s"]
+
+
 def test_fcm_logs_in_once_and_only_for_the_first_device(tmp_path):
     with SenderRig(tmp_path, "fcm") as rig:
         rig.sender.look()

@@ -72,7 +72,7 @@ class Notification:
     is_recalled: bool = False
     """True if this replaces the text of a recalled message, without a sound."""
     may_be_stored: bool = True
-    """APNs stores one push for an absent phone. False if this push must not take that place."""
+    """APNs and FCM store one alert for an absent phone. False if this must not take its place."""
 
 
 @dataclass(frozen=True, slots=True)

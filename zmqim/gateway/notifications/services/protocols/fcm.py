@@ -98,6 +98,8 @@ class Fcm:
         if isinstance(what, BadgeUpdate):
             android |= {"priority": "NORMAL", "collapseKey": "badge"}
             return message
+        if not what.may_be_stored:  # For an absent phone, FCM keeps only the last notification.
+            android["ttl"] = "0s"
         # A device has only four collapse keys, so conversations use tags.
         shown: Json = {"tag": tag_of(what), "notificationCount": what.unread}
         if what.is_recalled:
