@@ -12,7 +12,7 @@ from zmqim.chat.operations import MoveCursor
 from zmqim.gateway.notifications import screens
 from zmqim.gateway.notifications.services.values import Answer, Done, Outcome
 from zmqim.gateway.notifications.stages import plans
-from zmqim.gateway.notifications.work_items import Target
+from zmqim.gateway.notifications.work_items import READS_MAX, Target, WorkItem
 
 PERSON = 1
 BROWSER = "https://push.example/1"
@@ -149,3 +149,10 @@ def test_the_memory_of_screens_has_a_bound(monkeypatch):
     for target in [*targets, *targets[1:]]:
         known.put(target, screen.copy())
     assert [len(known.of(one).shown) for one in targets] == [0, 32, 32]
+
+
+def test_a_waiting_device_gathers_a_bounded_number_of_reads():
+    waiting = WorkItem(0)
+    for number in range(READS_MAX + 5):
+        waiting = waiting.merged(WorkItem(0, reads=frozenset([(PERSON, str(number))])))
+    assert len(waiting.reads) == READS_MAX

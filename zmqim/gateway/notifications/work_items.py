@@ -17,6 +17,9 @@ from zmqim.gateway.notifications.services.values import Device
 Name = tuple[int, str]
 """The type and the canonical id of a channel."""
 EVERY_PARTITION: Final = -1
+READS_MAX: Final = 1_000
+"""Maximum number of read conversations that waiting work items gather. When reached: `done` names a
+further one only if the notifier remembers its notification, and it has no unread message."""
 
 
 class Payload(NamedTuple):
@@ -61,7 +64,7 @@ class WorkItem(NamedTuple):
             gaps,
             self.is_bulk and other.is_bulk,
             max(self.failures, other.failures),
-            self.reads | other.reads,
+            self.reads if len(self.reads) >= READS_MAX else self.reads | other.reads,
             self.recalls | other.recalls,
             {**self.waits, **other.waits},
         )
