@@ -192,6 +192,19 @@ def test_the_worker_removes_done_and_recalled_texts_and_renews_its_subscription(
     assert (after["device_id"], worker.errors) == (before["device_id"], [])
 
 
+def test_a_recall_spares_a_later_message_and_a_user_who_looks_at_the_chat(ben):
+    assert ben.switch()
+    worker = ben.worker()
+    recall = {"body": "Message recalled", "message_seq": 1, "recalled": True}
+    for sender, more in (("ann", {"body": "later", "message_seq": 2}), ("ann", recall)):
+        notice = {"title": sender, "channel_id": sender, "channel_type": 1, "badge": 1, **more}
+        worker.run(f"showInTurn({json.dumps(notice)})")
+    worker.wait("isHidden().then(hidden => !hidden)")
+    worker.run(f"showInTurn({json.dumps(notice | {'channel_id': 'dan'})})")
+    worker.wait(f"{SHOWN}.then(all => String(all) === 'ann,later')")
+    assert (worker.run("shownCount"), worker.errors) == (3, [])
+
+
 def test_a_hidden_tab_shows_the_notification_itself(ben, chromium):
     backend = ben.backend
     group = backend.start_group("demo-ann", "Hikers", [ben.uid])

@@ -63,7 +63,8 @@ async function show(notice) {
   const { channel_id: id, channel_type: type, message_seq: sequence } = notice;
   const tag = `zmqim ${uid} ${type} ${id}`;
   const done = Array.isArray(notice.done) ? notice.done : [];
-  let isRepeat = false;
+  /** @type {Notification | undefined} */
+  let before;
   for (const shown of await worker.registration.getNotifications().catch(() => [])) {
     /** @type {ShownMessage} */
     const data = shown.data ?? {};
@@ -74,20 +75,27 @@ async function show(notice) {
         one.channel_id === data.id &&
         one.message_seq >= data.sequence,
     );
-    isRepeat ||= isSame && Boolean(id) && data.sequence === sequence;
+    if (isSame) before = shown;
     // Safari replaces nothing by its tag. Other browsers do, and a close could hit the new one.
     if (isSame ? ignoresTags() : isDone) shown.close();
   }
-  const isQuiet = isRepeat || Boolean(notice.recalled);
+  const isQuiet = Boolean(notice.recalled || (id && before?.data.sequence === sequence));
+  // A hidden tab may have shown a later message, of which the server knows nothing.
+  const later = notice.recalled && before?.data.sequence > sequence ? before : undefined;
+  const { title, body } = later ?? notice;
   const options = {
-    body: notice.body,
+    body,
     tag,
     renotify: !isQuiet,
     silent: isQuiet || undefined,
     icon: given.get("icon") || undefined,
-    data: { type, id, sequence },
+    data: later?.data ?? { type, id, sequence },
   };
-  await worker.registration.showNotification(notice.title || location.host, options);
+  await worker.registration.showNotification(title || location.host, options);
+  // There was no text to replace. But without a visible tab, a push must leave a notification.
+  if (notice.recalled && !before && !(await isHidden())) {
+    for (const shown of await worker.registration.getNotifications({ tag })) shown.close();
+  }
   if (id) await navigator.setAppBadge?.(notice.badge).catch(() => {});
 }
 
@@ -98,7 +106,11 @@ function ignoresTags() {
 
 /** @param {Notice} notice A hidden tab has received the message, so the server sends nothing. */
 async function showIfHidden(notice) {
-  if ((await tabs()).every((tab) => tab.visibilityState === "hidden")) await showInTurn(notice);
+  if (await isHidden()) await showInTurn(notice);
+}
+
+async function isHidden() {
+  return (await tabs()).every((tab) => tab.visibilityState === "hidden");
 }
 
 /**
