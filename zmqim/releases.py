@@ -135,6 +135,7 @@ V0_5: Final = Release(
         "files": "versions_expire remove_location",
         "jwt": "backdated_seconds",
         "me": "hide_blocked",
+        "notifications": "replace_recalled",
         "public": (
             "channel_types messages_per_minute bytes_per_day file_bytes_per_day strangers_per_day "
             "additions_per_day connections_per_user logins_per_address exempt_uids words_file"

@@ -76,6 +76,7 @@ def push_url(tmp_path_factory):
 def cluster(tmp_path_factory, push_url):
     folder = tmp_path_factory.mktemp("cluster")
     text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text(extra=ALL_FEATURES))
+    text += "[notifications]\nreplace_recalled = true\n"
     running = RunningCluster(folder, text + table_of("webpush", folder, push_url))
     try:
         yield running.up()

@@ -308,6 +308,8 @@ def _without_new_rights(wanted: Topology, last: Topology, data: DataFolder) -> T
         text = re.sub(r"(?m)^remove_location = .*\n", "", text)
     if last.files is None:
         text = re.sub(r"(?m)^\[files\].*\n", "", text)
+    if last.notifications is None or not last.notifications.replace_recalled:
+        text = re.sub(r"(?m)^\[notifications\]\nreplace_recalled = .*\n", "", text)
     if last.notifications is None:
         text = re.sub(r"(?m)^\[notifications.*\n(.+\n)*", "", text)
     return read(text, data.topology)

@@ -84,6 +84,8 @@ class NotificationSettings:
     gateways: tuple[str, ...] = ()
     """The gateways that send notifications. Empty stands for all gateways."""
     content: bool = True
+    replace_recalled: bool = False
+    """True if a further notification replaces the text of a recalled message."""
     wait_ms: int = 3_000
     ttl_seconds: int = 86_400
     timeout_ms: int = 10_000
@@ -107,6 +109,7 @@ def read_notifications(root: Table, read_url: UrlReader) -> NotificationSettings
     settings = NotificationSettings(
         gateways=table.texts("gateways") if "gateways" in table else (),
         content=table.flag("content", usual.content),
+        replace_recalled=table.flag("replace_recalled", usual.replace_recalled),
         wait_ms=table.integer("wait_ms", usual.wait_ms, 0, 60_000),
         ttl_seconds=table.integer("ttl_seconds", usual.ttl_seconds, 1, _TTL_SECONDS_MOST),
         timeout_ms=table.integer("timeout_ms", usual.timeout_ms, 1, 60_000),

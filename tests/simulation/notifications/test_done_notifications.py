@@ -20,8 +20,8 @@ pytestmark = pytest.mark.promise("P20")
 
 
 @pytest.fixture
-def stage():
-    made = NotifierStage()
+def stage(request):
+    made = NotifierStage(**getattr(request, "param", {"replace_recalled": True}))
     yield made
     made.plugin.kill()
 
@@ -85,6 +85,17 @@ def test_a_recall_replaces_the_text_once_and_a_webhook_gets_only_a_badge(stage):
     )
     assert stage.got() == [("mate", "", 0), ("phone", "", 0)]
     assert dict(stage.last)["phone"].done == (Done("ann", PERSON, 3),)
+
+
+@pytest.mark.parametrize("stage", [{}], indirect=True)
+def test_without_the_setting_a_recall_sends_only_a_badge_with_done(stage):
+    stage.register(stage.near)
+    stage.register(stage.near, BROWSER, "webpush")
+    _, last = (write(stage, "ann") for _ in range(2))
+    stage.got(0)
+    recall(stage, "ann", last)
+    assert stage.got() == [("phone", "", 1)]
+    assert stage.last[0][1].done == (Done("ann", PERSON, 2),)
 
 
 def test_a_new_notifier_names_the_read_conversation_too(stage):

@@ -68,6 +68,7 @@ def test_the_quickstart_of_a_new_version_does_not_undo_a_change(tmp_path):
 def test_the_quickstart_of_a_new_version_gives_users_no_new_right(tmp_path):
     new = shipped("quickstart.toml").read_text()
     old = new.replace("[notifications.webpush]", "").replace("\ncontact =", "\n# contact =")
+    old = old.replace("[notifications]\n", "# ")
     old = old.replace("\nremove_location", "\n# remove_location")
     last = read_learned(old.replace("\nfeatures =", "\n# features =").replace("[files]", ""))
     for _ in range(2):
@@ -85,6 +86,13 @@ def test_only_a_new_quickstart_removes_locations(tmp_path):
     last = read_learned(new.replace("\nremove_location", "\n# remove_location"))
     assert not started(tmp_path, last, new).files.remove_location
     assert started(tmp_path, read_learned(new), new).files.remove_location
+
+
+def test_only_a_new_quickstart_replaces_recalled_texts(tmp_path):
+    new = shipped("quickstart.toml").read_text()
+    last = read_learned(new.replace("[notifications]\n", "# "))
+    assert not started(tmp_path, last, new).notifications.replace_recalled
+    assert started(tmp_path, read_learned(new), new).notifications.replace_recalled
 
 
 def test_the_quickstart_of_a_new_version_keeps_the_features_of_the_last_start(tmp_path):

@@ -59,9 +59,8 @@ class Phones:
         self._random = world.fork()
         self._partitions = gateways[0].topology.partitions
         self._away_until = dict.fromkeys(SERVICES, 0)
-        self._plugins = [
-            SimulatedPlugin(one, NotificationSettings(), self._serve) for one in gateways
-        ]
+        settings = NotificationSettings(replace_recalled=True)
+        self._plugins = [SimulatedPlugin(one, settings, self._serve) for one in gateways]
         self._shifts: list[Shift | None] = []
         self._stored: dict[str, tuple[str, int]] = {}
         """The notification that APNs would keep for each phone."""

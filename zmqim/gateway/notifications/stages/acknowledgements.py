@@ -56,8 +56,8 @@ class Acknowledgements:
         target = target_of(uid, row)
         if work_item.recounts and not device_of(row).takes_badge_updates:
             # A browser hears of a read only with its next notification.
-            may_show = self._delivery.may_show(target, work_item.recalls)
-            work_item = work_item._replace(recounts=may_show)
+            recalls = work_item.recalls if self._tools.settings.replace_recalled else ()
+            work_item = work_item._replace(recounts=self._delivery.may_show(target, recalls))
         if work_item.runs and len(self.stage) < WATCHED_DEVICES_MAX:
             self.stage.add(_Login(target, row.device_flag, row.device_id), work_item)
         elif work_item.runs or work_item.recounts:

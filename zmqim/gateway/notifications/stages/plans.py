@@ -379,7 +379,7 @@ class Planner:
         assert plan.row is not None
         is_done = not (unread.count and asked.is_listed) or unread.seen >= shown.sequence
         if unread.recalled and shown.has_text:
-            if device_of(plan.row).replaces_texts:
+            if self._tools.settings.replace_recalled and device_of(plan.row).replaces_texts:
                 plan.recalled[name] = unread
             else:
                 is_done = True
