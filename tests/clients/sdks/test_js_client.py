@@ -96,7 +96,6 @@ def test_a_case_of_the_client(project, server, case):
 
 
 def test_blocks_and_the_offline_copy(project, new_cluster, tmp_path):
-    """Erasures and purges would add to the trips that other tests count on the shared cluster."""
     text = topology(tmp_path, UserFeature, "[search]\n")
     server = new_cluster(text.replace("[me]\n", "[me]\nhide_blocked = true\n")).up()
     run(project, "node", "blocks.mjs", env=environment(server))

@@ -180,6 +180,19 @@ const CASES = {
     await becomes(() => [later.problem?.code, store.items.size, later.conversations], ["login_failed", 0, []]);
   },
 
+  /** The app leaves the screen while it renews its token, and the new token expires too. */
+  async token_expires_twice(uid) {
+    const store = asyncStore();
+    const tokens = [() => jwtOf(uid), () => (chat.link.sleep(), jwtOf(uid, -100))];
+    const chat = await withCopy(uid, store, { token: () => tokens.shift()?.() ?? jwtOf(uid) });
+    chat.link.socket.emit("message", JSON.stringify({ method: "disconnect", params: { reasonCode: 2 } }));
+    await becomes(() => chat.state, "asleep");
+    const queued = chat.person("friend").send("queued");
+    chat.link.wake();
+    await becomes(() => [queued.state, chat.state], ["sent", "online"]);
+    chat.close();
+  },
+
   /** A restore has lost two messages that the client has stored. */
   async content_epoch(uid) {
     const { store, chat: first, write, id } = await storedGroup(uid, ["secret words"]);
@@ -217,7 +230,16 @@ const CASES = {
     const later = await withCopy(uid, store, { request });
     await drops(store, "secret words");
     assert.deepEqual(texts(later.group(id)), []);
+    await keeps(store, `"epoch":${epoch}`);
     later.close();
+
+    // A cluster that was set up anew has a lower epoch than the copy.
+    const last = await withCopy(uid, store);
+    await last.group(id).open();
+    const own = last.group(id).send("a typo");
+    await becomes(() => own.state, "sent");
+    await last.group(id).edit(own, "no typo");
+    last.close();
   },
 
   async bounds(uid) {

@@ -41,6 +41,8 @@ export class Api {
   epoch;
   /** The time of the last waking, or Infinity during a sleep. A sleep uses up no patience. */
   wokeAt = 0;
+  /** The highest epoch in an answer. That of the copy is higher if the cluster was set up anew. */
+  #servedEpoch = 0;
   #login;
   #onRestore;
   /** @type {Map<unknown, Promise<unknown>>} The last change of each channel, and of the user. */
@@ -291,9 +293,10 @@ export class Api {
   /** @param {Headers} headers */
   #takeHeaders = (headers) => {
     const epoch = headers.get("x-wk-content-epoch");
-    if (!epoch || Number(epoch) <= (this.epoch ??= Number(epoch))) return;
-    this.epoch = Number(epoch);
-    this.#onRestore();
+    if (!epoch) return;
+    const known = this.epoch;
+    this.epoch = this.#servedEpoch = Math.max(this.#servedEpoch, Number(epoch));
+    if (this.epoch !== (known ?? this.epoch)) this.#onRestore();
   };
 }
 

@@ -50,6 +50,7 @@ export class Connection {
   #attempt = 0;
   #failures = 0;
   #hasOpened = false;
+  /** True for the one attempt after a refusal. Later, the new token can have expired too. */
   #isTokenFresh = false;
   #retry = 0;
   #ping = 0;
@@ -193,7 +194,6 @@ export class Connection {
     }
     if (attempt !== this.#attempt) return;
     this.#failures = 0;
-    this.#isTokenFresh = false;
     this.#ping = setInterval(() => {
       this.#expectFrame();
       this.request("ping").catch(() => {});
@@ -209,9 +209,9 @@ export class Connection {
    */
   #takeRefusal(code, message, reason) {
     if (reason === WRONG_TOKEN && !this.#isTokenFresh) {
-      this.#isTokenFresh = true;
       this.#api.forgetToken();
       this.lose();
+      this.#isTokenFresh = true;
     } else this.end(new ChatError(reason === BANNED ? "banned" : code, message, { reason }));
   }
 
@@ -264,6 +264,7 @@ export class Connection {
   #change(state, problem) {
     if (this.state === "asleep") this.#api.wokeAt = performance.now();
     if (state === "asleep") this.#api.wokeAt = Infinity;
+    this.#isTokenFresh = false;
     this.state = state;
     this.problem = problem;
     this.#api.hasEnded = state === "ended";
