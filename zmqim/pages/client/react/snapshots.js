@@ -41,6 +41,7 @@ const HISTORY = /** @type {const} */ ([
 const MESSAGE = /** @type {const} */ ([
   "id", "number", "sequence", "sender", "time", "text", "payload", "file", "progress", "state",
   "problem", "replyTo", "version", "reactions", "isPinned", "isDeleted", "revoker", "stream",
+  "expiresAt",
 ]);
 
 /** @type {WeakMap<Message, string>} A key must not change when the message gets its id. */
@@ -108,7 +109,9 @@ export function stable(before, next, depth = 0) {
   const moved = new Map(Array.isArray(old) ? old.map((item) => [item?.key, item]) : []);
   let isSame = old !== null && Object.keys(old).length === Object.keys(next).length;
   const entries = Object.entries(next).map(([name, value]) => {
-    const kept = stable((value?.key && moved.get(value.key)) ?? old?.[name], value, depth + 1);
+    const here = old?.[name];
+    const was = here?.key === value?.key ? here : (moved.get(value?.key) ?? here);
+    const kept = stable(was, value, depth + 1);
     isSame &&= old !== null && name in old && Object.is(kept, old[name]);
     return [name, kept];
   });
