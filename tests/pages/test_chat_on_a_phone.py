@@ -220,6 +220,12 @@ def test_the_page_starts_without_its_server_and_without_the_key(
             "['./', 'chat.js'].map(path => cache.put(path, new Response('stale')))))"
         )
 
+    # The error page of a proxy ends neither the login nor the copy.
+    with phone(chromium, start, "fetch = async () => new Response('', { status: 403 })") as page:
+        page.wait_text("Another server than zmqim", "#connection")
+        assert page.run("localStorage['login of demo-cy']")
+        assert "an old message" in page.run(KEPT)
+
     # A notification opens this address.
     backend.send("demo-eve", "demo-cy", text_payload("ring"))
     with phone(chromium, f"{start}?zmqim-open=1:demo-eve#as=demo-cy") as page:

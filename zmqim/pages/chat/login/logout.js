@@ -15,7 +15,8 @@ let isLeaving = false;
 export function watchLogouts({ uid, isKept }, wishes) {
   chat.on("state", async (state) => {
     const { problem } = chat;
-    if (state !== "ended" || !problem || problem.isTemporary) return;
+    // A fault of the server, or the page of a proxy, says nothing about the login.
+    if (state !== "ended" || !problem?.code || problem.isTemporary || problem.status >= 500) return;
     if (problem.code === "logged_out") forgetToken(uid);
     else forgetLogin(uid);
     if (!isKept || hasLoggedIn() || isLeaving) return;
