@@ -164,7 +164,8 @@ def _run_apps(arguments: dict[str, Any]) -> int:
         fields = msgspec.to_builtins(report)
         print_json({"compiled": is_compiled(cluster), "shape": "apps", **fields})
     else:
-        stdout_console().print(str(report), markup=False)
+        for line in str(report).splitlines():  # The console escapes a line break in a text.
+            stdout_console().print(line, markup=False)
     return EXIT_FAILED if report.actions.faults else EXIT_OK
 
 
