@@ -5,8 +5,8 @@ import { installProviders } from "zmqim/wukong";
 import { address, backend, chatOf, eventually, jwtOf, online } from "./users.mjs";
 
 const [name] = process.argv.slice(2);
-const ann = await online(`ann-${name}`);
-const BEN = `ben-${name}`;
+const ann = await online(`ann-${name}-${process.pid}`);
+const BEN = `ben-${name}-${process.pid}`;
 const becomes = (read, wanted) => eventually(() => assert.deepEqual(read(), wanted));
 const texts = (place) => place.messages.map((one) => one.text);
 const toAnn = { from_uid: BEN, channel_id: ann.uid, channel_type: 1, header: { red_dot: 1 } };
