@@ -627,6 +627,7 @@ class Sockets:
         Frames of existing links come first, and Hellos last, because they begin new links.
         """
         self._assert_not_forked()
+        self.counters["turns"] += 1
         arrivals: list[Arrival] = []
         now = time.monotonic()
         self._keep_keys(now, arrivals)
@@ -886,6 +887,7 @@ _COUNTERS: Final = (
     "handshakes_failed",
     "bad_parts",
     "bad_publisher_addresses",
+    "turns",
 )
 
 

@@ -43,6 +43,7 @@ HELP: Final = {
     "bus_sends_unreachable": "Frames for a connection that had closed.",
     "bus_sends_without_link": "Messages for a process to which no link was up.",
     "bus_stale_frame": "Frames of a link that had ended, or of a process that had left.",
+    "bus_turns": "Passes of this process through its loop.",
     "bus_wrong_name": "Welcomes from another process than the topology names at this address.",
     # Gateways.
     "gateway_backend_sends": "Messages of backends (HTTP) that were stored or pushed.",
