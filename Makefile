@@ -26,7 +26,7 @@ up bench chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTH
 NEEDED := .compiled/.installed
 endif
 
-.PHONY: help docs setup compiled wheel test-compiled test-plain up format lint lint-client test test-all sim processes check coverage bench compare side-by-side growth soak chaos pins clean
+.PHONY: help docs setup compiled wheel test-compiled test-plain up format lint lint-client test test-all sim processes check coverage bench compare side-by-side scale growth soak chaos pins clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
@@ -138,6 +138,9 @@ compare: .compiled/.installed  ## Measure a day: COMPARE="--wukongim PATH --befo
 
 side-by-side: .compiled/.installed  ## Measure this build beside another one: SIDE=FOLDER.
 	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.side_by_side $(SIDE)
+
+scale: .compiled/.installed  ## Measure how much more work more hosts do, as root: SCALE=--help.
+	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.scale $(SCALE)
 
 growth: .compiled/.installed  ## Measure whether costs grow with the past: GROWTH=--help.
 	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.growth $(GROWTH)

@@ -29,23 +29,24 @@ def chart_of(comparison: Comparison) -> str:
         f'width="{WIDTH}" role="img" font-family="sans-serif" font-size="14" fill="{INK}">',
         f"<title>{escape(heading)}</title>",
         '<rect width="100%" height="100%" rx="8" fill="white"/>',
-        f'<g font-weight="bold">{_text(WIDTH / 2, 28, heading, "middle")}</g>',
+        f'<g font-weight="bold">{text_at(WIDTH / 2, 28, heading, "middle")}</g>',
     ]
     for number, (title, value) in enumerate(ratios.items()):
         top, length = TOP + number * ROW_HEIGHT, value * scale
         parts += [
-            _text(LEFT - 10, top + 14, title, "end"),
+            text_at(LEFT - 10, top + 14, title, "end"),
             f'<rect x="{LEFT}" y="{top}" width="{length:.0f}" height="{BAR_HEIGHT}" '
             f'fill="{FASTER if value >= 1 else SLOWER}"/>',
-            _text(max(LEFT + length, level) + 6, top + 14, f"{value:.2f}×", "start"),
+            text_at(max(LEFT + length, level) + 6, top + 14, f"{value:.2f}×", "start"),
         ]
     parts += [
         f'<path d="M{level:.0f} {TOP - 8}V{bottom}" stroke="{INK}" stroke-dasharray="4 3"/>',
-        _text(level, bottom + 18, "as fast as WuKongIM", "middle"),
+        text_at(level, bottom + 18, "as fast as WuKongIM", "middle"),
         "</svg>\n",
     ]
     return "\n".join(parts)
 
 
-def _text(x: float, y: float, text: str, anchor: str) -> str:
+def text_at(x: float, y: float, text: str, anchor: str) -> str:
+    """Return a text in SVG."""
     return f'<text x="{x:.0f}" y="{y:.0f}" text-anchor="{anchor}">{escape(text)}</text>'

@@ -51,7 +51,7 @@ def kinds_table(comparison: Comparison, size: str, figure: Figure) -> str:
         ratios = [str(comparison.ratio_of(size, other, figure, row) or "") for other in others]
         if any(cells):
             rows.append([title, *cells, *ratios])
-    return _markdown(head, rows)
+    return markdown(head, rows)
 
 
 def capacity_table(comparisons: list[Comparison]) -> str:
@@ -64,7 +64,7 @@ def capacity_table(comparisons: list[Comparison]) -> str:
         for row in (FRESH, LASTING)
         if (cells := _capacity_cells(comparison, size, row))
     ]
-    return _markdown(head, rows)
+    return markdown(head, rows)
 
 
 def faults_list(comparisons: list[Comparison]) -> str:
@@ -102,7 +102,8 @@ def _cell(value: float | None, form: str) -> str:
     return "" if value is None else format(value, form)
 
 
-def _markdown(head: list[str], rows: list[list[str]]) -> str:
+def markdown(head: list[str], rows: list[list[str]]) -> str:
+    """Return a table, or nothing if it has no rows."""
     if not rows:
         return ""
     first, *widths = [max(map(len, column)) for column in zip(head, *rows, strict=True)]

@@ -1,0 +1,166 @@
+"""Measure how much more work more hosts do. One machine plays all hosts.
+
+Usage:
+  tools.bench.scale [options]
+
+Options:
+  --before FOLDER  Also measure another build, from 0.4 on: the folder `.compiled` of its clone.
+  --hosts LIST     Numbers of hosts, from 3 on [default: 3,6,12].
+  --cores N        Cores of each host [default: 1].
+  --shapes LIST    Workers, routers and storages of each host, such as 2-1-4. `init` is the shape
+                   that `zmqim init` writes for these cores [default: init].
+  --partitions N   Number of partitions. Without it: as many as `zmqim init` writes.
+  --search         Turn search on.
+  --rows LIST      Kinds of work of `zmqim bench day`, and `apps`, in the order of their
+                   measurement [default: message,history,list,mix,apps].
+  --users N        Users for each core of a cluster, a multiple of 20 [default: 200].
+  --seconds S      Measured time of each row, on the hosts' clocks [default: 2].
+  --idle S         Measured time of each cluster without users, on these clocks [default: 5].
+  --rounds N       Number of times that each cluster is started and measured [default: 1].
+  --slower N       Slow the hosts down N times. Without it: so that the largest cluster gets at
+                   most two thirds of this machine.
+  --out FOLDER     Write scale.json and scale.svg there after each cluster [default: build/scale].
+  --json           Print one line of JSON instead of tables.
+  -h --help        Show this.
+
+On 2 cores, each of 12 hosts gets a ninth of a core, and its clock runs nine times slower. So timers
+and batches behave as on a whole core, and a row of 2 s takes 18 s. Users and actions under way grow
+with the cores of the cluster, which has three replicas. The set-up of the users gets the whole
+machine. Disks and the network are not slowed.
+
+The tables count frames of the bus, turns, syncs of the journal and wake-ups for each action. A
+wake-up ends a wait of the main thread of a process. 0.4 does not count its turns.
+
+The command needs Linux, libfaketime, the right to create cgroups, and a quiet machine.
+`make scale SCALE="--before FOLDER"` compiles zmqim first. The exit code is 1 if a cluster or an
+action failed, 2 if an option is wrong or this machine cannot slow hosts down, and 130 after Ctrl-C,
+which prints the results so far.
+"""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import sys
+from itertools import product
+from pathlib import Path
+from time import monotonic
+
+import msgspec
+
+import zmqim
+from tools.bench.figures.comparison import machine_text
+from tools.bench.parts.command_line import arguments_of, say, text_of, treat_signals_as_ctrl_c
+from tools.bench.scale.cgroups import check_limits, find_parent
+from tools.bench.scale.chart import chart_of
+from tools.bench.scale.clock import find_library
+from tools.bench.scale.hosts import Brakes, running_hosts
+from tools.bench.scale.load import measure_rows
+from tools.bench.scale.plan import Cluster, Options, name_of, options_of
+from tools.bench.scale.results import Results, Run
+from tools.bench.scale.tables import report_of
+from tools.bench.side_by_side import OTHER, THIS, version_in
+from zmqim.errors import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_OK, EXIT_USAGE, UsageError, ZmqimError
+from zmqim.sizing.machine import this_machine
+
+
+def main() -> int:
+    """Run the command and return its exit code."""
+    arguments = arguments_of(__doc__, {"--before": "zmqim/cli.py"})
+    builds = {THIS: Path(zmqim.__file__).parents[1]}
+    if arguments["--before"]:
+        builds[OTHER] = Path(arguments["--before"]).resolve()
+    out = Path(arguments["--out"])
+    treat_signals_as_ctrl_c()
+    try:
+        options = options_of(arguments, this_machine().cores)
+        brakes = Brakes(find_library(), find_parent())
+        check_limits(brakes.cgroup, options.cores, options.slower)
+        out.mkdir(parents=True, exist_ok=True)
+        results = Results(
+            machine=machine_text(),
+            versions=_versions_of(builds),
+            cores=options.cores,
+            slower=options.slower,
+            seconds=options.seconds,
+            search=options.search,
+        )
+    except (ZmqimError, OSError, subprocess.SubprocessError) as error:
+        say(str(error))
+        return EXIT_USAGE
+    except KeyboardInterrupt:
+        return EXIT_INTERRUPTED
+    try:
+        code = _measure_all(results, builds, options, brakes, out)
+    except KeyboardInterrupt:
+        say("stopped")
+        code = EXIT_INTERRUPTED
+    if arguments["--json"]:
+        print(msgspec.json.encode(results).decode())
+    elif results.runs:
+        print(report_of(results))
+    if results.runs:
+        say(f"{out} has scale.json and scale.svg.")
+    return code
+
+
+def _versions_of(builds: dict[str, Path]) -> dict[str, str]:
+    versions = {name: version_in(folder) for name, folder in builds.items()}
+    for name, version in versions.items():
+        say(f"{name}: {version} in {builds[name]}")
+        if _release_of(version) < (0, 4):
+            raise UsageError(f"--before needs zmqim 0.4 or later, not {version!r}.")
+    if len({"compiled" in version for version in versions.values()}) > 1:
+        say("Warning: only one build is compiled. The compiled build of a clone is `.compiled`.")
+    return versions
+
+
+def _release_of(version: str) -> tuple[int, ...]:
+    return tuple(map(int, re.findall(r"\d+", version)[:2]))
+
+
+def _measure_all(
+    results: Results, builds: dict[str, Path], options: Options, brakes: Brakes, out: Path
+) -> int:
+    """Measure each cluster, and return the exit code. The builds take turns, so that a change of
+    the machine's speed hits both."""
+    steps = list(product(range(options.rounds), options.clusters, builds))
+    began, code = monotonic(), EXIT_OK
+    for number, (_, cluster, build) in enumerate(steps, 1):
+        say(
+            f"cluster {number} of {len(steps)}, after {(monotonic() - began) / 60:.1f} minutes: "
+            f"{build}, {cluster.hosts} hosts, each with {cluster.shape}"
+        )
+        try:
+            _measure(results, build, builds[build], cluster, options, brakes)
+        except (ZmqimError, OSError, ExceptionGroup) as error:
+            say(f"  could not measure: {text_of(error)}")
+            code = EXIT_FAILED
+        finally:
+            if results.runs:
+                (out / "scale.json").write_bytes(msgspec.json.encode(results) + b"\n")
+                (out / "scale.svg").write_text(chart_of(results))
+    has_faults = any(row.faults for run in results.runs for row in run.rows.values())
+    return EXIT_FAILED if has_faults else code
+
+
+def _measure(
+    results: Results, build: str, folder: Path, cluster: Cluster, options: Options, brakes: Brakes
+) -> None:
+    with running_hosts(folder, cluster, options, brakes) as hosts:
+        run = Run(
+            build=build,
+            shape=name_of(cluster.shape),
+            hosts=cluster.hosts,
+            processes=cluster.hosts * sum(cluster.shape),
+            users=options.users_of(cluster.hosts),
+            idle_cores=round(hosts.idle_cores(), 3),
+        )
+        results.runs.append(run)
+        say(f"  without users: {run.idle_cores:.2f} cores")
+        is_0_4 = _release_of(results.versions[build]) == (0, 4)
+        measure_rows(hosts, options, run.rows, is_0_4=is_0_4)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,63 @@
+"""Draws the rates of each kind of work as bars in SVG, one bar for each cluster."""
+
+from __future__ import annotations
+
+from html import escape
+
+from tools.bench.figures.chart import INK, text_at
+from tools.bench.scale.plan import TITLES
+from tools.bench.scale.results import Results
+from tools.bench.scale.tables import rate_text
+from zmqim.ring.guarantee import counted
+
+WIDTH, LEFT, TOP = 760, 250, 64
+BAR_LENGTH, BAR_HEIGHT, LINE_HEIGHT = 380, 14, 19
+COLOURS = ("#2563eb", "#d97706", "#059669", "#7c3aed", "#db2777", "#6b7280")
+
+
+def chart_of(results: Results) -> str:
+    """Return the chart. Each kind of work has its own scale."""
+    parts, top = [], TOP
+    for row in results.row_names:
+        parts.append(f'<g font-weight="bold">{text_at(20, top + 14, TITLES[row], "start")}</g>')
+        bars, top = _bars(results, row, top + LINE_HEIGHT)
+        parts += bars
+    heading = f"Actions a second, on hosts with {counted(results.cores, 'core')}"
+    legend = "An outline shows the rate that would grow like the number of hosts."
+    return "\n".join(
+        [
+            f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {top + 10}" '
+            f'width="{WIDTH}" role="img" font-family="sans-serif" font-size="14" fill="{INK}">',
+            f"<title>{escape(heading)}</title>",
+            '<rect width="100%" height="100%" rx="8" fill="white"/>',
+            f'<g font-weight="bold">{text_at(WIDTH / 2, 28, heading, "middle")}</g>',
+            text_at(WIDTH / 2, 48, legend if len(results.sizes) > 1 else "", "middle"),
+            *parts,
+            "</svg>\n",
+        ]
+    )
+
+
+def _bars(results: Results, row: str, top: int) -> tuple[list[str], int]:
+    """Return the bars of one kind of work, and the top of the next kind."""
+    fewest = results.sizes[0]
+    bars = [
+        (series, hosts, rate, (results.rate_of(series, fewest, row) or 0) * hosts / fewest)
+        for series in results.series
+        for hosts in results.sizes
+        if (rate := results.rate_of(series, hosts, row)) is not None
+    ]
+    scale = BAR_LENGTH / max(1, *[max(rate, ideal) for _, _, rate, ideal in bars])
+    parts = []
+    for series, hosts, rate, ideal in bars:
+        colour = COLOURS[results.series.index(series) % len(COLOURS)]
+        place = f'x="{LEFT}" y="{top}" height="{BAR_HEIGHT}"'
+        end = LEFT + max(rate, ideal) * scale
+        parts += [
+            text_at(LEFT - 10, top + 12, f"{results.label_of(series)}, {hosts} hosts", "end"),
+            f'<rect {place} width="{ideal * scale:.0f}" fill="none" stroke="{colour}"/>',
+            f'<rect {place} width="{rate * scale:.0f}" fill="{colour}"/>',
+            text_at(end + 6, top + 12, rate_text(results, series, hosts, row), "start"),
+        ]
+        top += LINE_HEIGHT
+    return parts, top + LINE_HEIGHT // 2

@@ -1,0 +1,184 @@
+"""The options of a run, and the clusters that it measures."""
+
+from __future__ import annotations
+
+import re
+from math import ceil
+from typing import Any, NamedTuple
+
+from zmqim.bench.day.plan import GROUP_SIZE, KINDS, MIX, USER_COUNTS
+from zmqim.errors import UsageError
+from zmqim.limits import MB, PARTITIONS_DEFAULT
+from zmqim.sizing.machine import Machine
+from zmqim.sizing.shape import Shape, shape_for
+
+REPLICAS = 3
+APPS = "apps"
+TITLES = {name: kind.title for name, kind in KINDS.items()} | {
+    MIX: "the mix",
+    APPS: "a day of apps",
+}
+APPS_AT_ONCE = 32
+"""Number of actions of apps that are under way for three cores."""
+MACHINE_SHARE = 2 / 3
+"""Share of this machine that the largest cluster gets. The load generator needs the rest."""
+IDLE_PROCESSES_FOR_A_CORE = 27
+"""So many idle processes need less than a core. Twice as many need up to four times as much."""
+PROCESSES_MAX = 120
+"""Maximum number of processes per cluster, whose ports fit into one block of tools/ports.py. When
+reached: the options are refused."""
+SLOWER_MAX = 500
+"""Maximum slowdown, because a cgroup's period has at most 1 s. When reached: it is refused."""
+_AMPLE_MEMORY = 1_000_000 * MB
+
+
+class Cluster(NamedTuple):
+    """A cluster of equal hosts."""
+
+    hosts: int
+    shape: Shape
+
+
+class Options(NamedTuple):
+    """The options of a run. `seconds` is time on the clocks of the hosts."""
+
+    sizes: tuple[int, ...]
+    shapes: tuple[Shape, ...]
+    cores: int
+    rows: tuple[str, ...]
+    users_per_core: int
+    partitions: int
+    search: bool
+    seconds: int
+    idle_seconds: int
+    rounds: int
+    slower: int
+    machine_cores: int
+
+    @property
+    def clusters(self) -> list[Cluster]:
+        return [Cluster(hosts, shape) for shape in self.shapes for hosts in self.sizes]
+
+    def users_of(self, hosts: int) -> int:
+        """Return the number of users of a cluster."""
+        return self.users_per_core * self.cores * hosts
+
+    def first_slower_of(self, cluster: Cluster) -> int:
+        """Return the slowdown of the clocks until the users come. It is small, so that the cluster
+        starts soon. But the idle processes must leave half of the machine free."""
+        idle_cores = (cluster.hosts * sum(cluster.shape) / IDLE_PROCESSES_FOR_A_CORE) ** 2
+        return min(ceil(2 * idle_cores / self.machine_cores), self.slower)
+
+    def at_once_of(self, row: str, hosts: int) -> int:
+        """Return the number of actions under way. Three cores get those of `zmqim bench day`."""
+        for_three = APPS_AT_ONCE if row == APPS else KINDS[row].at_once
+        return for_three * self.cores * hosts // 3
+
+
+def options_of(arguments: dict[str, Any], machine_cores: int) -> Options:
+    """Return the options of the command line. Raise UsageError if an option is wrong."""
+
+    def whole(option: str, least: int = 1) -> int:
+        return _whole(option, arguments[option], least)
+
+    cores, users = whole("--cores"), whole("--users")
+    sizes = sorted({_whole("--hosts", one, REPLICAS) for one in arguments["--hosts"].split(",")})
+    shapes = dict.fromkeys(_shape_of(one, cores) for one in arguments["--shapes"].split(","))
+    rows = tuple(dict.fromkeys(arguments["--rows"].split(",")))
+    if unknown := [row for row in rows if row not in TITLES]:
+        raise UsageError(f"--rows has no row {unknown[0]!r}. Use {', '.join(TITLES)}.")
+    if users % GROUP_SIZE or users * cores * sizes[-1] > USER_COUNTS[-1]:
+        raise UsageError(
+            f"--users must be a multiple of {GROUP_SIZE} that gives a cluster at most "
+            f"{USER_COUNTS[-1]:,} users, not {users}."
+        )
+    if (processes := sizes[-1] * max(map(sum, shapes))) > PROCESSES_MAX:
+        raise UsageError(
+            f"The largest cluster has {processes} processes, but the limit is {PROCESSES_MAX}. "
+            "Lower --hosts, or choose smaller --shapes."
+        )
+    partitions = whole("--partitions") if arguments["--partitions"] else 0
+    if partitions & (partitions - 1):
+        raise UsageError(f"--partitions must be a power of two, not {partitions}.")
+    least_slower = ceil(sizes[-1] * cores / (MACHINE_SHARE * machine_cores))
+    slower = whole("--slower", least_slower) if arguments["--slower"] else least_slower
+    if slower > SLOWER_MAX:
+        raise UsageError(
+            f"The hosts would be {slower} times slower, but the limit is {SLOWER_MAX}. "
+            "Lower --slower, --hosts or --cores."
+        )
+    return Options(
+        tuple(sizes),
+        tuple(shapes),
+        cores,
+        rows,
+        users,
+        partitions,
+        arguments["--search"],
+        whole("--seconds"),
+        whole("--idle"),
+        whole("--rounds"),
+        slower,
+        machine_cores,
+    )
+
+
+def name_of(shape: Shape) -> str:
+    """Return a shape as `--shapes` takes it."""
+    return "-".join(map(str, shape))
+
+
+def ports_count_of(cluster: Cluster) -> int:
+    """Return the number of ports: three for each gateway, and two for each process."""
+    return cluster.hosts * (3 + 2 * sum(cluster.shape))
+
+
+def topology_of(cluster: Cluster, options: Options, first_port: int) -> str:
+    """Return a topology that each build from 0.4 on reads. The storages of a host form a zone, so
+    the replicas of a partition are on three hosts."""
+    hosts, shape = cluster
+    # As in `zmqim init`, each storage can lead a partition.
+    enough = max(PARTITIONS_DEFAULT, 1 << (hosts * shape.storages - 1).bit_length())
+    parts = [
+        f'cluster = "scale"\nreplicas = {REPLICAS}\npartitions = {options.partitions or enough}\n'
+        f"bus_port = {first_port + 3 * hosts}\n",
+        '[me]\nfeatures = ["profiles", "groups", "members"]\n',
+    ]
+    if options.search:
+        parts.append("[search]\n")
+    for host in range(hosts):
+        port = first_port + 3 * host
+        parts.append(
+            f'[[gateway]]\nname = "gateway-{host + 1}"\nworkers = {shape.workers}\n'
+            f'listeners = ["wkproto://127.0.0.1:{port}", "ws://127.0.0.1:{port + 1}", '
+            f'{{ url = "http://127.0.0.1:{port + 2}", me = true }}]\n'
+        )
+    parts += [f'[[router]]\nname = "router-{at + 1}"\n' for at in range(hosts * shape.routers)]
+    parts += [
+        f'[[storage]]\nname = "storage-{at + 1}"\nzone = "host-{at // shape.storages + 1}"\n'
+        for at in range(hosts * shape.storages)
+    ]
+    return "\n".join(parts)
+
+
+def host_of(process: str, shape: Shape) -> int:
+    """Return the host of a process of `topology_of`, counted from 1."""
+    kind, number = re.findall(r"[a-z]+|\d+", process)[:2]
+    per_host = {"gateway": 1, "router": shape.routers, "storage": shape.storages}[kind]
+    return (int(number) - 1) // per_host + 1
+
+
+def _whole(option: str, text: str, least: int) -> int:
+    if not text.isdecimal() or int(text) < least:
+        raise UsageError(f"{option} must be a whole number from {least} on, not {text!r}.")
+    return int(text)
+
+
+def _shape_of(text: str, cores: int) -> Shape:
+    if text == "init":
+        return shape_for(Machine(cores, _AMPLE_MEMORY), REPLICAS)
+    if not re.fullmatch(r"[1-9]\d*-[1-9]\d*-[1-9]\d*", text):
+        raise UsageError(
+            f"--shapes has no shape {text!r}. Use init, or WORKERS-ROUTERS-STORAGES such as 2-1-4."
+        )
+    return Shape(*map(int, text.split("-")))
