@@ -85,7 +85,8 @@ class MultiRaft:
         self._lead_since: dict[int, int] = {}
         """By group that this storage leads: the time at which it began to lead."""
         self._round = 0
-        self._is_round_wanted = False
+        self._asking: set[int] = set()
+        """Groups with new reads. Their voters get a heartbeat in the next turn."""
         self._reading: set[int] = set()
         """Groups with reads that wait for echoes. The next echo puts them into `touched`."""
         self._next_round = now
@@ -317,8 +318,9 @@ class MultiRaft:
     # ---- reads -----------------------------------------------------------------------------------
 
     def ask_round(self, partition: int) -> int:
-        """Return the number of a new round of heartbeats, which leave in the next turn."""
-        self._is_round_wanted = True
+        """Return the number of a new round of heartbeats. The voters of the group get them in the
+        next turn."""
+        self._asking.add(partition)
         self._reading.add(partition)
         return self._round + 1
 
@@ -365,7 +367,7 @@ class MultiRaft:
             self._hand_home(now)
 
     def next_wake(self) -> int:
-        if self._is_round_wanted or self.touched:
+        if self._asking or self.touched:
             return 0
         wake = min(self._election_at.values(), default=NEVER)
         if self.peers.by_name:
@@ -393,15 +395,17 @@ class MultiRaft:
     def rounds(self, now: int, wall_ms: int) -> list[tuple[NodeName, NodeHeartbeat]]:
         """Return the heartbeats to send, if a round is due or a read needs one."""
         is_due = now >= self._next_round
-        if not (self._is_round_wanted or is_due):
+        if not (self._asking or is_due):
             return []
-        self._is_round_wanted = False
+        asked = self._take_asked()
         if is_due:  # Rounds for reads do not delay the regular work of `tick`.
             self._next_round = now + NODE_HEARTBEAT_MS
         self._round += 1
         found = []
         for name, peer in self.peers.by_name.items():
             told = peer.told
+            if not (is_due or name in asked):
+                continue
             if peer.is_linked and (told.groups or told.dirty):
                 pulses = [
                     self.peers.pulse(name, partition, self.cores.get(partition))
@@ -438,6 +442,17 @@ class MultiRaft:
         return echoes
 
     # ---- private ---------------------------------------------------------------------------------
+
+    def _take_asked(self) -> set[str]:
+        """Return the storages that can confirm the new reads."""
+        names: set[str] = set()
+        for partition in self._asking:
+            core = self.cores.get(partition)
+            if core is not None:
+                for place in core.config.voters:
+                    names.add(place.name)
+        self._asking.clear()
+        return names
 
     def _connection_lost(self, name: NodeName) -> None:
         """Let the groups that are led here repeat their last messages to that storage."""
