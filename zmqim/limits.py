@@ -289,7 +289,7 @@ reached: the size doubles, up to SEND_WINDOW_BYTES_MAX."""
 APPEND_RETRY_MS = 1_000
 """Time without an answer after which a leader counts an Append as lost."""
 NODE_HEARTBEAT_MS = 150
-"""Interval of the NodeHeartbeats between two storages, for all groups together."""
+"""Interval of the NodeHeartbeats with news between two storages, for all groups together."""
 LEADER_SILENCE_MS = 1_000
 """Maximum time without a NodeHeartbeat from a leader. When reached: its groups elect another
 leader. The time is doubled while gossip does not suspect the leader's process."""

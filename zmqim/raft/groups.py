@@ -411,7 +411,9 @@ class MultiRaft:
                     self.peers.pulse(name, partition, self.cores.get(partition))
                     for partition in sorted(told.dirty)
                 ]
-                found.append((name, told.heartbeat(self._round, wall_ms, pulses)))
+                if name in asked or not told.may_skip(now, pulses):
+                    told.sent_at = now
+                    found.append((name, told.heartbeat(self._round, wall_ms, pulses)))
         return found
 
     def late(self, touched: Iterable[int]) -> list[tuple[NodeName, AppendResults | GroupMessage]]:

@@ -5,7 +5,8 @@ item (a *pulse*) for each group that changed since the last heartbeat, and a dig
 list. The answer (an *echo*) has the digest of the receiver's list. If the digests differ, a
 heartbeat was lost, and the next heartbeat has the whole list.
 
-So a group in which nothing happens costs nothing.
+So a group in which nothing happens costs nothing. If nothing happens in any group of the list, the
+sender also skips some rounds.
 """
 
 from __future__ import annotations
@@ -18,10 +19,17 @@ from typing import Final
 from xxhash import xxh3_64_intdigest
 
 from zmqim.bus.replication import LOG_VERSION, GroupPulse, NodeHeartbeat, NodeHeartbeatEcho
+from zmqim.limits import LEADER_SILENCE_MS, NODE_HEARTBEAT_MS
 
 ROUNDS_OPEN_MAX = 256
 """Maximum number of NodeHeartbeats whose answers may still come. When reached: the oldest one no
 longer confirms reads."""
+
+QUIET_MS: Final = 2 * NODE_HEARTBEAT_MS + 30
+"""Time after a NodeHeartbeat in which rounds without news are skipped. This covers two rounds, also
+if they are a little late."""
+
+assert QUIET_MS + NODE_HEARTBEAT_MS < LEADER_SILENCE_MS // 2
 
 _PULSE: Final = Struct(">H8sQQQQ")
 
@@ -36,6 +44,8 @@ class ToldPulses:
         """Groups that may have changed since the last heartbeat."""
         self.echoed = 0
         """The newest round that the other storage echoed with the same list as ours."""
+        self.sent_at = 0
+        """Time of the last heartbeat."""
         self._since: dict[int, int] = {}
         """The round in which the other storage was first told of each group."""
         self._abstains: frozenset[int] = frozenset()
@@ -55,9 +65,9 @@ class ToldPulses:
         """
         changed = []
         for pulse in pulses:
-            before = self.groups.get(pulse.partition)
-            if pulse == before or (before is None and not pulse.term):
+            if not self._is_news(pulse):
                 continue
+            before = self.groups.get(pulse.partition)
             if before is not None:
                 self._digest ^= digest_of(before)
             if pulse.term:
@@ -74,6 +84,19 @@ class ToldPulses:
             changed = list(self.groups.values())
         self._rounds.append((round_number, self._digest))
         return NodeHeartbeat(round_number, is_full, self._digest, wall_ms, changed)
+
+    def may_skip(self, now: int, pulses: Iterable[GroupPulse]) -> bool:
+        """Return True if the other storage needs no heartbeat in this round: it has echoed the last
+        one, which is recent, and the `pulses` of the groups in `dirty` are no news."""
+        if now - self.sent_at > QUIET_MS or self._is_full_due:
+            return False
+        if not self._rounds or self._rounds[-1][0] != self.echoed:
+            return False
+        return not any(self._is_news(pulse) for pulse in pulses)
+
+    def _is_news(self, pulse: GroupPulse) -> bool:
+        before = self.groups.get(pulse.partition)
+        return bool(pulse.term) if before is None else pulse != before
 
     def echo(self, echo: NodeHeartbeatEcho) -> None:
         rounds = self._rounds

@@ -29,6 +29,7 @@ from zmqim.limits import (
 from zmqim.raft.config import CONF_UNKNOWN, GroupConfig, Place, Step, StepKind
 from zmqim.raft.core import RaftCore
 from zmqim.raft.groups import ELECTION_FALLBACK_MS, ELECTION_STAGGER_MS, NEVER, MultiRaft
+from zmqim.raft.pulses import QUIET_MS
 from zmqim.raft.state import Role
 from zmqim.sim.explorer.replica import GROUP, PARTITION, birth_of, places
 
@@ -75,7 +76,7 @@ def test_a_quiet_group_keeps_its_leader_and_costs_only_heartbeats() -> None:
     assert all(
         message.groups == [] for *_, message in rig.sent if isinstance(message, NodeHeartbeat)
     )
-    rounds = 20_000 // NODE_HEARTBEAT_MS
+    rounds = 20_000 // (3 * NODE_HEARTBEAT_MS)
     assert 4 * (rounds - 3) <= len(rig.sent) <= 4 * (rounds + 3)
 
 
@@ -98,7 +99,7 @@ def test_followers_wait_twice_as_long_for_a_silent_leader_that_gossip_does_not_s
         one.groups.view_changed(seen)
     rig.silent = {frozenset((ONE, TWO)), frozenset((ONE, THREE))}
     took = time_until(rig, lambda: rig[2].core.serving or rig[3].core.serving)
-    assert took >= patience * LEADER_SILENCE_MS - NODE_HEARTBEAT_MS
+    assert took >= patience * LEADER_SILENCE_MS - NODE_HEARTBEAT_MS - QUIET_MS
     assert took < patience * LEADER_SILENCE_MS + 4 * ELECTION_STAGGER_MS + 2 * NODE_HEARTBEAT_MS
 
 
@@ -127,7 +128,7 @@ def test_a_leader_that_hears_no_majority_steps_down() -> None:
     rig = led()
     rig.silent = {frozenset((ONE, TWO)), frozenset((ONE, THREE))}
     took = time_until(rig, lambda: rig[1].core.lead is None)
-    assert QUORUM_SILENCE_MS < took <= QUORUM_SILENCE_MS + 2 * NODE_HEARTBEAT_MS
+    assert QUORUM_SILENCE_MS - QUIET_MS < took <= QUORUM_SILENCE_MS + 2 * NODE_HEARTBEAT_MS
     assert rig[1].groups.counters["step_downs"] == 1
 
 
@@ -545,6 +546,43 @@ def test_a_commit_does_not_wait_for_a_follower_that_gets_entries_slowly() -> Non
 
 
 # ---- heartbeats ----------------------------------------------------------------------------------
+
+
+def heartbeats_to(rig: Rig, name: str) -> int:
+    return sum(target == name and type(what) is NodeHeartbeat for _, target, what in rig.sent)
+
+
+def test_a_heartbeat_without_an_echo_is_repeated_in_the_next_round() -> None:
+    rig = led()
+    rig.silent = {frozenset((ONE, TWO))}
+    rig.run(3 * NODE_HEARTBEAT_MS)
+    rig.sent.clear()
+    rig.run(6 * NODE_HEARTBEAT_MS)
+    assert (heartbeats_to(rig, TWO), heartbeats_to(rig, THREE)) == (6, 2)
+
+
+@pytest.mark.parametrize("phase", range(3))
+def test_a_new_commit_waits_for_no_skipped_round(phase: int) -> None:
+    rig = led()
+    rig.run(phase * NODE_HEARTBEAT_MS)
+    index = rig.propose(1)
+    assert time_until(rig, lambda: rig[3].core.commit == index) <= NODE_HEARTBEAT_MS + 10
+
+
+@pytest.mark.promise("P6")
+@pytest.mark.parametrize("phase", range(3))
+def test_a_quiet_leader_that_pauses_for_half_a_second_stays_although_gossip_suspects_it(
+    phase: int,
+) -> None:
+    rig = led()
+    rig.run(phase * NODE_HEARTBEAT_MS)
+    for one in rig.storages.values():
+        one.groups.view_changed([])
+    paused = rig.storages.pop(ONE)
+    rig.run(LEADER_SILENCE_MS // 2)
+    rig.storages[ONE] = paused
+    rig.run(2 * LEADER_SILENCE_MS)
+    assert [rig[one].groups.counters["elections"] for one in (2, 3)] == [0, 0]
 
 
 def test_pulses_for_another_replica_history_or_partition_change_nothing() -> None:
