@@ -134,7 +134,7 @@ frame."""
 LINK_SILENCE_MS_MAX = 3_000
 """Maximum time without a frame on a link. When reached: the link is down."""
 LINK_PING_MS = 1_000
-"""Interval at which both ends of a silent link send a Ping."""
+"""Interval at which a silent link gets a Ping."""
 RECONNECT_MS_MIN = 50
 """Minimum pause before ZeroMQ connects again. Each socket draws its first pause between this value
 and twice this value."""

@@ -234,7 +234,7 @@ def hello_of(end: End) -> Hello:
 # ---- staying up --------------------------------------------------------------------------------
 
 
-def test_a_quiet_link_is_kept_by_pings_of_both_ends() -> None:
+def test_a_quiet_link_is_kept_by_pings() -> None:
     wire = linked()
     for now in range(0, 20 * LINK_PING_MS, 50):
         wire.run(now)

@@ -61,6 +61,11 @@ JOIN_SETTLED_MS = 10_000
 """Time after which a process that agrees with others keeps running, even if processes with another
 topology appear."""
 
+PING_ALONG_MS: Final = LINK_PING_MS // 2
+"""Silence from which a link gets its Ping together with the Ping of another link. So the links of
+an idle process soon have their Pings at the same time, and the answers share a turn."""
+ACCEPTED_PING_MS: Final = LINK_PING_MS + 250
+"""Silence after which the accepting side sends a Ping. The dialling side usually comes first."""
 LINKS_A_MS: Final = 16
 """Number of links for which `tick` waits one more millisecond, because it looks at all of them."""
 
@@ -284,8 +289,10 @@ class Links:
         if now < self._due:
             return
         self._due = Milliseconds(now + LINK_PING_MS)
-        for link in list(self._links.values()):
-            self._watch(now, link)
+        links = list(self._links.values())
+        is_pinging = any(link.stands and now >= _ping_due(link) for link in links)
+        for link in links:
+            self._watch(now, link, is_pinging)
         self._judge_ourselves(now)
         # Each link has its own times. A process with many links looks at several of them at once.
         self._due = Milliseconds(max(self._due, now + len(self._links) // LINKS_A_MS))
@@ -350,7 +357,7 @@ class Links:
 
     # ---- time ------------------------------------------------------------------------------
 
-    def _watch(self, now: Milliseconds, link: Link) -> None:
+    def _watch(self, now: Milliseconds, link: Link, is_pinging: bool) -> None:
         if link.state is State.CONNECTING:
             if now >= link.hello_due and not self._leaving:
                 pause = LINK_PING_MS if link.refused_since else HELLO_RETRY_MS
@@ -362,10 +369,12 @@ class Links:
         if silence >= LINK_SILENCE_MS_MAX:
             self._apply(now, link, Occurrence.SILENCE)
             return
-        if silence >= LINK_PING_MS and now - link.pinged >= LINK_PING_MS:
+        quiet = now - max(link.heard, link.pinged)
+        goes_along = is_pinging and link.state is State.UP and quiet >= PING_ALONG_MS
+        if goes_along or now >= _ping_due(link):
             link.pinged = now
             self._events.append(Transmit(link.place.name, Ping(False)))
-        self._wake_by(max(link.heard, link.pinged) + LINK_PING_MS)
+        self._wake_by(_ping_due(link))
         self._wake_by(link.heard + LINK_SILENCE_MS_MAX)
 
     def _wake_by(self, when: int) -> None:
@@ -576,6 +585,12 @@ class Links:
         assert expected is not None
         if arrival.header != expected:
             self._stale(arrival)
+
+
+def _ping_due(link: Link) -> int:
+    """Return the latest time for the next Ping on a link that is up."""
+    patience = LINK_PING_MS if link.state is State.UP else ACCEPTED_PING_MS
+    return max(link.heard + patience, link.pinged + LINK_PING_MS)
 
 
 def live_member(peer: Peer, place: Place) -> Member:
