@@ -32,6 +32,7 @@ simulate 1000 "${SEEDS:-10000}"
 simulate 20000 "${SEEDS:-10000}" --changing
 simulate 1000 "${DELETES:-2000}" --deletes
 simulate 1000 "${STREAMS:-1000}" --streams
+simulate 1000 "${CALM:-200}" --calm
 simulate 1000 "${PURGES:-500}" --purges
 simulate 1000 "${SEALS:-1000}" --seals
 simulate 1000 "${WEBHOOKS:-1000}" --webhooks

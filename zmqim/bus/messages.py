@@ -265,6 +265,7 @@ class Heartbeat(Body, frozen=True):
     the level that the meta group has set, as far as the process has heard. `build` is the build of
     zmqim that the process runs. Only the routers of large clusters send a `census`. Only the
     gateways of a cluster with several hosts send `fingerprints` (`zmqim.gossip.fingerprints`).
+    `flags` says whether the heartbeat before this one was skipped (`zmqim.gossip.pace`).
     """
 
     name: str

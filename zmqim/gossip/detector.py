@@ -48,12 +48,13 @@ class Arrivals:
         self._sum = HEARTBEAT_MS
         self._squares = HEARTBEAT_MS * HEARTBEAT_MS
 
-    def heard(self, now: int, *, regular: bool = True) -> None:
+    def heard(self, now: int, *, regular: bool = True, skipped_ms: int = 0) -> None:
         """Note that a heartbeat arrived.
 
         Pass `regular=False` after an outage, so that the long interval does not count.
+        `skipped_ms` is a part of the interval that does not count.
         """
-        interval = now - self.last
+        interval = max(now - self.last - skipped_ms, 0)
         self.last = now
         if not regular:
             return

@@ -1,8 +1,9 @@
 """The cluster as one process sees it: which processes are alive, suspected or gone.
 
-Each process publishes a heartbeat every HEARTBEAT_MS. The `detector` decides from the heartbeats of
-the other processes which of them is silent. A *claim* says in which state a process is. If two
-claims about a process differ, `zmqim.gossip.table` decides which claim holds.
+Each process publishes a heartbeat every HEARTBEAT_MS, unless its `pace` skips one. The `detector`
+decides from the heartbeats of the other processes which of them is silent. A *claim* says in which
+state a process is. If two claims about a process differ, `zmqim.gossip.table` decides which claim
+holds.
 
 The *table* has the highest claim about each life of a process. A process that is wrongly
 suspected finds the claim in a heartbeat or a table, and refutes the claim. The *view* names the
@@ -38,6 +39,7 @@ from zmqim.bus.messages import (
 from zmqim.gossip.census import Roster, Version
 from zmqim.gossip.detector import Arrivals, LocalHealth
 from zmqim.gossip.fingerprints import differing_secrets
+from zmqim.gossip.pace import BUSY_LAG_MS, SKIPPING_LEVEL, Pace, skipped_ms
 from zmqim.gossip.table import precedence
 from zmqim.ids import NodeName, NodeUuid
 from zmqim.layout import FEATURE_LEVEL
@@ -238,6 +240,7 @@ class Membership:
         self._hlc = 0
         self._lag_ms = 0
         self._accused = False
+        self._pace = Pace()
         self._now = 0
         self._beat_due = 0
         self._check_due = 0
@@ -321,7 +324,7 @@ class Membership:
         if heartbeat.role != Role.GATEWAY:
             self.cluster_level = max(self.cluster_level, heartbeat.cluster_level)
         is_regular = life.heard_counter >= 0 and not self._is_silent(now, life)
-        life.arrivals.heard(now, regular=is_regular)
+        life.arrivals.heard(now, regular=is_regular, skipped_ms=skipped_ms(heartbeat.flags))
         life.heard_counter = heartbeat.counter
 
     def table_received(self, now: int, members: Sequence[Member]) -> None:
@@ -360,7 +363,10 @@ class Membership:
         self._load = load
         self._hlc = hlc
         self._lag_ms = load.loop_lag_ms
-        if now >= self._check_due:
+        is_beat_due = now >= self._beat_due
+        processes = len(self._expected) + 1
+        # With skipped heartbeats, checks are due so often that they would need turns of their own.
+        if now >= self._check_due or (is_beat_due and self._pace.may_skip(now, processes)):
             # No process is silent within the usual interval.
             recent = now - HEARTBEAT_MS
             for life in self._lives.values():
@@ -370,10 +376,15 @@ class Membership:
             self._view_is_stale |= self._view_needs_time
         self._refresh_view()
         publish = None
-        if now >= self._beat_due:
+        if is_beat_due:
+            if self._accused or max(self._lag_ms, now - self._beat_due) >= BUSY_LAG_MS:
+                self._pace.disturb(now)
             late = now - self._beat_due > HEARTBEAT_MS
             self._beat_due = now + HEARTBEAT_MS if late else self._beat_due + HEARTBEAT_MS
-            publish = self._heartbeat(MemberState.ALIVE)
+            if self._pace.may_skip(now, processes) and self._all_bear_a_skip():
+                self._pace.skip()
+            else:
+                publish = self._heartbeat(MemberState.ALIVE)
             if load.loop_lag_ms > HEARTBEAT_MS // 2:
                 self.health.worse()
             elif not self._accused:
@@ -642,7 +653,7 @@ class Membership:
             refute=me.refute,
             counter=me.counter,
             state=state,
-            flags=0,
+            flags=self._pace.take_flags(),
             hlc=self._hlc,
             ring_version=self._ring_version,
             ring_hash=self._ring_hash,
@@ -654,6 +665,19 @@ class Membership:
             census=self._census() if self._takes_census else [],
             fingerprints=self.fingerprints,
         )
+
+    def _all_bear_a_skip(self) -> bool:
+        """Return True if all live members know skipped heartbeats, and none must refute a claim. A
+        member that has lost its link to this process accepts no pause."""
+        for life in self._lives.values():
+            member = life.member
+            # Fallback for 0.4: it would learn the longer interval.
+            is_old = life.level < SKIPPING_LEVEL and member.name in self._expected
+            is_linked = self._linked.get(NodeName(member.name), True)
+            is_well = member.state == MemberState.ALIVE and is_linked and not is_old
+            if not is_well and self._is_live(life):
+                return False
+        return True
 
     def _census(self) -> list[Census]:
         heard = [
@@ -757,6 +781,7 @@ class Membership:
         if view != self._view:
             self._view = view
             self.version += 1
+            self._pace.disturb(self._now)
 
 
 def _present(lives: Mapping[NodeUuid, _Life]) -> _Life:

@@ -11,6 +11,7 @@ Options:
   --small       Simulate three storages and two partitions for 20 s.
   --changing    Let storages join and leave, and change the number of replicas.
   --large       Simulate 1,000 processes on 100 hosts, which takes long.
+  --calm        Simulate a cluster that skips heartbeats, with rare faults.
   --deletes     Let an application delete messages, clear channels and erase a user.
   --streams     As --deletes, and delete messages while their streams are written.
   --purges      As --deletes, and let an operator purge users while the jobs break off.

@@ -71,8 +71,8 @@ class LargeCluster:
             self.now += HEARTBEAT_MS
             for source in sorted(self.live):
                 said = self.all[source].tick(self.now, Load(), 0).publish
-                assert said is not None
-                self.publish(source, said)
+                if said is not None:
+                    self.publish(source, said)
 
     def publish(self, source: NodeName, said: Heartbeat) -> None:
         for target in self.linked[self.roles[source]]:

@@ -9,6 +9,7 @@ from functools import partial
 from random import Random
 from typing import Any
 
+from zmqim.gossip.pace import CALM_AFTER_MS, SMALL_PROCESSES
 from zmqim.ids import NodeName
 from zmqim.limits import FAR_BEHIND_ENTRIES, MINUTE_MS, PROCESSES_MAX
 from zmqim.sim.cluster.clocks import ClockLeaps
@@ -244,6 +245,20 @@ def draw_large(random: Random) -> Plan:
     """Return a random plan for the largest cluster."""
     routers = random.choice((10, 20))
     return large(100, routers, PROCESSES_MAX - 100 - routers, partitions=128)
+
+
+def draw_calm(random: Random) -> Plan:
+    """Return a random plan whose cluster is large enough to skip heartbeats. The faults are so
+    rare that they meet calm processes."""
+    plan = large(random.choice((4, 6)), 3, SMALL_PROCESSES - 6, partitions=8)
+    return replace(
+        plan,
+        faults=(*random.sample(plan.faults, 2), *random.sample(SPLITS, 2)),
+        fault_pause_ms=(2 * CALM_AFTER_MS, 3 * CALM_AFTER_MS),
+        safety_us=20 * SECOND,
+        manners=Manners(think_ms=(500, 4_000)),
+        elections=1,
+    )
 
 
 def large(storages: int, routers: int, gateways: int, partitions: int) -> Plan:
@@ -500,6 +515,7 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "small": draw_small,
     "changing": draw_changing,
     "large": draw_large,
+    "calm": draw_calm,
     "deletes": draw_deleting,
     "streams": draw_deleting_streams,
     "purges": draw_purging,

@@ -1,0 +1,25 @@
+"""A cluster that skips heartbeats keeps the promises."""
+
+from __future__ import annotations
+
+import pytest
+from helpers.cores.traffic import Traffic
+
+from zmqim.sim.run import run
+from zmqim.sim.world import SECOND
+
+pytestmark = [pytest.mark.slow, pytest.mark.compiled]
+
+
+def test_an_idle_process_hears_two_heartbeats_a_second_from_each_other_one() -> None:
+    traffic = Traffic(3, gateways=1, idle_gateways=10)
+    traffic.run(2 * SECOND)
+    assert traffic.frames["Heartbeat"] / (17 * 16 * 2) == pytest.approx(2, abs=0.05)
+
+
+@pytest.mark.promise("P6")
+@pytest.mark.promise("P12")
+def test_faults_that_meet_calm_processes_break_no_promise() -> None:
+    report = run(1, world="calm")
+    assert not report.violations, report
+    assert report.faults
