@@ -43,6 +43,7 @@ simulate 1000 "${FORGETTING:-1000}" --forgetting
 simulate 1000 "${EDITS:-1000}" --edits
 simulate 1000 "${SPLITS:-1000}" --splits
 simulate 1000 "${ZONES:-500}" --zones
+simulate 1000 "${TEAMS:-200}" --teams
 simulate 1000 "${FILES:-500}" --files
 simulate 1000 "${PHONES:-500}" --phones
 

@@ -131,7 +131,7 @@ V0_5: Final = Release(
     disk_mark=7,
     backup_format=3,
     topology_keys={
-        "": "public",
+        "": "public storage_teams",
         "files": "versions_expire remove_location",
         "jwt": "backdated_seconds",
         "me": "hide_blocked",

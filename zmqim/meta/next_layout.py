@@ -16,7 +16,8 @@ from zmqim.ids import NodeName
 from zmqim.layout import Layout, LeavingStorage, joined, parted
 from zmqim.meta.record import meta_storages, meta_voters
 from zmqim.ring.document import birth_hash_of, ring_of
-from zmqim.ring.placement import Share, changed
+from zmqim.ring.placement import Placement, Share, changed
+from zmqim.ring.teams import changed_in_teams
 from zmqim.topology import read_learned
 from zmqim.topology.values import Process, Storage, Topology
 
@@ -46,15 +47,15 @@ def next_topology(present: Topology, text: str) -> Topology:
     holding = [one for one in wanted.storages if one.name not in replaced]
     if len(holding) < wanted.replicas:
         holding = list(wanted.storages)
+    placement = ring_of(present).placement
+    before = (present.replicas, _shares(present.staying))
+    if not present.storage_teams or before != (wanted.replicas, _shares(wanted.storages)):
+        placement = _next_placement(placement, wanted.replicas, wanted, holding)
     staying = {*here, *[one.name for one in leaving]}
     layout = Layout(
         version=present.version + 1,
         birth=birth_hash_of(present),
-        placement=changed(
-            ring_of(present).placement,
-            wanted.replicas,
-            [Share(one.name, one.zone, one.weight) for one in holding],
-        ),
+        placement=placement,
         meta=_next_meta(present, holding),
         storages=tuple(sorted({*[s.name for s in wanted.storages], *[s.name for s in leaving]})),
         addresses=_addresses(one for one in present.processes() if one.name in staying),
@@ -91,11 +92,10 @@ def with_replaced(present: Topology, names: Collection[NodeName]) -> Topology | 
             addresses=_addresses(present.processes()),
             before=text,
         )
-    shares = [Share(one.name, one.zone, one.weight) for one in holding]
     after = replace(
         layout,
         version=present.version + 1,
-        placement=changed(ring.placement, copies, shares),
+        placement=_next_placement(ring.placement, copies, present, holding),
         meta=_next_meta(present, holding),
         replaced=tuple(sorted(names)),
     )
@@ -127,6 +127,21 @@ def with_moved_host(present: Topology, wanted: Topology) -> Layout:
         for one in wanted.processes()
     ]
     return replace(present.layout, addresses=tuple(sorted(addresses)))
+
+
+def _next_placement(
+    previous: Placement, replicas: int, topology: Topology, holding: Sequence[Storage]
+) -> Placement:
+    """Return the placement on the storages `holding`. While another storage of `topology` is away,
+    as few replicas move as possible, and all storages share the copying."""
+    shares = _shares(holding)
+    if topology.storage_teams and len(holding) == len(topology.staying):
+        return changed_in_teams(previous, replicas, shares)
+    return changed(previous, replicas, shares)
+
+
+def _shares(storages: Iterable[Storage]) -> list[Share]:
+    return sorted(Share(one.name, one.zone, one.weight) for one in storages)
 
 
 def _addresses(processes: Iterable[Process]) -> tuple[tuple[NodeName, str], ...]:

@@ -18,6 +18,7 @@ from zmqim.errors import WireError
 from zmqim.ids import NodeName, PartitionId
 from zmqim.layout import FIRST_VERSION, Layout
 from zmqim.ring.placement import Placement, Share, placed
+from zmqim.ring.teams import placed_in_teams
 
 
 class StorageLike(Protocol):
@@ -44,6 +45,8 @@ class TopologyLike(Protocol):
     def partitions(self) -> int: ...
     @property
     def storages(self) -> Iterable[StorageLike]: ...
+    @property
+    def storage_teams(self) -> bool: ...
     @property
     def layout(self) -> Layout | None: ...
 
@@ -131,12 +134,14 @@ def ring_of(topology: TopologyLike) -> RingDocument:
     if layout is not None:
         return ring_in(layout)
     shares = tuple(Share(one.name, one.zone, one.weight) for one in topology.storages)
-    return _first_ring(topology.partitions, topology.replicas, shares)
+    return _first_ring(topology.partitions, topology.replicas, shares, topology.storage_teams)
 
 
 @lru_cache(maxsize=8)
-def _first_ring(partitions: int, replicas: int, shares: tuple[Share, ...]) -> RingDocument:
-    placement = placed(partitions, replicas, shares)
+def _first_ring(
+    partitions: int, replicas: int, shares: tuple[Share, ...], has_teams: bool
+) -> RingDocument:
+    placement = (placed_in_teams if has_teams else placed)(partitions, replicas, shares)
     copies = len(placement[0])
     return RingDocument(FIRST_VERSION, partitions, copies, copies, placement)
 
@@ -161,6 +166,8 @@ def key_digests(topology: TopologyLike) -> dict[str, str]:
         "replicas": topology.replicas,
         "partitions": topology.partitions,
     }
+    if topology.storage_teams:  # Earlier versions have no digest for this key.
+        values["storage_teams"] = True
     for storage in topology.storages:
         values[f"storage.{storage.name}.zone"] = storage.zone
         values[f"storage.{storage.name}.weight"] = storage.weight

@@ -28,6 +28,7 @@ Options:
   --presence    Let people subscribe to each other's presence, and come and go.
   --splits      Split the network of three hosts, for up to 40 s at a time.
   --zones       Put the storages into zones, and let whole zones fail, also while replicas move.
+  --teams       As --zones, with `storage_teams`.
   --clocks      Let clocks leap by days and by centuries, with one or three replicas.
   --jobs N      Number of seeds that run at the same time, in a process each [default: 1].
   --held FILE   Skip the seeds that FILE lists as passed, and add those that pass now. Remove FILE

@@ -1105,6 +1105,8 @@ def text_of(plan: Plan, storages: Sequence[int], replicas: int) -> str:
     """Return the topology file of a plan, with the storages of these numbers."""
     lines = ['cluster = "simulation"', f"replicas = {replicas}"]
     lines.append(f"partitions = {plan.partitions}")
+    if plan.storage_teams:
+        lines.append("storage_teams = true")
     if plan.replace_after:
         lines.append(f"replace_after = {plan.replace_after}")
     names: Sequence[tuple[str, Sequence[int], str]] = (

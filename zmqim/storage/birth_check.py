@@ -24,7 +24,7 @@ def check_birth(folder: Path, birth: BirthRecord, topology: Topology, ring: Ring
         )
     raise UsageError(
         f"{folder} was created with another placement of partitions than the topology has.",
-        hint="Restore the old values of cluster, id, replicas and partitions in the topology, and"
-        " the storages with their zones and weights. This version moves data only to replace a"
-        " storage of the same name.",
+        hint="Restore the old values of cluster, id, replicas, partitions and storage_teams in the"
+        " topology, and the storages with their zones and weights. This version moves data only to"
+        " replace a storage of the same name.",
     )

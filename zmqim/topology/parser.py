@@ -72,6 +72,7 @@ _TOP_KEYS = (
     "api_key_file", "data", "host", "gateway", "router", "storage", "limits", "retention",
     "before_send", "trusted_proxies", "replace_after", "metrics", "chat", TABLE,
     "check_tokens", "datasource", "search", "me", "jwt", "files", "notifications", "public",
+    "storage_teams",
 )  # fmt: skip
 
 
@@ -139,6 +140,7 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
         trusted_proxies=_trusted_proxies(root),
         layout=layout,
         replace_after=root.integer("replace_after", 0, 0, _MINUTES_MAX),
+        storage_teams=root.flag("storage_teams", False),
         metrics=_metrics(root),
         chat=_chat(root.table("chat")),
         search_fields=_search_fields(root.table("search")) if "search" in root else (),

@@ -245,6 +245,8 @@ class Topology:
     """What `zmqim apply` has decided; None if the cluster was never changed."""
     replace_after: int = 0
     """Minutes after which the other storages replace a storage that is away; 0: never."""
+    storage_teams: bool = False
+    """True if each storage shares its partitions with few other storages."""
     metrics: str = ""
     """The address at which `zmqim up` serves the metrics of its host; empty for none."""
     check_tokens: bool = True

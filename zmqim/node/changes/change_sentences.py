@@ -152,7 +152,7 @@ def _other_changes(before: Topology, after: Topology) -> Iterator[str]:
             "the data does not move to the new [data] folder: move it yourself between `zmqim down`"
             " and the next `zmqim up`"
         )
-    for key in ("encrypt_bus", "insecure_bus", "check_tokens"):
+    for key in ("encrypt_bus", "insecure_bus", "check_tokens", "storage_teams"):
         value = getattr(after, key)
         if value != getattr(before, key):
             yield f"{key} becomes {str(value).lower()}"

@@ -125,6 +125,8 @@ class Plan:
     zones: str = ""
     """A letter for the zone of each storage, also of those that the operator may add. With "aab",
     storage-3 is in zone b. Empty if the topology names no zones."""
+    storage_teams: bool = False
+    """The key of the topology."""
     rival_backends: int = 0
     """Number of users and groups that several backends change at once, also after failed calls."""
     rival_admins: int = 0
@@ -504,6 +506,12 @@ def draw_zones(random: Random) -> Plan:
     )
 
 
+def draw_teams(random: Random) -> Plan:
+    """Return a random plan with zones, in which the storages form teams. So a change can move all
+    replicas of a partition at once."""
+    return replace(draw_zones(random), storage_teams=True)
+
+
 def _draw_for_zones(random: Random) -> Plan:
     plan = _with_small_load(_with_sizes(replace(_drawn(random), replicas=3), random))
     plan = replace(plan, changes=random.choice((0, 4, 8)), safety_us=20 * SECOND, routers=1)
@@ -532,6 +540,7 @@ WORLDS: dict[str, Callable[[Random], Plan]] = {
     "presence": draw_presence,
     "splits": draw_splits,
     "zones": draw_zones,
+    "teams": draw_teams,
     "clocks": draw_clocks,
 }
 """The kinds of runs, each with the function that draws its plans. The usual kind has no name."""
