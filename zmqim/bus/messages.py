@@ -740,7 +740,8 @@ class PushReport(Body, frozen=True):
 
     `spans` has the spans that changed, or is nil while dirty marks wait. The router has `forgotten`
     some sessions without a `Withdraw`, and has then `learned` of others. `has_losses` is true if it
-    has dropped dirty marks, and `lacks_events` if it has left out events.
+    has dropped dirty marks, and `lacks_events` if it has left out events. `user_changes` has the
+    partitions in which it has fanned out a change of any user's bans or tokens; nil means unknown.
     """
 
     frame: int
@@ -749,6 +750,7 @@ class PushReport(Body, frozen=True):
     forgotten: list[int]
     has_losses: bool
     lacks_events: bool
+    user_changes: list[int] | None = None
 
 
 Message = Body

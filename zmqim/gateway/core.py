@@ -582,6 +582,7 @@ class GatewayCore:
     def _gap_read(self, now: int, partition: int) -> None:
         """Look for the bans, logouts and deletions that a gap may have hidden."""
         self.counters.count("push_gaps_read")
+        self._reports.note_gap(now, partition)
         self._rechecks.check_soon(now, self._presence.sessions_in(partition))
         self._deleted_pushes.check_soon(now)
 

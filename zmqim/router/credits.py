@@ -238,11 +238,19 @@ class GatewayLink:
         """True if the gateway has not been told of all messages that were left out."""
         return bool(self._dirty)
 
-    def report(self, spans: list[Span] | None, learned: list[int], forgotten: list[int]) -> None:
+    def report(
+        self, spans: list[Span] | None, learned: list[int], forgotten: list[int], changed: list[int]
+    ) -> None:
         """Send a `PushReport`, behind all earlier deliveries."""
         self._close_frame()
         report = PushReport(
-            self._frame + 1, spans, learned, forgotten, self._has_losses, self._lacks_events
+            self._frame + 1,
+            spans,
+            learned,
+            forgotten,
+            self._has_losses,
+            self._lacks_events,
+            changed,
         )
         self._send(report, 0, [])
         self._has_losses = self._lacks_events = False

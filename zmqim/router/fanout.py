@@ -228,6 +228,7 @@ class Fanout:
             self._change_members(notice)
         elif isinstance(notice, UserNotice):
             self._online_members.change_user(notice, mark)
+            self.reports.note_user_change(partition)
         return True
 
     def _mark(

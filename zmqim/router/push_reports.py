@@ -15,7 +15,7 @@ from zmqim.router.credits import GatewayLink
 class _Reader:
     """A gateway that wants reports, with the news for its next report."""
 
-    __slots__ = ("changes", "forgotten", "is_new", "learned")
+    __slots__ = ("changes", "forgotten", "is_new", "learned", "user_changes")
 
     def __init__(self, sessions: list[int]) -> None:
         self.is_new = True
@@ -23,6 +23,7 @@ class _Reader:
         """Number of the last change of a span that the gateway has got."""
         self.learned = dict.fromkeys(sessions)
         self.forgotten: list[int] = []
+        self.user_changes: set[int] = set()
 
 
 class PushReports:
@@ -65,6 +66,11 @@ class PushReports:
             reader.learned.pop(session, None)
             reader.forgotten.append(session)
 
+    def note_user_change(self, partition: int) -> None:
+        """Note a change of bans or tokens. Any gateway may be admitting a session of this user."""
+        for reader in self._readers.values():
+            reader.user_changes.add(partition)
+
     def note_span(self, partition: int, span: tuple[int, int, int, int]) -> None:
         """Note the fields of a partition's `Span`, after a turn that fanned out notices."""
         self._changes += 1
@@ -93,7 +99,8 @@ class PushReports:
             spans = self._spans_since(reader.changes)
             reader.changes = self._changes
         if spans is not None or reader.is_new or reader.learned or reader.forgotten:
-            link.report(spans, list(reader.learned), reader.forgotten)
+            link.report(spans, list(reader.learned), reader.forgotten, sorted(reader.user_changes))
+            reader.user_changes.clear()
             reader.is_new, reader.learned, reader.forgotten = False, {}, []
 
     def _spans_since(self, changes: int) -> list[Span]:

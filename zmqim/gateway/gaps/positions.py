@@ -41,6 +41,7 @@ class _Position:
     __slots__ = (
         "ahead",
         "ask_at",
+        "began_at",
         "index",
         "is_busy",
         "message_id",
@@ -51,6 +52,8 @@ class _Position:
     def __init__(self, partition: int) -> None:
         self.partition = partition
         self.index = _UNKNOWN
+        self.began_at = 0
+        """The time at which the gateway got its first position."""
         self.message_id = 0
         """The last message up to `index`."""
         self.ahead: list[tuple[Span, int]] = []
@@ -101,6 +104,11 @@ class Positions:
     def finds_gaps(self) -> bool:
         """Return True if the gateway will find every push that it has missed."""
         return self._has_started
+
+    def began_before(self, partition: int, time: int) -> bool:
+        """Return True if the gateway had a position in this partition before `time`."""
+        position = self._positions[partition]
+        return position.index != _UNKNOWN and position.began_at < time
 
     def start(self, now: int) -> None:
         """Begin to look for gaps, because a router sends reports."""
@@ -179,6 +187,7 @@ class Positions:
                 if session.phase is OPEN and session.admitted_at < now - start.age_ms:
                     self._sessions.end(session, CloseReason.UNAVAILABLE)
         position.move(start.index, start.message_id)
+        position.began_at = now
         return True
 
     def _read_gaps(self, now: int) -> None:

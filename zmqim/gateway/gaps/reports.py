@@ -2,6 +2,9 @@
 session of this gateway since its report before.
 
 So that this is the usual case, a new session opens only when all routers have confirmed it.
+
+A ban or logout can pass a router before the router knows a new session. Then either a report names
+a user change in this partition before the session opens, or the change lies in a gap (ADR 0063).
 """
 
 from __future__ import annotations
@@ -43,6 +46,9 @@ class Reports:
         self._wheel = wheel
         self._routers: dict[NodeName, _Router] = {}
         self._waiting: dict[int, Opener] = {}
+        self._changed_at: dict[int, int] = {}
+        """By partition: the last time at which a report or a gap may have had a user change."""
+        self._all_changed_at = -1
         sessions.on_end.append(self._ended)
 
     def expect(self, session: Session) -> None:
@@ -64,6 +70,21 @@ class Reports:
         for number in numbers:
             self._open(now, number)
 
+    def note_gap(self, now: int, partition: int) -> None:
+        """Note that the gateway has read a gap, which may have had user changes."""
+        self._changed_at[partition] = now
+
+    def rule_out_change(self, session: Session, partition: int) -> bool:
+        """Return True if no change of the user has passed a session that opens now, except in a
+        gap that the gateway will still read. `partition` is the user's."""
+        changed_at = max(self._all_changed_at, self._changed_at.get(partition, -1))
+        return (
+            changed_at < session.opened_at
+            and self._positions.began_before(partition, session.opened_at)
+            and bool(self._routers)
+            and self._is_confirmed(session.number)
+        )
+
     def take(self, now: int, source: NodeName, report: PushReport) -> None:
         """Take the next report of a router."""
         by_number = self._sessions.by_number
@@ -75,6 +96,11 @@ class Reports:
         router.unknown.update([number for number in report.forgotten if number in by_number])
         if report.has_losses or any(by_number[number].phase is OPEN for number in router.unknown):
             router.is_doubted = True
+        if report.user_changes is None:  # Fallback for 0.4: its routers name no user changes.
+            self._all_changed_at = now
+        else:
+            for partition in report.user_changes:
+                self._changed_at[partition] = now
         if report.spans is not None:
             for span in report.spans:
                 self._positions.cover(now, _covered(router, span))

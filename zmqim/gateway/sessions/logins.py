@@ -310,7 +310,9 @@ class Logins:
         self._counters.count("connects")
         session.active_at = session.admitted_at = now
         self._plan_end(session)
-        self._rechecks.check(now, session)
+        partition = self._routers.partition_of(route_key_of_user(session.uid))
+        if not self._reports.rule_out_change(session, partition):
+            self._rechecks.check(now, session)
 
     def _plan_end(self, session: Session) -> None:
         idle_at = session.active_at + limits.IDLE_MS_MAX

@@ -2,8 +2,8 @@
 
 Routers tell a gateway of bans and logouts, but only for the sessions that they know. A router does
 not know a session before its login, or after the link to the gateway was down. So the gateway reads
-the row once more after each login, for all sessions when a router's link comes up, and after a gap
-in the pushes of the user's partition.
+the row once more after a login that may have missed a change, for all sessions when a router's link
+comes up, and after a gap in the pushes of the user's partition.
 """
 
 from __future__ import annotations
