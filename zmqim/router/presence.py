@@ -190,7 +190,9 @@ class Presence:
         known = self._known(now, gateway)
         same = known.entries.get(entry.session)
         if same is not None and _is_repeat(same, entry):
-            return same.login_no, []
+            if entry.session in known.fresh:
+                return same.login_no, []
+            entry = same  # The gateway announced the session while another router was the owner.
         device = (entry.uid, entry.device_flag)
         login_no = entry.login_no or self._guess_login_no(device)
         self._put(

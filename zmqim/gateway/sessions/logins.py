@@ -3,7 +3,7 @@
 The gateway compares the token with the user's row. The row comes with the number of the login. Then
 the gateway asks a router to admit the session: the *owner* of the user's *shard*, which is all
 sessions of the users in one partition. The owner ends older sessions that a new session replaces.
-The session opens when the other routers know it too.
+The other routers get the session at the same time, and it opens when all of them know it.
 
 The SDKs never reconnect after a CONNACK with a refusal. So if a later try may succeed, for example
 because a leader is missing, the gateway closes the connection without a CONNACK
@@ -55,7 +55,7 @@ value."""
 class _PendingLogin:
     """A login that waits for the answer of the router that owns the user's shard."""
 
-    __slots__ = ("entry", "partition", "request", "retry_at", "router", "session")
+    __slots__ = ("entry", "first_router", "partition", "request", "retry_at", "router", "session")
 
     def __init__(
         self, request: int, session: Session, entry: PresenceEntry, partition: int
@@ -65,6 +65,8 @@ class _PendingLogin:
         self.entry = entry
         self.partition = partition
         self.router: NodeName | None = None
+        self.first_router: NodeName | None = None
+        """The router that got the `Login` when all other routers got an `Announce`."""
         self.retry_at = 0
 
 
@@ -275,6 +277,9 @@ class Logins:
         if owner is not None:
             self._sends.append(Send(owner, Login(login.request, login.entry)))
             pause = limits.REQUEST_RETRY_MS
+            if login.first_router is None and login.entry.login_no:
+                login.first_router = owner
+                self._presence.announce(login.entry, login.partition, owner)
         self._retry_later(now, login, pause)
 
     def _retry_later(self, now: int, login: _PendingLogin, pause: int) -> None:
@@ -294,12 +299,13 @@ class Logins:
                 self._retry_later(now, login, limits.NOT_LEADER_RETRY_MS)
 
     def admitted(self, now: int, source: NodeName, message: LoginAck) -> None:
-        """Announce a session that the owner of its shard has admitted."""
+        """Open a session that the owner of its shard has admitted, once all routers know it."""
         login = self._logins.pop(message.request, None)
         if login is None:
             return
-        entry = msgspec.structs.replace(login.entry, login_no=message.login_no)
-        self._presence.admitted(entry, login.partition, source)
+        if source != login.first_router or message.login_no != login.entry.login_no:
+            entry = msgspec.structs.replace(login.entry, login_no=message.login_no)
+            self._presence.announce(entry, login.partition, source)
         self._reports.when_confirmed(now, login.session, self._open)
 
     def _open(self, now: int, session: Session) -> None:

@@ -54,16 +54,19 @@ class Presence:
         """Start to send digests."""
         self._wheel.add(now + limits.PRESENCE_DIGEST_MS, self._digest_due, None)
 
-    def admitted(self, entry: PresenceEntry, partition: int, by: NodeName) -> None:
-        """Announce a session to all linked routers but `by`, which has admitted the session."""
+    def announce(self, entry: PresenceEntry, partition: int, owner: NodeName) -> None:
+        """Announce a session to all linked routers but `owner`, which learns of it by `Login`."""
         shard = self._shards.get(partition)
         if shard is None:
             shard = self._shards[partition] = _Shard()
+        earlier = shard.entries.get(entry.session)
+        if earlier is not None:
+            shard.digest ^= entry_hash(earlier)
         shard.entries[entry.session] = entry
         shard.digest ^= entry_hash(entry)
         self._partitions[entry.session] = partition
         for name in self._routers.linked:
-            if name != by:
+            if name != owner:
                 self._announces.setdefault(name, []).append(entry)
 
     def withdraw(self, session: int) -> None:
