@@ -42,6 +42,9 @@ from zmqim.telemetry.durations import Durations
 
 EVERY_FLAG: Final = -1
 """The value of `UserChanged.kick_flag` that stands for all devices of a user."""
+REPORT_ACK_MS: Final = limits.PUSH_REPORT_MS + 100
+"""Time for which the acknowledgement of a `PushReport` waits for that of a later frame. A router
+repeats a frame after REQUEST_RETRY_MS at the earliest."""
 _PERSON: Final = int(ChannelType.PERSON)
 _USUAL_DEVICES: Final = 8
 """Number of sessions in a person channel that the price of a SEND includes."""
@@ -66,11 +69,14 @@ class _FanOutList:
 
 
 class _Link:
-    __slots__ = ("acknowledged", "asked_at", "missing", "plans", "taken")
+    __slots__ = ("acknowledged", "asked_at", "has_timer", "missing", "plans", "reports", "taken")
 
     def __init__(self) -> None:
         self.taken = 0
         self.acknowledged = 0
+        self.reports = 0
+        """Number of unacknowledged frames that are reports, and can wait."""
+        self.has_timer = False
         self.plans: dict[int, _FanOutList] = {}
         self.missing: MissingPlan | None = None
         self.asked_at = 0
@@ -195,6 +201,10 @@ class FanOut:
         if link is None or not self._is_next(now, source, link, frame):
             return False
         link.taken = frame
+        link.reports += 1
+        if not link.has_timer:
+            link.has_timer = True
+            self._wheel.add(now + REPORT_ACK_MS, self._acknowledge_reports, link)
         return True
 
     def _is_next(self, now: int, source: NodeName, link: _Link, frame: int) -> bool:
@@ -205,7 +215,7 @@ class FanOut:
             link.missing = None
             return True
         if frame < following:
-            link.acknowledged = min(link.acknowledged, link.taken - 1)
+            self._acknowledge_again(now, link)
         elif link.missing is None or now - link.asked_at >= limits.REQUEST_RETRY_MS:
             self._ask_again(now, source, link, MissingPlan(0, 0, following))
         return False
@@ -280,16 +290,18 @@ class FanOut:
 
     def _acknowledge_again(self, now: int, link: _Link) -> None:
         link.acknowledged = min(link.acknowledged, link.taken - 1)
+        link.reports = 0
+
+    def _acknowledge_reports(self, now: int, link: _Link) -> None:
+        link.reports, link.has_timer = 0, False
 
     def flush(self) -> list[Send]:
         """Return this turn's messages for routers."""
-        sends = [
-            Send(name, DeliverAck(link.taken))
-            for name, link in self._links.items()
-            if link.taken > link.acknowledged
-        ]
-        for link in self._links.values():
-            link.acknowledged = link.taken
+        sends: list[Send] = []
+        for name, link in self._links.items():
+            if link.taken > link.acknowledged + link.reports:
+                sends.append(Send(name, DeliverAck(link.taken)))
+                link.acknowledged, link.reports = link.taken, 0
         if self._questions:
             sends += self._questions
             self._questions = []
