@@ -46,6 +46,7 @@ from zmqim.bus.messages import (
     MemberState,
     Message,
     NoticeAcks,
+    PassEvent,
     PushPull,
     Role,
 )
@@ -101,8 +102,8 @@ LAGS_KEPT: Final = 10
 """Number of seconds whose lags decide whether the process is overloaded."""
 _OWN_MESSAGES: Final = frozenset((PushPull, DescriptionQuery, Description))
 """Messages for the endpoint itself. All others are for the core."""
-_DELAYED_MESSAGES: Final = frozenset((DeliverAck, NoticeAcks))
-"""Acknowledgements that no client waits for. They travel in the frame of the next other message,
+_DELAYED_MESSAGES: Final = frozenset((DeliverAck, NoticeAcks, PassEvent))
+"""Messages that no client waits for. They travel in the frame of the next other message,
 which saves their receiver a turn."""
 _ANSWERED_CODES: Final = (MESSAGE_CODES[Hello], MESSAGE_CODES[CommandQuery])
 """Messages to which a stranger gets an answer."""

@@ -7,7 +7,7 @@ docs/internals/bus-messages.md describes the messages for gateways written in ot
 The senders and receivers:
 
     gateway → router   Submit, Login, Announce, Withdraw, PresenceDigest, PresenceShard,
-                       DeliverAck, OnlineQuery, MissingPlan
+                       DeliverAck, OnlineQuery, MissingPlan, PassEvent
     router → gateway   Answers, LeaderMoved, LoginAck, Kick, Deliver, Dirty, Plan, PresenceDiffers,
                        OnlineAnswer, UserChanged, PushReport
     router → storage   Propose, NoticeAcks, Answers (to a Submit of the storage)
@@ -722,6 +722,14 @@ class UserChanged(Body, frozen=True):
     kick_flag: int | None
     kick_reason: int
     version: int = 0
+
+
+class PassEvent(Body, frozen=True):
+    """The notice of a `PreparedMark`. The router fans it out behind the notices that it has of
+    `partition`, and does not answer."""
+
+    partition: int
+    notice: bytes
 
 
 class Span(Body, frozen=True):

@@ -436,6 +436,10 @@ class GatewayCore:
         """Stop the retries of a request whose caller has left. Its answer is UNKNOWN."""
         self._requests.abandon(now, request)
 
+    def pass_event(self, key: bytes, notice: bytes) -> None:
+        """Have the notice of a `PreparedMark` pushed. `key` is the route key of its channel."""
+        self._routers.pass_event(key, notice)
+
     def online(self, now: Milliseconds, token: int, uids: Sequence[str]) -> None:
         """Find the online sessions of `uids`. One `OnlineFound` with the same `token` follows."""
         self._questions.online(now, token, list(uids))

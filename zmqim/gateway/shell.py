@@ -631,6 +631,10 @@ class Shell:
             future.add_done_callback(partial(self._change_ended, request))
         return future
 
+    def pass_event(self, key: bytes, notice: bytes) -> None:
+        self._core.pass_event(key, notice)
+        self._want_turn()
+
     def _change_ended(self, request: int, future: asyncio.Future[Answer]) -> None:
         if future.cancelled():
             self._core.abandon(_now(), request)

@@ -30,6 +30,7 @@ from zmqim.bus.messages import (
     OnlineAnswer,
     OnlineQuery,
     Outcomes,
+    PassEvent,
     PresenceDiffers,
     PresenceDigest,
     PresenceShard,
@@ -202,6 +203,8 @@ class RouterCore:
         match message:
             case DeliverAck():
                 self.fanout.acknowledged(source, message.frame)
+            case PassEvent() if 0 <= message.partition < self._partitions:
+                self.fanout.pass_event(now, PartitionId(message.partition), message.notice)
             case Login() | OnlineQuery() if self._settle_at is not None and must_wait(message):
                 self._early.add(source, message)
             case Login():

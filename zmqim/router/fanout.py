@@ -124,9 +124,7 @@ class Fanout:
     def notices(self, now: Milliseconds, source: NodeName, batch: Notices) -> bool:
         """Receive a batch of notices from a leader. Return False if a later leader is known."""
         partition = PartitionId(batch.partition)
-        stream = self._streams.get(partition)
-        if stream is None:
-            stream = self._streams[partition] = NoticeStream()
+        stream = self._stream_of(partition)
         if batch.term < stream.term:
             return False
         stream.term = batch.term
@@ -141,6 +139,18 @@ class Fanout:
                 stream.after, stream.after_id, stream.last_id = after, 0, 0
             self._take_in(now, partition, stream, batch.items)
         return True
+
+    def pass_event(self, now: Milliseconds, partition: PartitionId, notice: bytes) -> None:
+        """Fan out a notice that a leader has prepared for a gateway. Nobody repeats it."""
+        stream = self._stream_of(partition)
+        if len(stream.queue) < limits.NOTICES_UNACKED_MAX:
+            self._take_in(now, partition, stream, [NoticeItem(TRANSIENT, notice)])
+
+    def _stream_of(self, partition: PartitionId) -> NoticeStream:
+        stream = self._streams.get(partition)
+        if stream is None:
+            stream = self._streams[partition] = NoticeStream()
+        return stream
 
     def _take_in(
         self,

@@ -85,6 +85,7 @@ class HttpPort:
         self.partition = Partition()
         self.code = OutcomeCode.DONE
         self.asked: list[int] = []
+        self.passed_events: list[bytes] = []
         self.missing = ""
         self.verdict = HookVerdict(Reason.SUCCESS)
         self.drafts: list[Draft] = []
@@ -140,6 +141,9 @@ class HttpPort:
 
     def ask_as(self, uid: str, *request: Any) -> Any:
         return self.ask(*request)
+
+    def pass_event(self, key: bytes, notice: bytes) -> None:
+        self.passed_events.append(notice)
 
     def _result(self, kind: int, body: bytes) -> Result:
         if kind == ItemKind.READ:

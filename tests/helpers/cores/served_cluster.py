@@ -52,6 +52,10 @@ class _Port(HttpPort):
             self._pass_on(asked, answer, deadline_ms)
         return answer
 
+    def pass_event(self, key: bytes, notice: bytes) -> None:
+        self._node.core.pass_event(key, notice)
+        self._node.poke()
+
     def release(self) -> None:
         """Send the held requests, also those whose calls have ended."""
         self.holds = lambda asked: False

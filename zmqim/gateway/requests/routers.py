@@ -7,7 +7,7 @@ from typing import Final
 
 from zmqim.bus.effects import Send, View
 from zmqim.bus.frames.batches import runs_in_frames
-from zmqim.bus.messages import Item, Submit
+from zmqim.bus.messages import Item, PassEvent, Submit
 from zmqim.ids import NodeName, PartitionId
 from zmqim.ring.document import RingDocument
 from zmqim.ring.partitions import partition_of
@@ -117,8 +117,15 @@ class Routers:
         """Send an item that gets no answer in this turn, without a wave."""
         self._told.append(Send(router, Submit([item])))
 
+    def pass_event(self, key: bytes, notice: bytes) -> None:
+        """Give a prepared notice to the router of its channel, if there is a router."""
+        partition = self.partition_of(key)
+        router = self.router_for(partition, 0)
+        if router is not None:
+            self._told.append(Send(router, PassEvent(partition, notice)))
+
     def flush_told(self) -> list[Send]:
-        """Return this turn's items of `tell`."""
+        """Return this turn's messages of `tell` and `pass_event`."""
         told, self._told = self._told, []
         return told
 

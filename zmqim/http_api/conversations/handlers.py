@@ -41,7 +41,7 @@ from zmqim.http_api.calls.slices import Pauses
 from zmqim.http_api.channels.shapes import ChannelKey
 from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.conversations.known_sequences import known_sequences
-from zmqim.http_api.conversations.positions import announce
+from zmqim.http_api.conversations.marking import mark_read
 from zmqim.http_api.conversations.shapes import (
     ClearUnreadRequest,
     ConversationAnswer,
@@ -538,21 +538,7 @@ async def _mark_read(
     directory: Directory, uid: str, channel_type: int, channel_id: str, upto: int
 ) -> Ok:
     channel_id = _canonical(uid, channel_type, channel_id)
-    last = await directory.last_readable(uid, channel_type, channel_id)
-    everything = not 0 < upto < last
-    read = last if everything else upto
-    await directory.write(
-        MoveCursor(
-            uid,
-            channel_type,
-            channel_id,
-            read=read,
-            marked_count=0 if everything else -1,
-            request_id=request_id(),
-        )
-    )
-    if read:
-        await announce(directory.caller, (channel_type, channel_id), uid, read)
+    await mark_read(directory, uid, (channel_type, channel_id), upto)
     return Ok()
 
 

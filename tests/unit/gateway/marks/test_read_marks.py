@@ -7,13 +7,14 @@ from helpers.cores.chat_partition import Partition
 from helpers.cores.gateway_rig import Rig, operation_in, to_client
 
 from zmqim.bus.messages import Delivery, ItemKind, OutcomeCode
+from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.model import EditMessage, React, RecallMessage
 from zmqim.chat.features.conversations.model import DeriveConversations, MoveCursor
 from zmqim.chat.features.owners.model import ForgetUser
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.receipts.apply import moves_nothing
-from zmqim.chat.features.receipts.model import MarkRead, ReadMark, ReadsAnnounced
+from zmqim.chat.features.receipts.model import MarkRead, PrepareMark, ReadMark, ReadsAnnounced
 from zmqim.chat.notices import decode_notice, decode_pushed
 from zmqim.chat.operations import AddMembers, SendMessage
 from zmqim.chat.queries import decode_query
@@ -303,3 +304,13 @@ def test_marks_gather_longer_after_a_round_with_many_requests(channels, wait_ms)
     assert not has_left("later")
     rig.advance(3 * TICK_MS)
     assert has_left("later")
+
+
+@pytest.mark.parametrize("version", [4, 5])
+def test_only_a_person_channel_of_an_upgraded_cluster_prepares_the_event_of_a_mark(version):
+    partition = Group(version=version).partition
+    name = canonical_channel_id(1, "bob", "ann")
+    partition.apply(SendMessage(1, name, "ann", "1", b"{}"))
+    found = [partition.query(PrepareMark(*one, "bob")) for one in ((1, name), (2, "g"))]
+    prepared = [(one.last_sequence, bool(one.notice)) for one in found]
+    assert prepared == [(1, version == 5), (1, False)]

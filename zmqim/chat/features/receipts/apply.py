@@ -8,7 +8,7 @@ from typing import Final
 from zmqim.chat.channels import named_in
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.conversations.model import ConversationRow, MoveCursor
-from zmqim.chat.features.receipts.events import announce_read, announce_reads
+from zmqim.chat.features.receipts.events import announce_read, announce_reads, prepare_mark
 from zmqim.chat.features.receipts.model import (
     AnnounceRead,
     AnnounceReads,
@@ -16,6 +16,7 @@ from zmqim.chat.features.receipts.model import (
     MarkRead,
     Positions,
     PositionsQuery,
+    PrepareMark,
     ReadableQuery,
     ReadMark,
 )
@@ -94,5 +95,6 @@ RULES: Final[Rules] = Rules(
         ReadableQuery: _readable,
         AnnounceReads: announce_reads,
         AnnounceRead: announce_read,
+        PrepareMark: prepare_mark,
     },
 )

@@ -22,8 +22,11 @@ from zmqim.chat.features.receipts.model import (
     AnnounceReads,
     ChannelReads,
     HasRead,
+    PreparedMark,
+    PrepareMark,
     ReadDetails,
     ReadsAnnounced,
+    marked_sequence,
 )
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
@@ -45,6 +48,20 @@ def announce_read(state: Tables, query: AnnounceRead, hlc: int) -> Announced:
         return Announced(is_too_large=True)
     notices = _notices(state, ChannelReads(kind, name, {query.uid: query.sequence}), hlc)
     return Announced(notice=notices[0] if notices else b"")
+
+
+def prepare_mark(state: Tables, query: PrepareMark, hlc: int) -> PreparedMark:
+    """Return the bound of a mark. In a person channel return its notice too, because the receivers
+    cannot change until the mark is stored."""
+    kind, name = query.channel_type, query.channel_id
+    channel = state.heads.find(kind, name)
+    last = state.visible_to(state.reader(query.uid, channel, query.past_removal), channel)
+    # Fallback for 0.4: its routers take no events from gateways.
+    if kind != _PERSON or state.version.number < V0_5.log_version:
+        return PreparedMark(last)
+    readers = {query.uid: marked_sequence(query.upto, last)}
+    notices = _notices(state, ChannelReads(kind, name, readers, query.floor), hlc)
+    return PreparedMark(last, notices[0] if len(notices) == 1 else b"")
 
 
 def _notices(state: Tables, reads: ChannelReads, hlc: int) -> list[bytes]:

@@ -100,6 +100,32 @@ class ReadsAnnounced(Result, tag=171, frozen=True):
     notices: list[bytes]
 
 
+class PrepareMark(Query, tag=280, frozen=True):
+    """Ask how far `uid` may mark a person channel, and for the event of the mark up to `upto`. With
+    `upto` 0 the mark covers all messages. `floor` is as in `ChannelReads`. Answer: `PreparedMark`.
+    """
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    upto: int = 0
+    floor: int = 0
+    past_removal: bool = False
+
+
+class PreparedMark(Result, tag=280, frozen=True):
+    """The last sequence that the user may read, and the notice for a `PassEvent` after the mark is
+    stored. Without a notice, the gateway sends `AnnounceReads`."""
+
+    last_sequence: int
+    notice: bytes = b""
+
+
+def marked_sequence(upto: int, last: int) -> int:
+    """Return the position of a mark up to `upto`, if the user may read up to `last`."""
+    return upto if 0 < upto < last else last
+
+
 class HasRead(msgspec.Struct):
     """The body of READ_EVENT."""
 
@@ -131,7 +157,9 @@ class Announced(Result, tag=101, frozen=True):
     notice: bytes = b""
 
 
-def _check_channel(named: PositionsQuery | AnnounceRead | ChannelReads | ReadMark) -> None:
+def _check_channel(
+    named: PositionsQuery | AnnounceRead | ChannelReads | ReadMark | PrepareMark,
+) -> None:
     check_channel_type(named.channel_type)
     check_ids(named)
 
@@ -174,6 +202,7 @@ FEATURE: Final = Feature(
         QueryKind(ReadableQuery, _check_marks, is_small=True),
         QueryKind(AnnounceReads, _check_reads, is_small=True),
         QueryKind(AnnounceRead, _check_channel, is_small=True),
+        QueryKind(PrepareMark, _check_channel, is_small=True, reads_history=True),
     ],
-    results=[Marked, Positions, ReadsAnnounced, Announced],
+    results=[Marked, Positions, ReadsAnnounced, Announced, PreparedMark],
 )
