@@ -25,6 +25,9 @@ from zmqim.store.folder.files import sync_folder
 ROUND_SECONDS: Final = 5.0
 """Interval at which the indexes take new messages. Large batches are cheaper, and a search first
 reads the news of its own channels."""
+ROUND_PARTS = 8
+"""Number of parts in which a busy indexer spreads a round over that interval. Otherwise the work of
+five seconds would take the processor from the clients' requests in one piece."""
 HURRIED_SECONDS: Final = 0.05
 """The same interval while a purge runs, or `zmqim segment seal` waits."""
 SLICE_SECONDS: Final = 0.01
@@ -62,6 +65,8 @@ class Indexer:
         self._round: deque[int] = deque()
         """The partitions that may have more to read."""
         self._round_at = -ROUND_SECONDS
+        self._part: int | None = None
+        """The part that the last round has done, or None after a whole round."""
         self._grown: set[int] = set()
         self._is_report_due = False
         self._threads = ThreadPoolExecutor(max_workers=1)
@@ -86,16 +91,30 @@ class Indexer:
         self._work, self._results = self._storage.ask(poll, Work), {}
         self._serve(self._work.searches)
         if self._until_round() <= 0:
-            self.begin_round()
+            self.begin_round(self._next_part())
         # Results should leave soon, but many searches must not stop the other work.
         until = time.monotonic() + (0 if self._work.searches else SLICE_SECONDS)
         while self.step() and time.monotonic() < until:
             pass
 
     def _until_round(self) -> float:
-        is_hurried = self._purge is not None or self._work.is_sealing
-        interval = HURRIED_SECONDS if is_hurried else ROUND_SECONDS
+        interval = ROUND_SECONDS
+        if self._is_hurried():
+            interval = HURRIED_SECONDS
+        elif self._part is not None or self._is_busy():
+            interval /= ROUND_PARTS
         return self._round_at + interval - time.monotonic()
+
+    def _is_hurried(self) -> bool:
+        return self._purge is not None or self._work.is_sealing
+
+    def _is_busy(self) -> bool:
+        return bool(self._grown) or any(one.read for one in self._followers.values())
+
+    def _next_part(self) -> int | None:
+        if self._is_hurried() or not self._is_busy():
+            return None
+        return 0 if self._part is None else (self._part + 1) % ROUND_PARTS
 
     def _take_long_results(self) -> None:
         for search, future in self._long.take_ended():
@@ -140,14 +159,18 @@ class Indexer:
         self._long.start(search, snapshot, deadline)
         return None
 
-    def begin_round(self) -> None:
-        """Learn which replicas the storage has, and what their indexes must do."""
-        self._round_at, self._is_report_due = time.monotonic(), True
-        if self._round_at >= self._purge_at:
-            self._problems.clear()
-        self._finish_purge()
+    def begin_round(self, part: int | None = None) -> None:
+        """Learn which replicas the storage has, and what their indexes must do: all indexes, or
+        those of one part."""
+        self._round_at, self._part, self._is_report_due = time.monotonic(), part, True
         positions = self._storage.ask(ListReplicas(), list[Position])
         held = {one.partition for one in positions}
+        if part is not None:
+            positions = positions[part::ROUND_PARTS]
+        if self._round_at >= self._purge_at:
+            later = held - {one.partition for one in positions}
+            self._problems = {one: text for one, text in self._problems.items() if one in later}
+        self._finish_purge()
         files = {int(one.stem) for one in self._folder.glob("*.sqlite") if one.stem.isdecimal()}
         for partition in (files | self._followers.keys()) - (held & files):
             self._remove(partition)
@@ -254,6 +277,7 @@ class Indexer:
 
     def _remove(self, partition: int) -> None:
         self._close(partition)
+        self._grown.discard(partition)
         remove_index(self._path(partition))
 
     def _report(self) -> Report | None:
