@@ -22,6 +22,7 @@ Kinds of work in a day, with their shares of the mix:
   read     25 %  a message, and clearUnread    login   5 %  a login
   history  15 %  a page of history             http    4 %  a message over HTTP
   group    10 %  a message to 20 members       first   1 %  the first message of a conversation
+Outside of the mix, `full_page` reads 20 messages of history, and `long_list` 100 conversations.
 
 Actions of apps, which also ping, check their lists, and watch who is online:
   message  30 %  a message to a contact        group  10 %  a message that 20 members read

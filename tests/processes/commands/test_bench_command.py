@@ -60,7 +60,10 @@ def test_a_day_does_and_checks_each_kind_of_work(cluster: Any) -> None:
     words = "day", "--users=40", "--kinds=all", "--seconds=1", "--rate=50", "--lasting=1"
     report = bench(cluster, *words)
     kinds = report["kinds"]
-    assert list(kinds) == ["login", "first", "message", "read", "list", "history", "http", "group"]
+    in_the_mix = ["login", "first", "message", "read", "list", "history", "http", "group"]
+    assert list(kinds) == [*in_the_mix, "full_page", "long_list"]
+    for kind, size in (("full_page", 20), ("long_list", 100)):
+        assert kinds[kind]["messages_read"] == size * kinds[kind]["done"]
     assert (kinds["login"]["done"], kinds["first"]["done"]) == (36, 200)
     assert kinds["list"]["messages_read"] == 10 * kinds["list"]["done"]
     for result in (*kinds.values(), report["lasting_load"], report["lasting"]["tries"]["50"]):

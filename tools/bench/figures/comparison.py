@@ -12,13 +12,14 @@ from typing import NamedTuple
 
 from msgspec import Struct
 
-from zmqim.bench.day.plan import KINDS, P99_MS
+from zmqim.bench.day.plan import ALL_KINDS, P99_MS
 from zmqim.bench.day.report import Report
 
 THIS, BEFORE, WUKONGIM = "zmqim", "before", "WuKongIM"
 ONE, THREE = "one node", "three replicas"
 PEAK, FRESH, LASTING = "peak", "fresh", "lasting"
-TITLES = {name: kind.title for name, kind in KINDS.items()} | {PEAK: "a message of the peak load"}
+TITLES = {name: kind.title for name, kind in ALL_KINDS.items()}
+TITLES[PEAK] = "a message of the peak load"
 ROWS = TITLES | {
     FRESH: f"the mix with a p99 of {P99_MS} ms",
     LASTING: "the same after the lasting load",

@@ -129,7 +129,10 @@ class Users:
         )
 
     async def _write_over_http(self, due: float) -> None:
-        sender, receiver = self.people.contacts()
+        await self.write_over_http(*self.people.contacts(), due)
+
+    async def write_over_http(self, sender: str, receiver: str, due: float) -> None:
+        """Let the backend send a message."""
         with self._new_message(sender, (receiver,), due) as (number, payload):
             await self._backend.post(
                 "/message/send",
@@ -148,14 +151,21 @@ class Users:
 
     async def _list_conversations(self, due: float) -> None:
         uid, contact = self.people.contacts()
+        if contact not in await self.read_list(uid):
+            raise Failure(SHORT_LIST)
+
+    async def read_list(self, uid: str) -> list[str]:
+        """Return the channels that have a last message in the user's list."""
         body = await self._backend.post("/conversation/sync", uid=uid, msg_count=1)
         conversations = _CONVERSATIONS.decode(body)
         self._check([message for one in conversations for message in one.recents])
-        if not any(one.channel_id == contact and one.recents for one in conversations):
-            raise Failure(SHORT_LIST)
+        return [one.channel_id for one in conversations if one.recents]
 
     async def _read_history(self, due: float) -> None:
-        uid, contact = self.people.contacts()
+        await self.read_page(*self.people.contacts())
+
+    async def read_page(self, uid: str, contact: str) -> int:
+        """Read the newest page of a conversation, and return the number of its messages."""
         body = await self._backend.post(
             "/channel/messagesync",
             login_uid=uid,
@@ -169,6 +179,7 @@ class Users:
             raise Failure(EMPTY_PAGE)
         if any(one.message_seq + 1 != later.message_seq for one, later in pairwise(messages)):
             raise Failure(PAGE_WITH_GAP)
+        return len(messages)
 
     async def _log_in(self, uid: str) -> Phone:
         phone = Phone(uid, self._note_push)

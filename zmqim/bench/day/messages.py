@@ -19,7 +19,8 @@ MISSING = "missing push"
 EMPTY_PAGE = "empty page"
 PAGE_WITH_GAP = "page with a gap"
 SHORT_LIST = "list without a contact"
-WRONG_ANSWERS = frozenset((EMPTY_PAGE, PAGE_WITH_GAP, SHORT_LIST))
+SHORT_ANSWER = "page or list that is not full"
+WRONG_ANSWERS = frozenset((EMPTY_PAGE, PAGE_WITH_GAP, SHORT_LIST, SHORT_ANSWER))
 
 
 class Texts:

@@ -24,12 +24,12 @@ class People:
 
     def __init__(self, count: int, random: Random) -> None:
         self._random = random
-        self.uids = [self._new_id() for _ in range(count)]
+        self.uids = [self.new_id() for _ in range(count)]
         self.away = frozenset(self.uids[::AWAY_EVERY])
         self._online_places = [place for place in range(count) if place % AWAY_EVERY]
         self.online = [self.uids[place] for place in self._online_places]
         self.groups = [
-            (self._new_id(), self.uids[first : first + GROUP_SIZE])
+            (self.new_id(), self.uids[first : first + GROUP_SIZE])
             for first in range(0, count, GROUP_SIZE)
         ]
         self.contact_pairs_count = count * CONTACTS_ON_EACH_SIDE
@@ -57,5 +57,6 @@ class People:
         group, members = self.groups[place // GROUP_SIZE]
         return self.uids[place], group, members
 
-    def _new_id(self) -> str:
+    def new_id(self) -> str:
+        """Return a random id for a user or a group."""
         return f"{UID_PREFIX}-{self._random.getrandbits(104):026x}"

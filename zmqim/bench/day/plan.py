@@ -13,6 +13,8 @@ ACTION_EVERY_SECONDS: Final = 30
 GROUP_SIZE: Final = 20
 USER_COUNTS: Final = range(2 * GROUP_SIZE, 100_001, GROUP_SIZE)
 MIX: Final = "mix"
+FULL_PAGE: Final = "full_page"
+LIST_CONVERSATIONS: Final = 100
 
 
 class Kind(NamedTuple):
@@ -37,6 +39,12 @@ KINDS: Final = {
     MIX: Kind("the mix at full load", 0, 128),
 }
 """The kinds in the order in which a run measures them."""
+LARGE_READS: Final = {
+    FULL_PAGE: Kind("a full page of history", 0, 32),
+    "long_list": Kind(f"a list of {LIST_CONVERSATIONS} conversations", 0, 32),
+}
+"""Kinds outside of the mix. A run measures them last, so that their data changes no other row."""
+ALL_KINDS: Final = KINDS | LARGE_READS
 
 
 class Day(NamedTuple):
@@ -72,7 +80,7 @@ def users_of(text: str) -> int:
     return int(text)
 
 
-def kinds_of(text: str, known: tuple[str, ...] = tuple(KINDS)) -> tuple[str, ...]:
+def kinds_of(text: str, known: tuple[str, ...] = tuple(ALL_KINDS)) -> tuple[str, ...]:
     """Return the value of `--kinds`. Raise UsageError if a kind is unknown."""
     kinds = known if text == "all" else tuple(text.split(","))
     for kind in kinds:

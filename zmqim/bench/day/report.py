@@ -9,7 +9,7 @@ from rich.console import Console
 from rich.table import Table
 
 from zmqim.bench.day.messages import DAMAGED, MISSING, WRONG_ANSWERS
-from zmqim.bench.day.plan import ACTION_EVERY_SECONDS, KINDS, P99_MS
+from zmqim.bench.day.plan import ACTION_EVERY_SECONDS, ALL_KINDS, P99_MS
 
 
 class Result(Struct, frozen=True, kw_only=True):
@@ -103,7 +103,7 @@ def capacity_of(tries: dict[int, Result]) -> Capacity:
 
 def show_day(report: Report, console: Console) -> None:
     """Print the report as a table, with the faults and the capacity below."""
-    rows = {KINDS[name].title: result for name, result in report.kinds.items()}
+    rows = {ALL_KINDS[name].title: result for name, result in report.kinds.items()}
     rows |= _rows_of(report.fresh, "the mix")
     if report.lasting_load:
         rows[f"{report.lasting_seconds:g} s of full load"] = report.lasting_load

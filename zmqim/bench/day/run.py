@@ -14,9 +14,10 @@ from random import Random
 import uvloop
 
 from zmqim.bench.day.actions import Action, Users
+from zmqim.bench.day.large_reads import LargeReads
 from zmqim.bench.day.meter import Meter
 from zmqim.bench.day.pace import Pacer, next_rate
-from zmqim.bench.day.plan import KINDS, MIX, Day, Target
+from zmqim.bench.day.plan import ALL_KINDS, KINDS, LARGE_READS, MIX, Day, Target
 from zmqim.bench.day.report import Capacity, Report, Result, capacity_of
 from zmqim.errors import UsageError, ZmqimError
 from zmqim.limits import MB
@@ -65,6 +66,9 @@ class _Run:
             await self._measure_kinds()
             await self._measure_capacity()
             usages = self._meter.usages()
+            for kind in LARGE_READS:
+                if kind in self._day.kinds:
+                    await self._measure_large_reads(kind)
         finally:
             pings.cancel()
             self._users.close()
@@ -101,10 +105,20 @@ class _Run:
             first_rate = day.rate or report.lasting_load.per_s
             report.lasting = await self._capacity(first_rate, LASTING_FACTOR * day.seconds)
 
+    async def _measure_large_reads(self, kind: str) -> None:
+        reads = LargeReads(kind, self._users, Random())
+        self._tell(f"writing the messages of {len(reads.readers):,} further readers")
+        await complete(partial(self._users.register, uid) for uid in reads.readers)
+        await complete(reads.writes())
+        await complete(partial(reads.wait_until_full, uid) for uid in reads.readers)
+        await self._meter.settle(0)
+        result = await self._at_full_load(kind, repeat(reads.read), self._day.seconds)
+        self._report.kinds[kind] = result
+
     async def _at_full_load(
         self, name: str, actions: Iterable[Action], seconds: float = inf
     ) -> Result:
-        kind = KINDS[name]
+        kind = ALL_KINDS[name]
         result = await self._meter.measure(
             lambda pacer: pacer.at_full_load(actions, kind.at_once, seconds)
         )
