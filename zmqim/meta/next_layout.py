@@ -1,8 +1,8 @@
 """Compute the next layout of a cluster from a changed topology file.
 
-The next placement differs little from the present one (`zmqim.ring.placement`). A storage that the
-new file does not name stays in the layout as a leaving one, until it has given all its replicas
-away. Processes keep their bus addresses.
+The next placement differs little from the present one (`zmqim.ring.placement`), unless the file
+turns `storage_teams` on. A storage that the new file does not name stays in the layout as a leaving
+one, until it has given all its replicas away. Processes keep their bus addresses.
 """
 
 from __future__ import annotations
@@ -49,7 +49,9 @@ def next_topology(present: Topology, text: str) -> Topology:
         holding = list(wanted.storages)
     placement = ring_of(present).placement
     before = (present.replicas, _shares(present.staying))
-    if not present.storage_teams or before != (wanted.replicas, _shares(wanted.storages)):
+    if wanted.storage_teams and not present.storage_teams:
+        placement = _in_new_teams(placement, wanted, holding)
+    elif not present.storage_teams or before != (wanted.replicas, _shares(wanted.storages)):
         placement = _next_placement(placement, wanted.replicas, wanted, holding)
     staying = {*here, *[one.name for one in leaving]}
     layout = Layout(
@@ -127,6 +129,16 @@ def with_moved_host(present: Topology, wanted: Topology) -> Layout:
         for one in wanted.processes()
     ]
     return replace(present.layout, addresses=tuple(sorted(addresses)))
+
+
+def _in_new_teams(previous: Placement, wanted: Topology, holding: Sequence[Storage]) -> Placement:
+    """Return the placement for a file that turns `storage_teams` on."""
+    if away := [one.name for one in wanted.storages if one not in holding]:
+        raise UsageError(
+            f"The storages cannot form teams while {away[0]} is away.",
+            hint=f"Start {away[0]}, or remove it from the file.",
+        )
+    return changed_in_teams(previous, wanted.replicas, _shares(holding), is_asked=True)
 
 
 def _next_placement(

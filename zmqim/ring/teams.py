@@ -25,6 +25,8 @@ from zmqim.ring.quotas import per_zone_most, quotas
 
 SPARE_PAIRS_SHARE: Final = 0.25
 """Share of further pairs of partners that a change accepts in order to move fewer replicas."""
+SPARE_MOVES_SHARE: Final = 0.5
+"""Share of further moves of replicas that a change accepts in order to form new teams."""
 
 _Team = tuple[NodeName, ...]
 _T = TypeVar("_T")
@@ -36,18 +38,26 @@ def placed_in_teams(partitions: int, replicas: int, shares: Iterable[Share]) -> 
     return _regrouped(((),) * partitions, replicas, list(shares))
 
 
-def changed_in_teams(previous: Placement, replicas: int, shares: Sequence[Share]) -> Placement:
+def changed_in_teams(
+    previous: Placement, replicas: int, shares: Sequence[Share], *, is_asked: bool = False
+) -> Placement:
     """Return the placement for a running cluster. New teams are formed only if the smallest change
-    would leave clearly more partners."""
+    would leave clearly more partners. They may move much more data only if the operator has
+    asked for them with this change."""
     smallest = _with_even_leaders(changed(previous, replicas, shares), shares)
     regrouped = _regrouped(previous, replicas, shares)
     is_enough = len(pairs_of(smallest)) <= len(pairs_of(regrouped)) * (1 + SPARE_PAIRS_SHARE)
-    return smallest if is_enough else regrouped
+    is_cheap = _moves(previous, regrouped) <= _moves(previous, smallest) * (1 + SPARE_MOVES_SHARE)
+    return regrouped if not is_enough and (is_asked or is_cheap) else smallest
 
 
 def pairs_of(placement: Placement) -> set[tuple[NodeName, NodeName]]:
     """Return all pairs of partners."""
     return {pair for owners in placement for pair in combinations(sorted(owners), 2)}
+
+
+def _moves(previous: Placement, placement: Placement) -> int:
+    return sum(len(set(new) - set(old)) for old, new in zip(previous, placement, strict=True))
 
 
 def _regrouped(previous: Placement, replicas: int, shares: Sequence[Share]) -> Placement:

@@ -8,6 +8,7 @@ from random import Random
 
 import pytest
 
+from zmqim.errors import UsageError
 from zmqim.ids import NodeName
 from zmqim.layout import level_of, parted
 from zmqim.meta.next_layout import next_topology, with_replaced
@@ -70,7 +71,7 @@ def test_teams_keep_the_zones_and_the_shares_of_the_usual_placement() -> None:
         ]
         replicas = random.randint(1, min(5, len(shares)))
         before = placed(16, random.randint(1, 3), shares[1:])
-        after = teams.changed_in_teams(before, replicas, shares)
+        after = teams.changed_in_teams(before, replicas, shares, is_asked=True)
         zones = {share.name: share.zone for share in shares}
         zone_count = len(set(zones.values()))
         usual = changed(before, replicas, shares)
@@ -99,9 +100,32 @@ def test_only_the_replicas_of_the_new_storages_move(count: int, more: int) -> No
 @pytest.mark.plain_source
 def test_teams_that_ignore_where_the_data_is_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     before, assigned = first(9), teams._assigned
-    assert moved(before, next_topology(before, text(range(1, 13)))) == 24
+    assert most_partners(next_topology(before, text(range(1, 13)))) == 2
     monkeypatch.setattr(teams, "_assigned", lambda old, new: assigned(((),) * len(old), new))
-    assert moved(before, next_topology(before, text(range(1, 13)))) > 24
+    after = next_topology(before, text(range(1, 13)))
+    assert moved(before, after) > 24 or most_partners(after) > 2
+
+
+def test_a_fourth_host_gets_only_its_share() -> None:
+    before = first(12, 4)
+    assert moved(before, next_topology(before, text(range(1, 17), 4))) == 24
+
+
+def test_the_key_is_refused_while_a_storage_is_away() -> None:
+    during = with_replaced(first(12, key=""), [NodeName("s12")])
+    assert during is not None
+    with pytest.raises(UsageError, match="cannot form teams while s12 is away"):
+        next_topology(during, text(range(1, 13)))
+    assert most_partners(next_topology(during, text(range(1, 12)))) <= 4
+
+
+def test_a_storage_that_returns_to_a_grown_cluster_gets_only_its_share() -> None:
+    during = with_replaced(first(12, 4), [NodeName("s1")])
+    assert during is not None
+    grown = next_topology(during, text(range(1, 17), 4))
+    after = with_replaced(grown, [])
+    assert after is not None
+    assert moved(grown, after) <= 9
 
 
 def test_a_new_storage_takes_the_place_of_a_removed_one() -> None:

@@ -507,8 +507,7 @@ def draw_zones(random: Random) -> Plan:
 
 
 def draw_teams(random: Random) -> Plan:
-    """Return a random plan with zones, in which the storages form teams. So a change can move all
-    replicas of a partition at once."""
+    """Return a random plan with zones, in which the storages form teams."""
     return replace(draw_zones(random), storage_teams=True)
 
 
