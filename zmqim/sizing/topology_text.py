@@ -22,7 +22,7 @@ partitions = {partitions}
 
 # Copies of each message. Three replicas on three hosts survive the loss of any host.
 replicas = {replicas}
-
+{teams}
 # The processes talk to each other on this port and the next ones. Each process takes two.
 bus_port = 5600
 
@@ -49,6 +49,11 @@ hide_blocked = true        # a block also hides the person's messages in groups
 # zmqim keeps all messages. To delete old messages, uncomment these two lines.
 # [retention]
 # days = 365
+"""
+
+_TEAMS: Final = """\
+# Each storage shares its partitions with only a few others: docs/operate/resize.md
+storage_teams = true
 """
 
 _LOCAL_FILES: Final = """\
@@ -152,6 +157,7 @@ def topology_text(cluster: NewCluster, cluster_id: str, data_folder: str = "zmqi
         files=_SHARED_FILES if len(cluster.addresses) > 1 else _LOCAL_FILES,
         partitions=cluster.partitions,
         replicas=cluster.replicas,
+        teams=_TEAMS if cluster.replicas > 1 else "",
     )
     parts = [
         head,

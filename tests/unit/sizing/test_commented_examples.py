@@ -38,6 +38,11 @@ def test_an_uncommented_example_is_valid_and_has_an_effect(text, changed):
     assert read(changed, "changed", key_needed=False) != read(text, "given", key_needed=False)
 
 
+def test_init_forms_teams_only_of_replicas() -> None:
+    with_teams = {name for name in TEXTS if read(TEXTS[name], name, key_needed=False).storage_teams}
+    assert with_teams == {"init-three-hosts", "init-domain"}
+
+
 @pytest.mark.parametrize("name", TEXTS)
 def test_each_request_to_uncomment_is_followed_by_an_example(name):
     for request in re.finditer(r"uncomment.*\n", TEXTS[name]):

@@ -11,6 +11,7 @@ Options:
                    that `zmqim init` writes for these cores [default: init].
   --partitions N   Number of partitions. Without it: as many as `zmqim init` writes.
   --search         Turn search on.
+  --no-teams       Leave out `storage_teams = true`, which `zmqim init` writes. 0.4 never gets it.
   --rows LIST      Kinds of work of `zmqim bench day`, and `apps`, in the order of their
                    measurement [default: message,history,list,mix,apps].
   --users N        Users for each core of a cluster, a multiple of 20 [default: 200].
@@ -147,6 +148,8 @@ def _measure_all(
 def _measure(
     results: Results, build: str, folder: Path, cluster: Cluster, options: Options, brakes: Brakes
 ) -> None:
+    is_0_4 = _release_of(results.versions[build]) == (0, 4)
+    options = options._replace(teams=options.teams and not is_0_4)
     with running_hosts(folder, cluster, options, brakes) as hosts:
         run = Run(
             build=build,
@@ -158,7 +161,6 @@ def _measure(
         )
         results.runs.append(run)
         say(f"  without users: {run.idle_cores:.2f} cores")
-        is_0_4 = _release_of(results.versions[build]) == (0, 4)
         measure_rows(hosts, options, run.rows, is_0_4=is_0_4)
 
 

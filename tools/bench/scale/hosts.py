@@ -37,7 +37,7 @@ from zmqim.node.control import SUPERVISOR, ask
 COUNTERS = {"frames": "bus_frames_sent", "turns": "bus_turns", "syncs": "storage_journal_syncs"}
 """The metrics that a run counts for each action."""
 WAKE_UPS = "wake-ups"
-SETTLE_SECONDS = 2
+SETTLE_SECONDS = 5
 """Time between the last move of a leader and the measurement of the idle cluster."""
 
 

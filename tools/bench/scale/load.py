@@ -70,7 +70,7 @@ async def _measure(hosts: Hosts, options: Options, rows: dict[str, Row], is_0_4:
             say(f"  setting up {count:,} users")
             users = Users(count, hosts.target, Random())
             stack.callback(users.close)
-            await _set_up_users(users, hosts.count)
+            await _set_up_users(users, hosts.count * options.cores)
             stack.callback(asyncio.create_task(users.keep_online()).cancel)
             loads |= {row: (users, action) for row, action in users.actions.items()}
         if APPS in options.rows:
@@ -83,7 +83,7 @@ async def _measure(hosts: Hosts, options: Options, rows: dict[str, Row], is_0_4:
             crowd = BusyCrowd(count, hosts.target, http, is_0_4=is_0_4)
             stack.push_async_callback(crowd.close)
             stack.callback(asyncio.create_task(crowd.keep_open(options.slower)).cancel)
-            await _set_up_apps(crowd, hosts.count)
+            await _set_up_apps(crowd, hosts.count * options.cores)
             loads[APPS] = crowd, crowd.act
         stack.callback(hosts.lift_limits)
         hosts.limit_processors()
@@ -92,16 +92,16 @@ async def _measure(hosts: Hosts, options: Options, rows: dict[str, Row], is_0_4:
             say(f"  {TITLES[name]}: {rows[name]}")
 
 
-async def _set_up_users(users: Users, hosts_count: int) -> None:
-    people, run = users.people, partial(_complete, hosts_count)
+async def _set_up_users(users: Users, cores: int) -> None:
+    people, run = users.people, partial(_complete, cores)
     await run(partial(users.register, uid) for uid in people.uids)
     await run(partial(users.create_group, *group) for group in people.groups)
     await run(partial(users.come_online, uid) for uid in people.online)
     await run(repeat(users.actions["first"], people.contact_pairs_count))
 
 
-async def _set_up_apps(crowd: BusyCrowd, hosts_count: int) -> None:
-    people, run = crowd.people, partial(_complete, hosts_count)
+async def _set_up_apps(crowd: BusyCrowd, cores: int) -> None:
+    people, run = crowd.people, partial(_complete, cores)
     await run(partial(crowd.register, uid) for uid in people.uids)
     await run(partial(crowd.create_group, *group) for group in people.groups)
     pairs = islice(people.new_pairs(), people.contact_pairs_count)
@@ -109,11 +109,11 @@ async def _set_up_apps(crowd: BusyCrowd, hosts_count: int) -> None:
     await run(partial(crowd.come_online, uid) for uid in people.online)
 
 
-async def _complete(hosts_count: int, steps: Iterable[Action]) -> None:
-    """Run the steps. More hosts get more steps at once, which then share their frames."""
+async def _complete(cores: int, steps: Iterable[Action]) -> None:
+    """Run the steps. More cores get more steps at once, which then share their frames."""
     remaining = iter(steps)
     async with asyncio.TaskGroup() as group:
-        for _ in range(hosts_count // 3):
+        for _ in range(cores // 3):
             group.create_task(complete(remaining, _HINT))
 
 

@@ -49,6 +49,7 @@ class Options(NamedTuple):
     users_per_core: int
     partitions: int
     search: bool
+    teams: bool
     seconds: int
     idle_seconds: int
     rounds: int
@@ -115,6 +116,7 @@ def options_of(arguments: dict[str, Any], machine_cores: int) -> Options:
         users,
         partitions,
         arguments["--search"],
+        not arguments["--no-teams"],
         whole("--seconds"),
         whole("--idle"),
         whole("--rounds"),
@@ -134,14 +136,15 @@ def ports_count_of(cluster: Cluster) -> int:
 
 
 def topology_of(cluster: Cluster, options: Options, first_port: int) -> str:
-    """Return a topology that each build from 0.4 on reads. The storages of a host form a zone, so
-    the replicas of a partition are on three hosts."""
+    """Return the topology of a cluster. 0.4 reads it only without teams. The storages of a host
+    form a zone, so the replicas of a partition are on three hosts."""
     hosts, shape = cluster
     # As in `zmqim init`, each storage can lead a partition.
     enough = max(PARTITIONS_DEFAULT, 1 << (hosts * shape.storages - 1).bit_length())
     parts = [
         f'cluster = "scale"\nreplicas = {REPLICAS}\npartitions = {options.partitions or enough}\n'
         f"bus_port = {first_port + 3 * hosts}\n",
+        "storage_teams = true\n" if options.teams else "",
         '[me]\nfeatures = ["profiles", "groups", "members"]\n',
     ]
     if options.search:
