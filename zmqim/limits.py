@@ -571,7 +571,7 @@ assert PARTITIONS_MAX <= 2**11
 # One message has an acknowledgement for each partition.
 assert PARTITIONS_MAX < BATCH_ITEMS_MAX
 
-# A few lost heartbeats neither end a link nor start an election.
+# A lost or skipped heartbeat neither ends a link nor starts an election.
 assert 4 * HEARTBEAT_MS < LINK_SILENCE_MS_MAX
 assert 4 * NODE_HEARTBEAT_MS < LEADER_SILENCE_MS
 assert LEADER_SILENCE_MS <= QUORUM_SILENCE_MS

@@ -258,7 +258,7 @@ class Census(Body, frozen=True):
 
 
 class Heartbeat(Body, frozen=True):
-    """The heartbeat that each process's main loop publishes every HEARTBEAT_MS.
+    """The heartbeat that each process's main loop publishes (`zmqim.gossip.pace` says when).
 
     Its topic is ``hb.`` and a letter for the role. `ring_version` is the version of the cluster's
     description, and `level` the highest feature level that the process knows. `cluster_level` is

@@ -340,6 +340,7 @@ class Membership:
     def link_up(self, now: int, name: NodeName) -> None:
         """Note that a link is up, so that our member table goes over the link soon."""
         self._linked[name] = True
+        self._pace.disturb(now)
         if name not in self._ask:
             self._ask.append(name)
 
@@ -349,6 +350,7 @@ class Membership:
             self._linked[name] = False
         if name in self._ask:
             self._ask.remove(name)
+        self._pace.disturb(now)
         self._check_due = now
 
     def goodbye_heard(self, now: int, name: NodeName) -> None:

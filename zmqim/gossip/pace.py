@@ -37,7 +37,7 @@ class Pace:
         self._has_skipped = False
 
     def disturb(self, now: int) -> None:
-        """Note that this process is busy or suspected, or that its view has changed."""
+        """Note that this process is busy or suspected, or that its view or a link has changed."""
         self._calm_from = now + CALM_AFTER_MS
 
     def may_skip(self, now: int, processes: int) -> bool:
