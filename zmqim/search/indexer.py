@@ -109,7 +109,8 @@ class Indexer:
         return self._purge is not None or self._work.is_sealing
 
     def _is_busy(self) -> bool:
-        return bool(self._grown) or any(one.read for one in self._followers.values())
+        has_news = bool(self._grown) or any(one.read for one in self._followers.values())
+        return has_news and self._work.has_room
 
     def _next_part(self) -> int | None:
         if self._is_hurried() or not self._is_busy():
