@@ -322,7 +322,7 @@ class RouterCore:
             for outcome in own:
                 self.fanout.own_outcome(now, outcome)
         sends, self._sends = self._sends, []
-        sends += self.routing.take_sends()
+        sends += self.routing.take_sends(now)
         # These messages follow the answers of the turn, so a gateway retries only items without an
         # answer.
         sends += self._tell_moved(moved)
@@ -354,13 +354,15 @@ class RouterCore:
     def next_wake(self) -> Milliseconds | None:
         """Return the time at which `wake` must be called next, or None if nothing is due."""
         times = (
+            self.routing.proposals.next_wake(),
             self.presence.next_due(),
             self.fanout.next_wake(),
             self._settle_at,
             self._reach.next_wake(),
             next(iter(self._away.values()), None),
         )
-        return min((time for time in times if time is not None), default=None)
+        due = min((time for time in times if time is not None), default=None)
+        return None if due is None else Milliseconds(due)
 
     def _begin_if_settled(self, now: Milliseconds) -> None:
         if self._started is None or self._settle_at is None:

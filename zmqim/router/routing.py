@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final, Protocol
 
 from zmqim.bus.effects import Peer, Send
-from zmqim.bus.frames.batches import in_frames, runs_in_frames
+from zmqim.bus.frames.batches import in_frames
 from zmqim.bus.messages import (
     Answer,
     Answers,
@@ -31,6 +31,7 @@ from zmqim.bus.messages import (
     RoutedItem,
 )
 from zmqim.ids import NodeName, PartitionId
+from zmqim.router.proposals import NO_WAVE, Proposals
 
 if TYPE_CHECKING:
     from random import Random
@@ -41,6 +42,7 @@ PARTITION_CACHE_MAX = 65_536
 """Maximum number of route keys whose partition is cached. When reached: the cache is emptied. Tests
 set this value, so it is not `Final`."""
 
+_GATEWAY: Final = int(Role.GATEWAY)
 _NOT_LEADER: Final = int(OutcomeCode.NOT_LEADER)
 
 
@@ -71,8 +73,7 @@ class Routing:
         """For each partition the highest term in which a storage reported that it leads."""
         self._moved: dict[PartitionId, None] = {}
         self._linked: set[NodeName] = set()
-        self._proposals: dict[NodeName, list[list[RoutedItem]]] = {}
-        """For each storage one list of items per Submit of this turn. A list is never split."""
+        self.proposals = Proposals()
         self._answers: dict[NodeName, list[Answer]] = {}
         self._own_outcomes: list[Outcome] = []
         self._origins: dict[NodeName, tuple[Peer, int]] = {}
@@ -104,6 +105,7 @@ class Routing:
         """Register a linked process. Each new life of a process gets a new origin number."""
         name = peer.name
         self._linked.add(name)
+        self.proposals.release(name)
         self._in_flight.pop(name, None)
         known = self._origins.get(name)
         if known is None or known[0] != peer:
@@ -120,6 +122,7 @@ class Routing:
     def peer_down(self, name: NodeName) -> None:
         """Note that a link is down, and choose other targets."""
         self._linked.discard(name)
+        self.proposals.release(name)
         self._in_flight.pop(name, None)
         for partition, target in enumerate(self._targets):
             if target == name:
@@ -176,7 +179,7 @@ class Routing:
 
     def submit(self, source: NodeName, items: Sequence[Item]) -> None:
         """Route a batch of items."""
-        origin = self._origins[source][1]
+        peer, origin = self._origins[source]
         partitions = self._partitions
         targets = self._targets
         parts: dict[NodeName, list[RoutedItem]] = {}
@@ -197,8 +200,10 @@ class Routing:
                 parts[storage] = [routed]
             else:
                 part.append(routed)
+        # A storage without followers would be idle while its next items wait in the router.
+        is_wave = peer.role == _GATEWAY and len(self._voters[0]) > 1
         for storage, part in parts.items():
-            self._propose(storage, part)
+            self._propose(storage, part, origin if is_wave else NO_WAVE)
         self.items_routed += len(items)
 
     def ask(self, partition: PartitionId, request: int, query: bytes) -> None:
@@ -208,10 +213,10 @@ class Routing:
         if storage is None:
             self._refuse(item, OutcomeCode.UNAVAILABLE)
         else:
-            self._propose(storage, [item])
+            self._propose(storage, [item], NO_WAVE)
 
-    def _propose(self, storage: NodeName, part: list[RoutedItem]) -> None:
-        self._proposals.setdefault(storage, []).append(part)
+    def _propose(self, storage: NodeName, part: list[RoutedItem], origin: int) -> None:
+        self.proposals.add(storage, part, origin)
         self._in_flight[storage] = self._in_flight.get(storage, 0) + len(part)
 
     def _count_as_done(self, storage: NodeName, count: int) -> None:
@@ -229,6 +234,7 @@ class Routing:
     def outcomes(self, source: NodeName, items: Sequence[Outcome]) -> None:
         """Pass a storage's outcomes to the processes that asked. NOT_LEADER changes the target."""
         self._count_as_done(source, len(items))
+        self.proposals.release(source)
         for item in items:
             origin, code = item.origin, item.code
             if code == _NOT_LEADER:
@@ -273,18 +279,11 @@ class Routing:
             self._own_outcomes = []
         return outcomes
 
-    def take_sends(self) -> Iterator[Send]:
+    def take_sends(self, now: int) -> Iterator[Send]:
         """Yield the messages of this turn: answers first, then proposals."""
         answers, self._answers = self._answers, {}
         for name, items in answers.items():
             if name in self._linked:
                 for batch in in_frames(items, [len(item.result) for item in items]):
                     yield Send(name, Answers(batch))
-        proposals, self._proposals = self._proposals, {}
-        for name, parts in proposals.items():
-            # Each part comes from one Submit and must stay in one frame. Otherwise a storage might
-            # take the second half of a batch without the first half, which would change the order
-            # of a sender's messages.
-            sizes = [sum([len(item.body) for item in part]) for part in parts]
-            for proposed in runs_in_frames(parts, sizes):
-                yield Send(name, Propose(proposed))
+        yield from self.proposals.take_sends(now)
