@@ -643,7 +643,7 @@ class GatewayCore:
             case LoginAck():
                 self._logins.admitted(now, source, message)
             case Kick():
-                self._reports.stop_waiting(now, message.sessions)
+                self._logins.stop_waiting(now, message.sessions)
                 self._fan_out.kick(message.sessions, message.reason, message.text)
             case PresenceDiffers():
                 self._routers.note_reach(source, message.reach)

@@ -67,7 +67,7 @@ def test_a_planted_mistake_is_found(
     assert survives_a_logout(kills_router)
 
 
-def test_a_router_that_names_no_changes_costs_a_second_read(
+def test_the_session_ends_if_a_router_names_no_changes(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("zmqim.router.credits.PushReport", lambda *fields: PushReport(*fields[:6]))

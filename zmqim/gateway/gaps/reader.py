@@ -51,7 +51,8 @@ class _PageRead:
 
 
 class GapReader:
-    """Sends the queries about gaps. `on_gap` gets `now` and the partition of each finished gap."""
+    """Sends the queries about gaps. `on_gap` gets `now` and the partition after each page, because
+    a late report can cover the rest of a gap."""
 
     def __init__(
         self,
@@ -131,7 +132,7 @@ class GapReader:
                 if session.phase is OPEN and session.admitted_at <= committed_by:
                     self._push(now, session, run)
         rest = read.page.rest
-        if rest.after == rest.upto:
+        if rest.after == rest.upto or rest.after != read.query.after:
             self._on_gap(now, read.partition)
         read.then(now, rest)
 

@@ -64,11 +64,9 @@ class Reports:
         else:
             self._wheel.add(now + CONFIRMATION_MS_MAX, self._open, session.number)
 
-    def stop_waiting(self, now: int, numbers: list[int]) -> None:
-        """Open the waiting sessions that a later login replaces. Without a CONNACK before the
-        DISCONNECT, their clients would reconnect and replace the later login."""
-        for number in numbers:
-            self._open(now, number)
+    def stop_waiting(self, now: int, number: int) -> None:
+        """Open a session at once, if it waits for the routers."""
+        self._open(now, number)
 
     def note_gap(self, now: int, partition: int) -> None:
         """Note that the gateway has read a gap, which may have had user changes."""

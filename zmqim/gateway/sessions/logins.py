@@ -308,6 +308,17 @@ class Logins:
             self._presence.announce(entry, login.partition, source)
         self._reports.when_confirmed(now, login.session, self._open)
 
+    def stop_waiting(self, now: int, numbers: list[int]) -> None:
+        """Open the sessions that a later login replaces, also those that their owner has not yet
+        admitted. Without a CONNACK before the DISCONNECT, their clients would reconnect and replace
+        the later login."""
+        for number in numbers:
+            login = self._logins.pop(self._by_session.get(number, -1), None)
+            if login is not None:
+                self._open(now, login.session)
+            else:
+                self._reports.stop_waiting(now, number)
+
     def _open(self, now: int, session: Session) -> None:
         packet = session.connect
         assert packet is not None, "a session that waits for its login keeps its CONNECT"

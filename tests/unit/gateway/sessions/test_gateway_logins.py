@@ -439,6 +439,19 @@ class TestOpenSessions:
         connack, disconnect = to_client(rig.turn(), 2)
         assert (connack.reason, disconnect) == (1, Disconnect(12, "signed in elsewhere"))
 
+    def test_a_login_that_its_owner_has_not_admitted_gets_its_disconnect(self, rig: Rig) -> None:
+        rig.accept(2)
+        rig.packets(2, connect_packet("bob"))
+        rig.turn()
+        asked = next(one for one in rig.asked if b"bob" in one.body)
+        rig.answer(asked, user_row("bob", login_no=5))
+        login = rig.turn()
+        rig.receive(Kick([2], 12, "signed in elsewhere"))
+        connack, disconnect = to_client(rig.turn(), 2)
+        assert (connack.reason, disconnect) == (1, Disconnect(12, "signed in elsewhere"))
+        rig.admit(login, login_no=5)
+        assert to_client(rig.turn(), 2) == []
+
     def test_a_kick_without_a_reason_only_closes(self, rig: Rig) -> None:
         rig.receive(Kick([1], 0, ""))
         assert rig.turn() == [
