@@ -694,16 +694,26 @@ class GatewayCore:
         """End the turn and return its effects."""
         self._pacer.advance(now)
         self._sender.turn += 1
-        effects: list[Effect] = []
-        effects += self._logins.flush()
-        effects += self._approvals.flush()
-        effects += self._presence.flush()
-        effects += self.subscriptions.people.flush()
         self._sightings.end_turn(now)
-        effects += self._routers.flush_told()
+        asks_routers = self._questions.asks_routers()
         for_listeners = self._questions.flush()
-        effects += self._next_wave(now, has_answers=bool(for_listeners))
-        effects += self._fan_out.flush()
+        wave = self._next_wave(now, has_answers=bool(for_listeners))
+        queries = self.subscriptions.people.flush()
+        # A wave has a frame for most routers, in which logins and acknowledgements cost little. But
+        # a router must know of all sessions before it says who is online.
+        is_urgent = self._sessions.draining or asks_routers or bool(queries)
+        waits_for_wave = self._held_until is not None and not is_urgent
+        effects: list[Effect] = []
+        if not waits_for_wave:
+            effects += self._logins.flush()
+            effects += self._presence.flush()
+            effects += self._routers.flush_events()
+        effects += self._approvals.flush()
+        effects += queries
+        effects += self._routers.flush_told()
+        effects += wave
+        if not waits_for_wave:
+            effects += self._fan_out.flush()
         effects += for_listeners
         effects += self._sessions.flush()
         if self.calls.effects:

@@ -143,6 +143,10 @@ class Questions:
         if pending is not None:
             self._effects.append(OnlineFound(pending.token, answer.sessions))
 
+    def asks_routers(self) -> bool:
+        """Return True if this turn has a query for a router."""
+        return any(type(effect) is Send for effect in self._effects)
+
     def flush(self) -> list[Effect]:
         """Return this turn's queries for routers and answers for listeners."""
         effects, self._effects = self._effects, []

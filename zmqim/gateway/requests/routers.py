@@ -40,6 +40,7 @@ class Routers:
         self._by_partition: dict[int, tuple[NodeName, ...]] = {}
         self._submits: dict[NodeName, tuple[list[Sequence[Item]], list[int]]] = {}
         self._told: list[Send] = []
+        self._events: list[Send] = []
         self.gathered: list[int] = []
         """The request numbers of the items since the last `flush`."""
 
@@ -122,12 +123,17 @@ class Routers:
         partition = self.partition_of(key)
         router = self.router_for(partition, 0)
         if router is not None:
-            self._told.append(Send(router, PassEvent(partition, notice)))
+            self._events.append(Send(router, PassEvent(partition, notice)))
 
     def flush_told(self) -> list[Send]:
-        """Return this turn's messages of `tell` and `pass_event`."""
+        """Return this turn's messages of `tell`."""
         told, self._told = self._told, []
         return told
+
+    def flush_events(self) -> list[Send]:
+        """Return the messages of `pass_event` since the last call."""
+        events, self._events = self._events, []
+        return events
 
     def flush(self) -> list[Send]:
         """Return one `Submit` for each router, or several if a frame would be too large."""

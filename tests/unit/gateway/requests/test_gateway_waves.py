@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 from helpers.cores.gateway_rig import Rig, submitted
 
-from zmqim.bus.messages import ItemKind
+from zmqim.bus.effects import Send
+from zmqim.bus.messages import DeliverAck, ItemKind, OnlineQuery, Submit, Withdraw
 from zmqim.chat.encoding import encode
 from zmqim.chat.queries import Probe
 from zmqim.chat.results import Done
@@ -62,6 +63,23 @@ def answer_all(rig: Rig) -> None:
             rig.answer(item, Done())
         else:
             rig.sent(item, 1)
+
+
+def for_routers(effects) -> list[type]:
+    return [type(one.message) for one in effects if isinstance(one, Send)]
+
+
+def test_acknowledgements_and_ended_sessions_travel_with_the_wave(holding: Rig) -> None:
+    holding.core.session_closed(holding.now, 1)
+    holding.push(1, [])
+    assert for_routers(holding.turn()) == []
+    assert for_routers(holding.advance(WAVE_MS_MIN)) == [Withdraw, Submit, DeliverAck]
+
+
+def test_a_router_hears_of_an_ended_session_before_a_query_who_is_online(holding: Rig) -> None:
+    holding.core.session_closed(holding.now, 1)
+    holding.core.online(holding.now, 1, ["ada"])
+    assert for_routers(holding.turn()) == [Withdraw, OnlineQuery]
 
 
 def test_a_quiet_gateway_holds_no_request(rig: Rig) -> None:
