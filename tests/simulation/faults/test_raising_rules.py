@@ -108,5 +108,11 @@ def test_no_promise_breaks(seed: int, replicas: int, monkeypatch: pytest.MonkeyP
 @pytest.mark.slow
 def test_a_storage_that_keeps_half_of_an_entry_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(RowView, "undo", lambda view: None)
+
+    def try_seeds() -> None:
+        for seed in range(8):  # No replica stops in some seeds.
+            with monkeypatch.context() as planted:
+                WithRaisingRules(seed, 1, planted).run()
+
     with pytest.raises(AssertionError, match=HALF_APPLIED):
-        WithRaisingRules(2, 1, monkeypatch).run()  # In this seed a replica stops.
+        try_seeds()

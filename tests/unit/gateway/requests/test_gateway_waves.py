@@ -72,6 +72,7 @@ def for_routers(effects) -> list[type]:
 def test_acknowledgements_and_ended_sessions_travel_with_the_wave(holding: Rig) -> None:
     holding.core.session_closed(holding.now, 1)
     holding.push(1, [])
+    holding.core.ask(holding.now, 0, ItemKind.READ, b"key", encode(Probe()), 5_000)
     assert for_routers(holding.turn()) == []
     assert for_routers(holding.advance(WAVE_MS_MIN)) == [Withdraw, Submit, DeliverAck]
 
