@@ -700,8 +700,9 @@ class GatewayCore:
         wave = self._next_wave(now, has_answers=bool(for_listeners))
         queries = self.subscriptions.people.flush()
         # A wave has a frame for most routers, in which logins and acknowledgements cost little. But
-        # a router must know of all sessions before it says who is online.
-        is_urgent = self._sessions.draining or asks_routers or bool(queries)
+        # a router must know of all sessions before it says who is online, or compares its lists.
+        asks_routers = asks_routers or bool(queries) or self._presence.has_snapshots()
+        is_urgent = self._sessions.draining or asks_routers
         waits_for_wave = self._held_until is not None and not is_urgent
         effects: list[Effect] = []
         if not waits_for_wave:

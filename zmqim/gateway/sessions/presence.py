@@ -130,6 +130,10 @@ class Presence:
         self._sends += [Send(name, digest) for name in self._routers.linked]
         self._wheel.add(now + limits.PRESENCE_DIGEST_MS, self._digest_due, None)
 
+    def has_snapshots(self) -> bool:
+        """Return True if a digest or a shard is due, which the next login or logout outdates."""
+        return bool(self._sends)
+
     def flush(self) -> list[Send]:
         """Return this turn's messages. Each `Announce` comes before each `Withdraw`, because a
         session can open and end in the same turn."""

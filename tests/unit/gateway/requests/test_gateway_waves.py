@@ -6,7 +6,15 @@ import pytest
 from helpers.cores.gateway_rig import Rig, submitted
 
 from zmqim.bus.effects import Send
-from zmqim.bus.messages import DeliverAck, ItemKind, OnlineQuery, Submit, Withdraw
+from zmqim.bus.messages import (
+    DeliverAck,
+    ItemKind,
+    OnlineQuery,
+    PresenceDiffers,
+    PresenceShard,
+    Submit,
+    Withdraw,
+)
 from zmqim.chat.encoding import encode
 from zmqim.chat.queries import Probe
 from zmqim.chat.results import Done
@@ -81,6 +89,11 @@ def test_a_router_hears_of_an_ended_session_before_a_query_who_is_online(holding
     holding.core.session_closed(holding.now, 1)
     holding.core.online(holding.now, 1, ["ada"])
     assert for_routers(holding.turn()) == [Withdraw, OnlineQuery]
+
+
+def test_a_list_of_sessions_does_not_grow_stale_behind_a_wave(holding: Rig) -> None:
+    holding.receive(PresenceDiffers([0]))
+    assert for_routers(holding.turn()) == [PresenceShard]
 
 
 def test_a_quiet_gateway_holds_no_request(rig: Rig) -> None:
