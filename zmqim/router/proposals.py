@@ -19,6 +19,8 @@ from zmqim.ids import NodeName
 PROPOSAL_WAIT_MS_MAX = 20
 """Maximum time for which a router lets items wait for a storage's answer to earlier items. When
 reached: the items leave."""
+WAIT_MS_PER_ITEM = 4
+"""Time for which each unanswered item can make others wait. So a single slow read costs little."""
 PROPOSAL_ITEMS_MAX = 128
 """Maximum number of items that wait for such an answer, per router and storage. When reached: the
 items leave."""
@@ -70,7 +72,7 @@ class Proposals:
         self._filled[storage] = line
 
     def release(self, storage: NodeName) -> None:
-        """Let the items leave, because the storage has answered, or its link has changed."""
+        """Let the items leave, because the storage has answered, or no answer will come."""
         line = self._lines.get(storage)
         if line is not None:
             line.open_until = 0
@@ -87,9 +89,10 @@ class Proposals:
             if line.must_wait(now):
                 continue
             del self._filled[name]
+            wait_ms = min(WAIT_MS_PER_ITEM * line.count, PROPOSAL_WAIT_MS_MAX)
             parts, line.parts, line.count = line.parts, [], 0
             line.open_origin, line.origin = line.origin, NO_WAVE
-            line.open_until = 0 if line.open_origin == NO_WAVE else now + PROPOSAL_WAIT_MS_MAX
+            line.open_until = 0 if line.open_origin == NO_WAVE else now + wait_ms
             # Each part must stay in one frame. Otherwise a storage might take the second half of a
             # batch without the first half, which would change the order of a sender's messages.
             sizes = [sum([len(item.body) for item in part]) for part in parts]

@@ -259,6 +259,7 @@ class Routing:
         """Refuse the items of a `Propose` that the bus did not send. None of them was proposed."""
         code = OutcomeCode.BUSY if to in self._linked else OutcomeCode.UNAVAILABLE
         self._count_as_done(to, len(proposal.items))
+        self.proposals.release(to)
         for item in proposal.items:
             self._refuse(item, code)
 

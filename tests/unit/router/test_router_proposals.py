@@ -14,7 +14,7 @@ from helpers.cores.router_rig import (
 )
 
 from zmqim.bus.messages import Item, Outcomes, Propose, Submit
-from zmqim.router.proposals import PROPOSAL_ITEMS_MAX, PROPOSAL_WAIT_MS_MAX
+from zmqim.router.proposals import PROPOSAL_ITEMS_MAX, PROPOSAL_WAIT_MS_MAX, WAIT_MS_PER_ITEM
 
 
 def submit(*numbers: int) -> Submit:
@@ -40,10 +40,14 @@ def test_the_items_leave_in_one_frame_with_the_next_answer(holding: Rig) -> None
     assert proposed(holding.say(STORAGE_1, Outcomes([]))) == [[2, 3]]
 
 
-def test_the_items_leave_without_an_answer_after_a_short_time(holding: Rig) -> None:
-    began = holding.now
-    assert proposed(holding.wait_until(proposed)) == [[2, 3]]
-    assert holding.now == began + PROPOSAL_WAIT_MS_MAX
+@pytest.mark.parametrize(("count", "wait"), [(1, WAIT_MS_PER_ITEM), (100, PROPOSAL_WAIT_MS_MAX)])
+def test_items_leave_without_an_answer_after_a_short_time(count: int, wait: int) -> None:
+    rig = Rig(RING_OF_THREE)
+    began = rig.now
+    rig.say(GATEWAY_1, submit(*range(count)))
+    rig.say(GATEWAY_2, submit(200))
+    assert proposed(rig.wait_until(proposed)) == [[200]]
+    assert rig.now == began + wait
 
 
 def test_many_items_leave_at_once(holding: Rig) -> None:
