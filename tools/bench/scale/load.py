@@ -38,17 +38,18 @@ def measure_rows(hosts: Hosts, options: Options, rows: dict[str, Row], *, is_0_4
     at_once = max(options.at_once_of(row, hosts.count) for row in options.rows)
     prepare_process(users, 2 * users + 2 * at_once)
     hosts.slow_clocks_down()
-    with _limits_for_slow_hosts(options.slower, at_once):
+    with _limits_for_slow_hosts(options.slower, options.cores * hosts.count, at_once):
         uvloop.run(_measure(hosts, options, rows, is_0_4))
 
 
 @contextmanager
-def _limits_for_slow_hosts(slower: int, at_once: int) -> Iterator[None]:
+def _limits_for_slow_hosts(slower: int, cores: int, at_once: int) -> Iterator[None]:
     """Stretch the load generator's times, and let it make all its HTTP calls at once. With its
     usual bound, a large cluster would get fewer calls for each host than a small cluster."""
     limits = [
         (pace, "ACTION_SECONDS_MAX", pace.ACTION_SECONDS_MAX * slower),
         (meter, "PUSH_SECONDS_MAX", meter.PUSH_SECONDS_MAX * slower),
+        (meter, "BUSY_CORES", meter.BUSY_CORES * cores / 3 / slower),
         (actions, "PING_SECONDS", actions.PING_SECONDS * slower),
         (clients, "CALLS_AT_ONCE", max(clients.CALLS_AT_ONCE, at_once)),
     ]
