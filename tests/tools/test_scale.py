@@ -61,7 +61,7 @@ def test_users_and_load_grow_with_the_cores_of_a_cluster() -> None:
     small, large = options(), options("--hosts 3 --cores 8 --shapes init,1-1-2")
     assert (small.slower, small.users_of(12), small.at_once_of("mix", 12)) == (9, 2_400, 512)
     assert (large.slower, large.users_of(3), large.at_once_of("mix", 3)) == (18, 4_800, 1_024)
-    assert large.shapes == (Shape(2, 1, 4), Shape(1, 1, 2))
+    assert large.shapes == (Shape(3, 2, 3), Shape(1, 1, 2))
 
 
 def test_only_a_large_cluster_starts_with_slow_clocks() -> None:
@@ -87,7 +87,7 @@ def test_a_wrong_option_is_named(line: str, text: str) -> None:
 
 
 def test_each_host_gets_its_shape_and_a_zone(tmp_path: Path) -> None:
-    chosen = options("--hosts 3 --cores 8")
+    chosen = options("--hosts 3 --cores 8 --shapes 2-1-4")
     cluster = chosen.clusters[0]
     (tmp_path / "topology.toml").write_text(topology_of(cluster, chosen, 20_000))
     topology = load(tmp_path / "topology.toml", key_needed=False)

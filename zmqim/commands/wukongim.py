@@ -75,7 +75,7 @@ from zmqim.commands.parts.wukongim.volumes import check_volumes
 from zmqim.errors import EXIT_OK, EXIT_USAGE, TopologyError, UsageError
 from zmqim.node import handover
 from zmqim.node.folders import DataFolder, write_error, write_whole
-from zmqim.sizing.shape import Shape, shape_for
+from zmqim.sizing.shape import Shape, shape_for_wukongim
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, load, read
 from zmqim.topology.parser import BUS_PORT_DEFAULT
 from zmqim.wukongim.data.nodes import check_version
@@ -232,12 +232,12 @@ def _shape(
         folder.check_access()
         if kept := kept_shape(folder, machine):
             print(f"For its existing data, zmqim runs {kept}.", file=report)
-            if arguments["--cores"] and kept != shape_for(machine, 1):
+            if arguments["--cores"] and kept != shape_for_wukongim(machine, 1):
                 print("To change the processes, use `zmqim apply` instead of --cores.", file=report)
             return kept
     elif not arguments["--cores"]:  # This machine may be none of the nodes.
         print("Each node gets one process of each kind. For more, add --cores.", file=report)
         return Shape()
-    shape = shape_for(machine, replicas_of(nodes))
+    shape = shape_for_wukongim(machine, replicas_of(nodes))
     print(f"On {machine}, zmqim runs {shape}.", file=report)
     return shape

@@ -15,7 +15,10 @@ SIZED_CORES_MAX: Final = 20
 """Maximum number of cores per machine that get a process of their own, because all processes
 exchange heartbeats. When reached: further cores serve the indexers and LevelDB's threads."""
 _SHARES_OF_ONE_REPLICA: Final = (0.4, 0.15, 0.4)
-_SHARES_OF_MORE_REPLICAS: Final = (0.3, 0.1, 0.55)
+_SHARES_OF_MORE_REPLICAS: Final = (0.4, 0.2, 0.4)
+"""These shares served the most in `make scale` (docs/reference/performance.md)."""
+_SHARES_OF_WUKONGIM_NODES: Final = (0.3, 0.1, 0.55)
+"""These shares cannot change, because the nodes compute their topology again at each start."""
 _WORKER_BYTES: Final = 150 * MB
 _ROUTER_BYTES: Final = 100 * MB
 _STORAGE_BYTES: Final = 600 * MB
@@ -48,7 +51,15 @@ class Shape(NamedTuple):
 def shape_for(machine: Machine, replicas: int) -> Shape:
     """Return the processes for a machine. They leave half of the memory to connections, filters
     and the file cache, unless the machine is too small for that."""
-    shares = _SHARES_OF_ONE_REPLICA if replicas == 1 else _SHARES_OF_MORE_REPLICAS
+    return _fitted(machine, _SHARES_OF_ONE_REPLICA if replicas == 1 else _SHARES_OF_MORE_REPLICAS)
+
+
+def shape_for_wukongim(machine: Machine, replicas: int) -> Shape:
+    """Return the processes for a machine that takes the place of a node of WuKongIM."""
+    return _fitted(machine, _SHARES_OF_ONE_REPLICA if replicas == 1 else _SHARES_OF_WUKONGIM_NODES)
+
+
+def _fitted(machine: Machine, shares: tuple[float, float, float]) -> Shape:
     for cores in range(min(machine.cores, SIZED_CORES_MAX), 3, -1):
         shape = Shape(*[max(round(share * cores), 1) for share in shares])
         if 2 * shape.memory_bytes <= machine.memory_bytes:

@@ -22,7 +22,7 @@ def in_an_empty_folder(tmp_path, monkeypatch):
         ([], "256", 1, (8, 3, 8)),
         (["--hosts", "10.0.0.1, IM2.example,"], "4", 1, (4, 2, 4)),
         (["--hosts", "a,b,c", "--domain", "chat.example.com"], "2", 3, (3, 3, 3)),
-        (["--hosts", "fd00::1 [fd00::2]", "--hosts", "im3"], "8", 3, (6, 3, 12)),
+        (["--hosts", "fd00::1 [fd00::2]", "--hosts", "im3"], "8", 3, (9, 6, 9)),
     ],
 )
 def test_the_topology_fits_the_machines(capsys, hosts, cores, replicas, processes):
@@ -40,7 +40,7 @@ def test_each_storage_of_a_large_cluster_can_lead_a_partition(capsys):
     hosts = ",".join(f"im{number}" for number in range(10))
     assert cli.main(["init", "-", "--hosts", hosts, "--cores", "16", "--memory", "32g"]) == 0
     topology = read(capsys.readouterr().out, "printed", key_needed=False)
-    assert (len(topology.storages), topology.partitions) == (90, 128)
+    assert (len(topology.storages), topology.partitions) == (60, 64)
 
 
 @pytest.mark.parametrize(

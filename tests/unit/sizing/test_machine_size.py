@@ -5,7 +5,7 @@ import pytest
 from zmqim.commands.parts.wukongim.shape import kept_shape
 from zmqim.node.folders import DataFolder
 from zmqim.sizing.machine import Machine, within_limits
-from zmqim.sizing.shape import Shape, shape_for
+from zmqim.sizing.shape import Shape, shape_for, shape_for_wukongim
 
 GB = 1 << 30
 HOST = Machine(64, 256 * GB)
@@ -46,6 +46,11 @@ def test_little_memory_gives_fewer_processes():
     assert shape_for(Machine(16, 32 * GB), 1) == Shape(6, 2, 6)
     assert shape_for(Machine(16, 4 * GB), 1) == Shape(2, 1, 2)
     assert shape_for(Machine(16, GB), 1) == shape_for(Machine(2, 32 * GB), 1) == Shape(1, 1, 1)
+
+
+def test_the_nodes_of_wukongim_keep_their_processes_in_each_release():
+    shapes = [shape_for_wukongim(Machine(cores, 32 * GB), 3) for cores in (4, 8, 16, 20)]
+    assert shapes == [(1, 1, 2), (2, 1, 4), (5, 2, 9), (6, 2, 11)]
 
 
 def test_imported_storages_stay_on_a_machine_of_another_size(tmp_path):

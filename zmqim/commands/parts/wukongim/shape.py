@@ -9,7 +9,7 @@ from zmqim.commands.parts.wukongim.old_data import TOPOLOGY_FILE
 from zmqim.errors import TopologyError, UsageError
 from zmqim.node.folders import DataFolder
 from zmqim.sizing.machine import Machine
-from zmqim.sizing.shape import Shape, shape_for
+from zmqim.sizing.shape import Shape, shape_for_wukongim
 from zmqim.topology import load
 
 
@@ -24,4 +24,4 @@ def kept_shape(data: DataFolder, machine: Machine) -> Shape | None:
             workers = len(last.gateways[0].workers) or 1
             return Shape(workers, len(last.routers), len(last.staying))
     # An import or a restore has written the storages, but no topology.
-    return shape_for(machine, 1)._replace(storages=storages)
+    return shape_for_wukongim(machine, 1)._replace(storages=storages)
