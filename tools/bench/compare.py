@@ -68,7 +68,7 @@ from tools.bench.parts.command_line import (
 from tools.bench.parts.reports import FAULTS, cost_of
 from tools.bench.parts.server_kinds import loaded, start_wukongim, start_zmqim
 from tools.bench.parts.servers import START_SECONDS_MAX, ZMQIM
-from zmqim.bench.day.plan import Day, Target, kinds_of, users_of
+from zmqim.bench.day.plan import LONG_LIST, Day, Target, kinds_of, users_of
 from zmqim.bench.day.report import Result
 from zmqim.bench.day.run import measure_day
 from zmqim.errors import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_OK, EXIT_USAGE, UsageError, ZmqimError
@@ -160,7 +160,9 @@ def measure_rounds(
             try:
                 with TemporaryDirectory(prefix="zmqim-compare-") as folder, ExitStack() as stack:
                     target = server.start(stack, Path(folder))
-                    report = measure_day(day, target, lambda text: say(f"  {text}"))
+                    report = measure_day(
+                        day_for(server, day), target, lambda text: say(f"  {text}")
+                    )
                     comparison.reports.setdefault(server.name, {})[number] = report
                     if PEAK in day.kinds:
                         report.kinds[PEAK] = peak_of(loaded(target, full_load_of(arguments)))
@@ -171,6 +173,13 @@ def measure_rounds(
             finally:
                 save(comparison, arguments["--save"])
     return code
+
+
+def day_for(server: Server, day: Day) -> Day:
+    """Return the day of a server. WuKongIM gets no long lists, because they stay incomplete."""
+    if not server.name.startswith(WUKONGIM):
+        return day
+    return day._replace(kinds=tuple(kind for kind in day.kinds if kind != LONG_LIST))
 
 
 def peak_of(report: dict[str, Any]) -> Result:

@@ -14,6 +14,7 @@ GROUP_SIZE: Final = 20
 USER_COUNTS: Final = range(2 * GROUP_SIZE, 100_001, GROUP_SIZE)
 MIX: Final = "mix"
 FULL_PAGE: Final = "full_page"
+LONG_LIST: Final = "long_list"
 LIST_CONVERSATIONS: Final = 100
 
 
@@ -41,7 +42,7 @@ KINDS: Final = {
 """The kinds in the order in which a run measures them."""
 LARGE_READS: Final = {
     FULL_PAGE: Kind("a full page of history", 0, 32),
-    "long_list": Kind(f"a list of {LIST_CONVERSATIONS} conversations", 0, 32),
+    LONG_LIST: Kind(f"a list of {LIST_CONVERSATIONS} conversations", 0, 32),
 }
 """Kinds outside of the mix. A run measures them last, so that their data changes no other row."""
 ALL_KINDS: Final = KINDS | LARGE_READS
