@@ -23,7 +23,7 @@ APPS_AT_ONCE = 32
 MACHINE_SHARE = 2 / 3
 """Share of this machine that the largest cluster gets. The load generator needs the rest."""
 IDLE_PROCESSES_FOR_A_CORE = 27
-"""So many idle processes need less than a core. Twice as many need up to four times as much."""
+"""Number of idle processes that need about one core. Their cost grows with their square."""
 PROCESSES_MAX = 120
 """Maximum number of processes per cluster, whose ports fit into one block of tools/ports.py. When
 reached: the options are refused."""
