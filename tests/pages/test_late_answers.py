@@ -65,6 +65,16 @@ class Tab:
         self.settle()
         return self.page
 
+    def start(self, partner: str, holding: str) -> Page:
+        """Open the chat, and keep back an answer that its first view needs."""
+        script = f"wanted.push({json.dumps(holding)})"
+        self.page.call("Page.addScriptToEvaluateOnNewDocument", source=script)
+        self.page.go(
+            f"{self.cluster.http}/chat/#key={self.cluster.api_key}&as={self.uid}&with={partner}"
+        )
+        self.wait_held()
+        return self.page
+
     def post(self, path: str, **body: object) -> Any:
         headers = {"token": self.cluster.api_key}
         request = Request(self.cluster.http + path, json.dumps(body).encode(), headers)
@@ -253,6 +263,29 @@ def test_a_late_group_does_not_replace_the_conversation_opened_meanwhile(tab: Ta
     tab.wait_held()
     page.click("text=Yan")
     tab.release()
+    assert page.run("document.querySelector('#talk-name').textContent") == "Yan"
+
+
+def test_the_first_view_does_not_keep_a_new_group_closed(tab: Tab) -> None:
+    page = tab.start("demo-zoe", holding="timeDiff")
+    tab.hold("/group/create")
+    page.click("#new-chat")
+    page.write("#people", "Ann, Ben")
+    page.press("Enter")
+    tab.wait_held()
+    tab.release()
+    page.wait_text("demo-zoe", "#talk-name")
+    tab.release()
+    page.wait_text("You created the group", "#messages")
+
+
+def test_a_late_first_view_does_not_replace_the_conversation_opened_meanwhile(tab: Tab) -> None:
+    tab.receive("Yan", "hi")
+    page = tab.start("nobody", holding="/cluster/user")
+    page.click("text=Yan")
+    tab.release()
+    page.wait("sessionStorage.getItem('unused nobody')")
+    tab.settle()
     assert page.run("document.querySelector('#talk-name').textContent") == "Yan"
 
 

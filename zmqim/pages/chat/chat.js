@@ -65,6 +65,7 @@ const composer = new Composer(me, showSent);
 const drawPins = pinsBar(part("pins"), me, jump);
 const searchAgain = connectSearch(part("search"), part("hits"), showHit);
 let open = null;
+let choices = 0; // How often the person has opened or left a conversation. The first view does not count.
 let jumps = 0;
 let unseen = 0;
 let isExtending = false;
@@ -113,7 +114,12 @@ chat.on("event", ({ type, data: { kind } }) => {
 
 // ---- the open conversation -----------------------------------------------------------------------
 
-async function choose(conversation, { focus = true } = {}) {
+function choose(conversation, options) {
+  choices += 1;
+  return show(conversation, options);
+}
+
+async function show(conversation, { focus = true } = {}) {
   open?.close();
   open = conversation;
   const loaded = conversation.open();
@@ -133,6 +139,7 @@ async function choose(conversation, { focus = true } = {}) {
 }
 
 function leave() {
+  choices += 1;
   open?.close();
   open = null;
   delete page.dataset.open;
@@ -316,9 +323,9 @@ part("new-chat").addEventListener("click", async () => {
   if (people.length === 1) {
     choose(chat.person(people[0]));
   } else if (people.length) {
-    const before = open;
+    const before = choices;
     const group = await chat.createGroup({ name: asked.name, members: people });
-    if (open === before) choose(group);
+    if (choices === before) choose(group);
     await tellAdded(group, people, GROUP_CREATED);
   }
 });
@@ -353,12 +360,12 @@ part("second-person").addEventListener("click", async () => {
     toast(say("popUp"), "bad");
     return;
   }
-  const before = open;
+  const before = choices;
   const name = await freeName(me);
   const address = new URL(location.href);
   address.hash = new URLSearchParams({ key: currentKey(), as: name, with: me });
   tab.location = address.href;
-  if (open === before) choose(chat.person(name), { focus: false });
+  if (choices === before) choose(chat.person(name), { focus: false });
 });
 
 const callsPanel = part("calls");
@@ -392,7 +399,7 @@ await chat.ready.catch(giveUp);
 watchPresence();
 if (!lacksKey(me)) assistant.resume(me)?.catch(tellProblem);
 if (servesMe()) keepFiles().catch(() => {}); // The page also works where a browser refuses the worker.
-if (!open) await chooseFirst();
+if (!choices) await showFirst();
 addEventListener("hashchange", () => joinBy(new URLSearchParams(location.hash.slice(1))));
 await joinBy(wishes);
 
@@ -409,14 +416,16 @@ async function joinBy(fragment) {
   if (group) await choose(group);
 }
 
-async function chooseFirst() {
+async function showFirst() {
   const before = JSON.parse(sessionStorage.getItem("open") ?? "null");
   const partner = wishes.get("with");
   const [newest] = chat.conversations;
-  if (partner) await choose(chat.person(await linkedUid(partner)));
-  else if (before) await choose(chat.conversation(before), { focus: false });
+  if (partner) {
+    const uid = await linkedUid(partner);
+    if (!choices) await show(chat.person(uid));
+  } else if (before) await show(chat.conversation(before), { focus: false });
   else if (!newest) {
-    await choose(chat.person(ASSISTANT));
+    await show(chat.person(ASSISTANT));
     if (!lacksKey(me)) assistant.greet(me).catch(tellProblem);
-  } else if (!PHONE.matches) await choose(newest, { focus: false });
+  } else if (!PHONE.matches) await show(newest, { focus: false });
 }
