@@ -21,7 +21,14 @@ from helpers.mutants.storage_mutants import MUTANTS, Directed, Mutant, Seeds, wi
 from msgspec.structs import replace
 
 from zmqim.bus.effects import Send
-from zmqim.bus.messages import Message, NoticeBatches, NoticeItem, Notices, PresenceDigest
+from zmqim.bus.messages import (
+    Message,
+    NoticeBatches,
+    NoticeItem,
+    Notices,
+    PresenceDigest,
+    RoutedItem,
+)
 from zmqim.chat.encoding import encode
 from zmqim.chat.notices import MembersNotice, MessageNotice, Notice
 from zmqim.chat.results import Done
@@ -30,6 +37,7 @@ from zmqim.gateway.effects import Effect as GatewayEffect
 from zmqim.gateway.outbound.pusher import Pusher
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.router.core import RouterCore
+from zmqim.router.proposals import Proposals
 from zmqim.sim.cluster.faults import Plan, draw
 from zmqim.sim.cluster.network import Weather
 from zmqim.sim.cluster.nodes import Cores
@@ -63,6 +71,19 @@ class CountsOriginsFromZero(RouterCore):
     def __init__(self, *arguments: Any) -> None:
         super().__init__(*arguments)
         self.routing.own_origin = self.routing._last_origin = 0
+
+
+class _StackedProposals(Proposals):
+    def add(self, storage: NodeName, part: list[RoutedItem], origin: int) -> None:
+        super().add(storage, part[::-1], origin)
+
+
+class GathersNewestFirst(RouterCore):
+    """Puts the items that it gathers for a storage in the wrong order."""
+
+    def __init__(self, *arguments: Any) -> None:
+        super().__init__(*arguments)
+        self.routing.proposals = _StackedProposals()
 
 
 def _without_removals(batch: Notices) -> Notices:
@@ -124,6 +145,7 @@ ALL_MUTANTS = (
         "AssertionError: stray answers",
         Seeds(Cores(router=CountsOriginsFromZero), _restarting_routers),
     ),
+    Mutant("gathered in disorder", "I-8 ", Seeds(Cores(router=GathersNewestFirst), _losing_frames)),
     Mutant("absence not skipped", "I-11 ", Seeds(Cores(gateway=FillsEveryHole), _removing)),
 )
 

@@ -9,13 +9,20 @@ notice that the right rule is blind.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import Any, NamedTuple, Protocol
 
 from helpers.replication.raft_rig import Rig, name_of
 
-from zmqim.bus.replication import Append, AppendResult, GroupBody, VoteRequest, VoteResult
+from zmqim.bus.replication import (
+    Append,
+    AppendResult,
+    GroupBody,
+    GroupPulse,
+    VoteRequest,
+    VoteResult,
+)
 from zmqim.raft import progress
 from zmqim.raft.core import RaftCore
 from zmqim.raft.entry import Entry, decode_entry
@@ -23,6 +30,7 @@ from zmqim.raft.groups import MultiRaft
 from zmqim.raft.leader import Lead
 from zmqim.raft.log import Log, LogEnd
 from zmqim.raft.peers import NEVER, Peers
+from zmqim.raft.pulses import ToldPulses
 from zmqim.raft.state import HardState, Unsaved
 from zmqim.sim.explorer.moves import Bounds, Shape
 from zmqim.sim.explorer.replica import PARTITION, Disk, Replica, Snapshot, birth_of
@@ -429,6 +437,20 @@ def sends_to_any_uuid(peers: Peers, core: RaftCore, replica: int) -> Any:
     return name_of(replica) if peers.make(0, name_of(replica)).is_linked else None
 
 
+def skips_while_nothing_happens(told: ToldPulses, now: int, pulses: Iterable[GroupPulse]) -> bool:
+    """Skip each heartbeat without news, however old the last heartbeat is."""
+    return bool(told.echoed) and not any(told._is_news(pulse) for pulse in pulses)
+
+
+def quiet_group() -> str:
+    """Let a group with a live leader do nothing for five seconds."""
+    rig = Rig()
+    term = rig.lead(1).core.term
+    rig.run(5_000)
+    leader = rig.leader
+    return "" if leader is not None and leader.core.term == term else "a live leader lost its group"
+
+
 def read_at_a_lost_leader() -> str:
     """Cut off the leader, replica 1, and commit an entry without it. Then read at replica 1."""
     rig = Rig()
@@ -784,6 +806,11 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         equivalent="the entry before them was compared with its chain, and a leader's log is whole;"
         " the check is for what no leader sends",
+    ),
+    Mutant(
+        "a quiet leader skips all heartbeats",
+        "a live leader lost its group",
+        Directed(quiet_group, (Patch(ToldPulses, "may_skip", skips_while_nothing_happens),)),
     ),
     Mutant(
         "stale leader answers reads",
