@@ -128,6 +128,7 @@ def test_three_tabs_play_names_groups_settings_and_blocks(new_cluster, chromium,
     confirm(ben, "#leave")
     wait_count(ben, ".conversation, .details", 0)
     ann.click("#show-details")
+    wait_count(ann, ".members li", 2)  # The buttons move when Ben's line goes.
     confirm(ann, "#disband")
     cy.wait_text("This group was disbanded", "#talk-about")
     cy.screenshot(tmp_path / "disbanded.png")

@@ -43,6 +43,7 @@ def open_tab(new_cluster, chromium):
         page = chromium.open(link, language=language)
         page.call("Emulation.setFocusEmulationEnabled", enabled=True)
         page.wait_text("hi", "#messages")
+        page.wait(f"{PATHS}.then(paths => paths.includes('event'))")
         return page
 
     return open_tab

@@ -16,6 +16,7 @@ from helpers.real.running_cluster import RunningCluster, wait_for
 pytestmark = pytest.mark.needs_chromium
 
 TEXTS = "[...document.querySelectorAll('.message .text')].map(one => one.textContent)"
+IS_ONLINE = "import('./user_calls.js').then(({ chat }) => chat.state === 'online')"
 # `late(name, value)` keeps a value back if the name contains a word of `wanted`, once per word.
 DELAYS = """
 window.wanted = [];
@@ -61,7 +62,7 @@ class Tab:
             f"{self.cluster.http}/chat/#key={self.cluster.api_key}&as={self.uid}&with=demo-zoe"
         )
         self.page.wait_text("hello", "#messages")
-        self.page.wait("asked.includes('/conversation/overview') && sockets[0]?.readyState === 1")
+        self.page.wait(f"asked.includes('/conversation/overview') && {IS_ONLINE}")
         self.settle()
         return self.page
 
@@ -267,16 +268,28 @@ def test_a_late_group_does_not_replace_the_conversation_opened_meanwhile(tab: Ta
 
 
 def test_the_first_view_does_not_keep_a_new_group_closed(tab: Tab) -> None:
-    page = tab.start("demo-zoe", holding="timeDiff")
+    page = tab.start("demo-zoe", holding="/conversation/overview")
     tab.hold("/group/create")
     page.click("#new-chat")
     page.write("#people", "Ann, Ben")
     page.press("Enter")
     tab.wait_held()
+    assert page.run("document.querySelector('.talk').hidden")
     tab.release()
     page.wait_text("demo-zoe", "#talk-name")
     tab.release()
     page.wait_text("You created the group", "#messages")
+
+
+def test_the_first_view_keeps_the_focus_and_a_pasted_link(tab: Tab) -> None:
+    page = tab.start("demo-zoe", holding="/conversation/overview")
+    page.click("#search")
+    page.run("location.hash = 'join=unknown'")
+    tab.release()
+    page.wait("asked.includes('/group/preview')")
+    assert page.run("document.activeElement.id") == "search"
+    tab.settle()
+    page.errors.clear()  # The server refuses the unknown link.
 
 
 def test_a_late_first_view_does_not_replace_the_conversation_opened_meanwhile(tab: Tab) -> None:
@@ -287,6 +300,16 @@ def test_a_late_first_view_does_not_replace_the_conversation_opened_meanwhile(ta
     page.wait("sessionStorage.getItem('unused nobody')")
     tab.settle()
     assert page.run("document.querySelector('#talk-name').textContent") == "Yan"
+
+
+def test_a_change_during_a_click_in_the_details_does_not_lose_the_click(tab: Tab) -> None:
+    page = tab.chat()
+    page.click("#show-details")
+    zoe = "import('./user_calls.js').then(({ chat }) => chat.person('demo-zoe'))"
+    with page.pressing("#close-details"):
+        page.run(f"{zoe}.then(zoe => zoe.configure({{ pinned: true }})).then(() => true)")
+        page.wait("document.querySelector('#conversations .is-pinned') !== null")
+    page.wait("document.querySelector('.details') === null", 5)
 
 
 def test_a_double_click_removes_one_refused_message(tab: Tab) -> None:

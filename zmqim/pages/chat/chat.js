@@ -399,8 +399,10 @@ await chat.ready.catch(giveUp);
 watchPresence();
 if (!lacksKey(me)) assistant.resume(me)?.catch(tellProblem);
 if (servesMe()) keepFiles().catch(() => {}); // The page also works where a browser refuses the worker.
-if (!choices) await showFirst();
-addEventListener("hashchange", () => joinBy(new URLSearchParams(location.hash.slice(1))));
+if (!choices) await showFirst().catch(tellProblem);
+const joinByAddress = () => joinBy(new URLSearchParams(location.hash.slice(1)));
+addEventListener("hashchange", joinByAddress);
+await joinByAddress(); // The person may have pasted a link during the start.
 await joinBy(wishes);
 
 /** Let the browser keep the files of this build, for a start without the server. */
@@ -412,20 +414,23 @@ async function keepFiles() {
 async function joinBy(fragment) {
   if (!fragment.get("join")) return;
   history.replaceState(history.state, "", location.pathname + location.search);
+  const before = choices;
   const group = await openLink(fragment.get("join"));
-  if (group) await choose(group);
+  if (group && choices === before) await choose(group);
 }
 
 async function showFirst() {
   const before = JSON.parse(sessionStorage.getItem("open") ?? "null");
   const partner = wishes.get("with");
   const [newest] = chat.conversations;
+  // The person may already be typing a search, which must not end up in a message.
+  const focusIfFree = () => ({ focus: !document.activeElement?.matches("input") });
   if (partner) {
     const uid = await linkedUid(partner);
-    if (!choices) await show(chat.person(uid));
+    if (!choices) await show(chat.person(uid), focusIfFree());
   } else if (before) await show(chat.conversation(before), { focus: false });
   else if (!newest) {
-    await show(chat.person(ASSISTANT));
+    await show(chat.person(ASSISTANT), focusIfFree());
     if (!lacksKey(me)) assistant.greet(me).catch(tellProblem);
   } else if (!PHONE.matches) await show(newest, { focus: false });
 }

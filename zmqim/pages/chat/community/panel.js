@@ -7,6 +7,7 @@ import { chat } from "../user_calls.js";
 
 export const HOUR = 3_600;
 export const DAY = 24 * HOUR;
+const PRESSED_PAUSE_MS = 50;
 
 const dayAndClock = new Intl.DateTimeFormat(language, { dateStyle: "medium", timeStyle: "short" });
 export const timeText = (time) => dayAndClock.format(time);
@@ -15,6 +16,22 @@ export function durationText(seconds) {
   const units = [[DAY, "day"], [HOUR, "hour"], [60, "minute"], [1, "second"]];
   const [size, unit] = units.find(([one]) => seconds % one === 0);
   return new Intl.NumberFormat(language, { style: "unit", unit, unitDisplay: "long" }).format(seconds / size);
+}
+
+/** Return a function that gives `content` new children, and keeps the focus. The function waits
+ * while a control is pressed, because a new control would not get the click. */
+export function fillerOf(content) {
+  let timer;
+  return function fill(children) {
+    clearTimeout(timer);
+    if (content.querySelector(":is(button, label):active")) {
+      timer = setTimeout(fill, PRESSED_PAUSE_MS, children);
+      return;
+    }
+    const focused = document.activeElement.id;
+    content.replaceChildren(...children);
+    document.getElementById(focused)?.focus();
+  };
 }
 
 /** Show a dialog with the rows that `read(act)` returns. `act(work)` makes a listener that runs
@@ -27,15 +44,14 @@ export function showPanel(title, read, id = "") {
   const head = element("div", { class: "line" }, heading, element("button", close, icon("close")));
   const dialog = element("dialog", { class: "dialog details panel", "aria-label": title }, head, content, problem);
   const tell = (error) => (problem.textContent = problemOf(error));
+  const fill = fillerOf(content);
   let drawings = 0;
 
   async function draw() {
     const number = ++drawings;
     const rows = await read(act);
     if (number !== drawings) return;
-    const focused = document.activeElement.id;
-    content.replaceChildren(...rows.flat().filter(Boolean));
-    document.getElementById(focused)?.focus();
+    fill(rows.flat().filter(Boolean));
   }
 
   const act = (work) => async ({ target }) => {

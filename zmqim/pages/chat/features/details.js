@@ -4,7 +4,7 @@ import { GROUP, PERSON } from "../../client/index.js";
 import { element, icon } from "../../elements.js";
 import { showInvitations } from "../community/joining.js";
 import { showMeasures, showRules } from "../community/measures.js";
-import { button, buttons, setting } from "../community/panel.js";
+import { button, buttons, fillerOf, setting } from "../community/panel.js";
 import { askReport, showGroupReports } from "../community/reports.js";
 import { askName, askYes } from "../dialogs.js";
 import { avatarOf, face, nameOf, personName } from "../faces.js";
@@ -17,6 +17,7 @@ export function showDetails(conversation) {
   const content = element("div", { class: "stack" });
   const problem = element("p", { class: "hint bad", role: "alert" });
   const dialog = element("dialog", { class: "dialog details", "aria-labelledby": "details-title" }, content, problem);
+  const fill = fillerOf(content);
   let drawn = "";
 
   /** Return a listener that runs `work` with its control, and shows a refusal. */
@@ -40,13 +41,11 @@ export function showDetails(conversation) {
     const shows = JSON.stringify([title, avatarOf(conversation), notify, isPinned, role, members, isDisbanded, people, dots]);
     if (shows === drawn) return;
     drawn = shows;
-    const focused = document.activeElement.id;
-    content.replaceChildren(
+    fill([
       headOf(conversation, () => dialog.close()),
       ...settingsOf(conversation, act),
       ...(type === PERSON ? [blockOf(conversation, act), buttons(reportButton(conversation, act))] : groupOf(conversation, act)),
-    );
-    document.getElementById(focused)?.focus();
+    ]);
   }
 
   const stop = chat.on("change", draw);
