@@ -312,6 +312,19 @@ def test_a_change_during_a_click_in_the_details_does_not_lose_the_click(tab: Tab
     page.wait("document.querySelector('.details') === null", 5)
 
 
+def test_a_submitted_dialog_acts_without_waiting_for_a_frame(tab: Tab) -> None:
+    page = tab.chat()
+    page.click("#new-chat")
+    page.write("#people", "Yan")
+    # A tab that the person leaves at once draws no further frame.
+    shown = page.run(
+        "(async () => { document.querySelector('dialog form').requestSubmit();"
+        "for (let step = 0; step < 20; step++) await null;"
+        "return document.querySelector('#talk-name').textContent; })()"
+    )
+    assert shown == "demo-yan"
+
+
 def test_a_double_click_removes_one_refused_message(tab: Tab) -> None:
     tab.receive("demo-zoe", "line\n" * 100)
     page = tab.chat()

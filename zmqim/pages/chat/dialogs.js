@@ -103,20 +103,20 @@ export function ask({ title, button, fields, read }) {
   document.body.append(dialog);
   dialog.showModal();
   return new Promise((resolve) => {
-    let found = null;
+    function end(found) {
+      dialog.close();
+      dialog.remove();
+      resolve(found);
+    }
     form.addEventListener("submit", (event) => {
       event.preventDefault();
       try {
-        found = read();
-        dialog.close();
+        end(read()); // A hidden tab gets the event `close` late, and the action must not wait.
       } catch (error) {
         problem.textContent = error.message;
         problem.hidden = false;
       }
     });
-    dialog.addEventListener("close", () => {
-      dialog.remove();
-      resolve(found);
-    });
+    dialog.addEventListener("close", () => end(null));
   });
 }
