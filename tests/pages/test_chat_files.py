@@ -90,7 +90,6 @@ def play(page, kind):
 
 
 def check_look(page, path):
-    page.call("Page.bringToFront")
     page.screenshot(path)
     page.run(f"{AXE.read_text()}; true")
     assert page.run(FAULTS) == []

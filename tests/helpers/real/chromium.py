@@ -301,4 +301,5 @@ class Page:
 
     def screenshot(self, path: Path) -> None:
         """Write what the window shows into a PNG file."""
+        self.call("Page.bringToFront")  # A hidden tab may draw its next frame after a minute.
         path.write_bytes(base64.b64decode(self.call("Page.captureScreenshot")["data"]))
