@@ -103,6 +103,14 @@ class Tab:
     def wait_held(self) -> None:
         self.page.wait("wanted.length === 0")
 
+    def begin_group(self) -> None:
+        """Create a group, and keep back the server's answer."""
+        self.hold("/group/create")
+        self.page.click("#new-chat")
+        self.page.write("#people", "Ann, Ben")
+        self.page.press("Enter")
+        self.wait_held()
+
     def release(self) -> None:
         """Give the page the oldest answer that is kept back."""
         self.page.run("held.shift()()")
@@ -257,11 +265,7 @@ def test_two_clicks_on_log_in_open_one_socket(tab: Tab) -> None:
 def test_a_late_group_does_not_replace_the_conversation_opened_meanwhile(tab: Tab) -> None:
     tab.receive("Yan", "hi")
     page = tab.chat()
-    tab.hold("/group/create")
-    page.click("#new-chat")
-    page.write("#people", "Ann, Ben")
-    page.press("Enter")
-    tab.wait_held()
+    tab.begin_group()
     page.click("text=Yan")
     tab.release()
     assert page.run("document.querySelector('#talk-name').textContent") == "Yan"
@@ -269,11 +273,7 @@ def test_a_late_group_does_not_replace_the_conversation_opened_meanwhile(tab: Ta
 
 def test_the_first_view_does_not_keep_a_new_group_closed(tab: Tab) -> None:
     page = tab.start("demo-zoe", holding="/conversation/overview")
-    tab.hold("/group/create")
-    page.click("#new-chat")
-    page.write("#people", "Ann, Ben")
-    page.press("Enter")
-    tab.wait_held()
+    tab.begin_group()
     assert page.run("document.querySelector('.talk').hidden")
     tab.release()
     page.wait_text("demo-zoe", "#talk-name")
@@ -286,10 +286,10 @@ def test_the_first_view_keeps_the_focus_and_a_pasted_link(tab: Tab) -> None:
     page.click("#search")
     page.run("location.hash = 'join=unknown'")
     tab.release()
-    page.wait("asked.includes('/group/preview')")
+    page.wait("document.querySelector('.toast.bad') !== null")
     assert page.run("document.activeElement.id") == "search"
     tab.settle()
-    page.errors.clear()  # The server refuses the unknown link.
+    assert "/group/preview" in page.errors.pop()  # The server refuses the unknown link.
 
 
 def test_a_late_first_view_does_not_replace_the_conversation_opened_meanwhile(tab: Tab) -> None:
