@@ -15,7 +15,7 @@ MODULES = sorted(PACKAGE.rglob("*.py"))
 GUARDS = (
     "gateway/plugin_calls.py",
     "http_api/dispatcher.py",
-    "gateway/webhooks/calls/grpc_post.py",
+    "background/webhooks/grpc_post.py",
     "storage/partition/partition.py",
     "storage/partition/replica.py",
     "storage/reads/reader.py",

@@ -26,13 +26,13 @@ import time
 from collections.abc import Mapping
 from typing import Any, Final
 
+from zmqim.background.notifications.services.libraries import missing_library
 from zmqim.bus.messages import Role
 from zmqim.commands.output.json_output import print_json
 from zmqim.commands.parts.file_checks import check_file_store, check_pictures
 from zmqim.commands.parts.notification_checks import check_service_key, contact_fault, services_of
 from zmqim.commands.parts.secret_checks import secrets_before_start, secrets_of_running
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
-from zmqim.gateway.notifications.services.libraries import missing_library
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.folders import DataFolder
 from zmqim.node.machine_checks import Check, check_machine

@@ -44,14 +44,14 @@ from typing import Any, NamedTuple
 
 from rich.table import Table
 
+from zmqim.background.webhooks.letters import DeadLetters, Letter, all_letters
+from zmqim.background.webhooks.posters import AnyPoster
+from zmqim.background.webhooks.recipients import Unanswered
+from zmqim.background.webhooks.redaction import History
+from zmqim.background.webhooks.replay import post_letter, poster_of
 from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts.access import Access, access_of
 from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError, ZmqimError
-from zmqim.gateway.webhooks.calls.posters import AnyPoster
-from zmqim.gateway.webhooks.calls.replay import post_letter, poster_of
-from zmqim.gateway.webhooks.letters import DeadLetters, Letter, all_letters
-from zmqim.gateway.webhooks.recipients import Unanswered
-from zmqim.gateway.webhooks.redaction import History
 from zmqim.limits import MESSAGES_BY_MAX
 from zmqim.node.folders import DataFolder
 from zmqim.topology import load

@@ -1,5 +1,5 @@
 """The gateway: client connections and their sessions in front of the cluster.
 
 `plugin` is the contract between a gateway and its listeners. `shell` runs the event loop, and
-`core` decides what happens. `webhooks/` tells applications about messages and users.
+`core` decides what happens.
 """

@@ -26,7 +26,7 @@ from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
 if TYPE_CHECKING:  # `zmqim up` checks the secrets, and does not need aiohttp.
     from structlog.typing import FilteringBoundLogger
 
-    from zmqim.gateway.webhooks.delivery import Reporter
+    from zmqim.gateway.application.reporter import Reporter
 
 SecretPlace = (
     WebhookSettings | HookSettings | WukongimKey | JwtSettings | FileSettings | ServiceSettings

@@ -30,8 +30,9 @@ from zmqim.errors import DeadlinePassed, WireError, ZmqimError
 from zmqim.files.location.remover import LocationRemover
 from zmqim.files.store import FileStore
 from zmqim.files.thumbnails import Thumbnails
+from zmqim.gateway.application.before_send import hook_of
+from zmqim.gateway.application.datasource import follow_datasource
 from zmqim.gateway.budgets.port import BudgetPort
-from zmqim.gateway.clean_up.records import drop_old_records
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.effects import (
     Answered,
@@ -54,6 +55,7 @@ from zmqim.gateway.plugin import (
     CloseReason,
     Connection,
     Draft,
+    GatewayPort,
     HookVerdict,
     Listener,
     MessageTrace,
@@ -68,8 +70,6 @@ from zmqim.gateway.plugin_port import port_for
 from zmqim.gateway.plugin_search import make_listener
 from zmqim.gateway.presence.rights import keeps_last_seen, offers_presence
 from zmqim.gateway.turned_away import NOTES, PROBLEMS, TurnedAway
-from zmqim.gateway.webhooks.before_send import hook_of
-from zmqim.gateway.webhooks.calls.datasource import follow_datasource
 from zmqim.gateway.words.word_file import WordWatch
 from zmqim.gateway.workers.ports import SharedPorts
 from zmqim.ids import Milliseconds, gateway_of, without_era
@@ -86,7 +86,7 @@ from zmqim.version import build_text
 from zmqim.wkproto.packets import FromClient
 
 if TYPE_CHECKING:
-    from zmqim.gateway.webhooks.before_send import BeforeSend
+    from zmqim.gateway.application.before_send import BeforeSend
 
 LEADER_PROBES_PER_SECOND = 200
 """Maximum number of questions to leaders whether they serve, per gateway and second. When reached:
@@ -109,18 +109,22 @@ FAILED_HANDSHAKE: Final = "SSL handshake failed"
 gateway."""
 
 
-def run(context: ProcessContext) -> None:
+Job = Callable[[GatewayPort, FileStore | None], Coroutine[Any, Any, None]]
+"""Work in the background, which runs until it is cancelled."""
+
+
+def run(context: ProcessContext, job: Job) -> None:
     """Run the gateway until it is told to stop, and close everything."""
     raise_soft_limits()
     return_large_blocks()
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        runner.run(_serve(context))
+        runner.run(_serve(context, job))
 
 
-async def _serve(context: ProcessContext) -> None:
+async def _serve(context: ProcessContext, job: Job) -> None:
     shell = Shell(context)
     try:
-        await shell.start()
+        await shell.start(job)
         # The listeners have imported their libraries, which stay. Exempt them from garbage
         # collection.
         gc.freeze()
@@ -225,7 +229,7 @@ class Shell:
 
     # ---- life --------------------------------------------------------------------------------
 
-    async def start(self) -> None:
+    async def start(self, job: Job | None = None) -> None:
         """Join the bus and open the listeners."""
         context = self.context
         few_files = too_few_files(context.topology.limits.sessions_max)
@@ -259,7 +263,8 @@ class Shell:
         if context.topology.files is not None:
             store = self.files = open_store(context.topology, context.data)
             self._call_application(watch_store(store, self))
-        self._call_application(drop_old_records(self))
+        if job is not None:
+            self._call_application(job(self, self.files))
         if context.topology.chat.v2_commands:
             self._core.send_v2_commands()
         self._offer_presence()
@@ -739,7 +744,7 @@ class Shell:
     def addresses(self) -> Mapping[str, str]:
         return {scheme: address for scheme, _, address in reversed(self._listeners) if address}
 
-    # `zmqim.gateway.notifications.port.NotifierPort` describes the next two methods.
+    # `zmqim.background.notifications.port.NotifierPort` describes the next two methods.
 
     def call_gateway(self, to: str, kind: int, body: bytes, deadline_ms: int) -> Awaitable[Answer]:
         token, future = self._token()

@@ -175,7 +175,10 @@ def _shell_of(role: Role) -> Callable[[ProcessContext], None]:
     """Import the code of one role. All three roles would double the time of a restart."""
     match role:
         case Role.GATEWAY:
-            from zmqim.gateway.shell import run
+            from zmqim.background.clean_up.job import clean_up
+            from zmqim.gateway import shell
+
+            return partial(shell.run, job=clean_up)
         case Role.ROUTER:
             from zmqim.router.shell import run
         case Role.STORAGE:

@@ -19,6 +19,7 @@ MEASURED = (
     "tests/property/chat/test_conversation_model.py",
     "tests/simulation/faults/test_missed_pushes.py",
     "tests/simulation/notifications/",
+    "tests/unit/background/",
     "tests/unit/bus/",
     "tests/unit/chat/",
     "tests/unit/client/",

@@ -39,6 +39,7 @@ from typing import Any
 import zmqim
 
 MODULES = (
+    "zmqim.background.clean_up.job",
     "zmqim.gateway.shell",
     "zmqim.node.main",
     "zmqim.node.shared_secrets",

@@ -8,12 +8,12 @@ from random import Random
 
 from helpers.scenarios.push_stage import GROUP, Stage
 
+from zmqim.background.notifications.records import RecordsCall
+from zmqim.background.notifications.services.values import Answer, Outcome
 from zmqim.chat.channels import canonical_channel_id, route_key_of_user
 from zmqim.chat.features.devices.model import DeviceRow
 from zmqim.chat.features.devices.rows import devices_of
 from zmqim.chat.operations import SendMessage
-from zmqim.gateway.notifications.records import RecordsCall
-from zmqim.gateway.notifications.services.values import Answer, Outcome
 from zmqim.http_api.notifications.registration import register_device
 from zmqim.ring.partitions import partition_of
 from zmqim.sim.notifications.phones import committing

@@ -13,7 +13,7 @@ import pytest
 from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
-from zmqim.gateway.clean_up.cleaner import CLEAN_QUESTION
+from zmqim.background.clean_up.cleaner import CLEAN_QUESTION
 from zmqim.node.control import ask
 
 pytestmark = [pytest.mark.slow, pytest.mark.promise("P19")]

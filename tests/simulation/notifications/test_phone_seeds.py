@@ -7,9 +7,9 @@ from random import Random
 import pytest
 from helpers.cores.seeds import assert_promises_hold, seeds
 
-from zmqim.gateway.notifications.follower import Follower
-from zmqim.gateway.notifications.stages import delivery, plans, pushes
-from zmqim.gateway.notifications.stages.delivery import Delivery
+from zmqim.background.notifications.follower import Follower
+from zmqim.background.notifications.stages import delivery, plans, pushes
+from zmqim.background.notifications.stages.delivery import Delivery
 from zmqim.sim.cluster.faults import draw_small
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners

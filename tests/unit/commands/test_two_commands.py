@@ -10,11 +10,11 @@ from pathlib import Path
 import pytest
 from helpers.real.webhook_application import Application, hooked
 
+from zmqim.background.webhooks.letters import DeadLetters, letter_of, letters_of
 from zmqim.cli import main
 from zmqim.commands import down, restart
 from zmqim.commands.parts import bus_keys
 from zmqim.errors import AlreadyRunning, NotRunning
-from zmqim.gateway.webhooks.letters import DeadLetters, letter_of, letters_of
 from zmqim.node import cluster
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder, write_json

@@ -6,9 +6,9 @@ import subprocess
 import pytest
 from helpers.repository import ROOT
 
+from zmqim.background.notifications.texts import text_of
 from zmqim.client.files.shapes import attachment_in
 from zmqim.formats.names import plain_file_name
-from zmqim.gateway.notifications.texts import text_of
 from zmqim.http_api.messages.changes.approval import is_reaction
 from zmqim.http_api.users.profile_fields import is_name
 

@@ -8,10 +8,10 @@ from helpers.cores.gateway_rig import connect_packet, to_client
 from helpers.cores.http_rig import TOPOLOGY
 from helpers.real.file_stores import FilePlace
 
+from zmqim.background.clean_up.job import remove_file
 from zmqim.chat.features.users.model import UserRow
 from zmqim.files.errors import StoreDown
 from zmqim.gateway.effects import CloseClient
-from zmqim.gateway.file_upkeep import remove_file
 from zmqim.gateway.plugin import CloseReason
 from zmqim.http_api.routes import ROUTES
 from zmqim.topology import parse

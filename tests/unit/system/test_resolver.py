@@ -20,7 +20,7 @@ from aiohttp import web
 from tools.ports import free_port
 from zmqim.bus.arrivals import Connected, NameFaults
 from zmqim.bus.sockets import Sockets
-from zmqim.gateway.webhooks.calls.http_post import Poster, Taken
+from zmqim.gateway.application.http_post import Poster, Taken
 from zmqim.system import resolver
 from zmqim.system.listening import listening_sockets
 from zmqim.system.resolver import RESOLVER, Resolver

@@ -12,8 +12,8 @@ from contextlib import suppress
 from time import monotonic, sleep
 from typing import Any, Final
 
+from zmqim.background.clean_up.cleaner import CLEAN_QUESTION, ROUND_SECONDS
 from zmqim.errors import ZmqimError
-from zmqim.gateway.clean_up.cleaner import CLEAN_QUESTION, ROUND_SECONDS
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
 from zmqim.ring.partitions import ranges

@@ -14,10 +14,10 @@ from urllib.parse import urlsplit
 from structlog.typing import FilteringBoundLogger
 
 from zmqim.errors import WireError
+from zmqim.gateway.application.http_fetch import fetch
+from zmqim.gateway.application.reporter import Reporter
 from zmqim.gateway.jwts.checker import FETCH_LOOK_MS, JwtChecker
 from zmqim.gateway.jwts.keys import published_keys
-from zmqim.gateway.webhooks.calls.http_fetch import fetch
-from zmqim.gateway.webhooks.delivery import Reporter
 from zmqim.limits import KB
 
 FETCH_PAUSE_SECONDS_MIN: Final = 3.0

@@ -9,11 +9,11 @@ from typing import Final
 
 from structlog.typing import FilteringBoundLogger
 
+from zmqim.gateway.application.reporter import Reporter
 from zmqim.gateway.jwts.checker import JwtChecker
 from zmqim.gateway.jwts.keys import local_keys
 from zmqim.gateway.jwts.provider import ProviderWatch
 from zmqim.gateway.secret_files import SecretWatch
-from zmqim.gateway.webhooks.delivery import Reporter
 
 LOG_PAUSE_SECONDS_MIN: Final = 10.0
 """Minimum time between two log lines about the same claim of JWTs. When reached: the next line

@@ -1,1 +1,1 @@
-"""Notifications for closed apps. `services/` hands them to Web Push, APNs, FCM or a webhook."""
+"""A released import path. The notifications are in `zmqim.background.notifications`."""

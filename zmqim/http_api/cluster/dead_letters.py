@@ -12,10 +12,10 @@ from typing import Final
 
 import msgspec
 
+from zmqim.background.webhooks.letters import DeadLetters, all_letters
+from zmqim.background.webhooks.replay import replay
 from zmqim.errors import ZmqimError
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.gateway.webhooks.calls.replay import replay
-from zmqim.gateway.webhooks.letters import DeadLetters, all_letters
 from zmqim.http_api.calls.dependencies import GivenPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from zmqim.background.log_cursor import BEHIND_THE_LOG
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.devices.model import (
     ClaimToken,
@@ -14,7 +15,6 @@ from zmqim.chat.features.devices.model import (
 )
 from zmqim.chat.features.followers.model import Follow, FollowedPage, FollowQuery
 from zmqim.chat.features.news.model import NOTIFIER
-from zmqim.gateway.partitions.log_cursor import BEHIND_THE_LOG
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller

@@ -9,6 +9,8 @@ from typing import Annotated
 from msgspec import Meta
 from msgspec.structs import replace
 
+from zmqim.background.notifications.services.tokens import checked_device
+from zmqim.background.notifications.services.values import Device
 from zmqim.chat.channels import is_valid_uid, route_key_of_user
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.devices.model import (
@@ -24,8 +26,6 @@ from zmqim.chat.features.devices.model import (
 from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.errors import WireError
 from zmqim.formats.json_reader import JsonObject
-from zmqim.gateway.notifications.services.tokens import checked_device
-from zmqim.gateway.notifications.services.values import Device
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.shapes import Text, about
 from zmqim.http_api.notifications.registration import register_device

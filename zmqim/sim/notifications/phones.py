@@ -10,6 +10,14 @@ import asyncio
 from collections.abc import Generator, Sequence
 from typing import Final
 
+from zmqim.background.notifications.services.values import (
+    Answer,
+    BadgeUpdate,
+    Device,
+    Notification,
+    Outcome,
+)
+from zmqim.background.notifications.shift import Shift
 from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.encoding import Operation
@@ -19,14 +27,6 @@ from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.operations import AddMembers, MoveCursor, SendMessage, UpsertChannel
 from zmqim.chat.results import Result, Sent
 from zmqim.chat.schema.catalog import route_key_of
-from zmqim.gateway.notifications.services.values import (
-    Answer,
-    BadgeUpdate,
-    Device,
-    Notification,
-    Outcome,
-)
-from zmqim.gateway.notifications.shift import Shift
 from zmqim.http_api.notifications.registration import register_device
 from zmqim.sim.checks.history import History, Phone
 from zmqim.sim.cluster.nodes import GatewayNode

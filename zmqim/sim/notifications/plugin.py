@@ -8,14 +8,14 @@ from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any, cast
 
+from zmqim.background.notifications.notifier import Notifier
+from zmqim.background.notifications.port import NotifierPort
+from zmqim.background.notifications.services import values
+from zmqim.background.notifications.tools import Send, Tools
 from zmqim.bus.effects import View
 from zmqim.bus.messages import ItemKind, OnlineSession
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.budgets.port import BudgetPort
-from zmqim.gateway.notifications.notifier import Notifier
-from zmqim.gateway.notifications.port import NotifierPort
-from zmqim.gateway.notifications.services import values
-from zmqim.gateway.notifications.tools import Send, Tools
 from zmqim.gateway.plugin import Answer
 from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.notifications.loop import VirtualLoop

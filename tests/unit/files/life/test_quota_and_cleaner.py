@@ -8,6 +8,8 @@ from helpers.cores.chat_partition import Partition
 from helpers.cores.file_partition import GROUP, WAIT_MS, rows_of_files
 from helpers.cores.http_rig import TOPOLOGY
 
+from zmqim.background.clean_up.cleaner import Cleaner
+from zmqim.background.clean_up.steps import share_of
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.files.model import Attachment, FileInfo
@@ -16,8 +18,6 @@ from zmqim.chat.operations import decode_operation
 from zmqim.chat.queries import decode_query
 from zmqim.commands.parts import file_clean_up
 from zmqim.files.errors import StoreDown
-from zmqim.gateway.clean_up.cleaner import Cleaner
-from zmqim.gateway.clean_up.steps import share_of
 from zmqim.gateway.plugin import Answer
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.caller import Caller, Shared

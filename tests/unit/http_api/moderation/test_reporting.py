@@ -6,6 +6,8 @@ import json
 import pytest
 from helpers.clients.report_rig import DAY_MS, ReportRig, coded, text_of
 
+from zmqim.background.clean_up.records import drop_records_at
+from zmqim.background.webhooks.events import announced_body
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.followers.changes import events_in
 from zmqim.chat.features.messages.model import MessageRow, SendMessage
@@ -16,8 +18,6 @@ from zmqim.chat.features.reports import model
 from zmqim.chat.features.reports.model import FileReport, server_report
 from zmqim.chat.notices import EventNotice, decode_pushed
 from zmqim.chat.operations import decode_logged
-from zmqim.gateway.clean_up.records import drop_records_at
-from zmqim.gateway.webhooks.events import announced_body
 from zmqim.ids import ms_of
 
 

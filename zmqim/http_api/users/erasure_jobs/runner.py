@@ -8,6 +8,7 @@ import time
 from functools import partial
 from typing import Final
 
+from zmqim.background.clean_up.steps import share_of
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.erasure_jobs.model import (
     RUNNER_BYTES,
@@ -17,7 +18,6 @@ from zmqim.chat.features.erasure_jobs.model import (
     StartErasureJob,
 )
 from zmqim.chat.features.users.rows import EVERY_FLAG
-from zmqim.gateway.clean_up.steps import share_of
 from zmqim.gateway.partitions.asking import try_read
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.requests.partition_keys import keys_of_partitions

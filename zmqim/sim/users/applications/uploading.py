@@ -12,6 +12,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Final
 
+from zmqim.background.clean_up.steps import clean_partition
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.features.changes.model import Changed, RecallMessage
 from zmqim.chat.features.files.model import (
@@ -24,7 +25,6 @@ from zmqim.chat.features.files.model import (
 )
 from zmqim.chat.operations import DeleteMessages, SendMessage
 from zmqim.chat.results import Sent
-from zmqim.gateway.clean_up.steps import clean_partition
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.messages.send import commit

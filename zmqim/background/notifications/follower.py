@@ -1,0 +1,114 @@
+"""Follows the log of one partition for the notifier."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from typing import Final
+
+from zmqim.background.log_cursor import LogCursor
+from zmqim.background.notifications.stages.audience import BULK_MEMBERS_MIN, Audience
+from zmqim.background.notifications.stages.delivery import EVERY_LANE, OWED, Delivery
+from zmqim.background.notifications.tools import Tools
+from zmqim.background.notifications.work_items import Name, WorkItem, joined
+from zmqim.chat.features.news.model import NOTIFIER, NewsPage, NewsQuery, Run
+
+BACKLOG_PAGES_MAX: Final = 4_096
+"""Maximum number of pages of a partition that the notifier reads before it notifies. When reached:
+a conversation can get a second notification for the rest of the backlog."""
+BACKLOG_NAMES_MAX: Final = 20_000
+"""Maximum number of channels and users in these pages. When reached: as for BACKLOG_PAGES_MAX."""
+_STEPS_KEPT: Final = 4_096
+
+
+class Follower:
+    """The notifier's position in one partition."""
+
+    def __init__(
+        self, partition: int, tools: Tools, audience: Audience, delivery: Delivery
+    ) -> None:
+        self._is_storing = False
+        self._partition = partition
+        self._cursor = LogCursor(tools.port, NOTIFIER, tools.reads.keys[partition])
+        self._tools = tools
+        self._audience = audience
+        self._delivery = delivery
+        self._last_ms = 0
+        self._settled = 0
+        """The log index up to which no work item needs the log."""
+        self._wanted = 0
+        """The log index up to which the stored position should follow."""
+        self._steps: deque[tuple[float, int]] = deque(maxlen=_STEPS_KEPT)
+        """For each unsettled step: the `taken_at` of its work items, and its last index."""
+
+    async def step(self) -> None:
+        """Read to the end of the log, and pass the news on."""
+        runs: dict[Name, Run] = {}
+        channels: dict[Name, None] = {}
+        uids: dict[str, None] = {}
+        reads: dict[str, set[Name]] = {}
+        read_count = 0
+        before = self._cursor.upto
+        for _ in range(BACKLOG_PAGES_MAX):
+            page = await self._next_page()
+            if page is None:
+                break
+            for kind, channel_id, run in page.runs:
+                runs[kind, channel_id] = joined(runs.get((kind, channel_id), run), run)
+            channels.update(dict.fromkeys(page.channels))
+            uids.update(dict.fromkeys(page.uids))
+            for uid, kind, channel_id in page.conversations:
+                names = reads.setdefault(uid, set())
+                read_count += (kind, channel_id) not in names
+                names.add((kind, channel_id))
+            size = len(runs) + len(channels) + max(len(uids), read_count)
+            if not page.more or size >= BACKLOG_NAMES_MAX:
+                break
+        now = asyncio.get_running_loop().time()
+        for name, run in runs.items():
+            self._audience.add(name, WorkItem(now, {name: run}))
+        for name in channels:
+            self._audience.add(name, WorkItem(now, recounts=True, recalls=frozenset([name])))
+        recount = WorkItem(now, recounts=True, is_bulk=len(uids) > BULK_MEMBERS_MIN)
+        for uid in uids:
+            self._audience.users.add(uid, recount._replace(reads=frozenset(reads.get(uid, ()))))
+        if self._cursor.upto > before:
+            self._steps.append((now, self._cursor.upto))
+
+    async def _next_page(self) -> NewsPage | None:
+        cursor, reads, sweeps = self._cursor, self._tools.reads, self._delivery.sweeps
+        query = NewsQuery(cursor.upto, reads.counts_all, reads.hides_blocked)
+        page = await reads.page(cursor.key, query, NewsPage)
+        if page is not None and page.position < 0 and cursor.upto < 0:
+            # A process died after it had told only some partitions to keep their logs.
+            await cursor.register()
+        if page is None or page.position < 0:
+            return None
+        now = asyncio.get_running_loop().time()
+        if page.position > cursor.upto:
+            # An earlier notifier may have sent badges, and left work items in device rows.
+            self._delivery.forget_badges()
+            for partition in reads.keys:
+                sweeps.add((partition, OWED), WorkItem(now))
+        if page.has_gap:
+            self._tools.port.count("notifications_gaps")
+            gap = WorkItem(now, gaps={self._partition: max(self._last_ms, 1)})
+            for partition in reads.keys:
+                sweeps.add((partition, EVERY_LANE), gap)
+        cursor.advance(page.upto, page.position)
+        self._last_ms = max(self._last_ms, page.last_ms)
+        if page.should_move or cursor.holds_log(page.upto):
+            self._wanted = page.upto
+        return page
+
+    def settle(self, oldest: float) -> bool:
+        """Take the `taken_at` of the oldest work item. Return True if the position should move."""
+        while self._steps and self._steps[0][0] < oldest:
+            self._settled = self._steps.popleft()[1]
+        return self._cursor.stored < min(self._settled, self._wanted) and not self._is_storing
+
+    async def store(self) -> None:
+        """Store the position in the partition's log."""
+        self._is_storing = True
+        await self._cursor.store(self._settled)
+        self._is_storing = False

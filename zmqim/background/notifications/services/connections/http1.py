@@ -1,0 +1,56 @@
+"""POSTs with aiohttp. They follow no redirect, and the caller sets their deadline."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+import aiohttp
+from yarl import URL
+
+from zmqim.background.notifications.services.connections.replies import (
+    BAD_TLS,
+    NO_CONNECTION,
+    SERVICE_REPLY_BYTES_MAX,
+    NoReply,
+    Reply,
+)
+from zmqim.gateway.application.http_post import read_answer
+from zmqim.system.http_resolver import new_connector
+
+SERVICE_CONNECTIONS_MAX: Final = 512
+"""Maximum number of busy connections per service for notifications. When reached: requests wait."""
+
+
+class Http1Client:
+    """The connections of one service. Create it while the event loop runs."""
+
+    def __init__(self) -> None:
+        self._session = aiohttp.ClientSession(
+            connector=new_connector(SERVICE_CONNECTIONS_MAX),
+            timeout=aiohttp.ClientTimeout(total=None),
+            cookie_jar=aiohttp.DummyCookieJar(),
+            headers={"Accept-Encoding": "identity", "Content-Type": "application/json"},
+            auto_decompress=False,
+            trust_env=False,
+        )
+
+    async def post(self, url: str, headers: Mapping[str, str], body: bytes) -> Reply:
+        """Return the reply, or raise `NoReply`. The URL goes out exactly as it is."""
+        try:
+            async with self._session.post(
+                URL(url, encoded=True), data=body, headers=headers, allow_redirects=False
+            ) as response:
+                content = await read_answer(response.content, SERVICE_REPLY_BYTES_MAX)
+                named = {name.lower(): value for name, value in response.headers.items()}
+                return Reply(response.status, named, content)
+        except aiohttp.ClientSSLError:
+            raise NoReply(BAD_TLS) from None
+        except aiohttp.ClientConnectorError:
+            raise NoReply(NO_CONNECTION) from None
+        except (aiohttp.ClientError, OSError, ValueError) as error:
+            raise NoReply(f"no HTTP answer ({type(error).__name__})") from None
+
+    async def close(self) -> None:
+        """Close the connections."""
+        await self._session.close()

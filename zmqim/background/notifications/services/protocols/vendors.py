@@ -1,0 +1,53 @@
+"""Posts finished notifications to an application, which passes them on to the phones' vendors."""
+
+from __future__ import annotations
+
+import time
+
+import msgspec
+import orjson
+from yarl import URL
+
+from zmqim.background.notifications.services.bodies import fitted, plain_body
+from zmqim.background.notifications.services.connections.http1 import Http1Client
+from zmqim.background.notifications.services.values import (
+    Answer,
+    BadgeUpdate,
+    Device,
+    Notification,
+    Outcome,
+)
+from zmqim.gateway.application.http_post import SIGNATURE_HEADER, TIMESTAMP_HEADER, signature
+from zmqim.topology.notification_settings import VendorSettings
+
+
+class _Result(msgspec.Struct):
+    rejected: tuple[str, ...] = ()
+
+
+class Vendors:
+    """The `Service` with the name "webhook". It signs as the other webhooks do."""
+
+    def __init__(self, settings: VendorSettings, secret: bytes, ttl_seconds: int) -> None:
+        self._url = URL(settings.url)
+        self._ttl_seconds = ttl_seconds
+        self._http = Http1Client()
+        self.use_key(secret)
+
+    def use_key(self, secret: bytes) -> None:
+        self._secret = secret
+
+    async def send(self, device: Device, what: Notification | BadgeUpdate) -> Answer:
+        address = {"vendor": device.app, "token": device.token, "ttl_seconds": self._ttl_seconds}
+        body = orjson.dumps(fitted(what, plain_body) | address)
+        now = str(int(time.time()))
+        headers = {TIMESTAMP_HEADER: now, SIGNATURE_HEADER: signature(self._secret, now, body)}
+        event = "notification.badge" if isinstance(what, BadgeUpdate) else "notification"
+        reply = await self._http.post(str(self._url.extend_query(event=event)), headers, body)
+        answer = reply.judged(reply.reason, is_general=reply.status in (401, 403, 404))
+        if answer.outcome is Outcome.SENT and device.token in reply.decoded(_Result).rejected:
+            return Answer(Outcome.DEAD, f"{reply.status}: the application rejected the token")
+        return answer
+
+    async def close(self) -> None:
+        await self._http.close()

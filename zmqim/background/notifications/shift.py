@@ -1,0 +1,114 @@
+"""The work of a process from the moment when it becomes the notifier until it steps down.
+
+The stored positions never pass a work item, so the next notifier finds each work item again. If a
+device has waited for MARK_SECONDS, its row takes over this duty, and the positions move on.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from itertools import chain, islice
+from math import inf
+from typing import Final
+
+from zmqim.background.log_cursor import poll_pause_ms, wait_for_poll
+from zmqim.background.notifications.follower import Follower
+from zmqim.background.notifications.stages.acknowledgements import Acknowledgements
+from zmqim.background.notifications.stages.audience import Audience
+from zmqim.background.notifications.stages.delivery import Delivery
+from zmqim.background.notifications.tools import Tools
+from zmqim.background.notifications.work_items import Target, WorkItem
+from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.features.devices.model import MarkDevice
+from zmqim.limits import WEBHOOK_BOOK_MS
+
+MARK_SECONDS = 5.0
+"""Time after which a waiting device no longer holds the logs."""
+MARKS_PER_SECOND_MAX: Final = 100
+"""Maximum number of devices per second whose work item the notifier stores, or clears. When
+reached: the other devices hold the logs longer."""
+
+
+class Shift:
+    """The stages of a notifier. Their tasks run in `tasks`."""
+
+    def __init__(self, tasks: asyncio.TaskGroup, tools: Tools) -> None:
+        self.is_reading = True
+        self._tasks = tasks
+        self._tools = tools
+        self._delivery = Delivery(tasks, tools)
+        self._acknowledgements = Acknowledgements(tasks, tools, self._delivery)
+        self._audience = Audience(tasks, tools.reads, tools.senders, self._acknowledgements.add)
+        self._followers = [
+            Follower(one, tools, self._audience, self._delivery) for one in tools.reads.keys
+        ]
+        for follower in self._followers:
+            tasks.create_task(self._follow(follower))
+        tasks.create_task(self._keep_positions())
+        tasks.create_task(self._keep_marks())
+
+    def device_work_items(self) -> Iterator[tuple[Target, WorkItem]]:
+        """Yield the work items of devices that wait for an acknowledgement or a service."""
+        for login, work_item in self._acknowledgements.stage.work_items():
+            yield login.target, work_item
+        yield from self._delivery.work_items()
+
+    def store_positions(self) -> list[asyncio.Task[None]]:
+        """Begin to store the positions that can move."""
+        work_items = chain(
+            self._audience.channels.work_items(),
+            self._audience.users.work_items(),
+            self._acknowledgements.stage.work_items(),
+            self._delivery.sweeps.work_items(),
+            self._unmarked(),
+        )
+        oldest = min((work_item.taken_at for _, work_item in work_items), default=inf)
+        return [
+            self._tasks.create_task(one.store()) for one in self._followers if one.settle(oldest)
+        ]
+
+    def _unmarked(self) -> Iterator[tuple[Target, WorkItem]]:
+        marks = self._delivery.marks
+        for target, work_item in self._delivery.work_items():
+            mark = marks.get(target)
+            if not mark or work_item.since_ms(mark) < mark:
+                yield target, work_item
+
+    async def _follow(self, follower: Follower) -> None:
+        while self.is_reading:
+            if not self._audience.is_full:
+                await follower.step()
+            await wait_for_poll(poll_pause_ms(len(self._followers)))
+
+    async def _keep_positions(self) -> None:
+        while True:
+            await asyncio.sleep(WEBHOOK_BOOK_MS / 1_000)
+            self.store_positions()
+
+    async def _keep_marks(self) -> None:
+        marks = self._delivery.marks
+        while True:
+            await asyncio.sleep(1)
+            before, wall_ms = (
+                asyncio.get_running_loop().time() - MARK_SECONDS,
+                self._tools.wall_ms(),
+            )
+            old = (one for one in self._unmarked() if one[1].taken_at < before)
+            changes = {
+                target: work_item.since_ms(wall_ms)
+                for target, work_item in islice(old, MARKS_PER_SECOND_MAX)
+            }
+            paid = (target for target in marks if target not in self._delivery)
+            changes.update(dict.fromkeys(islice(paid, MARKS_PER_SECOND_MAX), 0))
+            marks.update(dict.fromkeys(changes, 0))
+            await asyncio.gather(*(self._mark(*change) for change in changes.items()))
+
+    async def _mark(self, target: Target, ms: int) -> None:
+        mark = MarkDevice(target.uid, target.key, ms)
+        if not await self._tools.reads.write(route_key_of_user(target.uid), mark):
+            return
+        if ms:
+            self._delivery.marks[target] = ms
+        else:
+            del self._delivery.marks[target]

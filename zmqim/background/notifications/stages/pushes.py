@@ -1,0 +1,116 @@
+"""Turns the plan of a device into its pushes, and notes their effect on the device's screen."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from itertools import islice
+from typing import Final
+
+from zmqim.background.notifications.screens import DONE_PER_DEVICE_MAX, Screen, Shown
+from zmqim.background.notifications.services.values import BadgeUpdate, Done, Notification
+from zmqim.background.notifications.stages.plans import TYPES_OF_TWO, DevicePlan, Due
+from zmqim.background.notifications.texts import hidden_text, recalled_text, text_of
+from zmqim.background.notifications.work_items import Name, Payload, device_of
+from zmqim.chat.channels import shown_sender
+from zmqim.formats.names import plain_line
+from zmqim.gateway.stored_message import channel_shown
+from zmqim.ids import seconds_of
+
+_GONE: Final = Shown(0, 0, has_text=False)
+
+
+def alerts_of(plan: DevicePlan) -> list[Payload]:
+    """Return the pushes that show something. A new message comes last, so APNs stores that."""
+    recalled = [Payload(name, one.recalled, True) for name, one in plan.recalled.items()]
+    return recalled + [Payload(due.name, due.message.sequence) for due in plan.due]
+
+
+def due_of(plan: DevicePlan, payload: Payload) -> Due | None:
+    """Return the new message of a push, if it has one."""
+    return next((due for due in plan.due if due.name == payload.name), None)
+
+
+def push_of(
+    plan: DevicePlan, payload: Payload, wall_ms: int, *, with_content: bool
+) -> Notification | BadgeUpdate:
+    """Return the push for the present screen of the device."""
+    uid, name, screen = plan.target.uid, payload.name, plan.screen
+    due = due_of(plan, payload)
+    recent = {one: number for one, number in screen.done.items() if one not in plan.done}
+    newest = islice(reversed((recent | plan.done).items()), DONE_PER_DEVICE_MAX)
+    done = tuple(
+        Done(channel_shown(*one, uid), one[0], sequence)
+        for one, sequence in newest
+        if due is None or one != name
+    )
+    if due is not None:
+        return replace(_message(plan, due, with_content=with_content), done=done)
+    is_free = not plan.badge or screen.stored in plan.done or screen.stored in screen.done
+    if name is None:
+        return BadgeUpdate(uid, plan.badge, done, is_free)
+    may_be_stored = is_free or screen.stored == name
+    return replace(_replacement(plan, name, wall_ms), done=done, may_be_stored=may_be_stored)
+
+
+def screen_after(
+    plan: DevicePlan, payload: Payload, push: Notification | BadgeUpdate, *, with_content: bool
+) -> Screen:
+    """Return the screen of a device that may have got this push."""
+    screen = plan.screen.copy()
+    if payload.name is not None and isinstance(push, Notification):
+        has_text = with_content and not push.is_recalled
+        screen.show(payload.name, Shown(push.message_seq, push.message_id, has_text))
+        if push.may_be_stored:
+            screen.stored = payload.name
+    assert plan.row is not None
+    if isinstance(push, BadgeUpdate) or not device_of(plan.row).takes_badge_updates:
+        # The others stay for the next push. A text that needs its replacement stays too.
+        named = list(plan.done.items())[-DONE_PER_DEVICE_MAX:]
+        kept = {name for name in plan.recalled if screen.shown.get(name, _GONE).has_text}
+        screen.remove({name: sequence for name, sequence in named if name not in kept})
+    return screen
+
+
+def _message(plan: DevicePlan, due: Due, *, with_content: bool) -> Notification:
+    assert plan.row is not None
+    uid, (kind, channel_id), language = plan.target.uid, due.name, plan.row.language
+    sender = shown_sender(due.send.from_uid)
+    title = name = plan.names.get(sender) or sender
+    body = text_of(due.send.payload, language) if with_content else hidden_text(language)
+    if kind not in TYPES_OF_TWO:
+        group = due.unread.title or channel_id
+        title = f"{name} · {group}" if name else group
+    return Notification(
+        uid,
+        plain_line(title) or hidden_text(language),
+        body,
+        plan.badge,
+        channel_shown(kind, channel_id, uid),
+        kind,
+        due.message.message_id,
+        due.message.sequence,
+        sender,
+        seconds_of(due.message.hlc),
+        due.unread.count,
+    )
+
+
+def _replacement(plan: DevicePlan, name: Name, wall_ms: int) -> Notification:
+    assert plan.row is not None
+    uid, unread, text = plan.target.uid, plan.recalled[name], recalled_text(plan.row.language)
+    channel_id = channel_shown(*name, uid)
+    title = plan.names.get(channel_id) if name[0] in TYPES_OF_TWO else unread.title
+    shown = plan.screen.shown.get(name)
+    return Notification(
+        uid,
+        plain_line(title or channel_id) or text,
+        text,
+        plan.badge,
+        channel_id,
+        name[0],
+        0 if shown is None else shown.message_id,
+        unread.recalled,
+        timestamp=wall_ms // 1_000,
+        unread=unread.count,
+        is_recalled=True,
+    )

@@ -1,0 +1,137 @@
+"""`webhook://HOST:PORT/PATH`: the plug-in that tells an application about events."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping
+from functools import partial
+from typing import Final
+
+from zmqim.background.webhooks.delivery import Delivery
+from zmqim.background.webhooks.follower import WebhookFollower
+from zmqim.background.webhooks.letters import DeadLetters, letters_of
+from zmqim.background.webhooks.posters import AnyPoster, new_poster
+from zmqim.background.webhooks.redaction import deleted_in, keep_redacted
+from zmqim.background.webhooks.statuses import Statuses
+from zmqim.background.webhooks.transients import Transients
+from zmqim.gateway.application.http_post import Poster
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.gateway.secret_files import watch_of
+from zmqim.gateway.workers.locks import WorkerLock
+from zmqim.ids import NodeName, gateway_of
+from zmqim.topology.values import Topology
+from zmqim.topology.webhook_settings import MESSAGE_OFFLINE, USER_ONLINE, settings_of
+
+TAKE_OVER_SECONDS: Final = 0.2
+"""Interval at which a worker looks whether the worker that posts stored messages has ended."""
+
+
+class WebhookListener:
+    """The plug-in for ``webhook://`` URLs. It posts events to an application, and accepts no
+    connections."""
+
+    def __init__(self, url: str, port: GatewayPort, settings: Mapping[str, str]) -> None:
+        self._url = url
+        self._port = port
+        self._settings = settings_of(settings)
+        self._poster: AnyPoster | None = None
+        self._follower: WebhookFollower | None = None
+        self._lock: WorkerLock | None = None
+        self._is_stopping = False
+        self._statuses: Statuses | None = None
+        self._tasks: list[asyncio.Task[None]] = []
+        self._last: list[asyncio.Task[None]] = []
+
+    @property
+    def bound(self) -> str:
+        """The address ``host:port`` of the application."""
+        assert self._poster is not None
+        return self._poster.address
+
+    async def start(self) -> None:
+        """Start the tasks of the webhook. Raise UsageError if its secret is missing or too
+        short."""
+        settings, context = self._settings, self._port.context
+        poster = self._poster = new_poster(self._url, settings)
+        letters = letters_of(context.folder, settings.name)
+        name, address = settings.name, poster.address
+        find_deleted = partial(deleted_in, self._port)
+        delivery = Delivery(
+            name, address, poster.post, letters, self._port, context.logger, find_deleted
+        )
+        if isinstance(poster, Poster):
+            secret = watch_of(settings, poster, self._port, context.logger)
+            self._watch(asyncio.create_task(secret.run()))
+        if settings.follows_logs:
+            sharing = sharing_of(context.topology, name)
+            partitions = context.topology.partitions
+            self._follower = WebhookFollower(self._port, settings, sharing, delivery, partitions)
+        if MESSAGE_OFFLINE in settings.events:
+            transients = Transients(delivery, self._port, skip_typing=settings.skip_typing)
+            self._port.watch_transients(transients.add)
+            self._watch(asyncio.create_task(transients.run()))
+        if USER_ONLINE in settings.events:
+            statuses = self._statuses = Statuses(delivery, self._port)
+            self._port.watch_sessions(statuses.add)
+            self._watch(asyncio.create_task(statuses.run()))
+        if gateway_of(self._port.name) == self._port.name:
+            self._take_over(delivery, letters)
+        else:
+            self._watch(asyncio.create_task(self._wait_for_turn(delivery, letters)))
+
+    async def _wait_for_turn(self, delivery: Delivery, letters: DeadLetters) -> None:
+        """Take over as soon as no other worker of this gateway posts the stored messages. A worker
+        keeps this job until it ends, so the start of another worker repeats no event."""
+        self._lock = WorkerLock(self._port.context, f"webhook-{self._settings.name}")
+        while self._is_stopping or not self._lock.take():
+            await asyncio.sleep(TAKE_OVER_SECONDS)
+        self._take_over(delivery, letters)
+
+    def _take_over(self, delivery: Delivery, letters: DeadLetters) -> None:
+        """Begin to post the stored messages, and to look after their dead letters."""
+        letters.take_over()
+        self._watch(asyncio.create_task(keep_redacted(partial(deleted_in, self._port), letters)))
+        self._watch(asyncio.create_task(delivery.watch_letters()))
+        for task in self._follower.tasks() if self._follower is not None else ():
+            self._watch(task)
+
+    def _watch(self, task: asyncio.Task[None]) -> None:
+        self._tasks.append(task)
+        task.add_done_callback(_ended)
+
+    def stop_accepting(self) -> None:
+        """Read no more events, and begin to store how far the webhook has come."""
+        self._is_stopping = True
+        if self._follower is not None:
+            self._last = self._follower.stop()
+
+    async def close(self) -> None:
+        """Report the sessions that the stop has ended. Then cancel the deliveries in progress. The
+        gateway that takes over repeats those of stored messages."""
+        if self._statuses is not None:
+            await self._statuses.finish()
+        for task in (*self._tasks, *self._last):
+            task.cancel()
+        await asyncio.gather(*self._tasks, *self._last, return_exceptions=True)
+        if self._follower is not None:
+            await self._follower.close()
+        if self._lock is not None:
+            self._lock.close()
+        if self._poster is not None:
+            await self._poster.close()
+
+
+def sharing_of(topology: Topology, name: str) -> list[NodeName]:
+    """Return the gateways that have the webhook of this name."""
+    return [
+        gateway.name
+        for gateway in topology.gateways
+        if any(dict(one.settings).get("name") == name for one in gateway.listeners)
+    ]
+
+
+def _ended(task: asyncio.Task[None]) -> None:
+    # The loop's handler ends the process.
+    if not task.cancelled() and task.exception() is not None:
+        context = {"message": "a webhook failed", "exception": task.exception()}
+        task.get_loop().call_exception_handler(context)

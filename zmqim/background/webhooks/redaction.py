@@ -1,0 +1,163 @@
+"""Removes the content of deleted messages from events that have waited.
+
+An event is a copy of its messages, which no deletion, recall, erasure or retention reaches. So the
+gateway asks the partitions again before it posts an old event, and regularly for its dead letters.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from base64 import b64encode
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from time import monotonic
+from typing import Any, Final, NamedTuple
+
+import msgspec
+
+from zmqim.background.webhooks.letters import DeadLetters, letter_of
+from zmqim.background.webhooks.recipients import Unanswered
+from zmqim.chat.channels import SYSTEM_UID, canonical_channel_id, route_key_of_channel
+from zmqim.chat.features.changes.feed import is_deleted
+from zmqim.chat.features.messages.model import STREAM_SETTING, MessagesPage, MessagesQuery
+from zmqim.errors import ZmqimError
+from zmqim.gateway.partitions.asking import try_read
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.gateway.stored_message import HeaderAnswer
+
+REDACTION_PAUSE_MS_MIN: Final = 5_000
+"""Minimum pause between two checks of all dead letters of a webhook."""
+REDACTION_PAUSE_MS_MAX: Final = 600_000
+"""Maximum of the same pause."""
+_PAUSE_FACTOR: Final = 20
+"""The pause is so many times as long as the check, so that many letters cause little load."""
+UNCHECKED: Final = "the cluster did not say whether its messages are deleted"
+"""The reason why an event was not posted."""
+_WITHOUT_CONTENT: Final = {"payload": b64encode(b"{}").decode(), "topic": "", "is_deleted": 1}
+
+
+class History(NamedTuple):
+    """The messages or the commands of a channel. `channel_id` is canonical."""
+
+    channel_type: int
+    channel_id: str
+    has_commands: bool
+
+
+FindDeleted = Callable[[History, set[int]], Awaitable[set[int]]]
+"""Returns the deleted messages among some sequences, or raises `Unanswered`."""
+
+
+class _Message(msgspec.Struct):
+    """The fields of an event that locate its message."""
+
+    header: HeaderAnswer
+    message_seq: int
+    from_uid: str
+    channel_id: str
+    channel_type: int
+    is_deleted: int = 0
+
+    @property
+    def history(self) -> History:
+        name = canonical_channel_id(self.channel_type, self.channel_id, self.from_uid or SYSTEM_UID)
+        return History(self.channel_type, name, bool(self.header.sync_once))
+
+
+_decode: Final[Callable[[bytes], list[_Message] | _Message]] = msgspec.json.Decoder(
+    list[_Message] | _Message
+).decode
+
+
+async def redacted(find_deleted: FindDeleted, body: bytes) -> bytes:
+    """Return the body of an event without deleted content. Raise `Unanswered` if a partition does
+    not answer."""
+    try:
+        found = _decode(body)
+    except msgspec.DecodeError:
+        return body  # The event has no messages.
+    messages = found if isinstance(found, list) else [found]
+    wanted: dict[History, set[int]] = {}
+    for message in messages:
+        if not message.is_deleted:
+            wanted.setdefault(message.history, set()).add(message.message_seq)
+    deleted = {history: await find_deleted(history, wanted[history]) for history in wanted}
+    if not any(deleted.values()):
+        return body
+    event = msgspec.json.decode(body)
+    for message, fields in zip(messages, event if found is messages else [event], strict=True):
+        if message.message_seq in deleted.get(message.history, ()):
+            _remove_content(fields)
+    return msgspec.json.encode(event)
+
+
+async def deleted_in(port: GatewayPort, history: History, sequences: set[int]) -> set[int]:
+    """Ask the partition which of these messages are deleted, or too old for the retention."""
+    deleted: set[int] = set()
+    left = set(sequences)
+    while left:
+        first, count = min(left), 1
+        while first + count in left:
+            count += 1
+        page = await _read(port, history, first, count)
+        deleted |= {one for one in left if one < page.first_sequence}
+        deleted |= {row.sequence for row in page.messages if is_deleted(row)}
+        last = page.messages[-1].sequence if page.more else first + count - 1
+        left = {one for one in left if one > last}
+    return deleted
+
+
+async def keep_redacted(find_deleted: FindDeleted, letters: DeadLetters) -> None:
+    """Check the dead letters again and again, until cancelled."""
+    while True:
+        began = monotonic()
+        await redact_letters(find_deleted, letters)
+        pause_ms = max((monotonic() - began) * 1_000 * _PAUSE_FACTOR, REDACTION_PAUSE_MS_MIN)
+        await asyncio.sleep(min(pause_ms, REDACTION_PAUSE_MS_MAX) / 1_000)
+
+
+async def redact_letters(find_deleted: FindDeleted, letters: DeadLetters) -> None:
+    """Remove deleted content from all dead letters. A letter that fails waits for the next call."""
+    with suppress(OSError):  # `zmqim status` already names a folder that cannot be read.
+        for name in await asyncio.to_thread(letters.names):
+            with suppress(Unanswered, ZmqimError, ValueError):
+                letter = await asyncio.to_thread(letters.read, name)
+                body = await redacted(find_deleted, letter.content)
+                if body != letter.content:
+                    await asyncio.to_thread(_replace, letters, name, letter.content, body)
+
+
+def _remove_content(fields: dict[str, Any]) -> None:
+    fields.update(_WITHOUT_CONTENT, setting=fields["setting"] & ~STREAM_SETTING)
+    fields.pop("reactions", None)
+    fields.pop("is_pinned", None)
+
+
+async def _read(port: GatewayPort, history: History, first: int, count: int) -> MessagesPage:
+    name = history.channel_type, history.channel_id
+    query = MessagesQuery(
+        *name,
+        start=first,
+        end=first + count,
+        limit=count,
+        pull_mode=1,
+        command=history.has_commands,
+    )
+    page = await try_read(port, route_key_of_channel(*name), query, MessagesPage)
+    if page is None:
+        raise Unanswered
+    return page
+
+
+def _replace(letters: DeadLetters, name: str, old: bytes, new: bytes) -> None:
+    """Give a letter a new body, unless a replay posts the letter or has changed it."""
+    lock = letters.lock(name)
+    if lock is None:
+        return
+    try:
+        letter = letters.read(name)
+        if letter.content == old:
+            rest = letter_of(letter.webhook, letter.event, letter.why, letter.at, new)
+            letters.replace(name, rest)
+    finally:
+        lock.release()

@@ -1,0 +1,316 @@
+"""Ask an application about each message before it is proposed. The application allows the message,
+changes it or refuses it.
+
+    POST PATH?event=msg.before_send   {"from_uid", "channel_id", "channel_type", "payload", …}
+    200  {}                                           allowed
+    200  {"payload": "base64"}                        allowed with another payload
+    200  {"payload": ""}                              allowed with an empty payload
+    200  {"refuse": 11, "text": "not here"}           refused with that reason code
+    200  {"refuse": 0, "text": "", "payload": ""}     allowed: these fields are not set
+
+If no usable answer comes in time, the topology's `fail` setting decides: `open` allows the message,
+and `closed` refuses it with reason 15.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import binascii
+import re
+from collections.abc import Awaitable, Callable
+from typing import TYPE_CHECKING, Annotated, Protocol
+from weakref import WeakValueDictionary
+
+import msgspec
+from msgspec import Meta
+
+from zmqim.chat.channels import peer_of
+from zmqim.chat.codes import ChannelType, MessageFlag, Reason
+from zmqim.errors import WireError
+from zmqim.formats.base64_text import base64_bytes
+from zmqim.formats.json_reader import BASE64, JsonObject, JsonReader, plain_text
+from zmqim.gateway.application.http_post import Poster, Taken, Verdict
+from zmqim.gateway.application.reporter import Reporter
+from zmqim.gateway.plugin import ALLOWED, Draft, HookVerdict
+from zmqim.gateway.secret_files import secret_of, watch_of
+from zmqim.gateway.stored_message import HeaderAnswer
+from zmqim.limits import HOOK_ASKED_MAX, PAYLOAD_BYTES_MAX
+from zmqim.topology.webhook_settings import HookSettings
+
+if TYPE_CHECKING:
+    from structlog.typing import FilteringBoundLogger
+
+HOOK_WARNING_MS = 10_000
+"""Minimum pause between two warnings in a gateway's log that the application did not answer
+[before_send]."""
+
+EVENT = "msg.before_send"
+FAILED = HookVerdict(
+    int(Reason.SYSTEM_ERROR), text="the application that must allow messages gave no usable answer"
+)
+_TEXT_CHARACTERS_MAX = 512
+"""Maximum length of the text of a refusal. When reached: the gateway cuts the text."""
+_EMPTY_PAYLOAD = re.compile(rb'"payload"\s*:\s*""')
+_STRING_OR_BRACKET = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|[\[\]{}]', re.DOTALL)
+_REFUSE_MEMBER = re.compile(rb'"refuse"\s*+:[^,\[\]{}]++(?=[,}])', re.IGNORECASE)
+_NOT_SET = (b"null", b"false", b"0", b'"0"', b"[]")
+_UNREADABLE = (msgspec.MsgspecError, UnicodeDecodeError, RecursionError)
+
+
+class Question(msgspec.Struct):
+    """The body of a question. The fields have the same names and forms as in the history of a
+    channel. Only the `from_uid` of the system account is empty there, and ``____system`` here."""
+
+    from_uid: str
+    channel_id: str
+    channel_type: int
+    client_msg_no: str
+    payload: str
+    header: HeaderAnswer
+    setting: int
+    topic: str
+    expire: int
+
+
+class Decision(JsonObject):
+    """The part of the application's answer that says whether the message is refused."""
+
+    refuse: Annotated[int, Meta(ge=0, le=255)] | bool | None = None
+
+
+class Reply(Decision):
+    """The body of the application's answer. A field that is null counts as left out."""
+
+    payload: Annotated[str, Meta(extra=BASE64)] | None = None
+    text: str | None = None
+
+
+_DECISION = JsonReader[Decision](Decision, "the answer")
+_REPLY = JsonReader[Reply](Reply, "the answer")
+_NAMES = Reply.__struct_fields__
+_PLAIN_REPLY = msgspec.json.Decoder(Reply, strict=False)
+_MEMBERS = msgspec.json.Decoder(dict[str, msgspec.Raw])
+_TEXT = msgspec.json.Decoder(str)
+
+
+class Exchange(Protocol):
+    """The type of `Poster.exchange`."""
+
+    async def __call__(self, event: str, body: bytes) -> tuple[Verdict, bytes]:
+        """Post `body`. Return the verdict and the body of the answer."""
+
+
+def hook_of(settings: HookSettings, port: Reporter, logger: FilteringBoundLogger) -> BeforeSend:
+    """Return the hook that the topology describes. Raise UsageError if its secret is missing or too
+    short."""
+    poster = Poster(settings.url, settings, secret_of(settings), HOOK_ASKED_MAX)
+    watching = asyncio.create_task(watch_of(settings, poster, port, logger).run())
+
+    async def close() -> None:
+        watching.cancel()
+        await poster.close()
+
+    return BeforeSend(
+        poster.exchange,
+        close,
+        port,
+        logger,
+        settings.timeout_ms,
+        fails_open=settings.fails_open,
+    )
+
+
+class BeforeSend:
+    """The hook of one gateway."""
+
+    def __init__(
+        self,
+        exchange: Exchange,
+        close: Callable[[], Awaitable[None]],
+        port: Reporter,
+        logger: FilteringBoundLogger,
+        timeout_ms: int,
+        *,
+        fails_open: bool,
+    ) -> None:
+        self._exchange = exchange
+        self.close = close
+        self._port = port
+        self._logger = logger
+        self._next_warning = 0.0
+        self._seconds = timeout_ms / 1_000
+        self._failed = ALLOWED if fails_open else FAILED
+        self._asking = asyncio.Semaphore(HOOK_ASKED_MAX)
+        self._of_sender: WeakValueDictionary[str, asyncio.Semaphore] = WeakValueDictionary()
+        """A burst of one sender waits here first. So other senders do not queue behind it."""
+
+    async def ask(self, draft: Draft) -> HookVerdict:
+        """Return the verdict on a message.
+
+        The wait for a turn has the topology's timeout, and so has the answer. With one timeout for
+        both, a long queue would leave no question enough time for its answer.
+        """
+        own = self._of_sender.setdefault(draft.from_uid, asyncio.Semaphore(HOOK_ASKED_MAX))
+        why = "too many messages wait for the application"
+        try:
+            async with asyncio.timeout(self._seconds) as timeout, own, self._asking:
+                why = "no answer in time"
+                timeout.reschedule(asyncio.get_running_loop().time() + self._seconds)
+                verdict, answer = await self._exchange(EVENT, question_of(draft))
+        except TimeoutError:
+            return self._no_answer(why)
+        if verdict.taken is not Taken.YES:
+            return self._no_answer(verdict.why)
+        try:
+            found = verdict_of(answer)
+        except WireError as error:
+            return self._no_answer(f"an answer that cannot be read ({error})")
+        self._port.count("hook_refused" if found.reason != Reason.SUCCESS else "hook_allowed")
+        self._port.report("before_send", "")
+        return found
+
+    def _no_answer(self, why: str) -> HookVerdict:
+        self._port.count("hook_failed")
+        done = "let through unseen" if self._failed is ALLOWED else "refused"
+        sentence = f"before_send: {why}; messages are {done}"
+        self._port.report("before_send", sentence)
+        now = asyncio.get_running_loop().time()
+        if now >= self._next_warning:
+            self._next_warning = now + HOOK_WARNING_MS / 1_000
+            self._logger.warning(sentence)
+        return self._failed
+
+
+def question_of(draft: Draft) -> bytes:
+    """Return the body of the question about a draft."""
+    channel_id = draft.channel_id
+    if draft.channel_type == ChannelType.PERSON and "@" in channel_id:
+        # A sender may write both uids, and must not avoid a rule about the receiver in this way.
+        channel_id = peer_of(channel_id, draft.from_uid)
+    flags = draft.flags
+    header = HeaderAnswer(
+        int(bool(flags & MessageFlag.NO_PERSIST)),
+        int(bool(flags & MessageFlag.RED_DOT)),
+        int(bool(flags & MessageFlag.SYNC_ONCE)),
+    )
+    payload = binascii.b2a_base64(draft.payload, newline=False).decode()
+    return msgspec.json.encode(
+        Question(
+            draft.from_uid,
+            channel_id,
+            draft.channel_type,
+            draft.client_msg_no,
+            payload,
+            header,
+            draft.setting,
+            draft.topic,
+            draft.expire,
+        )
+    )
+
+
+def verdict_of(answer: bytes) -> HookVerdict:
+    """Return the verdict in an answer. An empty answer allows the message.
+
+    Raise `WireError` if the answer is invalid. The error goes to the log, so it quotes nothing of
+    the answer.
+    """
+    if plain_text(answer).strip() in (b"", b"null"):
+        return ALLOWED
+    reply = _reply_in(answer)
+    reason = int(Reason.NOT_ALLOWED) if reply.refuse is True else reply.refuse
+    if reason == Reason.SUCCESS:
+        raise WireError("refuse must be true, or a reason code from 2 to 255")
+    if reason:
+        return HookVerdict(reason, text=(reply.text or "")[:_TEXT_CHARACTERS_MAX])
+    if reply.payload is None or not (reply.payload or _empties_payload(reply)):
+        return ALLOWED
+    try:
+        payload = base64_bytes(reply.payload)
+    except ValueError:
+        raise WireError("payload is not base64") from None
+    if len(payload) > PAYLOAD_BYTES_MAX:
+        raise WireError(f"payload is larger than {PAYLOAD_BYTES_MAX:,} bytes")
+    return HookVerdict(int(Reason.SUCCESS), payload)
+
+
+def _reply_in(answer: bytes) -> Reply:
+    """Read an answer. Keep a refusal even if its other fields are wrong, because `fail = "open"`
+    would let the refused message pass."""
+    try:
+        return _PLAIN_REPLY.decode(answer)
+    except _UNREADABLE:
+        known = _only_known(answer)
+    try:
+        reply = _REPLY.read(known)
+    except WireError:
+        refuse = _DECISION.read(_only_refuse(known)).refuse
+        if not refuse:
+            raise
+        return Reply(refuse)
+    if reply.payload == "" and not _EMPTY_PAYLOAD.search(known):
+        reply.payload = None  # The answer has `[]` or `Payload`, for a field that is not set.
+    return reply
+
+
+def _only_known(answer: bytes) -> bytes:
+    """Return an answer with only the members of `Reply`, named in lower case and without escapes.
+    Keep all members if the answer is no valid JSON object.
+
+    If the answer sets a member in two spellings, the name in lower case counts.
+    """
+    text = plain_text(answer)
+    try:
+        members = _MEMBERS.decode(text)
+    except _UNREADABLE:
+        return text
+    known = {name: members[name] for name in _NAMES if name in members}
+    for written, value in members.items():
+        name = written.lower()
+        if name == written or name not in _NAMES:
+            continue
+        is_free = name not in members or bytes(members[name]) in _NOT_SET
+        if is_free and _is_meant(name, value):
+            known[name] = value
+    return msgspec.json.encode(known)
+
+
+def _is_meant(name: str, value: msgspec.Raw) -> bool:
+    """Return True if a member with capitals in its name counts. Go and C# write "" for a field
+    that is not set, and an application may use `Text` for other data."""
+    if name != "text":
+        return bytes(value) not in (b'""', b"null")
+    try:
+        return bool(_TEXT.decode(value))
+    except _UNREADABLE:
+        return False
+
+
+def _only_refuse(text: bytes) -> bytes:
+    """Return a JSON object without its other members. Return `text` as it is if it is no whole
+    object, or has no member `refuse`.
+
+    Valid JSON can exceed the limits of Python's decoders, for example with a number of 5,000 digits
+    or with 1,000 nested lists. So this function decodes nothing, and only counts brackets.
+    """
+    if not text.lstrip().startswith(b"{"):
+        return text
+    members = []
+    depth = 0
+    for token in _STRING_OR_BRACKET.finditer(text):
+        if token[0] in (b"{", b"["):
+            depth += 1
+        elif token[0] in (b"}", b"]"):
+            depth -= 1
+        elif depth == 1 and (member := _REFUSE_MEMBER.match(text, token.start())):
+            members.append(member[0])
+    return b"{%b}" % b",".join(members) if members and depth == 0 else text
+
+
+def _empties_payload(reply: Reply) -> bool:
+    """Return True if the application asks for an empty payload.
+
+    Go, Java and C# write "" for a field that is not set. Such an answer usually has 0 or "" in
+    another field too.
+    """
+    return reply.refuse != 0 and reply.text != ""

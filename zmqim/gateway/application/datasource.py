@@ -1,0 +1,69 @@
+"""Ask the application of `[datasource]` for its system uids, with WuKongIM's `getSystemUIDs`.
+
+Each gateway asks for itself, and keeps the last answer in memory. It serves without an answer too,
+because many applications start only when the server is healthy.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from typing import Final
+from urllib.parse import urlsplit
+
+import msgspec
+from structlog.typing import FilteringBoundLogger
+
+from zmqim.errors import WireError
+from zmqim.gateway.application.http_fetch import fetch
+from zmqim.gateway.application.reporter import Pause, Reporter
+from zmqim.limits import SYSTEM_UIDS_MAX, UID_BYTES_MAX
+
+RETRY_SECONDS: Final = 1.0
+"""Pause after a question without a usable answer."""
+REFRESH_SECONDS: Final = 60.0
+"""Pause after an answer."""
+ANSWER_BYTES_MAX: Final = SYSTEM_UIDS_MAX * (UID_BYTES_MAX + 8)
+"""Maximum size of an answer. When reached: the gateway keeps the last answer."""
+_QUESTION: Final = {"cmd": "getSystemUIDs", "data": {}}
+_decode: Final = msgspec.json.Decoder(list[str] | None).decode
+"""Go writes an empty list as null."""
+
+
+async def follow_datasource(
+    url: str,
+    take: Callable[[list[str]], None],
+    port: Reporter,
+    logger: FilteringBoundLogger,
+    sleep: Pause = asyncio.sleep,
+) -> None:
+    """Give each answer to `take`, until cancelled. `zmqim status` says why there is no answer."""
+    address = urlsplit(url).netloc.rpartition("@")[2]
+    logged: str | None = None
+    while True:
+        problem = ""
+        try:
+            take(_uids_in(await fetch(url, ANSWER_BYTES_MAX, _QUESTION)))
+        except WireError as error:
+            problem = (
+                f"the datasource at {address} does not name its system uids: {error}; the gateway "
+                "retries"
+            )
+        port.report("datasource", problem)
+        if problem != logged:
+            logged = problem
+            if problem:
+                logger.warning(problem)
+            else:
+                logger.info("the datasource has named its system uids")
+        await sleep(RETRY_SECONDS if problem else REFRESH_SECONDS)
+
+
+def _uids_in(content: bytes) -> list[str]:
+    try:
+        uids = _decode(content) or []
+    except (msgspec.DecodeError, UnicodeError):
+        raise WireError("its answer is not a JSON array of strings") from None
+    if len(uids) > SYSTEM_UIDS_MAX:
+        raise WireError(f"its answer has more than {SYSTEM_UIDS_MAX:,} uids")
+    return [uid for uid in uids if uid]

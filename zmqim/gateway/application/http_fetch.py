@@ -1,0 +1,54 @@
+"""Fetches one document from an address that the topology names."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from http import HTTPStatus
+
+import aiohttp
+from yarl import URL
+
+from zmqim.errors import WireError
+from zmqim.gateway.application.http_post import BAD_TLS, NO_CONNECTION, TOO_LATE, read_answer
+from zmqim.gateway.application.redirects import post_json
+from zmqim.limits import WEBHOOK_TIMEOUT_MS
+from zmqim.system.http_resolver import new_connector
+
+
+async def fetch(url: str, bytes_max: int, question: object = None) -> bytes:
+    """Return the answer to a GET, or to a POST of `question` as JSON. Raise `WireError` with a
+    sentence that shows nothing of the URL. Only a POST follows redirects."""
+    try:
+        async with (
+            asyncio.timeout(WEBHOOK_TIMEOUT_MS / 1_000),
+            aiohttp.ClientSession(
+                connector=new_connector(1),
+                cookie_jar=aiohttp.DummyCookieJar(),
+                headers={"Accept-Encoding": "identity"},
+                auto_decompress=False,
+            ) as session,
+            await _answer_to(session, url, question) as answer,
+        ):
+            status, content = answer.status, await read_answer(answer.content, bytes_max)
+    except aiohttp.ClientSSLError:
+        raise WireError(BAD_TLS.why) from None
+    except aiohttp.ClientConnectorError:
+        raise WireError(NO_CONNECTION.why) from None
+    except TimeoutError:
+        raise WireError(TOO_LATE.why) from None
+    except (aiohttp.ClientError, ValueError) as error:
+        raise WireError(f"no HTTP answer ({type(error).__name__})") from None
+    if status != HTTPStatus.OK:
+        raise WireError(f"HTTP status {status}")
+    if len(content) > bytes_max:
+        raise WireError(f"its answer has more than {bytes_max:,} bytes")
+    return content
+
+
+async def _answer_to(
+    session: aiohttp.ClientSession, url: str, question: object
+) -> aiohttp.ClientResponse:
+    if question is None:
+        return await session.get(url, allow_redirects=False)
+    return await post_json(session, URL(url), json.dumps(question).encode(), {})

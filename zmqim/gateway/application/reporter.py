@@ -1,0 +1,19 @@
+"""What a task beside the gateway's core needs to wait, and to tell the operator."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from typing import Protocol
+
+Pause = Callable[[float], Awaitable[None]]
+"""`asyncio.sleep`, or a replacement in a test."""
+
+
+class Reporter(Protocol):
+    """The methods of `GatewayPort` for `zmqim status` and the metrics."""
+
+    def report(self, source: str, problem: str) -> None:
+        """See `zmqim.gateway.plugin.GatewayPort`."""
+
+    def count(self, counter: str, by: int = 1) -> None:
+        """See `zmqim.gateway.plugin.GatewayPort`."""

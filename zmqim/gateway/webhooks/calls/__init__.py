@@ -1,1 +1,0 @@
-"""Single calls to an application, over HTTP or gRPC."""
