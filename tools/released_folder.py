@@ -7,7 +7,7 @@ a cluster with it, fills the cluster over HTTP, asks the questions below, stops 
 and writes `tests/data/NAME.tar.xz` and `tests/data/NAME.json`: topology, questions and answers.
 `tests/processes/upgrades/test_released_folders.py` opens every such pair. With --backup, the
 data has segments and an erased user, and `tests/data/NAME.backup.tar.xz` has a backup with an
-archived log. The tool needs release 0.4 or later.
+archived log. The tool needs release 0.5 or later.
 """
 
 from __future__ import annotations
@@ -235,6 +235,28 @@ def fill_app(api: Api) -> list[tuple[str, str, object]]:
     ]
 
 
+def fill_measures(api: Api) -> list[tuple[str, str, object]]:
+    """Write links, a request to join, a removal and a report. Return the questions about them.
+    No question is about the report, because it ends after 90 days."""
+    made = api.post("/group/create", owner="jo", name="Choir", members=["kim", "lee"])
+    group = {"channel_id": made["channel_id"], "channel_type": GROUP}
+    for uid, needs_approval in (("max", False), ("ned", True)):
+        link = api.post("/group/link_create", **group, needs_approval=needs_approval)
+        api.post("/group/join", login_uid=uid, code=link["code"])
+    rude = api.send("kim", "a rude word", "rude-1", **group)
+    api.post(
+        "/report/create", **group, login_uid="lee", message_id=rude["message_idstr"], reason="spam"
+    )
+    api.post("/group/remove", **group, uids=["max"], for_good=True)
+    api.post("/user/last_seen_hide", uid="lee", on=True)
+    return [
+        ("POST", "/group/links", group),
+        ("POST", "/group/requests", group),
+        ("POST", "/channel/members", group),
+        ("POST", "/conversation/overview", {"uid": "lee"}),
+    ]
+
+
 def _change_messages(api: Api) -> None:
     def sent(name: str) -> dict[str, object]:
         message = api.send("ada", f"to be {name}", name, **TEAM)
@@ -351,7 +373,7 @@ def main() -> None:
             key = (data / "secrets" / "api_key").read_text().strip()
             api = Api(found["gateways"][0]["http"], key)
             wait_for(lambda: _is_ready(api), "the cluster serves")
-            about_app = fill_app(api)
+            about_app = fill_app(api) + fill_measures(api)
             fill(api, application)
             if given.backup:
                 back_up(api, given.zmqim, data, folder / "backups")

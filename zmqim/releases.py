@@ -146,6 +146,7 @@ V0_5: Final = Release(
         "listeners.events": "user.erased report.created report.resolved",
     },
 )
+V0_6: Final = Release(name="0.6", log_version=6, feature_level=7, disk_mark=8, backup_format=4)
 
 RELEASES: Final = (
     V0_1,
@@ -153,6 +154,7 @@ RELEASES: Final = (
     V0_3,
     V0_4,
     V0_5,
+    V0_6,
 )
 CURRENT: Final = RELEASES[-1]
 PREVIOUS: Final = RELEASES[-2]

@@ -39,7 +39,7 @@ from zmqim.bus.messages import (
 from zmqim.gossip.census import Roster, Version
 from zmqim.gossip.detector import Arrivals, LocalHealth
 from zmqim.gossip.fingerprints import differing_secrets
-from zmqim.gossip.pace import BUSY_LAG_MS, SKIPPING_LEVEL, Pace, skipped_ms
+from zmqim.gossip.pace import BUSY_LAG_MS, Pace, skipped_ms
 from zmqim.gossip.table import precedence
 from zmqim.ids import NodeName, NodeUuid
 from zmqim.layout import FEATURE_LEVEL
@@ -669,14 +669,12 @@ class Membership:
         )
 
     def _all_bear_a_skip(self) -> bool:
-        """Return True if all live members know skipped heartbeats, and none must refute a claim. A
-        member that has lost its link to this process accepts no pause."""
+        """Return True if no live member must refute a claim. A member that has lost its link
+        to this process accepts no pause."""
         for life in self._lives.values():
             member = life.member
-            # Fallback for 0.4: it would learn the longer interval.
-            is_old = life.level < SKIPPING_LEVEL and member.name in self._expected
             is_linked = self._linked.get(NodeName(member.name), True)
-            is_well = member.state == MemberState.ALIVE and is_linked and not is_old
+            is_well = member.state == MemberState.ALIVE and is_linked
             if not is_well and self._is_live(life):
                 return False
         return True

@@ -12,13 +12,9 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.limits import HEARTBEAT_MS
-from zmqim.releases import V0_5
 
 AFTER_SKIP: Final = 1
 """The bit in `Heartbeat.flags` that says that the sender has skipped the heartbeat before."""
-SKIPPING_LEVEL: Final = V0_5.feature_level
-"""The feature level that added AFTER_SKIP. Earlier versions would learn the longer interval, and
-notice a dead process later."""
 SMALL_PROCESSES: Final = 16
 """Number of processes up to which heartbeats cost so little that none is skipped."""
 CALM_AFTER_MS: Final = 3_000

@@ -49,7 +49,8 @@ def read_secret(secret: Secret, data: Path) -> HostSecret:
     return HostSecret(secret.name, b"", f"{secret.title}: {secret.place(data)} {fault}.")
 
 
-def secrets_in_answer(answer: dict[str, object]) -> list[HostSecret] | None:
-    """Return the secrets in the supervisor's answer, or None if it does not know the question."""
-    # Fallback for 0.4: its supervisor answers with an error.
-    return msgspec.convert(answer.get("secrets"), list[HostSecret] | None)
+def secrets_in_answer(answer: dict[str, object]) -> list[HostSecret]:
+    """Return the secrets in the supervisor's answer. Raise `UsageError` if it has refused."""
+    if "secrets" not in answer:
+        raise UsageError("`zmqim up` did not give its secrets.", hint="Restart `zmqim up`.")
+    return msgspec.convert(answer["secrets"], list[HostSecret])

@@ -15,7 +15,13 @@ from pathlib import Path
 
 from helpers.repository import ROOT
 
-RELEASES = {"0.1": "70d4072", "0.2": "2592d968", "0.3": "4b841698", "0.4": "607e415d"}
+RELEASES = {
+    "0.1": "70d4072",
+    "0.2": "2592d968",
+    "0.3": "4b841698",
+    "0.4": "607e415d",
+    "0.5": "dc49fba9",
+}
 """The commit of each release, as in docs/reference/versions.md."""
 NO_HISTORY = "cannot run in a shallow clone or a source archive"
 PACKAGE = "zmqim"

@@ -25,7 +25,7 @@ from zmqim.store.interface import END_OF_KEYS
 from zmqim.store.memory import MemoryRowStore
 from zmqim.topology import parse
 
-SEALED = ("one-storage-0.2.0", "one-storage-0.3.0", "one-storage-0.4.0")
+SEALED = ("one-storage-0.2.0", "one-storage-0.3.0", "one-storage-0.4.0", "one-storage-0.5.0")
 """The messages of these folders have moved from the rows into segments."""
 
 

@@ -48,11 +48,6 @@ class Collected(NamedTuple):
 def collect_all(running: Running) -> Collected:
     """Return all secrets of this host."""
     found = secrets_in_answer(running.ask_supervisor(SECRETS_QUESTION))
-    if found is None:  # Fallback for 0.4: its supervisor cannot tell.
-        raise UsageError(
-            "`zmqim up` runs an earlier version, and cannot give its secrets. No backup was made.",
-            hint="Run `zmqim restart --all`. Until then, use --with-key.",
-        )
     return Collected(found, is_all=True)
 
 

@@ -52,8 +52,8 @@ def secrets_before_start(topology: Topology, host: str, data: Path) -> list[Chec
 def secrets_of_running(cluster: Running) -> list[Check]:
     """Return a check for each secret that the processes of this host have or lack."""
     try:
-        answer = secrets_in_answer(cluster.ask_supervisor(SECRETS_QUESTION)) or []
-    except DeadlinePassed:
+        answer = secrets_in_answer(cluster.ask_supervisor(SECRETS_QUESTION))
+    except (DeadlinePassed, UsageError):
         return []  # The check of the cluster names a supervisor that does not answer.
     secrets = {one.name: one for one in secrets_in(cluster.topology(), cluster.host)}
     return [

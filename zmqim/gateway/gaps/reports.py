@@ -48,7 +48,6 @@ class Reports:
         self._waiting: dict[int, Opener] = {}
         self._changed_at: dict[int, int] = {}
         """By partition: the last time at which a report or a gap may have had a user change."""
-        self._all_changed_at = -1
         sessions.on_end.append(self._ended)
 
     def expect(self, session: Session) -> None:
@@ -75,7 +74,7 @@ class Reports:
     def rule_out_change(self, session: Session, partition: int) -> bool:
         """Return True if no change of the user has passed a session that opens now, except in a
         gap that the gateway will still read. `partition` is the user's."""
-        changed_at = max(self._all_changed_at, self._changed_at.get(partition, -1))
+        changed_at = self._changed_at.get(partition, -1)
         return (
             changed_at < session.opened_at
             and self._positions.began_before(partition, session.opened_at)
@@ -94,11 +93,8 @@ class Reports:
         router.unknown.update([number for number in report.forgotten if number in by_number])
         if report.has_losses or any(by_number[number].phase is OPEN for number in router.unknown):
             router.is_doubted = True
-        if report.user_changes is None:  # Fallback for 0.4: its routers name no user changes.
-            self._all_changed_at = now
-        else:
-            for partition in report.user_changes:
-                self._changed_at[partition] = now
+        for partition in report.user_changes or ():
+            self._changed_at[partition] = now
         if report.spans is not None:
             for span in report.spans:
                 self._positions.cover(now, _covered(router, span))

@@ -42,8 +42,7 @@ class _Read:
         mark = _decode_mark(event.body)
         self.uid = mark.uid
         self.sequence = mark.read_seq
-        self.authors: dict[str, int] | None = None
-        """Fallback for 0.4: its leaders name no authors, so each member counts as one."""
+        self.authors: dict[str, int] = {}
         if isinstance(event, DetailedEvent):
             self.authors = _decode_read_details(event.details).authors
 
@@ -96,7 +95,7 @@ class ChannelEvents:
             if not session.wants_details:
                 has_others = True
                 continue
-            written = read.sequence if read.authors is None else read.authors.get(session.uid, 0)
+            written = read.authors.get(session.uid, 0)
             if session.uid != read.uid and not written:
                 continue
             if not session.outbound.writable:

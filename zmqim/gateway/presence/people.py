@@ -138,17 +138,8 @@ class People:
             self._follows = query.request
             for state in answer.states:
                 self._take_state(now, state.uid, state.is_online, state.left_ms)
-        elif query.follows:
-            self._begin_again()
         else:
-            # Fallback for 0.4: its router keeps no watch, so the gateway asks for all users again.
-            online = {session.uid for session in answer.sessions}
-            for uid in query.uids:
-                self._take_state(now, uid, uid in online, -1)
-            if not self._added:
-                self._begin_again()
-                self._wake_at(now + WATCH_ANSWER_MS_MAX)
-                return
+            self._begin_again()
         self._wake_at(now if self._added else now + CHANGES_PAUSE_MS)
 
     # ---- states ------------------------------------------------------------------------------

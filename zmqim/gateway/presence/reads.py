@@ -7,20 +7,19 @@ own reads, and thousands of new subscriptions leave room for logins.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable
 from typing import Any, Final
 
 from zmqim import limits
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
-from zmqim.chat.encoding import Query, Result, encode
+from zmqim.chat.encoding import Result, encode
 from zmqim.chat.features.access.model import AccessPage, AccessQuery
-from zmqim.chat.features.last_seen.model import LastSeen, LastSeenPage, LastSeenQuery
+from zmqim.chat.features.last_seen.model import LastSeenPage, LastSeenQuery
 from zmqim.chat.features.partition.model import Answers, PartQuery, Together
 from zmqim.chat.results import decode_result
 from zmqim.errors import WireError
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.gateway.requests.requests import BAD_REQUEST, DONE, Requests
+from zmqim.gateway.requests.requests import DONE, Requests
 from zmqim.gateway.wheel import Callback, Wheel
 from zmqim.ids import Channel
 from zmqim.ring.document import RingDocument
@@ -32,7 +31,6 @@ APART_MS: Final = 30_000
 """Time for which a partition gets requests of its own, after its usual leader did not answer."""
 _READER: Final = "@presence"
 """The name under which these reads get their share of a storage. No uid has an @."""
-_HIDDEN: Final = LastSeen(0, True)
 
 
 class _Part:
@@ -62,7 +60,6 @@ class Reads:
         self._queues: dict[int, deque[_Part]] = {}
         self._busy: set[int] = set()
         self._apart_until: dict[int, int] = {}
-        self._plain_until: dict[int, int] = {}
         self._is_due = False
 
     def access(self, now: int, uid: str, channel: Channel, answer: Callback) -> None:
@@ -91,10 +88,7 @@ class Reads:
         self._is_due = False
         bundles: dict[str, list[int]] = {}
         for partition in [one for one in self._queues if one not in self._busy]:
-            if now < self._plain_until.get(partition, 0):
-                part = self._queues[partition].popleft()
-                self._ask(now, [part], part.query(), self._part_answered)
-            elif now < self._apart_until.get(partition, 0):
+            if now < self._apart_until.get(partition, 0):
                 self._send_bundles(now, [partition])
             else:
                 bundles.setdefault(self.ring.placement[partition][0], []).append(partition)
@@ -116,20 +110,12 @@ class Reads:
 
     def _ask_together(self, now: int, parts: list[_Part]) -> None:
         query = Together([PartQuery(one.partition, one.query()) for one in parts])
-        self._ask(now, parts, query, self._bundle_answered)
-
-    def _ask(
-        self,
-        now: int,
-        parts: list[_Part],
-        query: Query,
-        answer: Callable[[int, list[_Part], int, bytes], None],
-    ) -> None:
         for part in parts:
             self._busy.add(part.partition)
             if not self._queues.get(part.partition):
                 self._queues.pop(part.partition, None)
         key, deadline_ms = self._keys[parts[0].partition], limits.READ_DEADLINE_MS
+        answer = self._bundle_answered
         self._requests.ask(
             now, ItemKind.READ, key, encode(query), deadline_ms, answer, parts, True, _READER
         )
@@ -144,26 +130,11 @@ class Reads:
             if number < len(bodies) and _take(now, part, result_in(DONE, bodies[number])):
                 continue
             self._queues.setdefault(partition, deque()).append(part)
-            if code == BAD_REQUEST:
-                # Fallback for 0.4: its storages take these queries only one by one.
-                self._plain_until[partition] = now + APART_MS
-                continue
             self._apart_until[partition] = now + APART_MS
             if partition == parts[0].partition:
                 failed[partition] = None
         for partition in failed:
             self._fail(now, partition)
-        self._send_at(now)
-
-    def _part_answered(self, now: int, parts: list[_Part], code: int, result: bytes) -> None:
-        part = parts[0]
-        self._busy.discard(part.partition)
-        found = result_in(code, result)
-        if code == BAD_REQUEST and not part.uid:
-            found = LastSeenPage([_HIDDEN] * len(part.items))  # 0.4 has no last seen.
-        if not _take(now, part, found):
-            self._queues.setdefault(part.partition, deque()).append(part)
-            self._fail(now, part.partition)
         self._send_at(now)
 
     def _fail(self, now: int, partition: int) -> None:

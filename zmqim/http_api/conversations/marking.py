@@ -12,11 +12,9 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.receipts.model import PreparedMark, PrepareMark, marked_sequence
 from zmqim.chat.operations import MoveCursor
-from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.conversations.positions import announce
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.caller import StorageTooOld
 from zmqim.ids import Channel
 
 
@@ -49,10 +47,5 @@ async def _prepare(directory: Directory, uid: str, channel: Channel, upto: int) 
     if caller.user is None and channel[0] == ChannelType.PERSON:
         floor = caller.shared.furthest_reads.reads_of(*channel, {}).floor
         query = PrepareMark(*channel, uid, upto, floor)
-        try:
-            return await caller.read(route_key_of_channel(*channel), query, PreparedMark)
-        except Problem as problem:
-            # Fallback for 0.4: its storages lack this query.
-            if not isinstance(problem, StorageTooOld) and problem.code != "bad_request":
-                raise
+        return await caller.read(route_key_of_channel(*channel), query, PreparedMark)
     return PreparedMark(await directory.last_readable(uid, *channel))

@@ -16,13 +16,10 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.receipts.model import (
     POSITIONS_PER_QUERY_MAX,
-    Announced,
-    AnnounceRead,
     AnnounceReads,
     Positions,
     PositionsQuery,
 )
-from zmqim.gateway.partitions.asking import try_read
 from zmqim.gateway.partitions.grouping import portions
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.partitions.caller import Caller
@@ -55,9 +52,6 @@ async def announce(caller: Caller, channel: Channel, uid: str, sequence: int) ->
         answer = await caller.ask(ItemKind.READ, key, body, ANNOUNCE_DEADLINE_MS)
         if answer.code == OutcomeCode.DONE:
             furthest.note(reads)
-        elif answer.code == OutcomeCode.BAD_REQUEST:  # Fallback for 0.4: it lacks this query.
-            query = AnnounceRead(*channel, uid, sequence)
-            await try_read(caller, key, query, Announced, ANNOUNCE_DEADLINE_MS)
 
     await caller.hint(send())
 

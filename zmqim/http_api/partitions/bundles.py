@@ -136,13 +136,11 @@ async def _round(
     homes = caller.shared.homes
     behind: list[int] = []
     for bundle, answer in zip(bundles, answers, strict=True):
-        first = queries[bundle[0]].partition
         if isinstance(answer, Problem):
             found[bundle[0]] = answer
             behind += bundle[1:]
             continue
-        # Fallback for 0.4: its storages do not name themselves, so a partition stands in.
-        home = answer.storage or homes.get(first, str(first))
+        home = answer.storage
         for number, body in zip(bundle, answer.results, strict=True):
             if body:
                 page = decode_answer(body, expected)

@@ -291,13 +291,7 @@ class Caller:
         Any other `read` drops the remaining answers, so no answer is older than the one before."""
         partition = partition_of(key, self.partition_count)
         parts = [PartQuery(partition, self._as_sent(query)) for query in queries]
-        try:
-            answers = await self.read(key, Together(parts), Answers)
-        except Problem as problem:
-            # Fallback for 0.4: its storages take these queries only one by one.
-            if isinstance(problem, StorageTooOld) or problem.code == "bad_request":
-                return
-            raise
+        answers = await self.read(key, Together(parts), Answers)
         self._ahead = deque(zip(queries, answers.results, strict=True))
 
     def _as_sent(self, query: QueryT) -> QueryT:

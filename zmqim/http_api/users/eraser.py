@@ -12,12 +12,10 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable
-from contextlib import suppress
 from typing import Final
 
 from zmqim.chat.channels import (
     SYSTEM_UIDS,
-    TYPES_WITHOUT_CONVERSATION,
     route_key_of_channel,
     route_key_of_user,
 )
@@ -30,7 +28,6 @@ from zmqim.chat.features.leftovers.model import (
     Traces,
     TracesQuery,
 )
-from zmqim.chat.features.listings.model import MEMBER_LISTING_ROWS_MAX, ChannelsQuery, Listing
 from zmqim.chat.features.owners.model import (
     BeginErasure,
     Begun,
@@ -43,7 +40,7 @@ from zmqim.chat.results import ConversationsPage, Done, MembersPage
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.caller import Caller, StorageTooOld
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.limits import HTTP_SENDS_AT_ONCE_MAX, MEMBERS_PER_ENTRY_MAX
 from zmqim.ring.partitions import partition_of
 
@@ -120,13 +117,12 @@ class Eraser:
                 await self._caller.write(self._home, change)
             if not (after := page.next_after):
                 break
-        with suppress(StorageTooOld):  # Fallback for 0.4: the former entries stay.
-            while True:
-                forget = ForgetLists(uid, which, after)
-                done = await self._caller.change(self._home, forget, ListsForgotten)
-                self._lists_upto = done.log_index
-                if not (after := done.read_upto):
-                    return
+        while True:
+            forget = ForgetLists(uid, which, after)
+            done = await self._caller.change(self._home, forget, ListsForgotten)
+            self._lists_upto = done.log_index
+            if not (after := done.read_upto):
+                return
 
     async def _wait_for_outboxes(self) -> None:
         queries = [(key, OutboxQuery(0)) for key in self._keys.values()]
@@ -154,12 +150,8 @@ class Eraser:
         """Let the other channels of one partition forget the user, and delete the leftovers."""
         after = b""
         while True:
-            try:
-                query = TracesQuery(self._uid, after, self._clears)
-                found = await self._caller.read(key, query, Traces)
-            except StorageTooOld:  # Fallback for 0.4: its leaders find only the live channels.
-                await self._forget_in_unlisted(key)
-                return
+            query = TracesQuery(self._uid, after, self._clears)
+            found = await self._caller.read(key, query, Traces)
             for channel in found.known_in:
                 if channel not in self._forgotten:
                     await self._forget(ConversationRow(*channel))
@@ -167,23 +159,10 @@ class Eraser:
             ruled = found.ruled if upto else []
             if found.dead or found.empty_groups or ruled:
                 drop = DropLeftovers(found.dead, found.empty_groups, self._uid, ruled, upto)
-                with suppress(StorageTooOld):  # Fallback for 0.4: the leftovers stay.
-                    await self._caller.write(key, drop)
+                await self._caller.write(key, drop)
                 self.channel_count += len(found.dead)
             if not (after := found.read_upto):
                 return
-
-    async def _forget_in_unlisted(self, key: bytes) -> None:
-        """Let the channels of one partition forget the user, if they give no conversation."""
-        for kind in map(int, TYPES_WITHOUT_CONVERSATION):
-            after = b""
-            while True:
-                query = ChannelsQuery(after, MEMBER_LISTING_ROWS_MAX, kind, self._uid)
-                page = await self._caller.read(key, query, Listing)
-                for channel in page.rows:
-                    await self._forget(ConversationRow(kind, channel.name))
-                if not (after := page.read_upto):
-                    break
 
     async def _forget(self, row: ConversationRow) -> None:
         channel = row.channel_type, row.channel_id

@@ -31,7 +31,6 @@ from zmqim.chat.features.receipts.model import (
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.notices import DetailedEvent, EventNotice
-from zmqim.releases import V0_5
 
 _PERSON: Final = int(ChannelType.PERSON)
 
@@ -56,8 +55,7 @@ def prepare_mark(state: Tables, query: PrepareMark, hlc: int) -> PreparedMark:
     kind, name = query.channel_type, query.channel_id
     channel = state.heads.find(kind, name)
     last = state.visible_to(state.reader(query.uid, channel, query.past_removal), channel)
-    # Fallback for 0.4: its routers take no events from gateways.
-    if kind != _PERSON or state.version.number < V0_5.log_version:
+    if kind != _PERSON:
         return PreparedMark(last)
     readers = {query.uid: marked_sequence(query.upto, last)}
     notices = _notices(state, ChannelReads(kind, name, readers, query.floor), hlc)
@@ -70,8 +68,6 @@ def _notices(state: Tables, reads: ChannelReads, hlc: int) -> list[bytes]:
         return []  # The receivers of a backend's list must not learn of each other.
     audience = state.heads.find(*members_channel(kind, name))
     is_large = audience.head.member_count > READ_EVENT_MEMBERS_MAX
-    if is_large and state.version.number < V0_5.log_version:
-        return []  # Fallback for 0.4: its gateways would give these events to any session.
     authors_of = _authors_by_reader(state, audience, reads)
     notices: list[bytes] = []
     for reader, authors in authors_of.items():

@@ -141,8 +141,8 @@ class ReadDetails(Value, frozen=True):
 
 
 class AnnounceRead(Query, tag=101, frozen=True):
-    """Fallback for 0.4: `AnnounceReads` with one mark, and without events in a large channel.
-    Answer: `Announced`."""
+    """`AnnounceReads` with one mark, and without events in a large channel. Only gateways in
+    other languages send this query. Answer: `Announced`."""
 
     channel_type: int
     channel_id: str

@@ -67,7 +67,7 @@ class Hits(Result, tag=110, frozen=True):
     total: int
     is_complete: bool
     has_streams: bool = False
-    """Always True in a complete answer. Fallback for 0.4: its gateways read this field."""
+    """Always True in a complete answer. Gateways in other languages may read this field."""
 
 
 NOT_SEARCHED: Final = Hits([], 0, False)

@@ -35,8 +35,6 @@ export class Api {
   files = null;
   /** While this is true, each call fails. */
   hasEnded = false;
-  /** False for a server without /channel/open. */
-  canOpen = false;
   /** @type {number | undefined} The content epoch. A restore of the cluster raises it. */
   epoch;
   /** The time of the last waking, or Infinity during a sleep. A sleep uses up no patience. */
@@ -112,7 +110,6 @@ export class Api {
       const { files } = found;
       this.files = files ? { bytesMax: files.bytes_max, isPrivate: files.private } : null;
       this.#route = found;
-      this.canOpen = "ws_addr" in found; // Fallback for 0.4: it has neither.
       return found.access_token;
     } catch (error) {
       if (asChatError(error).status !== 401) throw error;

@@ -2,16 +2,14 @@
 //
 // The cursor of the feed is taken before the history is read, so no change falls between them.
 
-import { asChatError, nullIfRefused } from "../errors.js";
+import { nullIfRefused } from "../errors.js";
 import { applyChange, fieldsOf, storedMessage } from "../message.js";
-import { inTurns, within } from "../tasks.js";
+import { inTurns } from "../tasks.js";
 
 /** @typedef {import("../message.js").Json} Json */
 /** @typedef {import("../message.js").Message} Message */
 
 const PAGE_SIZE = 40;
-/** The history waits so long for a cursor. A removed member gets none. */
-const CURSOR_WAIT_MS_MAX = 3_000;
 const WAITING_CHANGES_MAX = 1_000;
 
 export class History {
@@ -117,22 +115,17 @@ export class History {
 
   async #catchUp() {
     const wasOld = this.#needsPage || !this.cursor;
-    const opened = wasOld && this.#session.api.canOpen ? await this.#open() : null;
-    if (!opened) {
-      // Fallback for 0.4: it has a call for each part.
-      if (!this.cursor) await this.#takeCursor();
-      if (this.#needsPage) await this.#readNewest();
-    }
+    const opened = wasOld ? await this.#open() : null;
     while (this.cursor && this.#needsChanges) await this.#readChanges();
     if (!this.#timeline.lastSequence) return;
     const reads = [this.readQuoted()];
     if (this.cursor && this.#needsPins) reads.push(this.#readPins());
-    if (this.cursor && wasOld && !opened?.hasTicks) reads.push(this.readTicks());
-    if (this.cursor && wasOld) reads.push(this.#readStreamsBefore(opened?.first ?? Infinity));
+    if (this.cursor && opened && !opened.hasTicks) reads.push(this.readTicks());
+    if (this.cursor && opened) reads.push(this.#readStreamsBefore(opened.first));
     await Promise.all(reads.map((read) => read.catch(nullIfRefused)));
   }
 
-  /** Read the feed, the newest page and all that goes with them. Null: the server lacks the call. */
+  /** Read the feed, the newest page and all that goes with them. */
   async #open() {
     const timeline = this.#timeline;
     const known = timeline.lastSequence;
@@ -141,11 +134,8 @@ export class History {
     const body = { update_cursor: this.cursor, limit: PAGE_SIZE, with_members: !!takeMembers };
     const found = await this.#read("/channel/open", body).catch((error) => {
       takeMembers?.();
-      if (asChatError(error).status !== 404) throw error;
-      this.#session.api.canOpen = false;
-      this.markOld();
+      throw error;
     });
-    if (!found) return null;
     /** @type {Message[]} */
     const page = found.messages.map(storedMessage);
     const { changes } = found;
@@ -164,14 +154,6 @@ export class History {
     const own = this.#lastOwn;
     const first = page[0]?.sequence ?? 0;
     return { first, hasTicks: found.read_seq !== null && (!own || own.sequence >= first) };
-  }
-
-  async #takeCursor() {
-    this.#needsChanges = false;
-    const body = { ...this.#channel, update_cursor: "" };
-    const asked = this.#session.api.call("/channel/messageupdates", body, 0).catch(nullIfRefused);
-    this.#restartAt((await within(CURSOR_WAIT_MS_MAX, asked))?.next_update_cursor ?? "");
-    this.#needsPage = true;
   }
 
   /** @param {string} cursor */
