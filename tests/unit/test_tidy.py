@@ -14,7 +14,7 @@ ROOT = PACKAGE.parent
 MODULES = sorted(PACKAGE.rglob("*.py"))
 GUARDS = (
     "gateway/plugin_calls.py",
-    "http_api/dispatcher.py",
+    "http_api/serving/call.py",
     "background/webhooks/grpc_post.py",
     "storage/partition/partition.py",
     "storage/partition/replica.py",

@@ -1,6 +1,17 @@
-"""The HTTP API for backends, as a listener of the gateway (`http://`).
+"""The HTTP API for backends and users, as a listener of the gateway (`http://`).
 
-`users`, `channels`, `messages`, `conversations` and `server` have the calls, and `calls` has the
-parts that they share. `partitions` sends operations and queries to partitions. `document` makes the
-OpenAPI document. `wire` reads requests from connections, and `dispatcher` calls their handlers.
+Each layer imports only the layers below it. `setup.cfg` has the exact order.
+
+| layer | job |
+|---|---|
+| `listener`, `app`, `dispatcher` | put the parts together, and find the handler of a request |
+| `document` | makes the OpenAPI documents |
+| `me` | checks the logins and rights of users |
+| `users`, `messages` and the other subjects | have the handlers |
+| `serving` | runs a handler |
+| `partitions` | sends the operations and queries of a call |
+| `admission` | limits the rate, work and memory of calls |
+| `workers` | talks to the other workers of the gateway |
+| `wire` | reads requests from connections |
+| `calls` | has the types that declare or refuse a call |
 """

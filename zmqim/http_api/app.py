@@ -6,10 +6,8 @@ from collections.abc import Callable
 
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.account.rates import AccountRates
-from zmqim.http_api.cluster.load_history import LoadHistory
 from zmqim.http_api.cluster.sealed import WithSealedCalls
 from zmqim.http_api.dispatcher import Dispatcher
-from zmqim.http_api.files.addresses import Signer
 from zmqim.http_api.files.downloads.access import PrivateAccess
 from zmqim.http_api.files.downloads.server import WithDownloads
 from zmqim.http_api.files.uploads.places import UploadPlaces
@@ -19,8 +17,10 @@ from zmqim.http_api.pages import WithPages, read_client, read_pages
 from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.http_api.partitions.json_cache import JsonCache
 from zmqim.http_api.routes import ROUTES
+from zmqim.http_api.serving.signer import Signer
 from zmqim.http_api.users.erasure_jobs.runner import ErasureJobs
 from zmqim.http_api.wire.exchange import Application
+from zmqim.http_api.workers.load_history import LoadHistory
 from zmqim.http_api.workers.siblings import Siblings
 from zmqim.http_api.workers.whole_gateway import WholeGateway
 

@@ -4,24 +4,26 @@ from __future__ import annotations
 
 import asyncio
 import hmac
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from functools import cached_property
 from typing import Final
 
-from zmqim.errors import DeadlinePassed
-from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.calls.call import Call, client_of, response_of
+import msgspec
+
+from zmqim.http_api.admission.memory import Holding
+from zmqim.http_api.admission.public_calls import PublicRefusal
+from zmqim.http_api.admission.rates import TooManyRequests
 from zmqim.http_api.calls.problems import Problem, stopped, stopped_reading
 from zmqim.http_api.calls.route import BENCH_PATH, Route
 from zmqim.http_api.document.openapi import DOCUMENT_PATHS, OPENAPI_HEADERS, Document
-from zmqim.http_api.me.admission.public_calls import PublicRefusal
+from zmqim.http_api.document.user_openapi import user_document_of
 from zmqim.http_api.me.guard import Guard
 from zmqim.http_api.me.own_calls import PREFIX
-from zmqim.http_api.me.rates import TooManyRequests
 from zmqim.http_api.named_keys import NamedKeys, shown_key
 from zmqim.http_api.not_built import instead_of
 from zmqim.http_api.partitions.caller import Caller, Shared
-from zmqim.http_api.partitions.memory import Holding
 from zmqim.http_api.scopes import ApiKey, Scope
+from zmqim.http_api.serving.call import Call, response_of, response_or_refusal
 from zmqim.http_api.wire.exchange import JSON_HEADERS, Headers, Request, Response, refusal
 
 _NO_STORE: Final = (b"cache-control", b"no-store")
@@ -82,7 +84,7 @@ class Dispatcher:
     async def _serve_user(self, guard: Guard, request: Request) -> Response:
         name = (request.method, request.path.removeprefix(PREFIX))
         if name == ("GET", "/docs/openapi.json"):
-            return Response(200, OPENAPI_HEADERS, guard.document)
+            return Response(200, OPENAPI_HEADERS, self._user_document)
         call = guard.calls.get(name)
         if call is None:
             raise _not_for_users()
@@ -95,6 +97,11 @@ class Dispatcher:
                 raise
             wait = [(b"retry-after", b"%d" % problem.seconds), (_EXPOSED, b"retry-after")]
             return refusal(problem)._replace(headers=[*JSON_HEADERS, *wait])
+
+    @cached_property
+    def _user_document(self) -> bytes:
+        assert self._guard is not None
+        return msgspec.json.encode(user_document_of(self._guard.routes))
 
     async def _serve(self, call: Call, request: Request) -> Response:
         route, backends = call.route, self._backends
@@ -170,36 +177,6 @@ def _with_epoch(response: Response, route: Route, shared: Shared) -> Response:
     return response._replace(headers=[*response.headers, (_EPOCH, epoch), (_EXPOSED, _EPOCH)])
 
 
-async def response_or_refusal(
-    port: GatewayPort, request: Request, serving: Awaitable[Response]
-) -> Response:
-    """Return the response of `serving`, or the refusal for its exception."""
-    try:
-        return await serving
-    except Exception as error:  # noqa: BLE001 (a bug is logged, and answers 500)
-        response = refusal(_problem_of(port, request, error))
-        _forget_frames(error)
-        return response
-
-
-def _problem_of(port: GatewayPort, request: Request, error: Exception) -> Problem:
-    """Return the `Problem` that tells the caller of an exception. The details of a bug go only
-    to the log."""
-    if isinstance(error, Problem):
-        return error
-    if isinstance(error, DeadlinePassed):
-        # Only reads raise this, so nothing was changed.
-        return Problem(503, "unavailable", error.what, hint=error.hint)
-    port.context.logger.error(
-        "http_bug",
-        path=request.path,
-        client=client_of(port, request),
-        error=type(error).__name__,
-        exc_info=error,
-    )
-    return Problem(500, "internal", "a fault in the server", hint="see the gateway's log")
-
-
 def has_key(headers: Headers, key: bytes | None) -> bool:
     """Return True if the headers have the API key, or if `key` is None."""
     if key is None:
@@ -218,11 +195,3 @@ def _not_found(path: str) -> Problem:
     msg = f"zmqim does not have this call of WuKongIM: {instead}"
     hint = "docs/reference/compatibility.md lists all calls of WuKongIM and what zmqim has instead"
     return Problem(404, "not_built", msg, hint=hint)
-
-
-def _forget_frames(error: BaseException | None) -> None:
-    """Drop the tracebacks of an exception and of those before it. A frame with the exception in a
-    variable forms a cycle with it. This would keep the request until a garbage collection."""
-    while error is not None:
-        error.__traceback__ = None
-        error = error.__context__

@@ -19,11 +19,11 @@ from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
 from zmqim.gateway.secret_files import secret_of, watch_of
 from zmqim.http_api.app import make_app
-from zmqim.http_api.calls.cors import WithCors
-from zmqim.http_api.cluster.load_history import LoadHistory
 from zmqim.http_api.page_files import page_files
+from zmqim.http_api.serving.cors import WithCors
 from zmqim.http_api.users.erasure_jobs.runner import ErasureJobs
 from zmqim.http_api.wire.connection import HTTP_PAUSE_MS_MAX, Connections, HttpConnection
+from zmqim.http_api.workers.load_history import LoadHistory
 from zmqim.http_api.workers.siblings import Siblings
 from zmqim.system.process_limits import file_shares
 from zmqim.topology.http_settings import idle_ms_of, origins_of, wukongim_key_of

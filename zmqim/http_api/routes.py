@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Final
 
 from zmqim.http_api.calls.route import Route
-from zmqim.http_api.calls.signature import signature_of
+from zmqim.http_api.serving.signature import signature_of
 
 _PAGE_ORDER: Final = (
     "users.handlers",
@@ -52,7 +52,7 @@ _PAGE_ORDER: Final = (
     "server.bench",
 )
 """The page /docs shows the calls of these modules first."""
-_SKIPPED: Final = ("me.own_calls", "files.uploads.form")
+_SKIPPED: Final = ("me.own_calls", "serving.form")
 """The calls that only users have, and a module whose import is slow."""
 
 

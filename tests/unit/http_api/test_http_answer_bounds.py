@@ -5,8 +5,9 @@ import asyncio
 import pytest
 from helpers.cores.http_rig import HttpRig
 
+from zmqim.http_api.admission import memory
 from zmqim.http_api.calls import answer_room
-from zmqim.http_api.partitions import bundles, memory
+from zmqim.http_api.partitions import bundles
 
 PEERS = [f"peer{number}" for number in range(5)]
 CHANNELS = [{"channel_id": uid, "channel_type": 1} for uid in PEERS]

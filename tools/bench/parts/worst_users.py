@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 import aiohttp
 
 from zmqim.errors import ZmqimError
-from zmqim.http_api.me.admission.gate import OPEN_CALLS_MAX
+from zmqim.http_api.me.gate import OPEN_CALLS_MAX
 
 SEARCH = "/plugins/wk.plugin.search/usersearch"
 TOKEN = "token"

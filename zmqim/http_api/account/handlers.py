@@ -7,12 +7,12 @@ from typing import Annotated
 from zmqim.http_api.account.export import Export
 from zmqim.http_api.account.rates import AccountRates
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
-from zmqim.http_api.calls.dependencies import Given, GivenCaller
+from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.route import ZipDownload, post
-from zmqim.http_api.conversations.shapes import UidRequest
-from zmqim.http_api.document.example import Example
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.serving.dependencies import Given, GivenCaller
+from zmqim.http_api.users.shapes import UidRequest
 from zmqim.topology.user_settings import UserFeature
 
 

@@ -7,7 +7,7 @@ from contextlib import aclosing
 from time import monotonic
 from typing import Final
 
-from zmqim.http_api.me.rates import RateLimit, TooManyRequests
+from zmqim.http_api.admission.rates import RateLimit, TooManyRequests
 from zmqim.http_api.workers.siblings import Siblings
 
 OPEN_EXPORTS_MAX: Final = 16

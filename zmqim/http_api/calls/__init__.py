@@ -1,1 +1,1 @@
-"""The parts of every call: its declaration, its input, shared types, and refusals."""
+"""The parts of every call: its declaration, shared types, and refusals."""

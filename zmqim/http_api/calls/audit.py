@@ -2,7 +2,7 @@
 
     @post("/group/mute", ..., audit=Audit("mute"))
 
-`zmqim.http_api.moderation.recorder` makes the entry from the fields of the request.
+`zmqim.http_api.serving.recorder` makes the entry from the fields of the request.
 """
 
 from __future__ import annotations

@@ -15,7 +15,7 @@ from typing import Any, Concatenate, Final, Generic, NamedTuple, ParamSpec, Type
 
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ChannelFields
-from zmqim.http_api.document.example import Example
+from zmqim.http_api.calls.example import Example
 from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.topology.user_settings import UserFeature
 

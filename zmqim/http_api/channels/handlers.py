@@ -10,11 +10,10 @@ from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband, WorkQuery
 from zmqim.chat.operations import SetUser, UpsertChannel
-from zmqim.chat.queries import ListQuery, OutboxQuery
-from zmqim.chat.results import Done
+from zmqim.chat.queries import ListQuery
 from zmqim.http_api.calls.audit import Audit
-from zmqim.http_api.calls.dependencies import GivenCaller
-from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.example import DONE, TEAM, Example
+from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import Route, get, post
 from zmqim.http_api.calls.shapes import ChannelId, Ok, TypeOfChannel
 from zmqim.http_api.channels.shapes import (
@@ -25,12 +24,13 @@ from zmqim.http_api.channels.shapes import (
     ListRow,
     SubscribersRequest,
 )
-from zmqim.http_api.document.example import DONE, TEAM, Example
 from zmqim.http_api.partitions.batches import read_list, request_id
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import check_group, check_members, check_uid, check_uids
+from zmqim.http_api.partitions.outbox import wait_for_outbox
 from zmqim.http_api.partitions.set_changes import add_members, change_set, remove_members
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 
 
 def upsert_of(data: ChannelRequest) -> UpsertChannel:
@@ -210,19 +210,6 @@ def _list_key(channel_type: int, channel_id: str) -> bytes:
         check_uid(channel_id)
         return route_key_of_user(channel_id)
     return check_group(channel_type, channel_id)
-
-
-async def wait_for_outbox(caller: Caller, key: bytes) -> None:
-    """Wait until the changes in a partition have reached all others, or raise `Problem`."""
-    try:
-        await caller.read(key, OutboxQuery(0), Done)
-    except Problem as problem:
-        raise Problem(
-            503,
-            "not_yet_everywhere",
-            "the list is stored, but does not yet act in every person channel",
-            hint="it soon will, without another call",
-        ) from problem
 
 
 _BAN_IN_CHANNEL: Final = Audit("ban", lambda data: data.channel_type != ChannelType.PERSON)

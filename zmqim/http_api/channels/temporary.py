@@ -13,17 +13,16 @@ from zmqim.chat.channels import route_key_of_channel, uid_list_id
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import MembersPage
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import DONE, Example
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.channels.shapes import TemporaryRequest
-from zmqim.http_api.document.example import DONE, Example
-from zmqim.http_api.messages.shapes import SendRequest
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import check_members, check_uids
 from zmqim.http_api.partitions.set_changes import add_members
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 
 SEND_UIDS_MAX = 10_000
 """Maximum number of receivers in a message to a list of uids. When reached: HTTP 400."""
@@ -49,29 +48,6 @@ async def set_temporary_subscribers(data: TemporaryRequest, caller: GivenCaller)
     check_uids(data.uids)
     await add_members(caller, key, TEMPORARY, data.channel_id, data.uids, True)
     return Ok()
-
-
-def uids_of(data: SendRequest) -> list[str]:
-    """Return the receivers of a message to a list of uids, each once. Raise `Problem` if the
-    request is not valid."""
-    if data.channel_id:
-        raise bad_request(
-            "the message has both a channel_id and subscribers",
-            "leave out one of them",
-        )
-    if not data.header.sync_once:
-        raise bad_request(
-            "only commands can be sent to a list of subscribers",
-            "set header.sync_once to 1, or create a group and send to it",
-        )
-    uids = list(dict.fromkeys(data.subscribers))
-    if len(uids) > SEND_UIDS_MAX:
-        raise bad_request(
-            f"{len(uids)} subscribers are more than {SEND_UIDS_MAX}",
-            "create a group and send to it",
-        )
-    check_uids(uids)
-    return uids
 
 
 async def make_list(caller: Caller, uids: Sequence[str]) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from zmqim.gateway.budgets.slowed import HTTP_LOGINS
-from zmqim.http_api.calls.dependencies import GivenGateway, GivenPort
+from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.gateways import ask_others
 from zmqim.http_api.cluster.shapes import (
@@ -14,8 +14,8 @@ from zmqim.http_api.cluster.shapes import (
     GatewayConnection,
     SlowedUser,
 )
-from zmqim.http_api.document.example import Example
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenGateway, GivenPort
 from zmqim.http_api.workers.whole_gateway import SessionsQuery, WholeGateway
 
 

@@ -16,7 +16,7 @@ from zmqim.background.webhooks.letters import DeadLetters, all_letters
 from zmqim.background.webhooks.replay import replay
 from zmqim.errors import ZmqimError
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.calls.dependencies import GivenPort
+from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.gateways import ask_one, ask_others
@@ -27,8 +27,8 @@ from zmqim.http_api.cluster.shapes import (
     LetterRequest,
     LettersRequest,
 )
-from zmqim.http_api.document.example import Example
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenPort
 from zmqim.ids import gateway_of
 from zmqim.limits import GATEWAY_ANSWER_MS, WEBHOOK_TIMEOUT_MS_MAX
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.queries import ChannelQuery, MembersQuery, UserQuery
 from zmqim.chat.results import ChannelRow, UserRow
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.shapes import ChannelState, MembersRequest, UserKey, UserState
-from zmqim.http_api.document.example import Example
 from zmqim.http_api.partitions.names import check_group, check_uid
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 
 
 @post(

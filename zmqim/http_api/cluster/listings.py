@@ -13,13 +13,13 @@ from msgspec import Meta, Struct
 from zmqim.chat.encoding import Query
 from zmqim.chat.features.listings.model import ChannelsQuery, Listed, Listing, UsersQuery
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import TEAM, Example
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import get
 from zmqim.http_api.calls.shapes import OptionalText, about
-from zmqim.http_api.document.example import TEAM, Example
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 
 FILTERED_ROWS: Final = 2_048
 """Number of heads that all partitions together read to find the channels of one type."""

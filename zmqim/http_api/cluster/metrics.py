@@ -5,12 +5,12 @@ from __future__ import annotations
 from time import time_ns
 
 from zmqim.bus.effects import ProcessSeen
-from zmqim.http_api.calls.dependencies import GivenGateway, GivenPort
+from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.route import get
-from zmqim.http_api.cluster.load_history import LoadPoint
 from zmqim.http_api.cluster.shapes import ClusterMetrics, ProcessMetrics
-from zmqim.http_api.document.example import Example
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenGateway, GivenPort
+from zmqim.http_api.workers.load_history import LoadPoint
 from zmqim.limits import MB
 
 

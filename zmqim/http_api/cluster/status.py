@@ -6,11 +6,11 @@ import asyncio
 from typing import Any, Final
 
 from zmqim.errors import ZmqimError
-from zmqim.http_api.calls.dependencies import GivenPort
+from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import get
-from zmqim.http_api.document.example import Example
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenPort
 
 _EXAMPLE_STATUS: Final = {
     "cluster": "quickstart",

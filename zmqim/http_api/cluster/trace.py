@@ -22,7 +22,7 @@ from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import MessageRow, MessagesFound
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import GatewayPort, MessageTrace, TracedMessage, TracedSend
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenGateway, GivenPort
+from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.gateways import ask_others
@@ -34,13 +34,13 @@ from zmqim.http_api.cluster.shapes import (
     TraceRequest,
 )
 from zmqim.http_api.cluster.status import status_of
-from zmqim.http_api.document.example import Example
 from zmqim.http_api.messages.expiry import has_expired
 from zmqim.http_api.messages.look_up import next_query
 from zmqim.http_api.notifications.reports import message_reports
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenGateway, GivenPort
 from zmqim.http_api.workers.siblings import check_answered
 from zmqim.http_api.workers.whole_gateway import WholeGateway
 from zmqim.ids import ms_of

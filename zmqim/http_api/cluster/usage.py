@@ -9,14 +9,14 @@ from msgspec import Meta, Struct
 
 from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.usage import KEPT_OF_PERIOD, USAGE_MINUTES_MAX, Use, heaviest, summed
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenGateway
+from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Flag, OptionalText, about
 from zmqim.http_api.cluster.gateways import ask_others
-from zmqim.http_api.document.example import Example
 from zmqim.http_api.partitions.files import FileRows
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenGateway
 from zmqim.http_api.workers.whole_gateway import UsageQuery
 
 _PATH: Final = "/cluster/usage"

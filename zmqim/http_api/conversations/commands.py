@@ -28,7 +28,7 @@ from zmqim.chat.results import MessageRow
 from zmqim.chat.views.command_list import chosen
 from zmqim.gateway.stored_message import StoredMessage, stored_message
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import DONE, MESSAGE, TEAM, Example
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
@@ -39,12 +39,12 @@ from zmqim.http_api.conversations.shapes import (
     CommandsAckRequest,
     CommandsRequest,
 )
-from zmqim.http_api.document.example import DONE, MESSAGE, TEAM, Example
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.channel_reader import commands_of
 from zmqim.http_api.partitions.names import channel_of, check_group, check_uid
 from zmqim.http_api.scopes import Cost, Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 
 EXPIRED_PAGES_MAX: Final = 16
 """Maximum number of reads of /message/sync through expired commands. When reached: the answer is

@@ -33,7 +33,7 @@ from zmqim.gateway.budgets.prices import BYTES_PER_WORK
 from zmqim.gateway.stored_message import channel_shown, stored_message
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.channel_fields import CHANNEL_LIST, NO_CHANNEL, ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenJsonCache
+from zmqim.http_api.calls.example import DONE, MESSAGE, TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
@@ -44,7 +44,6 @@ from zmqim.http_api.conversations.known_sequences import known_sequences
 from zmqim.http_api.conversations.marking import mark_read
 from zmqim.http_api.conversations.shapes import (
     ClearUnreadRequest,
-    ConversationAnswer,
     ConversationListAnswer,
     ConversationListRequest,
     ConversationRetryRequest,
@@ -59,20 +58,21 @@ from zmqim.http_api.conversations.shapes import (
     RecentMessages,
     RecentMessagesRequest,
     SetUnreadRequest,
-    UidRequest,
 )
-from zmqim.http_api.document.example import DONE, MESSAGE, TEAM, Example
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.messages.history import page_of
 from zmqim.http_api.messages.shapes import SyncItem
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.json_cache import (
+    ConversationAnswer,
     JsonCache,
     ShownConversation,
     answer_without_messages,
 )
 from zmqim.http_api.partitions.names import channel_of, check_uid
 from zmqim.http_api.scopes import Cost, Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenJsonCache
+from zmqim.http_api.users.shapes import UidRequest
 from zmqim.ids import HLC_COUNTER_BITS, ms_of
 
 ACTIVATED_MAX = 1_000

@@ -18,12 +18,11 @@ from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.queries import MessagesBy
 from zmqim.gateway.stored_message import StoredMessage
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenJsonCache
+from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Flag, about
 from zmqim.http_api.conversations.positions import position_of_peer, positions_of_members
-from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.groups.handlers import channel_members
 from zmqim.http_api.groups.shapes import ChannelMembers, ChannelMembersRequest
 from zmqim.http_api.messages.changes.feed import changes_query, message_updates, pins
@@ -34,6 +33,7 @@ from zmqim.http_api.messages.shapes import SyncItem
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenJsonCache
 from zmqim.ids import Channel
 from zmqim.topology.user_settings import UserFeature
 

@@ -33,7 +33,7 @@ from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.budgets.prices import BYTES_PER_WORK
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.channel_fields import CHANNEL_LIST, ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import DONE, MESSAGE, TEAM, Example
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import (
@@ -48,7 +48,6 @@ from zmqim.http_api.calls.shapes import (
 from zmqim.http_api.calls.slices import Pauses
 from zmqim.http_api.channels.shapes import ChannelKey
 from zmqim.http_api.conversations.directory import Directory, Rows
-from zmqim.http_api.document.example import DONE, MESSAGE, TEAM, Example
 from zmqim.http_api.groups.shapes import Role
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.partitions.batches import request_id
@@ -57,6 +56,7 @@ from zmqim.http_api.partitions.decisions import ask_application, commit
 from zmqim.http_api.partitions.names import channel_of, check_uid
 from zmqim.http_api.partitions.user_reader import profile_reads, profiles_in
 from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.http_api.users.profile_fields import (
     Avatar,
     Extra,

@@ -22,10 +22,9 @@ from zmqim.chat.features.parking.model import (
     SeenList,
     WatchLists,
 )
-from zmqim.chat.queries import OutboxQuery
-from zmqim.chat.results import CommandsOf, Done
+from zmqim.chat.results import CommandsOf
 from zmqim.chat.views.command_list import wanted_of
-from zmqim.gateway.partitions.asking import result_of, try_read
+from zmqim.gateway.partitions.asking import result_of
 from zmqim.gateway.partitions.grouping import portions
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.caller import Caller
@@ -36,14 +35,6 @@ UNPARKED_LISTS_MAX: Final = 16
 the lists."""
 PARKING_WAIT_MS: Final = 2_000
 """Maximum time that a sync waits for one step of parking. When reached: a later sync parks."""
-WAKING_WAIT_MS: Final = 1_000
-"""Maximum time that a stored send to a list waits until the receivers' partitions know of it. When
-reached: the call answers, and a sync shows the message a little later."""
-
-
-async def wait_for_waking(caller: Caller, key: bytes) -> None:
-    """Wait until the next sync of each receiver finds a message that a list has just stored."""
-    await try_read(caller, key, OutboxQuery(0), Done, WAKING_WAIT_MS)
 
 
 class ListParker:

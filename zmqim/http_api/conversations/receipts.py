@@ -10,14 +10,14 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesBy, MessagesFound, decode_send
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import LoginUid, MessageId, OptionalText, Text, TypeNumber, about
 from zmqim.http_api.conversations.positions import positions_of_members
-from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 
 READERS_PAGE: Final = 100
 READERS_PAGE_MAX: Final = 10_000

@@ -56,36 +56,6 @@ class ConversationSyncRequest(JsonObject):
     ] = 100
 
 
-class ConversationAnswer(Struct, omit_defaults=True, gc=False):
-    """One conversation in the format of /conversation/sync."""
-
-    channel_id: str
-    channel_type: int
-    unread: int
-    timestamp: int
-    last_msg_seq: int
-    last_client_msg_no: Annotated[str, about("client_msg_no of the newest message.")]
-    offset_msg_seq: Annotated[
-        int, about("Messages up to this sequence are hidden, because the conversation was deleted.")
-    ]
-    readed_to_msg_seq: Annotated[
-        int,
-        about(
-            "Sequence up to which nothing is unread: the person read, deleted or sent this "
-            "message, or joined after it."
-        ),
-    ]
-    version: int
-    recents: Annotated[list[StoredMessage], about("The newest messages, newest first.")]
-    change_seq: int = 0
-
-
-class UidRequest(JsonObject):
-    """Body of /conversation/channels."""
-
-    uid: Text
-
-
 class NamedChannel(JsonObject):
     """A channel in a request. The channel need not exist."""
 

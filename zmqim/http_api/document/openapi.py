@@ -13,11 +13,11 @@ import msgspec
 
 import zmqim
 from zmqim.http_api.calls.route import Route
-from zmqim.http_api.calls.signature import signature_of
 from zmqim.http_api.document.field_words import FIELD_WORDS
 from zmqim.http_api.document.file_calls import FILE_BODY
 from zmqim.http_api.document.reference_page import reference_page, scope_sentence
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.signature import signature_of
 from zmqim.http_api.wire.exchange import (
     Request,
     Response,

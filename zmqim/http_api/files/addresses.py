@@ -6,12 +6,8 @@ of a request goes into an address, because other people will open it for years.
 
 from __future__ import annotations
 
-import hashlib
-import hmac
-from functools import cached_property
 from typing import Final
 
-from zmqim.gateway.plugin import GatewayPort
 from zmqim.topology.file_settings import FileSettings
 
 FILES_PATH: Final = "/me/files/"
@@ -26,33 +22,3 @@ def url_of(settings: FileSettings, file_id: str) -> str:
 def kept_name(file_id: str) -> str:
     """Return the name under which the address for a report's moderators is signed."""
     return f"kept.{file_id}"
-
-
-class Signer:
-    """Signs short-lived addresses. Its key follows from the API key, so all gateways have it."""
-
-    def __init__(self, port: GatewayPort) -> None:
-        self._context = port.context
-
-    @cached_property
-    def _key(self) -> bytes:
-        # The hash is slow, because a user could test guesses of the API key against a signature.
-        salt = b"file addresses" + self._context.topology.cluster_id
-        return hashlib.scrypt(self._context.api_key.encode(), salt=salt, n=2**13, r=8, p=1)
-
-    def access_to(self, file_id: str, expiry_ms: int) -> str:
-        """Return the parameter `access` for a file and its thumbnail."""
-        return f"{expiry_ms}.{self._signature(file_id, str(expiry_ms))}"
-
-    def allows(self, access: str, file_id: str, wall_ms: int) -> bool:
-        """Return True if `access` is for this file, and has not expired."""
-        expiry, _, signature = access.partition(".")
-        expected = self._signature(file_id, expiry)
-        return hmac.compare_digest(signature.encode(), expected.encode()) and wall_ms < int(expiry)
-
-    def secret_of_link(self, channel_id: str, link_id: str) -> bytes:
-        """Return the secret of a link into a group, so that no storage must keep it."""
-        return hmac.digest(self._key, f"link.{link_id}.{channel_id}".encode(), "sha256")
-
-    def _signature(self, file_id: str, expiry: str) -> str:
-        return hmac.digest(self._key, f"{expiry}.{file_id}".encode(), "sha256")[:16].hex()

@@ -8,15 +8,9 @@ from typing import Final
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.files.model import Attachment
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import (
-    GivenCaller,
-    GivenIncoming,
-    GivenSigner,
-    GivenUploads,
-)
+from zmqim.http_api.calls.example import TEAM, Example
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import ChannelId, TypeOfChannel
-from zmqim.http_api.document.example import TEAM, Example
 from zmqim.http_api.files.addresses import FILES_PATH, THUMBNAIL, url_of
 from zmqim.http_api.files.problems import file_not_found, settings_of
 from zmqim.http_api.files.shapes import (
@@ -29,12 +23,14 @@ from zmqim.http_api.files.shapes import (
     SignFilesRequest,
     StoredFile,
 )
+from zmqim.http_api.files.uploads.places import GivenUploads
 from zmqim.http_api.files.uploads.receiver import Receiver
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.messages.send import sender_of
 from zmqim.http_api.partitions.files import file_rows
 from zmqim.http_api.partitions.names import channel_written_by, check_group, check_uid
 from zmqim.http_api.scopes import Cost, Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenIncoming, GivenSigner
 
 _ID: Final = "9c1f4e7a02b85d36c4a9e1f07b3d5a68e21"
 _MESSAGE: Final = {**TEAM, "from_uid": "demo-alice", "client_msg_no": "n-2"}

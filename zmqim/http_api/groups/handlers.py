@@ -52,15 +52,13 @@ from zmqim.chat.features.profiles.model import (
 from zmqim.gateway.partitions.grouping import portions
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import DONE, TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import (
     Ok,
 )
-from zmqim.http_api.channels.handlers import wait_for_outbox
 from zmqim.http_api.channels.shapes import ChannelKey
-from zmqim.http_api.document.example import DONE, TEAM, Example
 from zmqim.http_api.groups.shapes import (
     ChannelMembers,
     ChannelMembersRequest,
@@ -88,8 +86,10 @@ from zmqim.http_api.partitions.decisions import (
     problem_of,
 )
 from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid, check_uids
+from zmqim.http_api.partitions.outbox import wait_for_outbox
 from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Cost, Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.http_api.users.profile_fields import patch_of
 from zmqim.topology.user_settings import UserFeature
 

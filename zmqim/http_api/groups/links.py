@@ -21,11 +21,9 @@ from zmqim.chat.features.joining.model import (
     UseLink,
 )
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenSigner
+from zmqim.http_api.calls.example import DONE, TEAM, Example
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.shapes import Ok
-from zmqim.http_api.document.example import DONE, TEAM, Example
-from zmqim.http_api.files.addresses import Signer
 from zmqim.http_api.groups.codes import code_of, read_code
 from zmqim.http_api.groups.handlers import admit, group_call, wait_for_lists
 from zmqim.http_api.groups.link_shapes import (
@@ -48,6 +46,8 @@ from zmqim.http_api.partitions.decisions import commit, granted_change, granted_
 from zmqim.http_api.partitions.names import check_group, check_uids
 from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Cost, Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenSigner
+from zmqim.http_api.serving.signer import Signer
 from zmqim.topology.user_settings import UserFeature
 
 _TEAM: Final = {"channel_id": TEAM["channel_id"]}

@@ -9,7 +9,7 @@ from __future__ import annotations
 from hashlib import blake2b
 from typing import NamedTuple
 
-from zmqim.http_api.me.rates import RateLimit, network_of
+from zmqim.http_api.admission.rates import RateLimit, network_of
 from zmqim.http_api.workers.siblings import Siblings
 
 

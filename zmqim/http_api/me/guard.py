@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from functools import cache, cached_property, partial
+from functools import cache, partial
 from time import monotonic
 from typing import Any, Final
 
@@ -14,20 +14,19 @@ import msgspec
 from zmqim.formats.packed_bytes import GZIP_START
 from zmqim.gateway.budgets.slowed import HTTP_LOGINS
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.calls.call import Call, client_of, response_of
 from zmqim.http_api.calls.problems import Problem, bad_request, refuse_if_pending
 from zmqim.http_api.calls.route import BODY, Route
 from zmqim.http_api.calls.shapes import OptionalText
-from zmqim.http_api.calls.signature import signature_of
-from zmqim.http_api.document.user_openapi import user_document_of
 from zmqim.http_api.me.access_tokens import AccessTokens, Claims
-from zmqim.http_api.me.admission.gate import Gate
 from zmqim.http_api.me.failed_logins import FailedLogins, attempt_of
+from zmqim.http_api.me.gate import Gate
 from zmqim.http_api.me.own_calls import OWN_ROUTES, login, renew
 from zmqim.http_api.me.policy import as_user, check_feature, check_rights, user_field
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.notifications.renewal import subscriber_of
 from zmqim.http_api.partitions.caller import Caller, Shared
+from zmqim.http_api.serving.call import Call, client_of, response_of
+from zmqim.http_api.serving.signature import signature_of
 from zmqim.http_api.wire.exchange import Body, Request, Response, header
 from zmqim.http_api.workers.siblings import Siblings
 from zmqim.limits import KB
@@ -63,14 +62,9 @@ class Guard:
             (one.method, one.path): Call(one, given, _body_for_users(one))
             for one in (*OWN_ROUTES, *(one for one in routes if one.for_users))
         }
-        self._routes = routes
+        self.routes = routes
         self._gate = Gate(self.users, siblings, monotonic)
         self._failures = FailedLogins(topology.me.failed_logins_per_minute, siblings)
-
-    @cached_property
-    def document(self) -> bytes:
-        """The OpenAPI document of /me/."""
-        return msgspec.json.encode(user_document_of(self._routes))
 
     async def serve(self, call: Call, request: Request) -> Response:
         """Serve one of `calls`. Raise `Problem` if the user may not make it now."""

@@ -8,16 +8,17 @@ from typing import Annotated, Final
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.http_api.account.rates import AccountRates
 from zmqim.http_api.calls.audit import Audit
-from zmqim.http_api.calls.dependencies import Given, GivenCaller, GivenErasureJobs
+from zmqim.http_api.calls.example import DONE, TEAM, Example
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
-from zmqim.http_api.document.example import DONE, TEAM, Example
 from zmqim.http_api.me.access_tokens import AccessTokens, LoginAnswer, LoginRequest
 from zmqim.http_api.me.presence import OnlineRequest, OnlineUsers, online_users
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.notifications.renewal import RenewRequest, renew_subscription
 from zmqim.http_api.scopes import Cost, Scope
+from zmqim.http_api.serving.dependencies import Given, GivenCaller
+from zmqim.http_api.users.erasure_jobs.handlers import GivenErasureJobs
 from zmqim.http_api.users.logout import end_logins, log_out
 from zmqim.topology.user_settings import UserFeature
 

@@ -16,16 +16,16 @@ from zmqim.chat.results import Erasure, MessagesFound
 from zmqim.gateway.partitions.asking import try_read
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.audit import Audit
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import DONE, TEAM, Example
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
-from zmqim.http_api.document.example import DONE, TEAM, Example
 from zmqim.http_api.messages.shapes import ChannelClearRequest, MessageDeleteRequest
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller, write_together
 from zmqim.http_api.partitions.names import channel_read_by, check_uid
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.http_api.users.eraser import Eraser
 from zmqim.http_api.users.logout import end_logins, wait_for_new_jwts
 from zmqim.http_api.users.shapes import ErasureAnswer, Uid, UserRequest

@@ -21,11 +21,10 @@ from zmqim.chat.queries import MessagesQuery
 from zmqim.gateway.stored_message import StoredMessage, channel_shown
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL, ChannelFields
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenJsonCache
+from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, TEAM, Example
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import Reply, get, post
 from zmqim.http_api.calls.shapes import ChannelId, LoginUid, TypeOfChannel
-from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, TEAM, Example
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.messages.paging import ShownPage, read_page
 from zmqim.http_api.messages.shapes import (
@@ -42,6 +41,7 @@ from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.json_cache import JsonCache, with_streams
 from zmqim.http_api.partitions.names import channel_of, channel_read_by
 from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenJsonCache
 
 LIMIT_DEFAULT: Final = 50
 """Number of messages on a page whose limit is 0."""

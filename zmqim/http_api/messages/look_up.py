@@ -17,11 +17,10 @@ from zmqim.chat.queries import MessagesBy
 from zmqim.chat.results import MessageRow, MessagesFound, StreamView
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import ChannelId, LoginUid, TypeOfChannel
-from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, TEAM, Example
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.messages.shapes import (
     ClientMsgNo,
@@ -33,6 +32,7 @@ from zmqim.http_api.messages.shapes import (
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 
 
 @post(

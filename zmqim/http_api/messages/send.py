@@ -22,20 +22,21 @@ from zmqim.chat.operations import STREAM_SETTING, SendMessage
 from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import Rejected, Sent, Strangers, UserRow
 from zmqim.formats.base64_text import base64_bytes
-from zmqim.gateway.plugin import Draft, GatewayPort
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenStreamSenders
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.calls.example import PAYLOAD, Example
 from zmqim.http_api.calls.problems import Problem, bad_request, refused, stopped
 from zmqim.http_api.calls.route import post
-from zmqim.http_api.channels.temporary import TEMPORARY, make_list, uids_of
-from zmqim.http_api.conversations.parking import wait_for_waking
-from zmqim.http_api.document.example import PAYLOAD, Example
+from zmqim.http_api.channels.temporary import SEND_UIDS_MAX, TEMPORARY, make_list
 from zmqim.http_api.messages.shapes import MessageHeader, SendAnswer, SendData, SendRequest
+from zmqim.http_api.messages.streams.senders import GivenStreamSenders
 from zmqim.http_api.partitions.caller import Caller, send_again
-from zmqim.http_api.partitions.names import channel_written_by, check_group, check_uid
+from zmqim.http_api.partitions.decisions import approved
+from zmqim.http_api.partitions.names import channel_written_by, check_group, check_uid, check_uids
+from zmqim.http_api.partitions.outbox import wait_for_waking
 from zmqim.http_api.partitions.user_reader import welcome_in
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 
-_BY_APPLICATION: Final = "the application of [before_send] refused the message"
 _END_ERASURE: Final = "wait until /user/erase has answered, and repeat that call if it has failed"
 _BY_CONTROLS: Final = (Reason.NOT_ALLOWED, Reason.NOT_IN_WHITELIST, Reason.SEND_BANNED)
 """The reasons that come with a sentence if the controls of a group refuse a message."""
@@ -255,24 +256,24 @@ def flags_of(header: MessageHeader) -> int:
     )
 
 
-async def approved(port: GatewayPort, message: SendMessage, channel_id: str) -> SendMessage:
-    """Ask the application of [before_send], if there is one. Return the message with the payload
-    that the application allows. Raise `Problem` if the application refuses the message."""
-    draft = Draft(
-        message.from_uid,
-        message.channel_type,
-        channel_id,
-        message.client_msg_no,
-        message.payload,
-        message.flags,
-        message.setting,
-        message.topic,
-        message.expire,
-    )
-    verdict = await port.before_send(draft)
-    if verdict.reason != Reason.SUCCESS:
-        gave_none = verdict.reason == Reason.SYSTEM_ERROR
-        raise refused(verdict.reason, verdict.text, None if gave_none else _BY_APPLICATION)
-    if verdict.payload is None:
-        return message
-    return replace(message, payload=verdict.payload)
+def uids_of(data: SendRequest) -> list[str]:
+    """Return the receivers of a message to a list of uids, each once. Raise `Problem` if the
+    request is not valid."""
+    if data.channel_id:
+        raise bad_request(
+            "the message has both a channel_id and subscribers",
+            "leave out one of them",
+        )
+    if not data.header.sync_once:
+        raise bad_request(
+            "only commands can be sent to a list of subscribers",
+            "set header.sync_once to 1, or create a group and send to it",
+        )
+    uids = list(dict.fromkeys(data.subscribers))
+    if len(uids) > SEND_UIDS_MAX:
+        raise bad_request(
+            f"{len(uids)} subscribers are more than {SEND_UIDS_MAX}",
+            "create a group and send to it",
+        )
+    check_uids(uids)
+    return uids

@@ -21,12 +21,10 @@ from zmqim.chat.operations import SendMessage
 from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import Rejected
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import PAYLOAD, Example
 from zmqim.http_api.calls.problems import Problem, bad_request, stopped
 from zmqim.http_api.calls.route import post
-from zmqim.http_api.document.example import PAYLOAD, Example
 from zmqim.http_api.messages.send import (
-    approved,
     check_bans,
     commit,
     flags_of,
@@ -36,8 +34,10 @@ from zmqim.http_api.messages.send import (
 )
 from zmqim.http_api.messages.shapes import SendBatchAnswer, SendBatchRequest
 from zmqim.http_api.partitions.caller import Caller, send_again
+from zmqim.http_api.partitions.decisions import approved
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 
 _PASSING: Final = frozenset(("busy", "disk_full", "system_error", "unavailable", "unknown_outcome"))
 """Codes of the refusals after which a repeat of the call may succeed."""

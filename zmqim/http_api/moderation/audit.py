@@ -10,12 +10,12 @@ from zmqim.chat.features.audit.model import Action, AuditPage, AuditQuery
 from zmqim.chat.features.reports.model import REPORTS_KEY
 from zmqim.http_api.calls.audit import ActionName
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import TEAM, Example
 from zmqim.http_api.calls.route import get, post
-from zmqim.http_api.document.example import TEAM, Example
 from zmqim.http_api.moderation.rights import moderated_channel
 from zmqim.http_api.moderation.shapes import AuditEntries, AuditEntry, AuditRequest, ShownKey
 from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.ids import ms_of
 from zmqim.topology.user_settings import UserFeature
 

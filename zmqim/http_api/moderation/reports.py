@@ -38,14 +38,13 @@ from zmqim.chat.features.reports.model import (
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.gateway.stored_message import StoredMessage, stored_messages
+from zmqim.http_api.calls import example
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenSigner
+from zmqim.http_api.calls.example import DONE, TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
-from zmqim.http_api.document import example
-from zmqim.http_api.document.example import DONE, TEAM, Example
-from zmqim.http_api.files.addresses import Signer, kept_name, url_of
+from zmqim.http_api.files.addresses import kept_name, url_of
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.moderation.rights import moderated_channel
 from zmqim.http_api.moderation.shapes import (
@@ -65,6 +64,8 @@ from zmqim.http_api.partitions.decisions import check_bans
 from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid
 from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Cost, Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenSigner
+from zmqim.http_api.serving.signer import Signer
 from zmqim.ids import ms_of
 from zmqim.topology.user_settings import UserFeature
 

@@ -15,11 +15,10 @@ from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.errors import UsageError, WireError
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenPort
+from zmqim.http_api.calls.example import DONE, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
-from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.notifications.registration import register_device
 from zmqim.http_api.notifications.reports import ask_notifier, devices_of, past_reports, reports_of
 from zmqim.http_api.notifications.shapes import (
@@ -34,6 +33,7 @@ from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import User
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Cost, Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenPort
 from zmqim.limits import READ_DEADLINE_MS
 from zmqim.topology.notification_settings import NotificationSettings
 

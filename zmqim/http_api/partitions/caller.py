@@ -39,11 +39,11 @@ from zmqim.chat.results import Done, MembersPage, Rejected, Result, decode_answe
 from zmqim.chat.schema.catalog import QUERIES
 from zmqim.gateway.marks.furthest import FurthestReads
 from zmqim.gateway.plugin import Answer, GatewayPort
+from zmqim.http_api.admission.memory import AnswerMemory, Holding
+from zmqim.http_api.admission.meter import Meter
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
 from zmqim.http_api.calls.slices import Slices
-from zmqim.http_api.me.admission.meter import Meter
 from zmqim.http_api.partitions.channel_queues import ChannelQueues
-from zmqim.http_api.partitions.memory import AnswerMemory, Holding
 from zmqim.http_api.scopes import ApiKey
 from zmqim.ring.partitions import partition_of
 from zmqim.topology.user_settings import UserFeature

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final, cast
 
 import msgspec
+from msgspec.structs import replace
 from xxhash import xxh3_64_intdigest
 
 from zmqim.chat.channels import route_key_of_user
@@ -13,8 +14,8 @@ from zmqim.chat.encoding import Operation, Query
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.profiles.model import Decision
 from zmqim.chat.features.users.model import UserQuery, UserRow
+from zmqim.gateway.plugin import Draft, GatewayPort
 from zmqim.http_api.calls.problems import Problem, forbidden, refused
-from zmqim.http_api.messages.send import approved
 from zmqim.http_api.partitions.caller import Caller, ResultT
 from zmqim.search.payloads import content_of, text_in
 from zmqim.topology.user_settings import UserFeature
@@ -41,6 +42,7 @@ REFUSALS: Final = {
     "too_many_settings": (409, "first unpin and unmute another conversation"),
 }
 """The status and the hint for each code of a `Decision`."""
+_BY_APPLICATION: Final = "the application of [before_send] refused the message"
 
 
 def problem_of(code: str, text: str) -> Problem:
@@ -124,3 +126,26 @@ async def ask_application(
         and text_in(content_of(allowed) or {}, "content") != name
     ):
         raise refused(Reason.NOT_ALLOWED, "the application does not allow this name", "")
+
+
+async def approved(port: GatewayPort, message: SendMessage, channel_id: str) -> SendMessage:
+    """Ask the application of [before_send], if there is one. Return the message with the payload
+    that the application allows. Raise `Problem` if the application refuses the message."""
+    draft = Draft(
+        message.from_uid,
+        message.channel_type,
+        channel_id,
+        message.client_msg_no,
+        message.payload,
+        message.flags,
+        message.setting,
+        message.topic,
+        message.expire,
+    )
+    verdict = await port.before_send(draft)
+    if verdict.reason != Reason.SUCCESS:
+        gave_none = verdict.reason == Reason.SYSTEM_ERROR
+        raise refused(verdict.reason, verdict.text, None if gave_none else _BY_APPLICATION)
+    if verdict.payload is None:
+        return message
+    return replace(message, payload=verdict.payload)

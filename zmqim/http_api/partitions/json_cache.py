@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import lru_cache
-from typing import Final, TypeVar, cast
+from typing import Annotated, Final, TypeVar, cast
 
 import msgspec
 from msgspec import Raw, Struct
@@ -19,7 +19,7 @@ from zmqim.chat.operations import decode_send
 from zmqim.chat.results import HeadView, StreamView, decode_head, decode_message
 from zmqim.chat.views.conversation_list import changed_at, is_listed, read_to, unread_of, version_of
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
-from zmqim.http_api.conversations.shapes import ConversationAnswer
+from zmqim.http_api.calls.shapes import about
 from zmqim.http_api.partitions.known_gaps import KnownGaps
 from zmqim.ids import expiry_of, is_over, seconds_of
 
@@ -72,6 +72,30 @@ def with_streams(
 
 def _as_json(value: T) -> T:
     return cast(T, Raw(_encode(value)))  # Encoders copy `Raw` into the answer.
+
+
+class ConversationAnswer(Struct, omit_defaults=True, gc=False):
+    """One conversation in the format of /conversation/sync."""
+
+    channel_id: str
+    channel_type: int
+    unread: int
+    timestamp: int
+    last_msg_seq: int
+    last_client_msg_no: Annotated[str, about("client_msg_no of the newest message.")]
+    offset_msg_seq: Annotated[
+        int, about("Messages up to this sequence are hidden, because the conversation was deleted.")
+    ]
+    readed_to_msg_seq: Annotated[
+        int,
+        about(
+            "Sequence up to which nothing is unread: the person read, deleted or sent this "
+            "message, or joined after it."
+        ),
+    ]
+    version: int
+    recents: Annotated[list[StoredMessage], about("The newest messages, newest first.")]
+    change_seq: int = 0
 
 
 class ShownConversation(Struct, frozen=True, gc=False):

@@ -22,12 +22,11 @@ from zmqim.gateway.partitions.grouping import portions
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.gateway.stored_message import channel_shown
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import MESSAGE, PAYLOAD, TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.slices import Pauses
 from zmqim.http_api.conversations.directory import Directory
-from zmqim.http_api.document.example import MESSAGE, PAYLOAD, TEAM, Example
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by, check_uid
 from zmqim.http_api.scopes import Right, Scope
@@ -38,6 +37,7 @@ from zmqim.http_api.search.shapes import (
     SearchRequest,
     UserSearchRequest,
 )
+from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.ids import Channel
 from zmqim.search.text import phrases_of
 

@@ -14,11 +14,10 @@ from typing import Final
 from zmqim import limits
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import Reason
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenGateway, GivenPort
+from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.channels.handlers import upsert_of
-from zmqim.http_api.document.example import Example
 from zmqim.http_api.partitions.names import check_group, check_members, check_uid, check_uids
 from zmqim.http_api.partitions.set_changes import add_members, remove_members
 from zmqim.http_api.scopes import Scope
@@ -35,6 +34,7 @@ from zmqim.http_api.server.bench_shapes import (
     BenchTokensRequest,
 )
 from zmqim.http_api.server.handlers import addresses_here
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenGateway, GivenPort
 from zmqim.http_api.users.handlers import store_token
 from zmqim.http_api.users.shapes import TokenRequest
 from zmqim.limits import BENCH_ITEMS_MAX, HTTP_BODY_BYTES_MAX

@@ -11,11 +11,10 @@ from typing import Final
 
 import zmqim
 from zmqim.gateway.plugin import GatewayPort, SessionRow
-from zmqim.http_api.calls.dependencies import GivenGateway, GivenPort
+from zmqim.http_api.calls.example import DONE, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
-from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.server.connection_shapes import (
     ConnectionAnswer,
@@ -31,6 +30,7 @@ from zmqim.http_api.server.connection_shapes import (
     VarzAnswer,
 )
 from zmqim.http_api.server.handlers import addresses_here
+from zmqim.http_api.serving.dependencies import GivenGateway, GivenPort
 from zmqim.http_api.workers.siblings import check_answered
 from zmqim.http_api.workers.whole_gateway import SessionsQuery, WholeGateway
 from zmqim.ids import gateway_of

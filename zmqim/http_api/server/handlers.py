@@ -11,14 +11,14 @@ from msgspec import Meta
 from zmqim.gateway.listeners.client_address import plain_host
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenGateway, GivenOrigin, GivenPort
+from zmqim.http_api.calls.example import DONE, Example
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import Reply, get, post
 from zmqim.http_api.calls.shapes import Ok, Text
-from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.files.shapes import rules_of
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.server.shapes import HealthAnswer, Intranet, RouteAnswer, RouteGroup
+from zmqim.http_api.serving.dependencies import GivenGateway, GivenOrigin, GivenPort
 from zmqim.http_api.wire.exchange import Origin
 from zmqim.ids import gateway_of
 from zmqim.limits import HTTP_LIST_MAX

@@ -5,12 +5,12 @@ from __future__ import annotations
 from zmqim.chat.features.news.model import NOTIFIER
 from zmqim.chat.operations import Unfollow
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenPort
+from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
-from zmqim.http_api.document.example import Example
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.server.shapes import WebhookForgetAnswer, WebhookForgetRequest
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenPort
 
 
 @post(

@@ -11,15 +11,15 @@ from zmqim.chat.channels import SYSTEM_UID, route_key_of_user
 from zmqim.chat.codes import Reason
 from zmqim.chat.operations import SetToken
 from zmqim.gateway.sessions.tokens import SALT_BYTES, token_hash
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import DONE, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok, Text
-from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.http_api.users.logout import log_out
 from zmqim.http_api.users.shapes import DeviceQuitRequest, OnlineDevice, TokenRequest
 from zmqim.limits import HTTP_LIST_MAX

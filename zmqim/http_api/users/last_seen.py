@@ -11,15 +11,15 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.last_seen.model import HideLastSeen, LastSeenPage, LastSeenQuery
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import DONE, Example
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Flag, Ok, Text, about
-from zmqim.http_api.conversations.shapes import UidRequest
-from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.decisions import ask_application
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
+from zmqim.http_api.users.shapes import UidRequest
 from zmqim.topology.user_settings import UserFeature
 
 _ALICE: Final = {"uid": "demo-alice"}

@@ -12,7 +12,7 @@ from zmqim.chat.features.members.model import ListQuery
 from zmqim.chat.features.profiles.model import Block, SetProfile
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import DONE, Example
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import (
@@ -22,14 +22,13 @@ from zmqim.http_api.calls.shapes import (
     Text,
     about,
 )
-from zmqim.http_api.channels.handlers import wait_for_outbox
-from zmqim.http_api.conversations.shapes import UidRequest
-from zmqim.http_api.document.example import DONE, Example
 from zmqim.http_api.partitions.batches import read_list, request_id
 from zmqim.http_api.partitions.decisions import ask_application, check_bans, commit
 from zmqim.http_api.partitions.names import check_uid, check_uids
+from zmqim.http_api.partitions.outbox import wait_for_outbox
 from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Cost, Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.http_api.users.profile_fields import (
     Avatar,
     Extra,
@@ -41,6 +40,7 @@ from zmqim.http_api.users.profile_fields import (
     extra_of,
     patch_of,
 )
+from zmqim.http_api.users.shapes import UidRequest
 from zmqim.topology.user_settings import UserFeature
 
 _PERSON: Final = int(ChannelType.PERSON)

@@ -67,3 +67,9 @@ class OnlineDevice(Struct):
     uid: str
     device_flag: int
     online: Annotated[int, about("Always 1: the answer lists only devices that are online.")] = 1
+
+
+class UidRequest(JsonObject):
+    """A request that only names a user."""
+
+    uid: Text

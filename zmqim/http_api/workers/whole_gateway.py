@@ -21,7 +21,7 @@ from zmqim.gateway.plugin import (
     TracedMessage,
 )
 from zmqim.gateway.usage import Use, heaviest, summed
-from zmqim.http_api.cluster.load_history import LoadHistory, LoadPoint
+from zmqim.http_api.workers.load_history import LoadHistory, LoadPoint
 from zmqim.http_api.workers.siblings import Siblings, check_answered
 from zmqim.ids import gateway_of
 from zmqim.telemetry.memory import resident_bytes

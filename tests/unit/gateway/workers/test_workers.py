@@ -14,8 +14,8 @@ from zmqim.errors import PortInUse, TopologyError
 from zmqim.gateway.listeners.bounded_socket import SHARED
 from zmqim.gateway.listeners.wkproto import WkprotoListener
 from zmqim.gateway.workers import ports
+from zmqim.http_api.admission.rates import RateLimit, TooManyRequests
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.me.rates import RateLimit, TooManyRequests
 from zmqim.http_api.messages.streams.senders import StreamSenders
 from zmqim.http_api.partitions.known_gaps import Gap, KnownGaps
 from zmqim.http_api.workers import siblings

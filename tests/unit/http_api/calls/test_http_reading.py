@@ -14,9 +14,9 @@ from helpers.clients.http_examples import EXAMPLES
 from helpers.cores.http_rig import KEY, HttpRig
 
 from zmqim.formats.packed_bytes import MEMBERS_MAX
-from zmqim.http_api.calls.body import BodyReader
-from zmqim.http_api.calls.signature import signature_of
 from zmqim.http_api.routes import ROUTES
+from zmqim.http_api.serving.body import BodyReader
+from zmqim.http_api.serving.signature import signature_of
 from zmqim.limits import HTTP_BODY_BYTES_MAX, PAYLOAD_BYTES_MAX
 
 MESSAGE = {"from_uid": "ada", "channel_id": "bob", "channel_type": 1, "payload": "aGk="}

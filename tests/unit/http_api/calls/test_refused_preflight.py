@@ -3,7 +3,7 @@
 import pytest
 from helpers.clients.me_rig import MeRig
 
-from zmqim.http_api.calls.cors import WithCors
+from zmqim.http_api.serving.cors import WithCors
 
 ASKED = {"origin": "https://new.example", "access-control-request-method": "POST"}
 

@@ -2,7 +2,7 @@
 
 from zmqim.bus.effects import ProcessSeen
 from zmqim.bus.messages import Load
-from zmqim.http_api.cluster.load_history import LoadHistory
+from zmqim.http_api.workers.load_history import LoadHistory
 
 
 def gateway(name, seconds, messages, incarnation=1, state="alive"):

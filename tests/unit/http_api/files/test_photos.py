@@ -12,7 +12,7 @@ from PIL import Image
 from zmqim.chat.features.files.model import CHARGED_BYTES_MIN, FileQuery, UsageQuery
 from zmqim.http_api.files.downloads.headers import headers_of
 from zmqim.http_api.files.media_types import media_type_of
-from zmqim.http_api.files.uploads.form import Form
+from zmqim.http_api.serving.form import Form
 
 
 @pytest.fixture(scope="module")

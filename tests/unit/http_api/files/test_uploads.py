@@ -15,7 +15,7 @@ from PIL import Image
 
 from zmqim.files.spool import Spool
 from zmqim.http_api.files.uploads.places import USER_UPLOADS_MAX
-from zmqim.http_api.me.admission import gate
+from zmqim.http_api.me import gate
 from zmqim.limits import HTTP_BODY_BYTES_MAX, MB
 
 LARGE = Random(1).randbytes(HTTP_BODY_BYTES_MAX + 1)

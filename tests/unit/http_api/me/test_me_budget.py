@@ -23,15 +23,14 @@ from zmqim.chat.operations import decode_operation
 from zmqim.chat.queries import MessagesQuery, UserQuery, decode_query
 from zmqim.gateway.budgets import ledger
 from zmqim.gateway.plugin import Answer
-from zmqim.http_api.calls.signature import signature_of
-from zmqim.http_api.document.example import TEAM
+from zmqim.http_api.admission import memory, meter
+from zmqim.http_api.calls.example import TEAM
 from zmqim.http_api.listener import HttpListener
-from zmqim.http_api.me import guard
-from zmqim.http_api.me.admission import gate, meter
+from zmqim.http_api.me import gate, guard
 from zmqim.http_api.me.own_calls import OWN_ROUTES
 from zmqim.http_api.me.policy import CHANNELS_MAX
-from zmqim.http_api.partitions import memory
 from zmqim.http_api.routes import ROUTES
+from zmqim.http_api.serving.signature import signature_of
 from zmqim.http_api.wire.exchange import Body, Request
 from zmqim.limits import PULL_BYTES_MAX
 

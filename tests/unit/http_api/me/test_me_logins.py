@@ -9,9 +9,10 @@ from helpers.clients.me_rig import MeRig, outcome
 from helpers.cores.http_rig import KEY, ORIGIN, TOPOLOGY
 
 from zmqim.errors import TopologyError
+from zmqim.http_api.admission import rates
+from zmqim.http_api.admission.rates import RateLimit, TooManyRequests, network_of
 from zmqim.http_api.app import make_app
-from zmqim.http_api.me import guard, rates
-from zmqim.http_api.me.rates import RateLimit, TooManyRequests, network_of
+from zmqim.http_api.me import guard
 from zmqim.http_api.routes import ROUTES
 from zmqim.http_api.wire.exchange import Body, Request
 from zmqim.topology import parse

@@ -10,8 +10,8 @@ from helpers.clients.me_rig import ALL_FEATURES, NOTIFICATIONS, MeRig, outcome
 from helpers.cores.search_rig import SearchRig
 
 from zmqim.bus.messages import OnlineSession
-from zmqim.http_api.calls.signature import signature_of
 from zmqim.http_api.routes import ROUTES
+from zmqim.http_api.serving.signature import signature_of
 
 LENIENT = """check_tokens = false
 chat.removed_members_read_all = true

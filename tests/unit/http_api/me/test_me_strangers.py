@@ -15,8 +15,8 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.features.partition.model import RaiseVersion
-from zmqim.http_api.calls.signature import signature_of
 from zmqim.http_api.routes import ROUTES
+from zmqim.http_api.serving.signature import signature_of
 from zmqim.releases import CURRENT, V0_4
 
 pytestmark = pytest.mark.promise("P22")

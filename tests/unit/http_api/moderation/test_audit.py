@@ -12,10 +12,10 @@ from zmqim.chat.features.audit.model import Action, RecordAction
 from zmqim.chat.features.reports.model import REPORTS_KEY
 from zmqim.commands.parts.key_file import add_key
 from zmqim.gateway.plugin import Answer
-from zmqim.http_api.moderation import recorder
 from zmqim.http_api.named_keys import file_in
 from zmqim.http_api.routes import ROUTES
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving import recorder
 from zmqim.node.folders import DataFolder
 
 TROLL = {"channel_id": "troll", "channel_type": 1}

@@ -7,11 +7,12 @@ from http import HTTPStatus
 import msgspec
 
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.files.addresses import Signer, kept_name
+from zmqim.http_api.files.addresses import kept_name
 from zmqim.http_api.files.problems import file_not_found
 from zmqim.http_api.files.shapes import SignedFiles
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.named_keys import shown_key
+from zmqim.http_api.serving.signer import Signer
 from zmqim.http_api.wire.exchange import Application, Body, Request, Response, refusal
 
 

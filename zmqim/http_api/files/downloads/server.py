@@ -12,9 +12,8 @@ from zmqim.chat.features.files.ids import is_file_id
 from zmqim.chat.features.files.model import FileRow
 from zmqim.files.errors import StoreDown, StoreError
 from zmqim.files.objects import Reading, thumbnail_key
-from zmqim.http_api.calls.call import client_of
+from zmqim.http_api.admission.rates import network_of
 from zmqim.http_api.calls.problems import Problem, stopped_reading
-from zmqim.http_api.dispatcher import response_or_refusal
 from zmqim.http_api.files.addresses import FILES_PATH, THUMBNAIL
 from zmqim.http_api.files.downloads.access import PrivateAccess
 from zmqim.http_api.files.downloads.headers import headers_of, is_known, range_of
@@ -22,9 +21,9 @@ from zmqim.http_api.files.downloads.places import DownloadPlaces
 from zmqim.http_api.files.downloads.slices import slices_of
 from zmqim.http_api.files.port import PortWithFiles
 from zmqim.http_api.files.problems import file_not_found, settings_of, store_refusals
-from zmqim.http_api.me.rates import network_of
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.files import file_rows
+from zmqim.http_api.serving.call import client_of, response_or_refusal
 from zmqim.http_api.wire.exchange import Application, FileSlice, Request, Response, Stream, refusal
 from zmqim.limits import KB
 from zmqim.system.process_limits import file_shares

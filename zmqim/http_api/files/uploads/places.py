@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Final
+from typing import Annotated, Final
 
+from zmqim.http_api.admission.rates import TooManyRequests
 from zmqim.http_api.files.problems import too_many
-from zmqim.http_api.me.rates import TooManyRequests
+from zmqim.http_api.serving.dependencies import Given
 from zmqim.system.process_limits import file_shares
 
 UPLOADS_MAX: Final = 128
@@ -46,3 +47,7 @@ class UploadPlaces:
             yield
         finally:
             self._uids.remove(uid)
+
+
+GivenUploads = Annotated[UploadPlaces, Given]
+"""Bounds the open uploads."""

@@ -20,10 +20,10 @@ from zmqim.http_api.files.media_types import media_type_of
 from zmqim.http_api.files.port import PortWithFiles
 from zmqim.http_api.files.problems import file_too_large, settings_of, store_refusals, too_many
 from zmqim.http_api.files.shapes import StoredFile
-from zmqim.http_api.files.uploads.incoming import IncomingFile
 from zmqim.http_api.files.uploads.places import UploadPlaces
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.files import Upload, file_rows, quota_exceeded
+from zmqim.http_api.serving.incoming import IncomingFile
 from zmqim.limits import KB, MB
 
 AVATAR_BYTES_MAX: Final = 10 * MB

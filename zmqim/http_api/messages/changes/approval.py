@@ -16,7 +16,8 @@ from zmqim.chat.features.messages.model import SendMessage
 from zmqim.formats.names import is_plain
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import refused
-from zmqim.http_api.messages.send import approved, sender_of
+from zmqim.http_api.messages.send import sender_of
+from zmqim.http_api.partitions.decisions import approved
 from zmqim.search.payloads import content_of, text_in
 
 _PICTURE: Final = (

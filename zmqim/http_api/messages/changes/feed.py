@@ -21,10 +21,9 @@ from zmqim.chat.features.changes.model import (
 from zmqim.chat.results import MessagesFound
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
-from zmqim.http_api.document.example import MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.messages.changes.shapes import (
     PinsAnswer,
     PinsRequest,
@@ -34,6 +33,7 @@ from zmqim.http_api.messages.changes.shapes import (
 )
 from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 
 _POSITION: Final = re.compile(r"(\.[0-9]{1,18}){4}")
 

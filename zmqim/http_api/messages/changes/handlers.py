@@ -21,10 +21,9 @@ from zmqim.chat.features.changes.model import (
 )
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller
+from zmqim.http_api.calls.example import MESSAGE, PAYLOAD, SEEN_BY_ALICE, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
-from zmqim.http_api.document.example import MESSAGE, PAYLOAD, SEEN_BY_ALICE, Example
 from zmqim.http_api.messages.changes.approval import approved_edit, approved_reaction, is_reaction
 from zmqim.http_api.messages.changes.shapes import (
     ChangeAnswer,
@@ -40,6 +39,7 @@ from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import check_bans_again
 from zmqim.http_api.partitions.names import channel_read_by, check_uid
 from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.ids import ms_of
 
 _READ_AGAIN: Final = "read the message again, and send a new edit with a new request_id"

@@ -19,15 +19,14 @@ from zmqim.chat.results import EventAppended, EventRefused, EventsPage, EventVie
 from zmqim.gateway.outbound.stream_events import STATUS_NAMES, TYPE_NAMES
 from zmqim.gateway.stored_message import MAIN_KEY
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenStreamSenders
+from zmqim.http_api.calls.example import TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
 from zmqim.http_api.calls.route import post
-from zmqim.http_api.document.example import TEAM, Example
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.messages.look_up import find_messages
 from zmqim.http_api.messages.send import sender_of
 from zmqim.http_api.messages.streams.event_payloads import usual_payload
-from zmqim.http_api.messages.streams.senders import StreamSenders
+from zmqim.http_api.messages.streams.senders import GivenStreamSenders, StreamSenders
 from zmqim.http_api.messages.streams.shapes import (
     EventAnswer,
     EventDone,
@@ -42,6 +41,7 @@ from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_of, channel_written_by
 from zmqim.http_api.partitions.user_reader import is_blocked_in
 from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.ids import is_over
 
 _NAMED_BY_SENDER: Final = frozenset((ChannelType.PERSON, ChannelType.AGENT))

@@ -6,8 +6,11 @@ senders of messages that it sent or read. Its workers tell each other these send
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from lru import LRU
 
+from zmqim.http_api.serving.dependencies import Given
 from zmqim.http_api.workers.siblings import Siblings
 
 STREAM_SENDERS_MAX = 10_000
@@ -47,3 +50,7 @@ class StreamSenders:
     def _take(self, news: tuple[_Name, str]) -> None:
         name, sender = news
         self._senders[name] = sender
+
+
+GivenStreamSenders = Annotated[StreamSenders, Given]
+"""Knows the senders of messages with a stream."""

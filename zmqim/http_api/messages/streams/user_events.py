@@ -18,9 +18,8 @@ from zmqim.chat.operations import AppendEvent
 from zmqim.gateway.stored_message import MAIN_KEY
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.messages.look_up import find_messages
-from zmqim.http_api.messages.send import approved
 from zmqim.http_api.partitions.caller import Caller
-from zmqim.http_api.partitions.decisions import check_bans_again
+from zmqim.http_api.partitions.decisions import approved, check_bans_again
 
 _STREAM_SETTING: Final = 2
 

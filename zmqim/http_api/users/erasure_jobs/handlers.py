@@ -10,16 +10,20 @@ from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.erasure_jobs.model import ErasureJob, ErasureJobQuery
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.audit import Audit
-from zmqim.http_api.calls.dependencies import GivenCaller, GivenErasureJobs
+from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Text, about
-from zmqim.http_api.document.example import Example
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Scope
+from zmqim.http_api.serving.dependencies import Given, GivenCaller
+from zmqim.http_api.users.erasure_jobs.runner import ErasureJobs
 from zmqim.http_api.users.shapes import Uid
 
 Step = Literal["none", "waiting", "groups", "erasure", "done"]
+
+GivenErasureJobs = Annotated[ErasureJobs, Given]
+"""Starts purges and erasures that go on after a crash."""
 
 
 class PurgeRequest(JsonObject):

@@ -22,9 +22,9 @@ from zmqim.gateway.budgets import prices
 from zmqim.gateway.budgets.ledger import Job
 from zmqim.gateway.budgets.slowed import ANSWERS
 from zmqim.gateway.plugin import Answer, GatewayPort
-from zmqim.http_api.me.admission.public_calls import public_call
-from zmqim.http_api.me.rates import TooManyRequests
-from zmqim.http_api.partitions.memory import AnswerMemory, Holding
+from zmqim.http_api.admission.memory import AnswerMemory, Holding
+from zmqim.http_api.admission.public_calls import public_call
+from zmqim.http_api.admission.rates import TooManyRequests
 
 WAIT_SECONDS_MAX: Final = 10
 """Maximum time for which a user's call waits for one turn. When reached: status 429."""

@@ -6,13 +6,10 @@ from __future__ import annotations
 from typing import Annotated, Final
 
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.files.addresses import Signer
-from zmqim.http_api.files.uploads.incoming import IncomingFile
-from zmqim.http_api.files.uploads.places import UploadPlaces
-from zmqim.http_api.messages.streams.senders import StreamSenders
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.json_cache import JsonCache
-from zmqim.http_api.users.erasure_jobs.runner import ErasureJobs
+from zmqim.http_api.serving.incoming import IncomingFile
+from zmqim.http_api.serving.signer import Signer
 from zmqim.http_api.wire.exchange import Origin
 from zmqim.http_api.workers.whole_gateway import WholeGateway
 
@@ -32,18 +29,12 @@ GivenCaller = Annotated[Caller, Given]
 """The backend or the user who makes the call. It reads and writes partitions."""
 GivenJsonCache = Annotated[JsonCache, Given]
 """Keeps the JSON of messages and conversations."""
-GivenStreamSenders = Annotated[StreamSenders, Given]
-"""Knows the senders of messages with a stream."""
-GivenErasureJobs = Annotated[ErasureJobs, Given]
-"""Starts purges and erasures that go on after a crash."""
 GivenGateway = Annotated[WholeGateway, Given]
 """Has the sessions and figures of all workers of the gateway."""
 GivenPort = Annotated[GatewayPort, Given]
 """This process: the gateway, or one of its workers. Its requests pass no budget of a user."""
 GivenIncoming = Annotated[IncomingFile, Given]
 """The body of an upload. The handler begins before the bytes have come."""
-GivenUploads = Annotated[UploadPlaces, Given]
-"""Bounds the open uploads."""
 GivenSigner = Annotated[Signer, Given]
 """Signs short-lived addresses of files."""
 GivenOrigin = Annotated[Origin, Given]

@@ -45,7 +45,7 @@ class IncomingFile:
         """Yield the bytes of the file. Raise `Problem` for a slow, cut or malformed body."""
         form = None
         if self._is_form:
-            from zmqim.http_api.files.uploads.form import Form  # noqa: PLC0415 - a slow import
+            from zmqim.http_api.serving.form import Form  # noqa: PLC0415 - a slow import
 
             form = Form(self.media_type, FORM_BYTES_MAX)
         while part := await self._next_part(idle_seconds):

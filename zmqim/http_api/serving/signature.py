@@ -9,8 +9,8 @@ from typing import Any, NamedTuple, get_args, get_origin, get_type_hints
 
 import msgspec
 
-from zmqim.http_api.calls.dependencies import INCOMING, Given
 from zmqim.http_api.calls.route import BODY, Handler, Reply, ZipDownload
+from zmqim.http_api.serving.dependencies import INCOMING, Given
 
 
 class Signature(NamedTuple):

@@ -9,7 +9,7 @@ from typing import Final
 from multipart import MultipartError, MultipartSegment, PushMultipartParser, parse_options_header
 
 from zmqim.http_api.calls.problems import bad_request
-from zmqim.http_api.files.uploads.form_names import file_name_in
+from zmqim.http_api.serving.form_names import file_name_in
 
 _HINT: Final = "send a form with one field `file`, or the bytes alone"
 

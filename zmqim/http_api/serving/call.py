@@ -8,17 +8,19 @@ from typing import Any, Final
 
 import msgspec
 
+from zmqim.errors import DeadlinePassed
 from zmqim.gateway.listeners.client_address import TrustedProxies
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.http_api.calls.body import BodyReader
-from zmqim.http_api.calls.dependencies import CALLER, INCOMING, ORIGIN
-from zmqim.http_api.calls.query import values_of
+from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import BODY, Reply, Route, ZipDownload
-from zmqim.http_api.calls.signature import signature_of
-from zmqim.http_api.files.uploads.incoming import IncomingFile
-from zmqim.http_api.moderation.recorder import audited
 from zmqim.http_api.partitions.caller import Caller
-from zmqim.http_api.wire.exchange import JSON_HEADERS, Request, Response, Stream
+from zmqim.http_api.serving.body import BodyReader
+from zmqim.http_api.serving.dependencies import CALLER, INCOMING, ORIGIN
+from zmqim.http_api.serving.incoming import IncomingFile
+from zmqim.http_api.serving.query import values_of
+from zmqim.http_api.serving.recorder import audited
+from zmqim.http_api.serving.signature import signature_of
+from zmqim.http_api.wire.exchange import JSON_HEADERS, Request, Response, Stream, refusal
 
 _encode: Final = msgspec.json.Encoder().encode
 _ZIP_HEADERS: Final = (
@@ -88,3 +90,41 @@ def client_of(port: GatewayPort, request: Request) -> str:
     headers = [(name.decode("latin-1"), value.decode("latin-1")) for name, value in request.headers]
     trusted = TrustedProxies(port.context.topology.trusted_proxies)
     return str(trusted.client_of(request.origin.peer, headers)[0])
+
+
+async def response_or_refusal(
+    port: GatewayPort, request: Request, serving: Awaitable[Response]
+) -> Response:
+    """Return the response of `serving`, or the refusal for its exception."""
+    try:
+        return await serving
+    except Exception as error:  # noqa: BLE001 (a bug is logged, and answers 500)
+        response = refusal(_problem_of(port, request, error))
+        _forget_frames(error)
+        return response
+
+
+def _problem_of(port: GatewayPort, request: Request, error: Exception) -> Problem:
+    """Return the `Problem` that tells the caller of an exception. The details of a bug go only
+    to the log."""
+    if isinstance(error, Problem):
+        return error
+    if isinstance(error, DeadlinePassed):
+        # Only reads raise this, so nothing was changed.
+        return Problem(503, "unavailable", error.what, hint=error.hint)
+    port.context.logger.error(
+        "http_bug",
+        path=request.path,
+        client=client_of(port, request),
+        error=type(error).__name__,
+        exc_info=error,
+    )
+    return Problem(500, "internal", "a fault in the server", hint="see the gateway's log")
+
+
+def _forget_frames(error: BaseException | None) -> None:
+    """Drop the tracebacks of an exception and of those before it. A frame with the exception in a
+    variable forms a cycle with it. This would keep the request until a garbage collection."""
+    while error is not None:
+        error.__traceback__ = None
+        error = error.__context__

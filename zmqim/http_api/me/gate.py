@@ -12,11 +12,11 @@ from weakref import WeakValueDictionary
 
 from zmqim.gateway.budgets.prices import CALL_WORK
 from zmqim.gateway.budgets.slowed import CALLS
-from zmqim.http_api.calls.call import response_of
+from zmqim.http_api.admission.meter import WAIT_SECONDS_MAX, Meter, waited_too_long
+from zmqim.http_api.admission.rates import RateLimit, TooManyRequests
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.me.admission.meter import WAIT_SECONDS_MAX, Meter, waited_too_long
-from zmqim.http_api.me.rates import RateLimit, TooManyRequests
 from zmqim.http_api.partitions.caller import Caller, Shared, User
+from zmqim.http_api.serving.call import response_of
 from zmqim.http_api.wire.exchange import Response
 from zmqim.http_api.workers.siblings import Siblings
 

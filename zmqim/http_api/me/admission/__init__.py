@@ -1,1 +1,0 @@
-"""Admits the calls of users, and each request that a call makes (P17)."""

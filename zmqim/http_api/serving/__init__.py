@@ -1,0 +1,1 @@
+"""Runs a declared call: reads the request, gives the handler its objects, and makes a response."""
